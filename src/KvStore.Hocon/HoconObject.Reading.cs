@@ -43,11 +43,11 @@ public sealed partial class HoconObject
     /// <summary>
     /// The boolean at a path: <c>true</c>, <c>yes</c>, <c>on</c>, or <c>false</c>, <c>no</c>, <c>off</c>.
     /// </summary>
-    public bool GetBoolean(string path) => Read(path, Required(path), BooleanNoun, ParseBoolean);
+    public bool GetBoolean(string path) => Read(path, Required(path), BooleanNoun, HoconUnits.ParseBoolean);
 
     /// <summary>The boolean at a path, or the default where there is none.</summary>
     public bool GetBoolean(string path, bool defaultValue) =>
-        FindValue(path) is { } node ? Read(path, node, BooleanNoun, ParseBoolean) : defaultValue;
+        FindValue(path) is { } node ? Read(path, node, BooleanNoun, HoconUnits.ParseBoolean) : defaultValue;
 
     /// <summary>
     /// The duration at a path: <c>5s</c>, <c>100 ms</c>, <c>1.5h</c>; a bare number is milliseconds; <c>infinite</c> is
@@ -149,11 +149,4 @@ public sealed partial class HoconObject
         double.TryParse(text, FloatStyle, CultureInfo.InvariantCulture, out var value) && double.IsFinite(value)
             ? value
             : null;
-
-    private static bool? ParseBoolean(string text) => text switch
-    {
-        "true" or "yes" or "on" => true,
-        "false" or "no" or "off" => false,
-        _ => null,
-    };
 }

@@ -9,13 +9,23 @@ namespace KvStore.Hocon;
 /// b B byte(s)                    1
 /// k K Ki KiB kibibyte(s)         1024        m M Mi MiB, g G Gi GiB, t T Ti TiB: its powers
 /// kB KB kilobyte(s)              1000        MB, GB, TB: its powers
+/// kb                             1024        mb, gb, tb: its powers
 /// </code>
-/// as HOCON has it, with <c>KB</c> besides its <c>kB</c>; without a unit it is bytes.
+/// as HOCON has it, with <c>KB</c> besides its <c>kB</c>, and Redis's <c>kb</c>; without a unit it is bytes.
 /// </summary>
-internal static class HoconUnits
+public static class HoconUnits
 {
     private const decimal TicksPerNanosecond = 0.01m;
 
+    /// <summary>Parses <c>true</c>, <c>yes</c> or <c>on</c> and their opposites; null for any other text.</summary>
+    public static bool? ParseBoolean(string text) => text switch
+    {
+        "true" or "yes" or "on" => true,
+        "false" or "no" or "off" => false,
+        _ => null,
+    };
+
+    /// <summary>Parses a duration; null where the text is none.</summary>
     public static TimeSpan? ParseDuration(string text)
     {
         if (text.Equals("infinite", StringComparison.OrdinalIgnoreCase))
@@ -27,6 +37,7 @@ internal static class HoconUnits
             : null;
     }
 
+    /// <summary>Parses a size in bytes; null where the text is none.</summary>
     public static long? ParseByteSize(string text)
     {
         if (!TrySplit(text, out var number, out var unit) || BytesPer(unit) is not { } bytes)
@@ -60,13 +71,13 @@ internal static class HoconUnits
     private static decimal? BytesPer(string unit) => unit switch
     {
         "" or "b" or "B" or "byte" or "bytes" => 1,
-        "k" or "K" or "Ki" or "KiB" or "kibibyte" or "kibibytes" => 1L << 10,
+        "k" or "K" or "kb" or "Ki" or "KiB" or "kibibyte" or "kibibytes" => 1L << 10,
         "kB" or "KB" or "kilobyte" or "kilobytes" => 1_000,
-        "m" or "M" or "Mi" or "MiB" or "mebibyte" or "mebibytes" => 1L << 20,
+        "m" or "M" or "mb" or "Mi" or "MiB" or "mebibyte" or "mebibytes" => 1L << 20,
         "MB" or "megabyte" or "megabytes" => 1_000_000,
-        "g" or "G" or "Gi" or "GiB" or "gibibyte" or "gibibytes" => 1L << 30,
+        "g" or "G" or "gb" or "Gi" or "GiB" or "gibibyte" or "gibibytes" => 1L << 30,
         "GB" or "gigabyte" or "gigabytes" => 1_000_000_000,
-        "t" or "T" or "Ti" or "TiB" or "tebibyte" or "tebibytes" => 1L << 40,
+        "t" or "T" or "tb" or "Ti" or "TiB" or "tebibyte" or "tebibytes" => 1L << 40,
         "TB" or "terabyte" or "terabytes" => 1_000_000_000_000,
         _ => null,
     };

@@ -35,9 +35,14 @@ public static class HoconUnknownKeys
 
     /// <summary>Throws for the first unknown key, at its position, and counts the others.</summary>
     /// <exception cref="HoconException">There is one.</exception>
-    public static void ThrowIfAny(HoconObject configuration, HoconObject reference, string prefix)
+    public static void ThrowIfAny(HoconObject configuration, HoconObject reference, string prefix) =>
+        ThrowIfAny(Find(configuration, reference, prefix));
+
+    /// <summary>Throws for the first of these keys, at its position, and counts the others.</summary>
+    /// <exception cref="HoconException">There is one.</exception>
+    public static void ThrowIfAny(IReadOnlyList<HoconUnknownKey> found)
     {
-        var found = Find(configuration, reference, prefix);
+        ArgumentNullException.ThrowIfNull(found);
         if (found.Count == 0)
             return;
         var others = found.Count == 1 ? "" : $" (and {found.Count - 1} more like it)";

@@ -18,6 +18,6 @@ internal static class ExitCodes
     /// <summary>The data folder can't be used, or what is in it is damaged.</summary>
     public const int Data = 4;
 
-    /// <summary>The cluster has excluded the node again and again, or it could not begin anew.</summary>
+    /// <summary>The cluster has excluded the node, and it could not start a new membership.</summary>
     public const int Excluded = 5;
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using KvStore.Core;
+using KvStore.Engine;
 using KvStore.Host.Configuration;
 using KvStore.Host.Web;
 using KvStore.Node;
@@ -8,29 +9,15 @@ using KvStore.Node.Disk;
 
 namespace KvStore.Host;
 
-/// <summary>
-/// One actor system and the store on it, from start to end. A process has one such life, and another one after each
-/// exclusion from its cluster, on engines whose systems end with their membership.
-/// </summary>
+/// <summary>One node, from its start to its end.</summary>
 /// <param name="settings">The whole configuration.</param>
 /// <param name="arguments">Where it comes from, to be read again.</param>
 /// <param name="signal">When it is read again.</param>
 internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadSignal signal)
 {
-    private long _servesSince;
-
-    /// <summary>Where it listened and which members it knew; null as long as it has not listened.</summary>
-    public WayBack? WayBack { get; private set; }
-
-    /// <summary>Whether it was a member of a cluster.</summary>
-    public bool HasJoined { get; private set; }
-
-    /// <summary>How long it has listened.</summary>
-    public TimeSpan Served => _servesSince == 0 ? TimeSpan.Zero : TimeProvider.System.GetElapsedTime(_servesSince);
-
     /// <summary>Runs it to its end. The data folder and the ports are free when this returns or throws.</summary>
-    /// <returns>The exit code, and what there is to say about it; null when it was excluded.</returns>
-    public async Task<(string? Text, int ExitCode)?> RunAsync(Task stopRequested)
+    /// <returns>The exit code, and what there is to say about it.</returns>
+    public async Task<(string? Text, int ExitCode)> RunAsync(Task stopRequested)
     {
         ActorSystem? system = null;
         FileDisk? disk = null;
@@ -40,7 +27,7 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
             var file = arguments.ConfigFile is { } path ? Path.GetFullPath(path) : null;
             var nodeSettings = SettingsOf(config) with { ConfigurationFile = file };
             var (webSettings, collector) = (WebSettings.From(config), MetricsExport.Collector(config));
-            var logsJson = JsonLog.IsWanted(config);
+            var logsJson = LogFormat.IsJson(config);
             Ports.ThrowIfTaken(config);
             var identity = NewIdentity();
             if (nodeSettings.Durability is { } durability)
@@ -48,14 +35,17 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
                 disk = new FileDisk(durability.Folder);
                 identity = identity with { ReplicaId = disk.Identify(identity.ReplicaId).Replica };
             }
-            system = Engine.CreateSystem(NodeArguments.SystemName, config, logsJson);
-            var node = new StoreNode(system, nodeSettings, identity, TimeProvider.System, disk);
+            var runtime = await ActorEngine.StartAsync(NodeArguments.SystemName, config, logsJson);
+            system = runtime.System;
+            var node = new StoreNode(runtime, nodeSettings, identity, TimeProvider.System, disk);
             await ServeAsync(node, config, webSettings, collector, stopRequested);
             if (node.Failure is { } failure)
                 return (failure.Message, failure is DataFolderException ? ExitCodes.Data : ExitCodes.Failed);
             if (node.HasFailed)
                 return (null, ExitCodes.Failed);
-            return stopRequested.IsCompleted || !node.WasExcluded ? (null, ExitCodes.Ok) : null;
+            return stopRequested.IsCompleted || !node.WasExcluded
+                ? (null, ExitCodes.Ok)
+                : ("the cluster has excluded this node, and it can't start a new membership", ExitCodes.Excluded);
         }
         catch when (system is not null)
         {
@@ -72,7 +62,6 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
     private async Task ServeAsync(
         StoreNode node, Config config, WebSettings? webSettings, Uri? collector, Task stopRequested)
     {
-        var self = Cluster.Get(node.System).SelfAddress;
         await node.StartAsync();
         signal.Reload = () => Reload(node);
         using var instruments = new NodeInstruments(() => node.Endpoints.Status);
@@ -84,8 +73,7 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
             : await WebServer.TryStartAsync(webSettings, node.Endpoints, instruments, TimeProvider.System);
         if (!node.HasFailed)
         {
-            JoinItselfWithoutSeeds(node.System, config);
-            _servesSince = TimeProvider.System.GetTimestamp();
+            JoinItselfWithoutSeeds(node.Cluster, config);
             await Console.Out.WriteLineAsync(
                 $"listening gateway={node.Endpoints.Gateway} remoting={node.Endpoints.Remoting} "
                     + $"web={web?.EndPoint.ToString() ?? "none"}"
@@ -96,8 +84,6 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
         signal.Reload = null;
         await node.StopAsync();
         await node.System.WhenTerminated;
-        HasJoined = node.HasJoined;
-        WayBack = new WayBack(self, node.Endpoints.Gateway, node.FormerMembers);
     }
 
     private static NodeSettings SettingsOf(Config config) =>
@@ -118,10 +104,10 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
         }
     }
 
-    private static void JoinItselfWithoutSeeds(ActorSystem system, Config config)
+    private static void JoinItselfWithoutSeeds(Cluster cluster, Config config)
     {
-        if (config.GetStringList("akka.cluster.seed-nodes").Count == 0 && config.GetBoolean("kv.cluster.start-alone"))
-            Cluster.Get(system).Join(Cluster.Get(system).SelfAddress);
+        if (config.GetStringList("akka.cluster.seed-nodes").Count == 0 && config.ReadSwitch("kv.cluster.start-alone"))
+            cluster.Join(cluster.SelfAddress);
     }
 
     private static NodeIdentity NewIdentity()

@@ -6,10 +6,7 @@ using KvStore.Node.Disk;
 
 namespace KvStore.Host;
 
-/// <summary>
-/// A node process: its configuration, and the lives of its node until it is told to stop, fails, or has been excluded
-/// too often.
-/// </summary>
+/// <summary>A node process: its configuration, its signals, and its exit code.</summary>
 internal static class NodeProcess
 {
     /// <summary>What the line begins with that says why a process ends.</summary>
@@ -21,49 +18,13 @@ internal static class NodeProcess
         {
             using var reload = new ReloadSignal();
             using var stop = new StopSignal(isChild);
-            return await LiveAsync(arguments, reload, stop.Requested);
+            var settings = HostConfiguration.Load(arguments, Environment.GetEnvironmentVariables());
+            var (text, exitCode) = await new NodeLife(settings, arguments, reload).RunAsync(stop.Requested);
+            return text is null ? exitCode : await SayAsync((text, exitCode));
         }
         catch (Exception error) when (Explain(error, arguments) is { } explanation)
         {
             return await SayAsync(explanation);
-        }
-    }
-
-    private static async Task<int> LiveAsync(NodeArguments arguments, ReloadSignal reload, Task stopRequested)
-    {
-        var restarts = new Restarts();
-        WayBack? way = null;
-        while (true)
-        {
-            // Each life has what was changed in the file during the last one.
-            var settings = HostConfiguration.Load(arguments, Environment.GetEnvironmentVariables());
-            if (way is not null)
-                settings += way.Settings(ConfigurationFactory.ParseString(settings));
-            var life = new NodeLife(settings, arguments, reload);
-            var why = "the cluster has excluded this node";
-            var isWaiting = false;
-            try
-            {
-                if (await life.RunAsync(stopRequested) is { } end)
-                    return end.Text is { } text ? await SayAsync((text, end.ExitCode)) : end.ExitCode;
-                isWaiting = !life.HasJoined;
-                if (isWaiting)
-                    why = "none of the nodes that it asks has let it in";
-            }
-            catch (Exception error) when (way is not null
-                && Explain(error, arguments) is { ExitCode: ExitCodes.Bind } explanation)
-            {
-                // The ports were this node's a moment ago: the process that has one now may have it only for a moment.
-                why = explanation.Text;
-            }
-            way = WayBack.Latest(way, life.WayBack);
-            // A node that no other has let in waits without end: the others may not have been started yet.
-            if ((isWaiting ? Restarts.FirstPause : restarts.Next(life.Served)) is not { } pause)
-                return await SayAsync(($"giving up after {Restarts.MaxInARow} restarts in a row: {why}", ExitCodes.Excluded));
-            var count = isWaiting ? "" : $", {restarts.Count} of at most {Restarts.MaxInARow} in a row";
-            await Console.Out.WriteLineAsync($"beginning anew in {pause.TotalSeconds} s{count}: {why}");
-            if (await Task.WhenAny(stopRequested, Task.Delay(pause)) == stopRequested)
-                return ExitCodes.Ok;
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using KvStore.Node;
 
 namespace KvStore.Host;
 
@@ -12,9 +13,10 @@ internal static class Ports
     /// <summary>The host and port of each setting that a node listens on.</summary>
     public static void ThrowIfTaken(Config config)
     {
-        ThrowIfTaken(config.GetString("kv.gateway.host"), config.GetInt("kv.gateway.port"));
+        ThrowIfTaken(config.GetString("kv.gateway.host"), config.ReadNumber("kv.gateway.port"));
         ThrowIfTaken(
-            config.GetString("akka.remote.dot-netty.tcp.hostname"), config.GetInt("akka.remote.dot-netty.tcp.port"));
+            config.GetString("akka.remote.dot-netty.tcp.hostname"),
+            config.ReadNumber("akka.remote.dot-netty.tcp.port"));
     }
 
     /// <summary>

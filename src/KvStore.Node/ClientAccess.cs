@@ -51,7 +51,7 @@ internal static class ClientAccess
         // Certificates that name users are no reason to leave the default one open: anybody could log in as it.
         var needsCertificate =
             gateway.Tls is { ClientCertificates: ClientCertificates.Required, Port: null, NamesUsers: false };
-        if (isLocal || needsPassword || needsCertificate || !config.GetBoolean("kv.protected-mode"))
+        if (isLocal || needsPassword || needsCertificate || !config.ReadSwitch("kv.protected-mode"))
             return;
         throw new NodeSettingsException(
             $"kv.gateway.host is {gateway.Host}, where others would get in without a password: set {Password} or "

@@ -85,7 +85,7 @@ public sealed record GatewayTls
                 ? number
                 : throw new NodeSettingsException($"{Section}.port is '{port}'; it may be 0 to 65535, or empty."),
             ClientCertificates = shown,
-            NamesUsers = config.GetBoolean($"{Section}.user-by-common-name"),
+            NamesUsers = config.ReadSwitch($"{Section}.user-by-common-name"),
         };
     }
 

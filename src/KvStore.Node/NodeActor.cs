@@ -1,4 +1,5 @@
 using KvStore.Core.Log;
+using KvStore.Engine.Seam;
 using KvStore.Node.Disk;
 using KvStore.Node.Gateway;
 using KvStore.Node.Store;
@@ -11,6 +12,7 @@ namespace KvStore.Node;
 /// store.
 /// </summary>
 internal sealed class NodeActor(
+    INodeRuntime runtime,
     NodeSettings settings,
     NodeIdentity identity,
     TimeProvider time,
@@ -24,14 +26,14 @@ internal sealed class NodeActor(
     public const string GatewayName = "gateway";
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private Cluster _cluster = runtime.Membership.Cluster;
     private IActorRef? _gateway;
     private IActorRef? _store;
     private Exception? _failure;
 
     protected override void PreStart()
     {
-        Cluster.Get(Context.System)
-            .Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
+        SubscribeToCluster();
         var clients = new ClientRegistry
         {
             MaxClients = settings.Gateway?.MaxClients ?? 0,
@@ -39,7 +41,8 @@ internal sealed class NodeActor(
             MaxInputBytes = settings.Gateway?.InputBytes ?? long.MaxValue,
         };
         var store = Context.ActorOf(
-            Props.Create(() => new StoreActor(settings, identity, time, disk, clients, endpoints)), StoreName);
+            Props.Create(() => new StoreActor(runtime, settings, identity, time, disk, clients, endpoints)),
+            StoreName);
         _store = store;
         Context.Watch(store);
         if (settings.Gateway is not { } gateway)
@@ -54,7 +57,7 @@ internal sealed class NodeActor(
 
     protected override void PostStop()
     {
-        Cluster.Get(Context.System).Unsubscribe(Self);
+        _cluster.Unsubscribe(Self);
         ended.TrySetResult();
     }
 
@@ -81,8 +84,12 @@ internal sealed class NodeActor(
             case SettingsRead:
                 _store?.Forward(message);
                 break;
+            case ClusterMembership membership:
+                _cluster = membership.Cluster;
+                SubscribeToCluster();
+                break;
             case ClusterEvent.IMemberEvent change:
-                members.OnMember(change, Cluster.Get(Context.System).SelfUniqueAddress);
+                members.OnMember(change, _cluster.SelfUniqueAddress);
                 break;
             case Terminated stopped:
                 _log.Error("{0} has failed, and a node is not whole without it: stopping", stopped.ActorRef.Path.Name);
@@ -93,6 +100,9 @@ internal sealed class NodeActor(
                 break;
         }
     }
+
+    private void SubscribeToCluster() =>
+        _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
 
     private static void End(Exception? cause) => _ = CoordinatedShutdown.Get(Context.System).Run(new NodeFailed(cause));
 

@@ -87,7 +87,7 @@ public sealed record NodeSettings
             throw new NodeSettingsException(
                 $"akka.remote.dot-netty.tcp.maximum-frame-size is {frame} bytes, and a write of kv.limits.key and kv.limits.value needs {needed}: raise the one or lower the others.");
         }
-        var durability = config.GetBoolean("kv.durability") ? ReadDurability(config) : null;
+        var durability = config.ReadSwitch("kv.durability") ? ReadDurability(config) : null;
         var gateway = ReadGateway(config, limits);
         var users = ClientAccess.Read(config);
         ClientAccess.ThrowIfOpen(config, gateway, users);
@@ -95,7 +95,7 @@ public sealed record NodeSettings
         {
             Durability = durability,
             Gateway = gateway,
-            IsProtected = config.GetBoolean("kv.protected-mode"),
+            IsProtected = config.ReadSwitch("kv.protected-mode"),
             Users = users,
             UsersFile = config.GetString("kv.clients.acl-file") is { Length: > 0 } file ? file : null,
             KeyspaceEvents = KeyspaceEvents.TryParse(config.GetString("kv.notify-keyspace-events"), out var events)
@@ -111,7 +111,7 @@ public sealed record NodeSettings
             Replica = new ReplicaSettings
             {
                 LeastVoters = Number(config, "kv.consistency.voters", 1, ReplicaRegistry.MaxEntries),
-                TakesVote = config.GetBoolean("kv.consistency.votes"),
+                TakesVote = config.ReadSwitch("kv.consistency.votes"),
                 QuorumTimeoutMs = Milliseconds(config, "kv.consistency.timeout", 1_000),
                 Name = Text(config, "kv.node.name"),
                 MemoryLimitBytes = MemoryLimit(config),
@@ -140,8 +140,8 @@ public sealed record NodeSettings
         Port = Number(config, "kv.gateway.port", 0, 65535),
         Tls = GatewayTls.Read(config),
         MaxClients = Number(config, "kv.gateway.max-clients", 1, MostClients),
-        IdleTimeout = config.GetTimeSpan("kv.gateway.idle-timeout"),
-        WriteTimeout = config.GetTimeSpan("kv.gateway.write-timeout"),
+        IdleTimeout = config.ReadDuration("kv.gateway.idle-timeout"),
+        WriteTimeout = config.ReadDuration("kv.gateway.write-timeout"),
         Transport = config.GetString("kv.gateway.transport") switch
         {
             "auto" => GatewayTransport.Auto,
@@ -151,7 +151,7 @@ public sealed record NodeSettings
                 $"kv.gateway.transport is '{other}'; it may be auto, sockets or, on Linux, epoll."),
         },
         Loops = Number(config, "kv.gateway.loops", 1, MostLoops),
-        Spins = config.GetBoolean("kv.gateway.spin"),
+        Spins = config.ReadSwitch("kv.gateway.spin"),
         TcpKeepAlive = TimeSpan.FromSeconds(Milliseconds(config, "kv.gateway.tcp-keepalive", 0) / 1000),
         SubscriberBytes = Bytes(config, "kv.limits.subscriber", 1 << 16, int.MaxValue),
         SubscriberSoftBytes = Bytes(config, "kv.limits.subscriber-soft", 1 << 16, int.MaxValue),
@@ -178,7 +178,7 @@ public sealed record NodeSettings
         FsyncInterval = TimeSpan.FromMilliseconds(Milliseconds(config, "kv.log.fsync-interval", 10)),
         SegmentBytes = Bytes(config, "kv.log.segment", 1 << 20, 1 << 30),
         SnapshotAfterBytes = Bytes(config, "kv.log.snapshot-after", 1 << 20, int.MaxValue),
-        AcceptDamage = config.GetBoolean("kv.log.accept-damage"),
+        AcceptDamage = config.ReadSwitch("kv.log.accept-damage"),
     };
 
     private static string FileName(string name) =>
@@ -189,7 +189,7 @@ public sealed record NodeSettings
 
     private static long InputLimit(Config config, RequestLimits limits)
     {
-        var limit = config.GetByteSize("kv.limits.input") ?? -1;
+        var limit = config.ReadSize("kv.limits.input");
         return limit >= limits.MaxRequestBytes
             ? limit
             : throw new NodeSettingsException(
@@ -199,7 +199,7 @@ public sealed record NodeSettings
     // An empty keyspace is a third of this.
     private static long MemoryLimit(Config config)
     {
-        var limit = config.GetByteSize("kv.limits.memory") ?? -1;
+        var limit = config.ReadSize("kv.limits.memory");
         return limit is 0 or >= LeastMemoryBytes
             ? limit
             : throw new NodeSettingsException(
@@ -214,14 +214,14 @@ public sealed record NodeSettings
         config.GetString(path) ?? throw new NodeSettingsException($"{path} is missing.");
 
     private static int Bytes(Config config, string path, int min, int max) =>
-        InRange(path, config.GetByteSize(path) ?? -1, min, max);
+        InRange(path, config.ReadSize(path), min, max);
 
     private static int Number(Config config, string path, int min, int max) =>
-        InRange(path, config.GetInt(path), min, max);
+        InRange(path, config.ReadNumber(path), min, max);
 
     // An hour is longer than any of them makes sense.
     private static int Milliseconds(Config config, string path, int min) =>
-        InRange(path, (long)config.GetTimeSpan(path).TotalMilliseconds, min, 3_600_000);
+        InRange(path, (long)config.ReadDuration(path).TotalMilliseconds, min, 3_600_000);
 
     private static int InRange(string path, long value, int min, int max) =>
         value >= min && value <= max

@@ -1,4 +1,6 @@
 using KvStore.Core.Log;
+using KvStore.Engine;
+using KvStore.Engine.Seam;
 using KvStore.Node.Gateway;
 using KvStore.Node.Store;
 
@@ -6,18 +8,22 @@ namespace KvStore.Node;
 
 /// <summary>
 /// One node: a store that replicates with the other members of its actor system's cluster, and a gateway for clients.
-/// The caller creates the actor system, and so decides about engine, addresses and seeds.
+/// The caller creates the actor system or the runtime, and so decides about addresses and seeds.
 /// </summary>
-public sealed partial class StoreNode
+public sealed class StoreNode
 {
     private static readonly TimeSpan BindTimeout = TimeSpan.FromSeconds(10);
 
+    private readonly INodeRuntime _runtime;
     private readonly NodeSettings _settings;
     private readonly IActorRef _node;
     private readonly KnownMembers _members = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Creates the actors. The node serves when it has joined and loaded.</summary>
+    /// <summary>
+    /// Creates the actors in the caller's system. The node serves when it has joined and loaded. On Akka.NET it ends
+    /// with its membership, see <see cref="WasExcluded"/>.
+    /// </summary>
     /// <param name="system">With provider <c>cluster</c>.</param>
     /// <param name="settings">What the node is told.</param>
     /// <param name="identity">Fresh for each node, also for the second one of a process.</param>
@@ -25,26 +31,39 @@ public sealed partial class StoreNode
     /// <param name="disk">The data folder, which becomes the node's; null to keep all in memory.</param>
     public StoreNode(
         ActorSystem system, NodeSettings settings, NodeIdentity identity, TimeProvider time, IDisk? disk = null)
+        : this(ActorEngine.Use(system), settings, identity, time, disk)
     {
-        ArgumentNullException.ThrowIfNull(system);
+    }
+
+    /// <summary>Creates a node that keeps serving when it is downed, and rejoins by itself.</summary>
+    /// <param name="runtime">From <see cref="ActorEngine.StartAsync"/>.</param>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="identity">Fresh for each node, also for the second one of a process.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="disk">The data folder, which becomes the node's; null to keep all in memory.</param>
+    public StoreNode(
+        INodeRuntime runtime, NodeSettings settings, NodeIdentity identity, TimeProvider time, IDisk? disk = null)
+    {
+        ArgumentNullException.ThrowIfNull(runtime);
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(time);
         settings = settings with { Replica = settings.Replica with { Durable = disk is not null } };
-        System = system;
+        _runtime = runtime;
         _settings = settings;
-        var address = Cluster.Get(system).SelfAddress;
+        var address = Cluster.SelfAddress;
         var endpoints = new NodeEndpoints { Remoting = $"{address.Host}:{address.Port}" };
         Endpoints = endpoints;
         var (members, ended) = (_members, _ended);
-        StartRemoteAdministration(system);
-        StartQuarantineWatch(system);
-        _node = system.ActorOf(
-            Props.Create(() => new NodeActor(settings, identity, time, disk, endpoints, members, ended)),
+        _node = System.ActorOf(
+            Props.Create(() => new NodeActor(runtime, settings, identity, time, disk, endpoints, members, ended)),
             NodeActor.Name);
     }
 
-    /// <summary>The actor system it runs on.</summary>
-    public ActorSystem System { get; }
+    /// <summary>The actor system of its store and gateway.</summary>
+    public ActorSystem System => _runtime.System;
+
+    /// <summary>The cluster of its current membership.</summary>
+    public Cluster Cluster => _runtime.Membership.Cluster;
 
     /// <summary>Where it listens; complete when <see cref="StartAsync"/> has returned.</summary>
     public NodeEndpoints Endpoints { get; }
@@ -57,8 +76,8 @@ public sealed partial class StoreNode
 
     /// <summary>
     /// True when the system has ended, or is about to, though no operator told the node to stop or to leave: the
-    /// cluster has excluded it, on an engine whose systems end with their membership. Another node on the same data may
-    /// take its place.
+    /// cluster has excluded it, and it runs in its caller's system or could not start another membership. Another node
+    /// on the same data may take its place.
     /// </summary>
     public bool WasExcluded =>
         CoordinatedShutdown.Get(System).ShutdownReason is not (NodeActor.NodeFailed or CoordinatedShutdown.ClrExitReason or CoordinatedShutdown.ClusterLeavingReason)
@@ -94,13 +113,6 @@ public sealed partial class StoreNode
     /// next start.
     /// </summary>
     public void Apply(NodeSettings settings) => _node.Tell(new SettingsRead(settings), ActorRefs.NoSender);
-
-    // For builds that bring an administration host of their own (StoreNode.PetabridgeCmd.akka.cs); without one there is
-    // no call.
-    static partial void StartRemoteAdministration(ActorSystem system);
-
-    // For an engine that has to be asked whether others have excluded this node (StoreNode.Quarantine.akka.cs).
-    static partial void StartQuarantineWatch(ActorSystem system);
 
     /// <summary>
     /// Drains the gateway, leaves the cluster and ends the actor system. A node whose actors have stopped before

@@ -53,9 +53,12 @@ public sealed partial class SerializationTests : IAsyncLifetime
         HostConfiguration.Load(
             new NodeArguments(null, null, null, RemotingPort: 0, [], ["akka.loglevel=OFF"]), new Hashtable())));
 
-    // Without the engine's part of the store's configuration (hocon/engine.*.conf).
-    private ActorSystem StartStranger() =>
-        Start(ConfigurationFactory.ParseString("akka.loglevel = OFF, akka.remote.dot-netty.tcp.port = 0")
+    // Of the engine's part of the store's configuration (hocon/engine.*.conf) it has the transport only.
+    private ActorSystem StartStranger() => Start(ConfigurationFactory.ParseString("""
+        akka.loglevel = OFF
+        akka.remote.dot-netty.tcp.port = 0
+        akka.remote.dot-netty.tcp.transport-class = "KvStore.Engine.Transport.PeerTransport, KvStore.Engine"
+        """)
         .WithFallback(ConfigurationFactory.ParseString(NodeSettings.Reference)));
 
     // The two are no members of one cluster, and would not hear each other.

@@ -32,7 +32,7 @@ internal sealed class SpecNode : IAsyncDisposable
         var config = ConfigurationFactory.ParseString($$"""
             akka.cluster.downing-provider-class = ""
             {{overrides}}
-            {{LoopSettings.OfCluster}}
+            {{EngineSettings.OfCluster}}
             akka {
               loglevel = OFF
               stdout-loglevel = OFF

@@ -12,7 +12,7 @@ public sealed class FormerMembersTests
         a.Node.FormerMembers.ShouldBe([Of(b)]);
         b.Node.FormerMembers.ShouldBe([Of(a)]);
 
-        Cluster.Get(a.Node.System).Leave(Of(b));
+        a.Node.Cluster.Leave(Of(b));
         await b.Node.System.WhenTerminated.WaitAsync(NodeFixture.Patience);
         b.Node.WasExcluded.ShouldBeFalse();
         await a.UntilAsync(() => Task.FromResult(a.Node.FormerMembers.Count == 0));
@@ -26,5 +26,5 @@ public sealed class FormerMembersTests
         node.Node.WasExcluded.ShouldBeFalse();
     }
 
-    private static Address Of(NodeFixture node) => Cluster.Get(node.Node.System).SelfAddress;
+    private static Address Of(NodeFixture node) => node.Node.Cluster.SelfAddress;
 }

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using KvStore.Core;
 using KvStore.Core.Log;
+using KvStore.Engine;
 
 namespace KvStore.Node.Tests;
 
@@ -25,7 +26,7 @@ internal sealed class NodeFixture : IAsyncDisposable
             akka.remote.dot-netty.tcp.port = 0
             akka.loglevel = ERROR
             kv.durability = off
-            {{LoopSettings.OfNode}}
+            {{EngineSettings.OfNode}}
             {{overrides}}
             """).WithFallback(ConfigurationFactory.ParseString(NodeSettings.Reference));
 
@@ -35,19 +36,23 @@ internal sealed class NodeFixture : IAsyncDisposable
     /// <param name="disk">The data folder, which becomes the node's, and whose it is; the overrides name it
     /// too.</param>
     /// <param name="time">The clock.</param>
+    /// <param name="isInOneSystem">Whether it runs in one actor system, as when a program brings its own.</param>
     public static async Task<NodeFixture> StartAsync(
         string overrides = "",
         NodeFixture? join = null,
         (IDisk Disk, ReplicaId Replica)? disk = null,
-        TimeProvider? time = null)
+        TimeProvider? time = null,
+        bool isInOneSystem = false)
     {
         var config = Configuration(overrides);
-        var system = ActorSystem.Create("kvstore", config);
+        var runtime = isInOneSystem
+            ? ActorEngine.Use(ActorSystem.Create("kvstore", config))
+            : await ActorEngine.StartAsync("kvstore", config);
         var incarnation = new IncarnationId(join is null ? 0x1234UL : join._incarnation.Value + 1);
         var identity = new NodeIdentity(incarnation, 0x5678, disk?.Replica ?? ReplicaId.None);
-        var node = new StoreNode(system, NodeSettings.From(config), identity, time ?? TimeProvider.System, disk?.Disk);
+        var node = new StoreNode(runtime, NodeSettings.From(config), identity, time ?? TimeProvider.System, disk?.Disk);
         await node.StartAsync().WaitAsync(Patience);
-        Cluster.Get(system).Join(Cluster.Get(join?.Node.System ?? system).SelfAddress);
+        node.Cluster.Join((join?.Node ?? node).Cluster.SelfAddress);
         var fixture = new NodeFixture(node, incarnation, disk?.Disk);
         await fixture.UntilAsync(async () => (await fixture.TalkAsync("PING\n")) == "PONG\n");
         return fixture;

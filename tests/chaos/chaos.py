@@ -18,7 +18,7 @@ from network import Network, is_permitted
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 HOST = os.path.join(ROOT, "src/KvStore.Host/bin/Release/net10.0/KvStore.Host")
-CHECK = ["dotnet", os.path.join(ROOT, "src/KvStore.Simulator/bin/Release/net10.0/kv-sim.dll"), "check"]
+CHECK = ["dotnet", os.path.join(ROOT, "sim/KvStore.Simulator/bin/Release/net10.0/kv-sim.dll"), "check"]
 
 # Sets the clock of one process, and not the machine's.
 FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")

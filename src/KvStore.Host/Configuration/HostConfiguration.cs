@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Text.RegularExpressions;
+using KvStore.Engine;
 using KvStore.Hocon;
 using KvStore.Node;
 
@@ -18,15 +19,14 @@ internal static partial class HostConfiguration
     {
         var reference = HoconDocument.Parse(NodeSettings.Reference, "reference.conf");
         var chosen = Choose(arguments, environment);
-        var engine = EngineDefaults(chosen);
         HoconUnknownKeys.ThrowIfAny(chosen, reference, "kv");
-        if (Engine.Reference.Keys.Count > 0)
-            HoconUnknownKeys.ThrowIfAny(chosen, Engine.Reference.WithFallback(engine), "akka");
+        var translated = ActorEngine.Translate(chosen);
         CheckTypes(chosen);
-        TlsCheck.ThrowIfWrong(chosen, Engine.HonoursTls, Engine.Title);
+        var transport = ActorEngine.Transport(chosen);
+        TlsCheck.ThrowIfWrong(chosen, transport.HonoursTls, transport.Title);
         var secret = PeerPort.Settle(
-            chosen, HoconOverrides.FromArguments(arguments.Set), Engine.SecretSetting, Engine.Title);
-        return chosen.WithFallback(engine).WithFallback(reference).Render() + secret;
+            chosen, HoconOverrides.FromArguments(arguments.Set), transport.SecretSetting, transport.Title);
+        return translated.WithFallback(ActorEngine.Defaults(chosen)).WithFallback(reference).Render() + secret;
     }
 
     /// <summary>
@@ -36,7 +36,7 @@ internal static partial class HostConfiguration
     {
         var chosen = Choose(arguments, environment);
         return chosen
-            .WithFallback(EngineDefaults(chosen))
+            .WithFallback(ActorEngine.Defaults(chosen))
             .WithFallback(HoconDocument.Parse(NodeSettings.Reference, "reference.conf"));
     }
 
@@ -155,15 +155,6 @@ internal static partial class HostConfiguration
         if (chosen.GetString(path, null) is { } strategy && !known.Contains(strategy))
             throw new HoconException(
                 chosen.Find(path)!.Position, $"{path}: '{strategy}' is not one of {string.Join(", ", known[..4])}");
-    }
-
-    private static HoconObject EngineDefaults(HoconObject chosen)
-    {
-        const string name = $"engine.{Engine.Name}.conf";
-        using var stream = typeof(HostConfiguration).Assembly.GetManifestResourceStream(name)!;
-        using var reader = new StreamReader(stream);
-        var hasLoop = chosen.GetString("kv.gateway.transport", null) != "sockets";
-        return HoconDocument.Parse(reader.ReadToEnd() + (hasLoop ? "" : Engine.WithoutLoop), name);
     }
 
     private static IEnumerable<KeyValuePair<string, string>> Variables(IDictionary environment)

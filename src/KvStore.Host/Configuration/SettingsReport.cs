@@ -33,7 +33,7 @@ internal static class SettingsReport
         // All that a start reads, before anything is shown.
         var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, environment));
         _ = NodeSettings.From(config);
-        _ = (WebSettings.From(config), MetricsExport.Collector(config), JsonLog.IsWanted(config));
+        _ = (WebSettings.From(config), MetricsExport.Collector(config), LogFormat.IsJson(config));
         var settings = new List<(string Path, string Value, string Origin)>();
         Add(settings, HostConfiguration.Effective(arguments, environment), "");
         var width = settings.Max(static s => Math.Min(s.Path.Length + s.Value.Length, 60)) + 3;

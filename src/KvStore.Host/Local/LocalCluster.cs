@@ -7,7 +7,7 @@ namespace KvStore.Host.Local;
 /// <c>local</c>: a cluster of node processes on this machine, for trying things out. Real processes over real sockets,
 /// so that one can be killed and started again.
 /// </summary>
-internal static partial class LocalCluster
+internal static class LocalCluster
 {
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
 
@@ -83,8 +83,7 @@ internal static partial class LocalCluster
         for (var i = 0; i < arguments.Nodes; i++)
         {
             var name = $"n{i + 1}";
-            var set = common;
-            AddRemoteAdministration(i, portsAreFixed, ref set);
+            var set = PbmPorts.AddTo(common, i, portsAreFixed);
             nodes.Add(ChildNode.Start(
                 new NodeArguments(
                     ConfigFile: null,
@@ -124,18 +123,12 @@ internal static partial class LocalCluster
             Console.Out.WriteLine($"{node.Name,-6}{node.Pid,-9}{node.Gateway,-18}{node.Remoting,-18}{page}");
         }
         Console.Out.WriteLine();
-        PrintRemoteAdministration(nodes);
+        PbmPorts.Print(nodes);
         Console.Out.WriteLine("Ctrl-C stops them all.");
         Console.Out.WriteLine(
             $"Try:  printf 'SET name john\\nGET name\\nQUIT\\n' | nc localhost {nodes[0].Gateway.Port}");
         Console.Out.WriteLine($"      redis-cli -p {nodes[^1].Gateway.Port} GET name");
     }
-
-    // For builds whose nodes have an administration of their own (LocalCluster.PetabridgeCmd.akka.cs); without one
-    // there are no calls.
-    static partial void AddRemoteAdministration(int index, bool portsAreFixed, ref IReadOnlyList<string> set);
-
-    static partial void PrintRemoteAdministration(IReadOnlyList<ChildNode> nodes);
 
     private static async Task StopAsync(IReadOnlyList<ChildNode> nodes)
     {

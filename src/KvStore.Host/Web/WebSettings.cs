@@ -12,9 +12,9 @@ internal sealed record WebSettings(IPEndPoint EndPoint, IReadOnlyList<string> Ho
     /// <exception cref="NodeSettingsException">A value is out of its range; the message names the setting.</exception>
     public static WebSettings? From(Config config)
     {
-        if (!config.GetBoolean("kv.web.enabled"))
+        if (!config.ReadSwitch("kv.web.enabled"))
             return null;
-        var port = config.GetInt("kv.web.port");
+        var port = config.ReadNumber("kv.web.port");
         if (port is < 0 or > ushort.MaxValue)
             throw new NodeSettingsException($"kv.web.port is {port}; it may be 0 to {ushort.MaxValue}.");
         var host = config.GetString("kv.web.host");

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using KvStore.Commands.Views;
+using KvStore.Engine;
 using KvStore.Loop;
 using KvStore.Node.Polling;
 using KvStore.Node.Store;
@@ -160,7 +161,7 @@ internal sealed class GatewayServer
             _settings.Spins,
             error => _log.Error(error, "the connection of a client failed on the gateway's loop"))
         {
-            FirstLoop = EngineLoop.Of(_store),
+            FirstLoop = ActorEngine.LoopOf(_store),
             Linger = _settings.WriteTimeout,
             IsEncrypted = endPoint => _settings.Tls is { Port: null } || ReferenceEquals(endPoint, _encryptedAt),
         };

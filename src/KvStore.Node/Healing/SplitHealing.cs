@@ -2,6 +2,7 @@ using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Engine.Seam;
 
 namespace KvStore.Node.Healing;
 
@@ -11,7 +12,7 @@ namespace KvStore.Node.Healing;
 /// turn only.
 /// </summary>
 internal sealed class SplitHealing(
-    Cluster cluster,
+    Func<Cluster> current,
     IReadOnlyList<Address> seeds,
     IOutsideLine line,
     Replica replica,
@@ -87,7 +88,7 @@ internal sealed class SplitHealing(
     {
         if (!line.IsOpen)
             return AdministrationAnswer.Refused(
-                "this actor engine can't: start the nodes of the lesser cluster again, and they join the other");
+                "heal needs kv.cluster.transport = kvstore; restart the nodes of the smaller cluster instead");
         var mine = Picture();
         if (mine.Members.Count == 0)
             return AdministrationAnswer.Refused("this node is in no cluster, and asks to be let in by itself");
@@ -135,7 +136,7 @@ internal sealed class SplitHealing(
 
     private ClusterPicture Picture()
     {
-        var state = cluster.State;
+        var state = current().State;
         PicturedMember[] members = [.. state.Members
             .Select(static m => new PicturedMember(m.Address.ToString(), m.UniqueAddress.Uid))
             .OrderBy(static m => m.Address, StringComparer.Ordinal).ThenBy(static m => m.Uid)];
@@ -175,7 +176,7 @@ internal sealed class SplitHealing(
 
     private void OnMove(Move move, Address from)
     {
-        var self = cluster.SelfUniqueAddress;
+        var self = current().SelfUniqueAddress;
         if (!move.Who.Contains(new PicturedMember(self.Address.ToString(), self.Uid)))
             return;
         var to = AddressesOf(move.To);
@@ -208,7 +209,7 @@ internal sealed class SplitHealing(
     private void Send(ClusterPicture lesser, ClusterPicture greater)
     {
         string[] to = [.. greater.Members.Select(static m => m.Address)];
-        var self = cluster.SelfAddress.ToString();
+        var self = current().SelfAddress.ToString();
         foreach (var address in AddressesOf(lesser.Members.Select(static m => m.Address).Where(address => address != self)))
             Tell(address, new Move(lesser.Members, to));
         if (!lesser.Members.Any(m => m.Address == self))
@@ -229,7 +230,7 @@ internal sealed class SplitHealing(
     // What is no address of this system comes from somewhere else.
     private List<Address> AddressesOf(IEnumerable<string> texts)
     {
-        var self = cluster.SelfAddress;
+        var self = current().SelfAddress;
         var addresses = new List<Address>();
         foreach (var text in texts)
         {

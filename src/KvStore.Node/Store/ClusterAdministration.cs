@@ -1,6 +1,5 @@
 using KvStore.Commands.Views;
 using KvStore.Node.Healing;
-using KvStore.Node.Store.Reporting;
 
 namespace KvStore.Node.Store;
 
@@ -9,22 +8,23 @@ namespace KvStore.Node.Store;
 /// out in its own time. It knows every member, also one that is still joining, of which the store knows nothing yet.
 /// Used on the store's turn.
 /// </summary>
-/// <param name="cluster">The engine's.</param>
+/// <param name="current">Returns the cluster of the current membership.</param>
 /// <param name="events">What has happened to members.</param>
 /// <param name="healing">Knows of other clusters.</param>
 /// <param name="nameOf">The name of a member's node; empty where it is not known.</param>
 internal sealed class ClusterAdministration(
-    Cluster cluster, ClusterEventLog events, SplitHealing healing, Func<Member, string> nameOf) : IClusterAdministration
+    Func<Cluster> current, ClusterEventLog events, SplitHealing healing, Func<Member, string> nameOf)
+    : IClusterAdministration
 {
-    public ClusterMember Self => View(cluster.SelfMember, cluster.State);
+    public ClusterMember Self => View(current().SelfMember, current().State);
 
-    public string Leader => cluster.State.Leader?.ToString() ?? "";
+    public string Leader => current().State.Leader?.ToString() ?? "";
 
     public IReadOnlyList<ClusterMember> Members
     {
         get
         {
-            var state = cluster.State;
+            var state = current().State;
             return [
                 .. state.Members.Select(member => View(member, state))
                     .OrderBy(static m => m.Address, StringComparer.Ordinal),
@@ -51,17 +51,17 @@ internal sealed class ClusterAdministration(
 
     public IReadOnlyList<ClusterChange> EventsSince(long since) => events.Since(since);
 
-    public string? Leave(string node) => With(node, cluster.Leave);
+    public string? Leave(string node) => With(node, current().Leave);
 
-    public string? Down(string node) => With(node, cluster.Down);
+    public string? Down(string node) => With(node, current().Down);
 
     public string? Join(string address)
     {
-        if (cluster.IsTerminated)
+        if (current().IsTerminated)
             return "this node has left its cluster; start it again to join one";
-        if (cluster.SelfMember.Status != MemberStatus.Removed)
-            return $"this node is a member already ({Name(cluster.SelfMember.Status)}), and a node joins once; one that is to wait for JOIN starts without seeds and with kv.cluster.start-alone = false";
-        var self = cluster.SelfAddress;
+        if (current().SelfMember.Status != MemberStatus.Removed)
+            return $"this node is a member already ({Name(current().SelfMember.Status)}), and a node joins once; one that is to wait for JOIN starts without seeds and with kv.cluster.start-alone = false";
+        var self = current().SelfAddress;
         var whole = address.Contains("://", StringComparison.Ordinal)
             ? address
             : $"{self.Protocol}://{self.System}@{address}";
@@ -72,7 +72,7 @@ internal sealed class ClusterAdministration(
             return $"'{address}' is no address; it looks like 127.0.0.1:4053 or {self.Protocol}://{self.System}@127.0.0.1:4053";
         if (target.Protocol != self.Protocol || target.System != self.System)
             return $"'{address}' is of another system than this node, which is {self}";
-        cluster.Join(target);
+        current().Join(target);
         return null;
     }
 
@@ -87,11 +87,11 @@ internal sealed class ClusterAdministration(
         [.. member.Roles.Order(StringComparer.Ordinal)],
         Name(member.Status),
         !state.Unreachable.Contains(member),
-        EngineInfo.AppVersion(member));
+        member.AppVersion.Version);
 
     private string? With(string node, Action<Address> request)
     {
-        var members = cluster.State.Members;
+        var members = current().State.Members;
         var found = members.Where(member => HasAddress(member, node)).ToList();
         if (found.Count == 0)
             found = [.. members.Where(member => node.Length > 0 && nameOf(member) == node)];

@@ -4,12 +4,12 @@ namespace KvStore.Node.Store;
 /// Tells the operator which nodes a node waits for that finds no cluster. Only the first seed may found one, and a node
 /// that is started without it would wait for ever, and say nothing.
 /// </summary>
-/// <param name="cluster">The engine's.</param>
+/// <param name="current">Returns the cluster of the current membership.</param>
 /// <param name="seeds">The nodes that it asks.</param>
 /// <param name="endpoints">Where it can be told what to do.</param>
 /// <param name="log">The node's.</param>
 internal sealed class ClusterSearch(
-    Cluster cluster, IReadOnlyList<Address> seeds, NodeEndpoints endpoints, ILoggingAdapter log)
+    Func<Cluster> current, IReadOnlyList<Address> seeds, NodeEndpoints endpoints, ILoggingAdapter log)
 {
     /// <summary>Machines that are started together find each other in less.</summary>
     private const long PatienceMs = 10_000;
@@ -18,16 +18,16 @@ internal sealed class ClusterSearch(
     private const long RepeatMs = 60_000;
 
     private long _nextMs = PatienceMs;
-    private bool _hasFound = seeds.Count == 0 || seeds[0].Equals(cluster.SelfAddress);
+    private bool _hasFound = seeds.Count == 0 || seeds[0].Equals(current().SelfAddress);
 
     /// <summary>Time has passed since the start.</summary>
     public void Tick(long elapsedMs)
     {
-        _hasFound |= cluster.SelfMember.Status != MemberStatus.Removed;
+        _hasFound |= current().SelfMember.Status != MemberStatus.Removed;
         if (_hasFound || elapsedMs < _nextMs)
             return;
         _nextMs = elapsedMs + RepeatMs;
-        var self = cluster.SelfAddress;
+        var self = current().SelfAddress;
         log.Warning(
             "in no cluster after {0} s: no seed node has let this one in, and only the first of them, {1}:{2}, founds "
             + "a cluster. Start that node. Or, if it can't be started and no other node runs, have this one found the "

@@ -2,6 +2,8 @@ using System.Reflection;
 using KvStore.Commands.Access;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
+using KvStore.Engine;
+using KvStore.Engine.Seam;
 using KvStore.Loop;
 using KvStore.Node.Store.Log;
 using KvStore.Node.Store.Reporting;
@@ -19,7 +21,7 @@ internal sealed class NodeInfo(
     PeerDirectory peers,
     OperatorLog operatorLog,
     ClusterAdministration cluster,
-    ActorSystem system,
+    INodeRuntime runtime,
     IStoreLog log,
     ReplyGate gate) : IServerInfo
 {
@@ -88,7 +90,7 @@ internal sealed class NodeInfo(
         switch (section)
         {
             case "server":
-                info.Field("actor_engine", EngineInfo.Name);
+                info.Field("actor_engine", ActorEngine.Name);
                 break;
             case "memory":
                 AppendSystemMemory(info);
@@ -112,7 +114,7 @@ internal sealed class NodeInfo(
                 break;
             case "cluster":
                 cluster.AppendInfo(info);
-                EngineInfo.Append(system, info);
+                RemotingInfo.Append(runtime.Statistics, info);
                 break;
         }
     }

@@ -2,6 +2,8 @@ using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Node.Replication;
+using KvStore.Protocol.Peer;
 
 namespace KvStore.Node.Store;
 
@@ -9,7 +11,7 @@ namespace KvStore.Node.Store;
 /// Who is who: cluster members by address, and the store of each by the incarnation id that the replica knows it by.
 /// Used on the store's turn only.
 /// </summary>
-internal sealed class PeerDirectory(UniqueAddress self, ActorSystem system, string storePath)
+internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link)
 {
     private readonly Dictionary<UniqueAddress, Entry> _members = [];
     private UniqueAddress _self = self;
@@ -38,6 +40,13 @@ internal sealed class PeerDirectory(UniqueAddress self, ActorSystem system, stri
     /// <summary>This node has joined again.</summary>
     public void BecomeAnew(Member member) => _self = member.UniqueAddress;
 
+    /// <summary>Forgets everyone: the references of a membership that has ended lead nowhere.</summary>
+    public void Clear()
+    {
+        _members.Clear();
+        _stores.Clear();
+    }
+
     public bool IsReachable(Member member) =>
         _members.TryGetValue(member.UniqueAddress, out var entry) && entry.IsReachable;
 
@@ -45,7 +54,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ActorSystem system, stri
     {
         var isReachable = !_members.TryGetValue(member.UniqueAddress, out var entry) || entry.IsReachable;
         _members[member.UniqueAddress] =
-            new Entry(member, system.ActorSelection(member.Address + storePath), isReachable);
+            new Entry(member, link.StoreAt(member.Address), isReachable);
     }
 
     public void Update(Member member)
@@ -70,22 +79,22 @@ internal sealed class PeerDirectory(UniqueAddress self, ActorSystem system, stri
     }
 
     /// <summary>Sends to one store. One that is not known yet is not sent to: the replica asks again.</summary>
-    public void Send(IncarnationId replica, PeerMessage message, IActorRef from)
+    public void Send(IncarnationId replica, PeerMessage message)
     {
         if (_stores.TryGetValue(replica, out var store))
-            store.Tell(message, from);
+            link.Send(store, message, PeerCodec.SizeOf(message));
     }
 
     /// <summary>
     /// Sends to the store at every other member's address, known or not: once, where a killed process is still a member
     /// beside the one that listens there now.
     /// </summary>
-    public void Broadcast(PeerMessage message, IActorRef from)
+    public void Broadcast(PeerMessage message)
     {
         foreach (var entry in _members.Values.DistinctBy(static e => e.Member.Address))
         {
             if (!entry.Member.Address.Equals(_self.Address))
-                entry.Store.Tell(message, from);
+                link.Send(entry.Store, message, PeerCodec.SizeOf(message));
         }
     }
 

@@ -2,9 +2,9 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
+using KvStore.Engine;
 using KvStore.Node.Healing;
 using KvStore.Node.Observation;
-using KvStore.Node.Store.Reporting;
 
 namespace KvStore.Node.Store;
 
@@ -31,7 +31,7 @@ internal sealed class StatusReporter(
             Timestamp = views.Time.GetTimestamp(),
             Name = views.Server.NodeName,
             Version = views.Server.Version,
-            Engine = EngineInfo.Name,
+            Engine = ActorEngine.Name,
             StartedAtMs = views.Server.StartedAtMs,
             Membership = views.Cluster.Self.Status,
             IsLoading = views.Server.Loading,

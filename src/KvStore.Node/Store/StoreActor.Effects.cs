@@ -1,6 +1,7 @@
 using KvStore.Core.Replication.Context;
+using KvStore.Engine;
 using KvStore.Loop;
-using KvStore.Node.Polling;
+using KvStore.Protocol.Peer;
 
 namespace KvStore.Node.Store;
 
@@ -25,7 +26,7 @@ public sealed partial class StoreActor
         }
         // Peers work while this node syncs and answers.
         if (outbox.Items.Count > 0)
-            EngineLoop.SendDeferred();
+            ActorEngine.SendDeferred();
         outbox.Clear();
         Settle(isWritten, isEndOfRound);
         WakeForBallots();
@@ -84,13 +85,13 @@ public sealed partial class StoreActor
         switch (effect.Kind)
         {
             case EffectKind.Publish:
-                _mediator.Tell(new Publish(MutationsTopic, effect.Message), _self);
+                _link.Publish(MutationsTopic, effect.Message, PeerCodec.SizeOf(effect.Message));
                 break;
             case EffectKind.Send:
-                _peers.Send(effect.Replica, effect.Message, _self);
+                _peers.Send(effect.Replica, effect.Message);
                 break;
             default:
-                _peers.Broadcast(effect.Message, _self);
+                _peers.Broadcast(effect.Message);
                 break;
         }
     }

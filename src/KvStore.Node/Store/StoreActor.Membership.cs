@@ -1,8 +1,32 @@
+using KvStore.Engine.Seam;
+
 namespace KvStore.Node.Store;
 
 /// <content>What the cluster says of its members.</content>
 public sealed partial class StoreActor
 {
+    private void SubscribeToCluster()
+    {
+        _link.Subscribe(MutationsTopic);
+        _messages.Start();
+        _link.Cluster.Subscribe(
+            _self,
+            ClusterEvent.InitialStateAsEvents,
+            typeof(ClusterEvent.IMemberEvent),
+            typeof(ClusterEvent.IReachabilityEvent));
+    }
+
+    private void OnNewMembership(ClusterMembership membership)
+    {
+        // A membership that ends in order has reported all members as removed already.
+        foreach (var member in _peers.Members)
+            _replica.MemberRemoved(PeerDirectory.Key(member.UniqueAddress));
+        _peers.Clear();
+        _link.SwitchTo(membership);
+        SubscribeToCluster();
+        Context.System.ActorSelection($"/user/{NodeActor.Name}").Tell(membership, _self);
+    }
+
     private void OnMembership(ClusterEvent.IClusterDomainEvent change)
     {
         switch (change)
@@ -35,7 +59,7 @@ public sealed partial class StoreActor
         {
             case ClusterEvent.MemberUp:
                 _operatorLog.Up(change.Member);
-                if (_peers.IsSelfAnew(change.Member, Cluster.Get(Context.System).SelfUniqueAddress))
+                if (_peers.IsSelfAnew(change.Member, _link.Cluster.SelfUniqueAddress))
                 {
                     _peers.BecomeAnew(change.Member);
                     _replica.Rename(key);

@@ -8,8 +8,10 @@ using KvStore.Commands.Views;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Engine.Seam;
 using KvStore.Node.Healing;
 using KvStore.Node.Polling;
+using KvStore.Node.Replication;
 using KvStore.Node.Store.Log;
 using KvStore.Node.Store.PubSub;
 using KvStore.Node.Store.Reporting;
@@ -51,7 +53,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
     private readonly ClientRegistry _clients;
     private readonly ReplyGate _gate = new();
     private readonly ClusterEventLog _events = new();
-    private readonly IActorRef _mediator;
+    private readonly ClusterLink _link;
     private readonly IActorRef _self;
     private readonly Reminder _flush;
     private readonly Reminder _nextSlice;
@@ -67,6 +69,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
 
     /// <summary>Creates the store of one node.</summary>
     public StoreActor(
+        INodeRuntime runtime,
         NodeSettings settings,
         NodeIdentity identity,
         TimeProvider time,
@@ -74,35 +77,35 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
         ClientRegistry clients,
         NodeEndpoints endpoints)
     {
+        ArgumentNullException.ThrowIfNull(runtime);
         ArgumentNullException.ThrowIfNull(settings);
-        var cluster = Cluster.Get(Context.System);
         _time = time;
         _endpoints = endpoints;
         _clients = clients;
         _self = Self;
         _flush = new Reminder(_self, Flush.Instance);
         _nextSlice = new Reminder(_self, NextSlice.Instance);
-        _mediator = DistributedPubSub.Get(Context.System).Mediator;
-        _peers = new PeerDirectory(cluster.SelfUniqueAddress, Context.System, Self.Path.ToStringWithoutAddress());
+        _link = new ClusterLink(runtime, _self);
+        _peers = new PeerDirectory(_link.Cluster.SelfUniqueAddress, _link);
         var limits = settings.Limits;
         var bounds = settings.Replica with { LongestBytes = (limits.MaxKeyBytes, limits.MaxValueBytes) };
-        var self = PeerDirectory.Key(cluster.SelfUniqueAddress);
+        var self = PeerDirectory.Key(_link.Cluster.SelfUniqueAddress);
         _replica = new Replica(bounds, identity.Incarnation, identity.HashSeed, self, identity.ReplicaId);
         _replica.Advance(NowMs());
         _operatorLog = new OperatorLog(Context.GetLogger(), _replica, time);
         _log = StoreDisk.Open(
             disk, settings.Durability, _replica, _operatorLog, time, _self, share => endpoints.Recovered = share);
-        _outside = new OutsideLine(cluster);
+        _outside = runtime.Outside;
         _startedAt = time.GetTimestamp();
         var seeds = ClusterAdministration.Seeds(Context.System);
-        _healing = new SplitHealing(cluster, seeds, _outside, _replica, endpoints, Context.GetLogger());
-        _search = new ClusterSearch(cluster, seeds, endpoints, Context.GetLogger());
-        var administration = new ClusterAdministration(cluster, _events, _healing, NameOf);
+        _healing = new SplitHealing(() => _link.Cluster, seeds, _outside, _replica, endpoints, Context.GetLogger());
+        _search = new ClusterSearch(() => _link.Cluster, seeds, endpoints, Context.GetLogger());
+        var administration = new ClusterAdministration(() => _link.Cluster, _events, _healing, NameOf);
         _nodeInfo = new NodeInfo(
-            settings, identity, time, clients, endpoints, _replica, _peers, _operatorLog, administration, Context.System,
+            settings, identity, time, clients, endpoints, _replica, _peers, _operatorLog, administration, runtime,
             _log, _gate);
         _departure = new Departure(_replica);
-        _messages = new MessageRelay(_self, _mediator, _operatorLog, settings.Replica.MessageBytes)
+        _messages = new MessageRelay(_self, _link, _operatorLog, settings.Replica.MessageBytes)
         {
             HasOthers = () => _peers.HasOthers,
             Retry = _gate.RetrySuspended,
@@ -145,13 +148,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        _mediator.Tell(new Subscribe(MutationsTopic, _self));
-        _messages.Start();
-        Cluster.Get(Context.System).Subscribe(
-            _self,
-            ClusterEvent.InitialStateAsEvents,
-            typeof(ClusterEvent.IMemberEvent),
-            typeof(ClusterEvent.IReachabilityEvent));
+        SubscribeToCluster();
         _outside.Listen(_self);
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval);
         _log.Start(Timers);
@@ -160,7 +157,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        Cluster.Get(Context.System).Unsubscribe(_self);
+        _link.Cluster.Unsubscribe(_self);
         _log.Stop(isInOrder: !_isInTurn);
         // Where the node fails, no drain of the gateway has gone before: a client that waits gets an error now.
         _gate.AbandonAll(Ended);
@@ -210,6 +207,9 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
                 break;
             case ClusterEvent.IClusterDomainEvent change:
                 OnMembership(change);
+                break;
+            case ClusterMembership membership:
+                OnNewMembership(membership);
                 break;
             case ClientGone gone:
                 _executor.End(gone.Session);

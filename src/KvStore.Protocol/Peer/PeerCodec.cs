@@ -46,6 +46,9 @@ public static class PeerCodec
         return to.ToArray();
     }
 
+    /// <summary>About how many bytes a message has when it is encoded.</summary>
+    public static int SizeOf(PeerMessage message) => Formats.Of(message).SizeOf(message);
+
     /// <summary>Decodes a message, and checks every record in it.</summary>
     /// <param name="bytes">The message; records point into it, so it must not be changed afterwards.</param>
     /// <param name="manifest">Its letter.</param>

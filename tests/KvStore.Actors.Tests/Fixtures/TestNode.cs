@@ -91,7 +91,7 @@ internal sealed class TestNode : IAsyncDisposable
 internal sealed class Inbox
 {
     private readonly Channel<(object Message, IActorRef Sender)> _received =
-        Channel.CreateUnbounded<(object, IActorRef)>();
+        System.Threading.Channels.Channel.CreateUnbounded<(object, IActorRef)>();
 
     internal Inbox(ActorSystem system, string? name)
     {

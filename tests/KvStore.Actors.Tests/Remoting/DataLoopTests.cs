@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using KvStore.Actors.Remoting;
 using KvStore.Loop;
 
 namespace KvStore.Actors.Tests.Remoting;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
-using Channel = KvStore.Actors.Remoting.Channel;
+using Channel = KvStore.Engine.Wire.Channel;
 using KvStore.Actors.Remoting;
 
 namespace KvStore.Actors.Tests.Remoting;

@@ -30,7 +30,7 @@ public abstract class Network(string hocon) : TestKit(ConfigurationFactory.Parse
     /// The settings of a node. Intervals are a tenth of the usual ones, so that no test waits for the defaults.
     /// </summary>
     protected static string Hocon(string provider, int port = 0, string more = "") => Spec.Patience + Serializers + $$"""
-        {{LoopSettings.OfCluster}}
+        {{EngineSettings.OfCluster}}
         akka.loglevel = OFF
         akka.actor.provider = {{provider}}
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} }

@@ -6,6 +6,11 @@ namespace KvStore.EndToEnd.Tests.Solution;
 /// <summary>The arrows of the architecture point inward, and nothing but this test keeps them so.</summary>
 public sealed class LayerTests
 {
+    private static readonly string[] Roots = ["src", "sim"];
+
+    private static readonly string[] BelowTheNode =
+        ["KvStore.Commands", "KvStore.Core", "KvStore.Hocon", "KvStore.Loop", "KvStore.Protocol", "KvStore.Scripting"];
+
     private static readonly Dictionary<string, string[]> AllowedReferences = new(StringComparer.Ordinal)
     {
         ["KvStore.Client"] = [],
@@ -20,21 +25,25 @@ public sealed class LayerTests
         ["KvStore.Actors.Remoting"] = ["KvStore.Actors"],
         ["KvStore.Actors.Cluster"] = ["KvStore.Actors.Remoting"],
         ["KvStore.Actors.TestKit"] = ["KvStore.Actors"],
-        ["KvStore.Node"] =
-        [
-            "KvStore.Actors.Cluster", "KvStore.Commands", "KvStore.Core", "KvStore.Loop", "KvStore.Protocol",
-            "KvStore.Scripting",
-        ],
-        ["KvStore.Host"] = ["KvStore.Actors.Cluster", "KvStore.Node", "KvStore.Hocon"],
-        ["KvStore.Simulator"] = ["KvStore.Actors.Cluster", "KvStore.Client", "KvStore.Core.TestKit", "KvStore.Node"],
+        ["KvStore.Engine"] = ["KvStore.Hocon", "KvStore.Loop"],
+        ["KvStore.Engine.Embedded"] = ["KvStore.Actors.Cluster"],
+        ["KvStore.Node"] = ["KvStore.Engine", .. BelowTheNode],
+        ["KvStore.Node.Simulated"] = ["KvStore.Engine.Embedded", .. BelowTheNode],
+        ["KvStore.Host"] = ["KvStore.Engine", "KvStore.Node", "KvStore.Hocon"],
+        ["KvStore.Simulator"] =
+            ["KvStore.Engine.Embedded", "KvStore.Client", "KvStore.Core.TestKit", "KvStore.Node.Simulated"],
         ["KvStore.Cli"] = ["KvStore.Client", "KvStore.Commands", "KvStore.Protocol"],
     };
 
     public static TheoryData<string> Projects()
     {
         var data = new TheoryData<string>();
-        foreach (var file in Directory.EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.csproj", SearchOption.AllDirectories))
-            data.Add(Path.GetFileNameWithoutExtension(file));
+        var roots = Roots.Select(static root => Path.Combine(Repository.Root, root));
+        foreach (var folder in roots.SelectMany(Directory.GetDirectories))
+        {
+            if (Directory.GetFiles(folder, "*.csproj") is [var file])
+                data.Add(Path.GetFileNameWithoutExtension(file));
+        }
         return data;
     }
 
@@ -57,8 +66,6 @@ public sealed class LayerTests
     [InlineData("KvStore.Actors.Cluster")]
     public void An_inner_layer_depends_on_no_package_and_no_framework_but_the_base_one(string project)
     {
-        if (!File.Exists(ProjectFile(project)))
-            return;
         var root = XDocument.Load(ProjectFile(project)).Root!;
         root.Descendants("PackageReference").ShouldBeEmpty();
         root.Descendants("FrameworkReference").ShouldBeEmpty();
@@ -80,8 +87,7 @@ public sealed class LayerTests
             let path = Path.Combine(Repository.Root, folder)
             where Directory.Exists(path)
             from file in Repository.SourceFiles(path)
-            where !file.EndsWith(".embedded.cs", StringComparison.Ordinal)
-                && !file.EndsWith(".akka.cs", StringComparison.Ordinal)
+            where Path.GetFileName(Path.GetDirectoryName(file)) is not ("Akka" or "Embedded")
             from line in File.ReadLines(file)
             where line.StartsWith("#if", StringComparison.Ordinal)
                 || line.Contains("using KvStore.Actors", StringComparison.Ordinal)
@@ -137,7 +143,7 @@ public sealed class LayerTests
     /// </summary>
     private static Dictionary<string, HashSet<string>> FolderUses(string project)
     {
-        var root = Path.Combine(Repository.Root, "src", project);
+        var root = Path.GetDirectoryName(ProjectFile(project))!;
         var pattern = $@"^using (?:static )?{Regex.Escape(project)}\.(\w+)";
         var uses = new Dictionary<string, HashSet<string>>(StringComparer.Ordinal);
         foreach (var file in Repository.SourceFiles(root))
@@ -156,15 +162,21 @@ public sealed class LayerTests
     }
 
     private static string ProjectFile(string project) =>
-        Path.Combine(Repository.Root, "src", project, project + ".csproj");
+        Roots.Select(root => Path.Combine(Repository.Root, root, project, project + ".csproj")).Single(File.Exists);
 
     private static IEnumerable<string> References(string project)
     {
-        var root = XDocument.Load(ProjectFile(project)).Root!;
+        var file = ProjectFile(project);
+        var root = XDocument.Load(file).Root!;
+        var imports = root.Descendants("Import")
+            .Select(import => Path.GetFullPath((string)import.Attribute("Project")!, Path.GetDirectoryName(file)!))
+            .Select(static path => XDocument.Load(path).Root!);
         // One without its assembly only has the other project built as well.
-        foreach (var reference in root.Descendants("ProjectReference").Where(static r => (string?)r.Attribute("ReferenceOutputAssembly") != "false"))
+        var references = imports.Append(root).Descendants("ProjectReference")
+            .Where(static r => (string?)r.Attribute("ReferenceOutputAssembly") != "false");
+        foreach (var reference in references)
             yield return Path.GetFileNameWithoutExtension((string)reference.Attribute("Include")!);
-        if (root.Descendants("UsesActors").Any(e => e.Value == "true"))
-            yield return "KvStore.Actors.Cluster";
+        if (root.Descendants("UsesActors").SingleOrDefault() is { } engine)
+            yield return engine.Value == "Embedded" ? "KvStore.Engine.Embedded" : "KvStore.Engine";
     }
 }

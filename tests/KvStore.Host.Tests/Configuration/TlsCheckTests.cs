@@ -1,3 +1,4 @@
+using KvStore.Engine.Seam;
 using KvStore.Hocon;
 using KvStore.Host.Configuration;
 
@@ -64,7 +65,7 @@ public sealed class TlsCheckTests : IDisposable
     {
         var text = $"akka.remote.dot-netty.tcp {{ enable-ssl = true, ssl {{ require-mutual-authentication = false, certificate {{ {_files.In(certificate)} }} }} }}";
         // On the engine that this build runs on.
-        var message = Should.Throw<HoconException>(() => Check(text, Engine.HonoursTls)).Message;
+        var message = Should.Throw<HoconException>(() => Check(text, TransportFeatures.Own.HonoursTls)).Message;
         message.ShouldStartWith("node.conf:1:");
         message.ShouldContain(_files.In(says));
         message.ShouldNotContain('\n');
@@ -74,7 +75,7 @@ public sealed class TlsCheckTests : IDisposable
     public void Encryption_alone_is_what_either_engine_has() =>
         Check(
             $"akka.remote.dot-netty.tcp {{ enable-ssl = true, ssl {{ require-mutual-authentication = false, suppress-validation = true, certificate {{ path = \"{_files.Pfx}\", password = secret }} }} }}",
-            Engine.HonoursTls);
+            TransportFeatures.Own.HonoursTls);
 
     private static void Check(string text, Func<string, bool> honours) =>
         TlsCheck.ThrowIfWrong(HoconDocument.Parse(text, "node.conf"), honours, "Old 1.0");

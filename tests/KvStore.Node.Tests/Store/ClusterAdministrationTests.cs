@@ -1,5 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Engine;
 using KvStore.Node.Healing;
 using KvStore.Node.Store;
 
@@ -11,7 +12,7 @@ public sealed class ClusterAdministrationTests
     public async Task A_node_alone_shows_itself_and_what_happened_to_it()
     {
         await using var fixture = await NodeFixture.StartAsync("akka.cluster.roles = [web, cache]");
-        var self = Cluster.Get(fixture.Node.System).SelfAddress.ToString();
+        var self = fixture.Node.Cluster.SelfAddress.ToString();
         var shown = (await fixture.TalkAsync("KVCLUSTER SHOW\n")).Split('\n');
         shown[0].ShouldStartWith($"node | {self} | [cache,web] | up | reachable");
         shown[1].ShouldBe("Count: 1 node");
@@ -44,15 +45,16 @@ public sealed class ClusterAdministrationTests
     public async Task A_node_in_no_cluster_refuses_what_is_no_address_and_takes_what_is_one()
     {
         var config = NodeFixture.Configuration();
-        var system = ActorSystem.Create("kvstore", config);
+        var runtime = await ActorEngine.StartAsync("kvstore", config);
+        var system = runtime.System;
         try
         {
-            var cluster = Cluster.Get(system);
+            var cluster = runtime.Membership.Cluster;
             using var replica = new Replica(new ReplicaSettings(), incarnation: new(1), hashSeed: 1, member: "self");
             var healing =
-                new SplitHealing(cluster, [], new OutsideLine(cluster), replica, new NodeEndpoints(), system.Log);
+                new SplitHealing(() => cluster, [], runtime.Outside, replica, new NodeEndpoints(), system.Log);
             var administration =
-                new ClusterAdministration(cluster, new ClusterEventLog(), healing, static _ => "alone");
+                new ClusterAdministration(() => cluster, new ClusterEventLog(), healing, static _ => "alone");
             administration.Self.Status.ShouldBe("removed");
             administration.Members.ShouldBeEmpty();
             administration.Leader.ShouldBeEmpty();
@@ -95,7 +97,7 @@ public sealed class ClusterAdministrationTests
     public async Task The_log_of_events_keeps_the_last_ones_in_order()
     {
         await using var fixture = await NodeFixture.StartAsync();
-        var member = Cluster.Get(fixture.Node.System).SelfMember;
+        var member = fixture.Node.Cluster.SelfMember;
         var log = new ClusterEventLog();
         log.Since(0).ShouldBeEmpty();
         for (var i = 1; i <= ClusterEventLog.Capacity + 10; i++)

@@ -1,5 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
+using KvStore.Engine;
+using KvStore.Node.Replication;
 using KvStore.Node.Store;
 
 namespace KvStore.Node.Tests.Store;
@@ -17,7 +19,7 @@ public sealed class PeerDirectoryTests
         {
             var member = Cluster.Get(system).SelfMember;
             var other = new UniqueAddress(member.Address, member.UniqueAddress.Uid + 1);
-            var directory = new PeerDirectory(other, system, "/user/node/store");
+            var directory = new PeerDirectory(other, new ClusterLink(ActorEngine.Use(system), system.DeadLetters));
 
             directory.IsSelfAnew(member, current: other).ShouldBeFalse("this node goes on under the uid that it has");
             directory.IsSelfAnew(member, current: member.UniqueAddress).ShouldBeTrue("it has joined again");
@@ -40,10 +42,10 @@ public sealed class PeerDirectoryTests
             var store = system.ActorOf(Props.Create(() => new Listener(received)), "store");
             var before = Cluster.Get(system).SelfMember;
             var self = new UniqueAddress(before.Address, before.UniqueAddress.Uid + 1);
-            var directory = new PeerDirectory(self, system, "/user/store");
+            var directory = new PeerDirectory(self, new ClusterLink(ActorEngine.Use(system), store));
             directory.Add(before);
 
-            directory.Broadcast(new RepairInvite(new IncarnationId(1)), store);
+            directory.Broadcast(new RepairInvite(new IncarnationId(1)));
             store.Tell("told behind it");
 
             (await received.Task.WaitAsync(TimeSpan.FromSeconds(10))).ShouldBe("told behind it");

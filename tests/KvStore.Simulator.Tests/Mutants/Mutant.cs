@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace KvStore.Simulator.Tests.Mutants;
 
-/// <summary>A deliberate bug, as its file in src/KvStore.Simulator/Mutants describes it.</summary>
+/// <summary>A deliberate bug, as its file in sim/KvStore.Simulator/Mutants describes it.</summary>
 internal sealed partial class Mutant
 {
     private readonly string _text;
@@ -25,7 +25,7 @@ internal sealed partial class Mutant
 
     /// <summary>kv-sim with all mutants, which the build of these tests has made.</summary>
     public static string Simulator { get; } =
-        Path.Combine(Root, "src/KvStore.Simulator/bin/mutants/net10.0/kv-sim.dll");
+        Path.Combine(Root, "sim/KvStore.Simulator/bin/mutants/net10.0/kv-sim.dll");
 
     /// <summary>The names of all, in order.</summary>
     public static IReadOnlyList<string> Names { get; } =
@@ -53,7 +53,7 @@ internal sealed partial class Mutant
     public IEnumerable<string> Comments => Replacement().Replace(_text, "").Split('\n').Where(static l => l.Length > 0);
 
     /// <summary>Where they are.</summary>
-    public static string Folder => Path.Combine(Root, "src/KvStore.Simulator/Mutants");
+    public static string Folder => Path.Combine(Root, "sim/KvStore.Simulator/Mutants");
 
     public static Mutant Read(string name) => new(name);
 

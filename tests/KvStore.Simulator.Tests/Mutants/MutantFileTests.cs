@@ -10,8 +10,8 @@ public sealed class MutantFileTests
     // What kv-sim is made of; a replacement anywhere else would never be compiled.
     private static readonly string[] s_projects =
     [
-        "src/KvStore.Core/", "src/KvStore.Protocol/", "src/KvStore.Commands/", "src/KvStore.Hocon/", "src/KvStore.Actors/",
-        "src/KvStore.Actors.Remoting/", "src/KvStore.Actors.Cluster/", "src/KvStore.Node/", "src/KvStore.Simulator/",
+        "src/KvStore.Core/", "src/KvStore.Protocol/", "src/KvStore.Commands/", "src/KvStore.Hocon/", "sim/KvStore.Actors/",
+        "sim/KvStore.Actors.Remoting/", "sim/KvStore.Actors.Cluster/", "src/KvStore.Node/", "sim/KvStore.Simulator/",
     ];
 
     public static TheoryData<string> Names => [.. Mutant.Names];

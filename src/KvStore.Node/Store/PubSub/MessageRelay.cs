@@ -1,5 +1,6 @@
 using KvStore.Commands.PubSub;
 using KvStore.Commands.Views;
+using KvStore.Node.Replication;
 using KvStore.Node.Store.Reporting;
 using KvStore.Protocol.Peer;
 
@@ -16,7 +17,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
     public const string Topic = "kv.messages";
 
     private readonly IActorRef _store;
-    private readonly IActorRef _mediator;
+    private readonly ClusterLink _link;
     private readonly OperatorLog _log;
     private readonly int _maxBytes;
     private readonly PublishedMessages.Collector _collector = new();
@@ -25,13 +26,13 @@ internal sealed class MessageRelay : ISubscriptionsHost
 
     /// <summary>Creates the relay of a store.</summary>
     /// <param name="store">The store.</param>
-    /// <param name="mediator">The way to the others.</param>
+    /// <param name="link">The way to the others.</param>
     /// <param name="log">Is told of connections that did not keep up.</param>
     /// <param name="maxBytes">How much goes into one message of the cluster; a larger one goes alone.</param>
-    public MessageRelay(IActorRef store, IActorRef mediator, OperatorLog log, int maxBytes)
+    public MessageRelay(IActorRef store, ClusterLink link, OperatorLog log, int maxBytes)
     {
         _store = store;
-        _mediator = mediator;
+        _link = link;
         _log = log;
         _maxBytes = maxBytes;
         Subscriptions = new Subscriptions(this);
@@ -47,7 +48,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
     public Subscriptions Subscriptions { get; }
 
     /// <summary>Has the others' messages come to the store.</summary>
-    public void Start() => _mediator.Tell(new Subscribe(Topic, _store));
+    public void Start() => _link.Subscribe(Topic);
 
     /// <summary>Takes what is about subscribers; false for any other message.</summary>
     public bool Receive(object message, IActorRef sender)
@@ -100,8 +101,8 @@ internal sealed class MessageRelay : ISubscriptionsHost
 
     private void Send()
     {
-        if (_collector.Length > 0)
-            _mediator.Tell(new Publish(Topic, _collector.Take()), _store);
+        if (_collector.Length is > 0 and var sizeBytes)
+            _link.Publish(Topic, _collector.Take(), sizeBytes);
     }
 
     private void Deliver(PublishedMessages messages)

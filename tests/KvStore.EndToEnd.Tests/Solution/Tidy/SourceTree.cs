@@ -3,7 +3,7 @@ namespace KvStore.EndToEnd.Tests.Solution.Tidy;
 /// <summary>All source of the repository, parsed once for all rules.</summary>
 internal static class SourceTree
 {
-    private static readonly string[] Roots = ["src", "tests", "bench"];
+    private static readonly string[] Roots = ["src", "sim", "tests", "bench"];
 
     public static IReadOnlyList<SourceFile> Files { get; } = [.. Roots.SelectMany(static root => Parse(root))];
 

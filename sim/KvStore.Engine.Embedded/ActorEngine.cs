@@ -1,0 +1,80 @@
+using KvStore.Engine.Seam;
+using KvStore.Hocon;
+using KvStore.Loop;
+
+namespace KvStore.Engine;
+
+/// <summary>The embedded engine, with the members of the <c>ActorEngine</c> in src/KvStore.Engine.</summary>
+public static class ActorEngine
+{
+    /// <summary>Its name in INFO and metrics.</summary>
+    public static string Name => "embedded";
+
+    /// <summary>Whether nodes host Petabridge.Cmd.</summary>
+    public static bool HostsPetabridgeCmd => false;
+
+    /// <summary>The engine's defaults, which depend on the transports that the user chose.</summary>
+    public static HoconObject Defaults(HoconObject chosen)
+    {
+        ArgumentNullException.ThrowIfNull(chosen);
+        var defaults = Resource(typeof(ActorEngine), "engine.embedded.conf");
+        return chosen.GetString("kv.gateway.transport", null) == "sockets"
+            ? HoconDocument.Parse("akka.actor.store-dispatcher.type = CallingThreadDispatcher").WithFallback(defaults)
+            : defaults;
+    }
+
+    /// <summary>Checks the user's <c>akka</c> settings, and returns them as the engine reads them.</summary>
+    /// <exception cref="HoconException">One is unknown or wrong.</exception>
+    public static HoconObject Translate(HoconObject chosen)
+    {
+        var known = Resource(typeof(Cluster), "KvStore.Actors.reference.conf").WithFallback(Defaults(chosen));
+        HoconUnknownKeys.ThrowIfAny(chosen, known, "akka");
+        return chosen;
+    }
+
+    /// <summary>The transport that the user chose.</summary>
+    /// <exception cref="HoconException">This engine does not have it.</exception>
+    public static TransportFeatures Transport(HoconObject chosen)
+    {
+        ArgumentNullException.ThrowIfNull(chosen);
+        return chosen.GetString(TransportFeatures.Setting, "kvstore") == "kvstore"
+            ? TransportFeatures.Own
+            : throw new HoconException(
+                chosen.Find(TransportFeatures.Setting)!.Position,
+                $"{TransportFeatures.Setting} must be kvstore on the embedded engine");
+    }
+
+    /// <summary>Starts the one actor system of a node; it rejoins its cluster by itself.</summary>
+    public static Task<INodeRuntime> StartAsync(string systemName, Config config, bool logsJson = false)
+    {
+        var setup = BootstrapSetup.Create().WithConfig(config);
+        return Task.FromResult(Use(logsJson
+            ? ActorSystem.Create(systemName, setup.And(EngineSetup.Create().WithLogSink(new JsonSink())))
+            : ActorSystem.Create(systemName, setup)));
+    }
+
+    /// <summary>Runs a node in an actor system that the caller has created.</summary>
+    public static INodeRuntime Use(ActorSystem system)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        return new EmbeddedRuntime(system);
+    }
+
+    /// <inheritdoc cref="LoopDispatcher.LoopOf"/>
+    public static PollLoop? LoopOf(IActorRef actor) => LoopDispatcher.LoopOf(actor);
+
+    /// <inheritdoc cref="LoopDispatcher.SendDeferred"/>
+    public static void SendDeferred() => LoopDispatcher.SendDeferred();
+
+    private static HoconObject Resource(Type inAssembly, string name)
+    {
+        using var reader = new StreamReader(inAssembly.Assembly.GetManifestResourceStream(name)!);
+        return HoconDocument.Parse(reader.ReadToEnd(), name);
+    }
+
+    private sealed class JsonSink : LogSink
+    {
+        public override void Write(LogEvent logEvent) => Console.Out.WriteLine(JsonLog.Line(
+            logEvent.Timestamp, logEvent.LogLevel().StringFor(), logEvent.LogSource, logEvent.Message, logEvent.Cause));
+    }
+}

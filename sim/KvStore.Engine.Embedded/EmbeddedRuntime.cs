@@ -1,0 +1,58 @@
+using KvStore.Actors.Remoting;
+using KvStore.Engine.Seam;
+
+namespace KvStore.Engine;
+
+/// <summary>A node on the embedded engine: one actor system, which rejoins under a new uid when downed.</summary>
+internal sealed class EmbeddedRuntime(ActorSystem system) : INodeRuntime, IOutsideLine
+{
+    public ActorSystem System => system;
+
+    public ClusterMembership Membership { get; } = new(system);
+
+    public IOutsideLine Outside => this;
+
+    public RemotingStatistics Statistics
+    {
+        get
+        {
+            var counters = RemotingCounters.Of(system);
+            return new RemotingStatistics
+            {
+                MessagesIn = counters.MessagesIn,
+                MessagesOut = counters.MessagesOut,
+                Sends = counters.Sends,
+                BytesIn = counters.BytesIn,
+                BytesOut = counters.BytesOut,
+                Dropped = counters.Dropped,
+                TooLarge = counters.TooLarge,
+                IncompleteBytes = counters.ReassemblyBytes,
+                IncompleteDropped = counters.Unassembled,
+                Undeliverable = counters.Unserializable + counters.Undeserializable,
+                MalformedPeers = counters.Malformed,
+                RefusedPeers = counters.Refused + counters.HandshakeTimeouts,
+                Reconnects = counters.Reconnects,
+            };
+        }
+    }
+
+    public bool IsOpen => true;
+
+    public IReadOnlyCollection<Address> RemovedAddresses => Membership.Cluster.RemovedAddresses;
+
+    public ClusterMembership Attach(IActorRef store) => Membership;
+
+    public void CountSent(int sizeBytes)
+    {
+        // Messages wait in the transport's own queues, which are bounded.
+    }
+
+    public void Listen(IActorRef listener) => Membership.Cluster.ListenOutside(listener);
+
+    public (Address From, ReadOnlyMemory<byte> Content)? Read(object message) =>
+        message is OutsideMessage outside ? (outside.From, outside.Content) : null;
+
+    public void Tell(Address to, byte[] content) => Membership.Cluster.TellOutside(to, content);
+
+    public void JoinInstead(IReadOnlyCollection<Address> others) => Membership.Cluster.JoinInstead(others);
+}

@@ -1,0 +1,65 @@
+using System.Runtime.CompilerServices;
+using KvStore.Core.Log;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Streams;
+using KvStore.Core.Storage;
+using KvStore.Node.Replication;
+using KvStore.Node.Store;
+using KvStore.Node.Store.Log;
+
+namespace KvStore.Simulator.Cluster;
+
+/// <summary>
+/// Looks inside a node between its turns, which is where a simulation has the advantage over any other test. It reads
+/// private fields, so that the product needs no hooks for it.
+/// </summary>
+internal static class NodeInspection
+{
+    /// <summary>The store's actor and its cell; null before it has been made.</summary>
+    public static (StoreActor? Store, ActorCell? Cell) StoreOf(ActorSystem system)
+    {
+        var provider = ((ExtendedActorSystem)system).Provider;
+        return provider.ResolveActorRef(
+            provider.DefaultAddress + "/user/node/store") is LocalActorRef { Cell: var cell }
+            && ActorOf(cell) is StoreActor store
+            ? (store, cell)
+            : (null, null);
+    }
+
+    /// <summary>The replica that a store owns.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_replica")]
+    public static extern ref Replica ReplicaOf(StoreActor store);
+
+    /// <summary>The log of a store; null in memory.</summary>
+    public static StoreDisk? DiskOf(StoreActor store) => LogOf(store) as StoreDisk;
+
+    /// <summary>The writer of a log; null before the folder has been read.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_writer")]
+    public static extern ref LogWriter? WriterOf(StoreDisk disk);
+
+    /// <summary>The membership events that a store has seen.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_events")]
+    public static extern ref ClusterEventLog EventsOf(StoreActor store);
+
+    /// <summary>The mutations that a replica keeps for backfills.</summary>
+    public static Backlog BacklogOf(Replica replica) => replica.Backlog;
+
+    /// <summary>
+    /// The mutations that a replica has accepted and not published yet; the span is good until its next turn.
+    /// </summary>
+    public static (ReadOnlyMemory<byte> Records, int Count) PendingOf(Replica replica) =>
+        (replica.Pending.Records, replica.Pending.Count);
+
+    /// <summary>The keyspace of a replica.</summary>
+    public static Keyspace KeyspaceOf(Replica replica) => replica.Keyspace;
+
+    /// <summary>The actor that a store tells what is to be published.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_link")]
+    public static extern ref ClusterLink LinkOf(StoreActor store);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_log")]
+    private static extern ref IStoreLog LogOf(StoreActor store);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_actor")]
+    private static extern ref ActorBase? ActorOf(ActorCell cell);
+}

@@ -1,0 +1,97 @@
+using KvStore.Engine.Dispatch;
+using KvStore.Engine.Logging;
+using KvStore.Engine.Membership;
+using KvStore.Engine.Seam;
+using KvStore.Engine.Settings;
+using KvStore.Engine.Transport;
+using KvStore.Hocon;
+using KvStore.Loop;
+
+namespace KvStore.Engine;
+
+/// <summary>
+/// The actor engine under the store: Akka.NET. The simulator's runtime has a class of the same name and members
+/// (sim/KvStore.Engine.Embedded), so the store and the host compile against either.
+/// </summary>
+public static class ActorEngine
+{
+    private const string TransportClass = $"{StockTransport.Section}.transport-class";
+
+    /// <summary>Its name in INFO and metrics.</summary>
+    public static string Name => "akka";
+
+    /// <summary>Whether nodes host Petabridge.Cmd.</summary>
+    public static bool HostsPetabridgeCmd => PbmHost.IsEnabled;
+
+    /// <summary>The engine's defaults, which depend on the transports that the user chose.</summary>
+    public static HoconObject Defaults(HoconObject chosen)
+    {
+        ArgumentNullException.ThrowIfNull(chosen);
+        var changes = "";
+        if (!PollLoop.IsSupported || chosen.GetString("kv.gateway.transport", null) == "sockets")
+            changes += "akka.actor.store-dispatcher.type = Dispatcher\n";
+        if (Transport(chosen) == StockTransport.Features)
+            changes += $"{TransportClass} = \"{StockTransport.TransportClass}\"\n";
+        return HoconDocument.Parse(changes, "engine.akka.conf")
+            .WithFallback(AkkaSettings.Resource(typeof(ActorEngine), "engine.akka.conf"));
+    }
+
+    /// <summary>Checks the user's <c>akka</c> settings, and returns them as the engine reads them.</summary>
+    /// <exception cref="HoconException">One is unknown or wrong.</exception>
+    public static HoconObject Translate(HoconObject chosen) => AkkaSettings.Translate(chosen, Defaults(chosen));
+
+    /// <summary>The transport that the user chose.</summary>
+    /// <exception cref="HoconException">There is none of that name.</exception>
+    public static TransportFeatures Transport(HoconObject chosen)
+    {
+        ArgumentNullException.ThrowIfNull(chosen);
+        // The class decides where it is named: a secret must not be accepted for a transport that ignores it.
+        if (chosen.GetString(TransportClass, null) is { } type)
+            return IsOwnTransport(type) ? TransportFeatures.Own : StockTransport.Features;
+        return chosen.GetString(TransportFeatures.Setting, "kvstore") switch
+        {
+            "kvstore" => TransportFeatures.Own,
+            "dotnetty" => StockTransport.Features,
+            var other => throw new HoconException(
+                chosen.Find(TransportFeatures.Setting)!.Position,
+                $"{TransportFeatures.Setting} is '{other}'; it may be kvstore or dotnetty"),
+        };
+    }
+
+    /// <summary>Starts the actor systems of a node that keeps serving, and rejoins, after it was downed.</summary>
+    /// <param name="systemName">The same on all nodes of a cluster.</param>
+    /// <param name="config">With <see cref="Defaults"/> as a fallback.</param>
+    /// <param name="logsJson">Whether to log one JSON object a line.</param>
+    /// <exception cref="System.Net.Sockets.SocketException">The peer port can't be bound.</exception>
+    public static Task<INodeRuntime> StartAsync(string systemName, Config config, bool logsJson = false)
+    {
+        ArgumentNullException.ThrowIfNull(config);
+        var logger = (logsJson ? typeof(JsonLogger) : typeof(ConsoleLogger)).AssemblyQualifiedName;
+        // Akka.NET keeps its start-up logger, which has a level of its own, where that is also named as a logger.
+        var logging = ConfigurationFactory.ParseString($"""
+            akka.loggers = ["{logger}"]
+            akka.stdout-logger-class = "{logger}"
+            akka.stdout-loglevel = "{config.GetString("akka.loglevel", "INFO")}"
+            """);
+        return RejoiningRuntime.StartAsync(
+            systemName,
+            config.HasPath("akka.loggers") ? config : logging.WithFallback(config),
+            IsOwnTransport(config.GetString(TransportClass, "")));
+    }
+
+    /// <summary>Runs a node in an actor system that the caller has created. It ends with its membership.</summary>
+    public static INodeRuntime Use(ActorSystem system)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        return new SingleSystemRuntime(system);
+    }
+
+    /// <summary>The socket loop of a local actor's system; null where the store runs on the thread pool.</summary>
+    public static PollLoop? LoopOf(IActorRef actor) =>
+        actor is ActorRefWithCell local ? LoopDispatcherConfigurator.LoopOf(local.Underlying.System) : null;
+
+    /// <summary>Writes what this turn has sent to peers now, instead of at its end.</summary>
+    public static void SendDeferred() => LoopTurns.Current?.SendDeferred();
+
+    private static bool IsOwnTransport(string type) => Type.GetType(type) == typeof(PeerTransport);
+}

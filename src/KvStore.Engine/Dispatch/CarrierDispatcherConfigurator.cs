@@ -1,0 +1,52 @@
+using System.Collections.Concurrent;
+using Akka.Dispatch;
+
+namespace KvStore.Engine.Dispatch;
+
+/// <summary>
+/// The <c>type</c> of a dispatcher whose actors run on the store's loop when they get a message there, and on the
+/// thread pool otherwise. With <c>only-below</c>, actors outside that path always use the thread pool.
+/// </summary>
+public sealed class CarrierDispatcherConfigurator : MessageDispatcherConfigurator
+{
+    private readonly CarrierDispatcher _dispatcher;
+
+    /// <summary>Called by Akka.NET.</summary>
+    public CarrierDispatcherConfigurator(Config config, IDispatcherPrerequisites prerequisites)
+        : base(config, prerequisites) => _dispatcher = new CarrierDispatcher(this);
+
+    /// <inheritdoc/>
+    public override MessageDispatcher Dispatcher() => _dispatcher;
+
+    private sealed class CarrierDispatcher(MessageDispatcherConfigurator configurator)
+        : ThreadlessDispatcher(configurator)
+    {
+        private readonly string? _onlyBelow =
+            configurator.Config.GetString("only-below") is { Length: > 0 } path ? path : null;
+
+        // The mailboxes of the actors below that path: ExecuteTask is not told whose mailbox it gets.
+        private readonly ConcurrentDictionary<IRunnable, bool> _carriers = new(ReferenceEqualityComparer.Instance);
+
+        public override void Attach(ActorCell cell)
+        {
+            if (_onlyBelow is not null
+                && cell.Self.Path.ToStringWithoutAddress().StartsWith(_onlyBelow, StringComparison.Ordinal))
+                _carriers[cell.Mailbox!] = true;
+            base.Attach(cell);
+        }
+
+        public override void Detach(ActorCell cell)
+        {
+            _carriers.TryRemove(cell.Mailbox!, out _);
+            base.Detach(cell);
+        }
+
+        protected override void ExecuteTask(IRunnable run)
+        {
+            if (LoopTurns.Current is { } turns && (_onlyBelow is null || _carriers.ContainsKey(run)))
+                turns.RunCarrier(run);
+            else
+                ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: false);
+        }
+    }
+}

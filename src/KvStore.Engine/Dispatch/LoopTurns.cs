@@ -1,0 +1,118 @@
+using Akka.Dispatch;
+using KvStore.Loop;
+
+namespace KvStore.Engine.Dispatch;
+
+/// <summary>
+/// Runs mailboxes on the store's socket loop. A <em>resident</em> (the store) runs nowhere else. A <em>carrier</em>
+/// (mediator, topics, remoting) runs here when it gets a message here, so a mutation travels from socket to socket on
+/// one thread. Carriers always run before a resident continues: their mailboxes also carry heartbeats, which must not
+/// wait for a long command.
+/// </summary>
+internal sealed class LoopTurns : IThreadPoolWorkItem
+{
+    [ThreadStatic]
+    private static LoopTurns? t_current;
+
+    // A mailbox is queued at most once, and so is a sender, so their number bounds these.
+    private readonly Queue<IRunnable> _carriers = new();
+    private readonly Queue<IRunnable> _residents = new();
+    private readonly List<IThreadPoolWorkItem> _sends = [];
+    private IRunnable? _resident;
+    private bool _isInBatch;
+    private bool _isCarrying;
+
+    public LoopTurns(Action<Exception> onError)
+    {
+        Loop = new PollLoop("kv-loop", TimeProvider.System, onError);
+        Loop.Post(this);
+    }
+
+    /// <summary>The instance of the calling thread; null on any thread but a store's loop.</summary>
+    public static LoopTurns? Current => t_current;
+
+    public PollLoop Loop { get; }
+
+    /// <summary>Runs a resident: at once when called on an idle loop, else as soon as possible. Any thread.</summary>
+    public void RunResident(IRunnable mailbox)
+    {
+        // A mailbox that reschedules itself has used up its throughput, and waits until the sockets were served.
+        if (t_current != this || ReferenceEquals(mailbox, _resident))
+        {
+            Loop.Post(new Posted(this, mailbox));
+            return;
+        }
+        _residents.Enqueue(mailbox);
+        if (BeginBatch())
+            EndBatch();
+    }
+
+    /// <summary>Runs a carrier at once, or after the carrier that is running. Called on the loop.</summary>
+    public void RunCarrier(IRunnable mailbox)
+    {
+        _carriers.Enqueue(mailbox);
+        if (_isCarrying)
+            return;
+        var isOutermost = BeginBatch();
+        _isCarrying = true;
+        try
+        {
+            while (_carriers.TryDequeue(out var carrier))
+                carrier.Run();
+        }
+        finally
+        {
+            _isCarrying = false;
+            if (isOutermost)
+                EndBatch();
+        }
+    }
+
+    /// <summary>
+    /// Holds residents and socket writes back, so that they handle several messages at once. Returns true to the one
+    /// caller that must call <see cref="EndBatch"/>.
+    /// </summary>
+    public bool BeginBatch()
+    {
+        var wasInBatch = _isInBatch;
+        _isInBatch = true;
+        return !wasInBatch;
+    }
+
+    /// <summary>Runs the residents and the socket writes that were held back.</summary>
+    public void EndBatch()
+    {
+        try
+        {
+            for (SendDeferred(); _residents.TryDequeue(out _resident); SendDeferred())
+                _resident.Run();
+        }
+        finally
+        {
+            (_resident, _isInBatch) = (null, false);
+        }
+    }
+
+    /// <summary>Defers a socket write to the end of the batch; false outside of one.</summary>
+    public bool TryDefer(IThreadPoolWorkItem send)
+    {
+        if (_isInBatch)
+            _sends.Add(send);
+        return _isInBatch;
+    }
+
+    /// <summary>Starts the deferred socket writes now.</summary>
+    public void SendDeferred()
+    {
+        for (var i = 0; i < _sends.Count; i++)
+            _sends[i].Execute();
+        _sends.Clear();
+    }
+
+    void IThreadPoolWorkItem.Execute() => t_current = this;
+
+    private sealed class Posted(LoopTurns turns, IRunnable mailbox) : IThreadPoolWorkItem
+    {
+        public void Execute() => turns.RunResident(mailbox);
+    }
+}

@@ -1,0 +1,98 @@
+using Akka.Actor.Setup;
+using KvStore.Engine.Seam;
+
+namespace KvStore.Engine.Membership;
+
+/// <summary>The actor system of one membership, from its request to join until it has terminated.</summary>
+internal sealed class MemberSystem
+{
+    private readonly KnownMembers _known = new();
+    private readonly CoordinatedShutdown _shutdown;
+    private IReadOnlyList<Address> _seeds;
+
+    private MemberSystem(ClusterMembership membership, SeedPlan plan)
+    {
+        (Membership, _seeds) = (membership, plan.Seeds);
+        _shutdown = CoordinatedShutdown.Get(membership.System);
+    }
+
+    public ClusterMembership Membership { get; }
+
+    public Address Address => Membership.Cluster.SelfAddress;
+
+    public Task Terminated => Membership.System.WhenTerminated;
+
+    public bool HasJoined => _known.HasJoined;
+
+    /// <summary>The other members, as they were when this membership ended.</summary>
+    public IReadOnlyList<Address> FormerMembers => _known.Addresses;
+
+    /// <summary>Whether an operator told the node to leave; then it does not come back, even if it is downed.</summary>
+    public bool WasToldToLeave => IsLeave(_shutdown.ShutdownReason, _known.IsLeaving);
+
+    /// <summary>Creates the system, which starts to join by <paramref name="plan"/>.</summary>
+    public static async Task<MemberSystem> StartAsync(
+        string name, Config config, SeedPlan plan, Setup? transport, Func<IActorRef?> store, Action<Address> onRemoved)
+    {
+        var bootstrap = BootstrapSetup.Create().WithConfig(plan.ToConfig().WithFallback(config));
+        var setup = transport is null ? ActorSystemSetup.Create(bootstrap) : bootstrap.And(transport);
+        var system = ActorSystem.Create(name, setup);
+        try
+        {
+            PbmHost.Start(system);
+            var proxy = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
+            system.ActorOf(StoreProxy.ParentProps(store, proxy), "node");
+            var member = new MemberSystem(new ClusterMembership(system, await proxy.Task), plan);
+            Action<ClusterEvent.IMemberEvent> onMember = change => member.OnMember(change, onRemoved);
+            system.ActorOf(Props.Create(() => new ExclusionWatch(onMember)), ExclusionWatch.Name);
+            return member;
+        }
+        catch
+        {
+            await system.Terminate();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Whether a membership that ended for that reason was a leave. When the Welcome arrives just as a join time-out
+    /// fires, the shutdown takes the new member through Leaving, although nobody asked for that.
+    /// </summary>
+    public static bool IsLeave(CoordinatedShutdown.Reason? reason, bool wasLeaving) =>
+        reason is CoordinatedShutdown.ClusterLeavingReason
+        || (wasLeaving && reason is not CoordinatedShutdown.ClusterJoinUnsuccessfulReason);
+
+    /// <summary>Runs <paramref name="drain"/> when the node is told to leave, while it reaches its peers.</summary>
+    public void BeforeLeaving(Func<Task> drain) =>
+        _shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "drain-node", async () =>
+        {
+            if (_shutdown.ShutdownReason is CoordinatedShutdown.ClusterLeavingReason)
+                await drain();
+            return Done.Instance;
+        });
+
+    /// <summary>Has a system that is still looking for its cluster ask those nodes too.</summary>
+    public void AlsoAsk(IReadOnlyCollection<Address> others)
+    {
+        if (others.All(_seeds.Contains))
+            return;
+        _seeds = [.. _seeds.Union(others).Take(2 * KnownMembers.MaxAddresses)];
+        Membership.Cluster.JoinSeedNodes(_seeds);
+    }
+
+    /// <summary>Ends the membership at once, without waiting for the other members to agree.</summary>
+    public void Down() => Membership.Cluster.Down(Address);
+
+    /// <summary>Stops looking for a cluster, and terminates the system.</summary>
+    public void GiveUp() => _ = _shutdown.Run(CoordinatedShutdown.ClusterJoinUnsuccessfulReason.Instance);
+
+    /// <summary>Leaves the cluster in order, and terminates the system.</summary>
+    public void Leave() => _ = _shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance);
+
+    private void OnMember(ClusterEvent.IMemberEvent change, Action<Address> onRemoved)
+    {
+        _known.OnMember(change, Membership.Cluster.SelfUniqueAddress);
+        if (change is ClusterEvent.MemberRemoved)
+            onRemoved(change.Member.Address);
+    }
+}

@@ -1,0 +1,205 @@
+using KvStore.Engine.Logging;
+using KvStore.Engine.Seam;
+using KvStore.Engine.Transport;
+
+namespace KvStore.Engine.Membership;
+
+/// <summary>
+/// A node whose store and gateway outlive its membership. Akka.NET lets an actor system join a cluster once, so they
+/// live in a local system, and each membership gets a system of its own.
+/// </summary>
+internal sealed class RejoiningRuntime : INodeRuntime
+{
+    /// <summary>With the pauses more than a minute: enough for another process to release the port.</summary>
+    private const int MaxFailedStarts = 12;
+
+    private const string LocalSettings = """
+        akka.actor.provider = local
+        akka.coordinated-shutdown.phases.cluster-leave.timeout = 30s
+        """;
+
+    // In that phase a node that was told to leave drains its gateway.
+    private const string MemberSettings = "akka.coordinated-shutdown.phases.service-unbind.timeout = 15s";
+
+    /// <summary>A node that the other cluster has not let in by then goes back to its seeds.</summary>
+    private static readonly TimeSpan MovePatience = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _gate = new();
+    private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly RemotingLogCounters _logged = new();
+    private readonly ILoggingAdapter _log;
+    private readonly PeerEndpoint? _endpoint;
+    private readonly OutsideLine _outside;
+    private Config _config;
+    private IReadOnlyList<Address> _formerMembers = [];
+
+    // Written under the lock, so that the store hears of every membership after the one that it has attached to.
+    private volatile MemberSystem _member = null!;
+    private volatile IActorRef? _store;
+
+    // Written on the store's turn, taken when the membership has ended.
+    private IReadOnlyCollection<Address>? _moveTo;
+
+    private RejoiningRuntime(ActorSystem local, Config config, bool hasOwnTransport)
+    {
+        System = local;
+        _config = ConfigurationFactory.ParseString(MemberSettings).WithFallback(config);
+        _log = Akka.Event.Logging.GetLogger(local, "membership");
+        _endpoint = hasOwnTransport ? PeerTransport.Open(config, local) : null;
+        _outside = new OutsideLine(_endpoint, JoinInstead);
+    }
+
+    public ActorSystem System { get; }
+
+    public ClusterMembership Membership => _member.Membership;
+
+    public IOutsideLine Outside => _outside;
+
+    public RemotingStatistics? Statistics => _endpoint?.Context.Statistics(_logged.TooLarge, _logged.Undeliverable);
+
+    /// <summary>Starts the local system and the first membership.</summary>
+    public static async Task<INodeRuntime> StartAsync(string name, Config config, bool hasOwnTransport)
+    {
+        var local = ActorSystem.Create(name, ConfigurationFactory.ParseString(LocalSettings).WithFallback(config));
+        RejoiningRuntime? runtime = null;
+        try
+        {
+            runtime = new RejoiningRuntime(local, config, hasOwnTransport);
+            var self = runtime._endpoint?.Address ?? StockTransport.Address(config, name);
+            await runtime.JoinAsync(SeedPlan.AtStart(config, self));
+        }
+        catch
+        {
+            runtime?._endpoint?.Dispose();
+            await local.Terminate();
+            throw;
+        }
+        var memberships = runtime.RunAsync();
+        CoordinatedShutdown.Get(local).AddTask(CoordinatedShutdown.PhaseClusterLeave, "leave-cluster", async () =>
+        {
+            runtime._drained.TrySetResult();
+            await memberships;
+            return Done.Instance;
+        });
+        return runtime;
+    }
+
+    public ClusterMembership Attach(IActorRef store)
+    {
+        lock (_gate)
+        {
+            _store = store;
+            return Membership;
+        }
+    }
+
+    public void CountSent(int sizeBytes) => _endpoint?.Backlog.CountSent(sizeBytes);
+
+    private async Task RunAsync()
+    {
+        // With port 0 the system has chosen one, by which the others know this node.
+        const string port = $"{StockTransport.Section}.port";
+        if (_endpoint is null && _config.GetInt(port) == 0)
+            _config = ConfigurationFactory.ParseString($"{port} = {_member.Address.Port}").WithFallback(_config);
+        try
+        {
+            while (await Task.WhenAny(_drained.Task, _member.Terminated) != _drained.Task)
+            {
+                if (_member.WasToldToLeave)
+                    await DrainAsync(CoordinatedShutdown.ClusterLeavingReason.Instance);
+                else if (!await TryRejoinAsync())
+                    await DrainAsync(CoordinatedShutdown.ClusterDowningReason.Instance);
+            }
+            _member.Leave();
+            await _member.Terminated;
+        }
+        finally
+        {
+            _endpoint?.Dispose();
+        }
+    }
+
+    // Shuts the local system down, and completes when it has come to the phase in which it waits for the membership.
+    private Task DrainAsync(CoordinatedShutdown.Reason reason)
+    {
+        _ = CoordinatedShutdown.Get(System).Run(reason);
+        return _drained.Task;
+    }
+
+    private async Task<bool> TryRejoinAsync()
+    {
+        var ended = _member;
+        if (ended.FormerMembers.Count > 0)
+            _formerMembers = ended.FormerMembers;
+        if (ended.HasJoined)
+            _log.Warning("this node is out of its cluster; it keeps serving, and asks to be let in again");
+        // A membership that ended without joining may end again at once.
+        for (var failures = ended.HasJoined ? 0 : 1; failures <= MaxFailedStarts; failures++)
+        {
+            if (await Task.WhenAny(_drained.Task, Task.Delay(TimeSpan.FromSeconds(failures))) == _drained.Task)
+                return true;
+            try
+            {
+                await JoinAsync(NextPlan(ended.Address, out var isMove));
+                if (isMove)
+                    _ = GiveUpMoveAsync(_member);
+                return true;
+            }
+            catch (Exception error)
+            {
+                _log.Error("can't start a new membership: {0}", error.GetBaseException().Message);
+            }
+        }
+        return false;
+    }
+
+    private SeedPlan NextPlan(Address self, out bool isMove)
+    {
+        var moveTo = Interlocked.Exchange(ref _moveTo, null);
+        isMove = moveTo is not null;
+        if (moveTo is not null)
+        {
+            _formerMembers = [.. moveTo.Union(_formerMembers).Take(KnownMembers.MaxAddresses)];
+            return SeedPlan.ToMove(moveTo);
+        }
+        return _formerMembers.Count > 0 || _member.HasJoined
+            ? SeedPlan.ToRejoin(_config, self, _formerMembers)
+            : SeedPlan.AtStart(_config, self);
+    }
+
+    private async Task JoinAsync(SeedPlan plan)
+    {
+        var member = await MemberSystem.StartAsync(
+            System.Name, _config, plan, _endpoint, () => _store, _outside.OnRemoved);
+        member.BeforeLeaving(() => DrainAsync(CoordinatedShutdown.ClusterLeavingReason.Instance));
+        _logged.Watch(member.Membership.System);
+        lock (_gate)
+        {
+            _member = member;
+            _store?.Tell(member.Membership, ActorRefs.NoSender);
+        }
+    }
+
+    private static async Task GiveUpMoveAsync(MemberSystem member)
+    {
+        await Task.WhenAny(member.Terminated, Task.Delay(MovePatience));
+        if (!member.HasJoined)
+            member.GiveUp();
+    }
+
+    // Called on the store's turn.
+    private void JoinInstead(IReadOnlyCollection<Address> others)
+    {
+        var member = _member;
+        if (!member.HasJoined)
+        {
+            member.AlsoAsk(others);
+            return;
+        }
+        Address[] targets = [.. others.Where(address => address != member.Address)];
+        if (targets.Length == 0)
+            return;
+        Volatile.Write(ref _moveTo, targets);
+        member.Down();
+    }
+}

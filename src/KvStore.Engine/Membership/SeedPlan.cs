@@ -1,0 +1,54 @@
+namespace KvStore.Engine.Membership;
+
+/// <summary>The nodes that a membership asks to let it in, and how long it waits for them.</summary>
+/// <param name="Seeds">In order; only the first may found a cluster.</param>
+/// <param name="Timeout">
+/// Akka's <c>seed-node-timeout</c>: the first seed founds a cluster after it, and any other asks again.
+/// </param>
+internal sealed record SeedPlan(IReadOnlyList<Address> Seeds, TimeSpan Timeout)
+{
+    private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(250);
+
+    // Akka.NET has no value for "never".
+    private static readonly TimeSpan Never = TimeSpan.FromDays(3650);
+
+    /// <summary>The plan of a node that has just started.</summary>
+    /// <param name="config">The node's.</param>
+    /// <param name="self">Its address; null where the port is not known yet, so that it can't be a seed.</param>
+    public static SeedPlan AtStart(Config config, Address? self)
+    {
+        var seeds = Configured(config);
+        var isFirst = seeds.Count > 0 && seeds[0] == self;
+        return new SeedPlan(seeds, isFirst ? config.GetTimeSpan("akka.cluster.seed-node-timeout") : AskEvery);
+    }
+
+    /// <summary>
+    /// The plan of a node that was downed: it asks all seeds and former members. It never founds a cluster after a
+    /// time-out, since the others may live on out of reach. Only the head of the list does, once every other has
+    /// answered that it is in none: the first seed; without seeds, a node that starts alone, or the lowest address.
+    /// </summary>
+    public static SeedPlan ToRejoin(Config config, Address self, IEnumerable<Address> formerMembers)
+    {
+        var seeds = Configured(config);
+        var former = Sorted(formerMembers);
+        Address[] asked = seeds.Count > 0 ? [.. seeds, .. former]
+            : config.GetBoolean("kv.cluster.start-alone") ? [self, .. former]
+            : [.. Sorted(former.Append(self))];
+        return new SeedPlan([.. asked.Distinct()], asked[0] == self ? Never : AskEvery);
+    }
+
+    /// <summary>The plan of a node that moves to another cluster: it asks that cluster's members only.</summary>
+    public static SeedPlan ToMove(IEnumerable<Address> members) => new([.. members], AskEvery);
+
+    /// <summary>The plan as Akka.NET's settings.</summary>
+    public Config ToConfig() => ConfigurationFactory.ParseString($"""
+        akka.cluster.seed-nodes = [{string.Join(", ", Seeds.Select(static seed => $"\"{seed}\""))}]
+        akka.cluster.seed-node-timeout = {(long)Timeout.TotalMilliseconds}ms
+        """);
+
+    private static List<Address> Configured(Config config) =>
+        [.. config.GetStringList("akka.cluster.seed-nodes", []).Select(Address.Parse)];
+
+    private static List<Address> Sorted(IEnumerable<Address> addresses) =>
+        [.. addresses.OrderBy(static address => address.ToString(), StringComparer.Ordinal)];
+}

@@ -1,0 +1,44 @@
+namespace KvStore.Engine.Seam;
+
+/// <summary>
+/// The actor systems of one node. This folder and <c>ActorEngine</c> are all that the store and the host know of their
+/// engine beyond the Akka.NET API.
+/// </summary>
+public interface INodeRuntime
+{
+    /// <summary>The system of the store and the gateway. Shutting it down leaves the cluster too.</summary>
+    ActorSystem System { get; }
+
+    /// <summary>The current membership.</summary>
+    ClusterMembership Membership { get; }
+
+    /// <summary>The channel to nodes of other clusters.</summary>
+    IOutsideLine Outside { get; }
+
+    /// <summary>The transport's counters; null where it keeps none.</summary>
+    RemotingStatistics? Statistics { get; }
+
+    /// <summary>
+    /// Makes <paramref name="store"/> the receiver of the peers' messages, and returns the current membership. Each
+    /// later one is sent to the store as a <see cref="ClusterMembership"/> message.
+    /// </summary>
+    ClusterMembership Attach(IActorRef store);
+
+    /// <summary>
+    /// Counts a message that the store sends to peers, so that the runtime can bound what waits for one that does not
+    /// answer. Called on the store's turn.
+    /// </summary>
+    void CountSent(int sizeBytes);
+}
+
+/// <summary>One membership of a node in a cluster.</summary>
+/// <param name="System">The actor system that is the member.</param>
+/// <param name="StoreProxy">
+/// The actor that peers address in place of the store; null where the store is in <paramref name="System"/> itself.
+/// </param>
+public sealed record ClusterMembership(ActorSystem System, IActorRef? StoreProxy = null)
+    : INoSerializationVerificationNeeded
+{
+    /// <summary>The cluster extension of <see cref="System"/>.</summary>
+    public Cluster Cluster { get; } = Cluster.Get(System);
+}

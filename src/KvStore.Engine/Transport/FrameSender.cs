@@ -1,0 +1,124 @@
+using System.Buffers;
+using System.Net.Sockets;
+using KvStore.Engine.Dispatch;
+using KvStore.Engine.Wire;
+
+namespace KvStore.Engine.Transport;
+
+/// <summary>
+/// The bounded send queue of one connection. Any thread adds messages; one writer at a time frames what is waiting and
+/// writes it in one call. A message that does not fit is dropped: Akka.Remote delivers at most once, and a replica asks
+/// for the mutations that it missed.
+/// </summary>
+internal sealed class FrameSender(Stream stream, long maxQueuedBytes, TransportCounters counters) : IThreadPoolWorkItem
+{
+    /// <summary>A frame's length, kind and checksum.</summary>
+    public const int FrameOverheadBytes = Frames.LengthBytes + 1 + FrameChecksum.Bytes;
+
+    /// <summary>Larger writes save no time; a larger message is written alone.</summary>
+    private const int MaxWriteBytes = 256 * 1024;
+
+    private readonly Lock _gate = new();
+    private readonly Queue<ReadOnlyMemory<byte>> _queue = new();
+    private readonly List<ReadOnlyMemory<byte>> _batch = [];
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long _queuedBytes;
+    private bool _isWriting;
+    private bool _isClosed;
+
+    /// <summary>Completes when a write has failed, or the queue is closed and empty.</summary>
+    public Task Ended => _ended.Task;
+
+    /// <summary>Queues a message, which must not change afterwards.</summary>
+    /// <param name="message">The content of one frame.</param>
+    /// <param name="turns">Where the write may wait for the end of a batch; null to write at once.</param>
+    public void Send(ReadOnlyMemory<byte> message, LoopTurns? turns = null)
+    {
+        lock (_gate)
+        {
+            if (_isClosed || _queuedBytes + message.Length > maxQueuedBytes)
+            {
+                counters.AddDropped(1);
+                return;
+            }
+            _queue.Enqueue(message);
+            _queuedBytes += message.Length;
+            if (_isWriting)
+                return;
+            _isWriting = true;
+        }
+        if (turns is null || !turns.TryDefer(this))
+            Execute();
+    }
+
+    /// <summary>Accepts no more messages; those that are queued are still written.</summary>
+    public void Close()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            if (!_isWriting)
+                _ended.TrySetResult();
+        }
+    }
+
+    /// <summary>Starts the writer.</summary>
+    public void Execute() => _ = WriteAsync();
+
+    private async Task WriteAsync()
+    {
+        try
+        {
+            while (TakeBatch() is > 0 and var bytes)
+            {
+                var buffer = ArrayPool<byte>.Shared.Rent(bytes);
+                Frame(buffer);
+                await stream.WriteAsync(buffer.AsMemory(0, bytes));
+                ArrayPool<byte>.Shared.Return(buffer);
+                counters.AddOut(_batch.Count, bytes);
+            }
+        }
+        catch (Exception error) when (error is IOException or SocketException or ObjectDisposedException)
+        {
+            lock (_gate)
+            {
+                counters.AddDropped(_batch.Count + _queue.Count);
+                _queue.Clear();
+                _isClosed = true;
+            }
+            _ended.TrySetResult();
+        }
+    }
+
+    // Returns the size of the batch as frames. With 0 the writer has ended, and the next message starts another.
+    private int TakeBatch()
+    {
+        _batch.Clear();
+        var bytes = 0;
+        lock (_gate)
+        {
+            while (_queue.TryPeek(out var next) && (bytes == 0 || bytes + next.Length <= MaxWriteBytes))
+            {
+                _batch.Add(_queue.Dequeue());
+                _queuedBytes -= next.Length;
+                bytes += FrameOverheadBytes + next.Length;
+            }
+            _isWriting = bytes > 0;
+            if (!_isWriting && _isClosed)
+                _ended.TrySetResult();
+        }
+        return bytes;
+    }
+
+    private void Frame(Span<byte> buffer)
+    {
+        foreach (var message in _batch)
+        {
+            var frame = buffer[..(FrameOverheadBytes + message.Length)];
+            frame[Frames.LengthBytes] = (byte)FrameKind.Message;
+            message.Span.CopyTo(frame[(Frames.LengthBytes + 1)..]);
+            FrameChecksum.Seal(frame);
+            buffer = buffer[frame.Length..];
+        }
+    }
+}

@@ -1,0 +1,15 @@
+namespace KvStore.Engine.Wire;
+
+/// <content>
+/// An Akka.Remote association is a control connection and a data connection, whose Hellos carry the same random uid.
+/// The content of each Message is one PDU of Akka.Remote. An outside connection carries one Message, and ends.
+/// </content>
+internal static partial class Frames
+{
+    /// <summary>
+    /// A node of another version is refused with both numbers in the reason. Versions 1 to 3 are the embedded engine's.
+    /// </summary>
+    public const byte ProtocolVersion = 4;
+
+    public const Channel LastChannel = Channel.Outside;
+}

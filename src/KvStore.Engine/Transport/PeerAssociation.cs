@@ -1,0 +1,108 @@
+using Akka.Remote.Transport;
+using Google.Protobuf;
+using KvStore.Engine.Dispatch;
+using KvStore.Engine.Wire;
+
+namespace KvStore.Engine.Transport;
+
+/// <summary>An Akka.Remote association: a control and a data connection, which end together.</summary>
+internal sealed class PeerAssociation(Address local, Address remote, PeerConnection control, TransportContext context)
+    : AssociationHandle(local, remote)
+{
+    /// <summary>Akka wraps a message once more after it has checked its size.</summary>
+    private const int WrapperBytes = 16;
+
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _abort = new();
+    private readonly TaskCompletionSource _closing = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile PeerConnection? _data;
+
+    /// <summary>Completes when the peer's first PDU has arrived, or the association has ended without one.</summary>
+    public Task Answered => _answered.Task;
+
+    /// <summary>Never asks Akka to retry, since its writer would buffer without a bound meanwhile.</summary>
+    public override bool Write(ByteString payload)
+    {
+        if (_data is { } data && PduChannel.Of(payload.Span) == Channel.Data)
+            data.Sender.Send(payload.Memory, LoopTurns.Current);
+        else
+            control.Sender.Send(payload.Memory);
+        return true;
+    }
+
+    [Obsolete("Obsolete in Akka.NET, which calls it all the same.")]
+    public override void Disassociate() => Close();
+
+    /// <summary>Ends the association after what is queued has been written.</summary>
+    public void Close() => _closing.TrySetResult();
+
+    /// <summary>Uses the data connection until the association has ended. A second one is ignored.</summary>
+    public async Task RunDataAsync(PeerConnection data)
+    {
+        lock (_gate)
+        {
+            if (_data is not null || _closing.Task.IsCompleted)
+                return;
+            _data = data;
+        }
+        await ReceiveAsync(data);
+        await _ended.Task.WaitAsync(context.Settings.FlushOnClose, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Runs the association until either end closes it.</summary>
+    public async Task RunAsync()
+    {
+        var controlReceived = ReceiveAsync(control);
+        await _closing.Task;
+        PeerConnection[] connections;
+        lock (_gate)
+            connections = _data is { } data ? [control, data] : [control];
+        using var linger = new CancellationTokenSource(context.Settings.FlushOnClose);
+        foreach (var connection in connections)
+        {
+            connection.Sender.Close();
+            await connection.Sender.Ended.WaitAsync(linger.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            connection.EndSending();
+        }
+        // A socket that is closed with unread bytes resets the connection, and the peer could lose the last PDU.
+        await controlReceived.WaitAsync(linger.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _abort.CancelAsync();
+        await controlReceived;
+        _ = NotifyEndAsync();
+        _answered.TrySetResult();
+        _ended.TrySetResult();
+    }
+
+    // Akka may take the association over after it has ended.
+    private async Task NotifyEndAsync() =>
+        (await ReadHandlerSource.Task).Notify(new Disassociated(DisassociateInfo.Unknown));
+
+    private async Task ReceiveAsync(PeerConnection connection)
+    {
+        try
+        {
+            var listener = await ReadHandlerSource.Task.WaitAsync(context.Settings.HandshakeTimeout, _abort.Token);
+            await connection.ReceiveAsync(
+                RemoteAddress,
+                context.MaxMessageBytes + WrapperBytes,
+                pdu =>
+                {
+                    _answered.TrySetResult();
+                    listener.Notify(new InboundPayload(ByteString.CopyFrom(pdu)));
+                },
+                _abort.Token);
+        }
+        catch (Exception error) when (error is TimeoutException or OperationCanceledException)
+        {
+            // Akka has given this association up before it took it over.
+        }
+        finally
+        {
+            Close();
+        }
+    }
+}

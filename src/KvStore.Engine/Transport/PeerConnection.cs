@@ -1,0 +1,111 @@
+using System.Net.Sockets;
+using KvStore.Engine.Dispatch;
+using KvStore.Engine.Wire;
+
+namespace KvStore.Engine.Transport;
+
+/// <summary>One TCP connection to a peer, after its handshake.</summary>
+internal sealed class PeerConnection(Socket socket, Stream stream, FrameReader reader, TransportContext context)
+    : IAsyncDisposable
+{
+    // The bytes by which the reader's buffer has grown, and which it has claimed from the shared budget.
+    private int _claimedBytes;
+
+    public FrameSender Sender { get; } = new(stream, context.MaxQueuedBytes, context.Counters);
+
+    /// <summary>Passes each message to <paramref name="onMessage"/> until the connection ends.</summary>
+    /// <param name="peer">For the log.</param>
+    /// <param name="maxMessageBytes">A larger message ends the connection.</param>
+    /// <param name="onMessage">Must copy what it keeps.</param>
+    /// <param name="cancellation">Ends the reading.</param>
+    public async Task ReceiveAsync(
+        Address peer, int maxMessageBytes, Action<ReadOnlySpan<byte>> onMessage, CancellationToken cancellation)
+    {
+        reader.Trust(maxMessageBytes + FrameSender.FrameOverheadBytes);
+        try
+        {
+            while (true)
+            {
+                Deliver(onMessage);
+                var room = reader.Room();
+                if (!TryClaim(reader.BufferBytes - FrameReader.UsualBytes))
+                {
+                    context.Counters.AddUnassembled();
+                    context.WarnOfPeer(peer, "too many large frames are arriving at once; reconnecting");
+                    return;
+                }
+                var count = await stream.ReadAsync(room, cancellation);
+                if (count == 0)
+                    return;
+                reader.Received(count);
+                context.Counters.AddIn(0, count);
+            }
+        }
+        catch (MalformedFrameException error)
+        {
+            context.Counters.AddMalformed();
+            context.WarnOfPeer(peer, $"closing the connection: {error.Message}");
+        }
+        catch (Exception error)
+            when (error is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
+        {
+            // The failure detector reports a peer that stays away.
+        }
+        finally
+        {
+            TryClaim(0);
+        }
+    }
+
+    /// <summary>Tells the peer that nothing more comes; reading goes on.</summary>
+    public void EndSending()
+    {
+        try
+        {
+            socket.Shutdown(SocketShutdown.Send);
+        }
+        catch (Exception error) when (error is SocketException or ObjectDisposedException)
+        {
+            // The connection is broken already.
+        }
+    }
+
+    /// <summary>Closes the socket. Call it only while <see cref="ReceiveAsync"/> is not running.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        Sender.Close();
+        await stream.DisposeAsync();
+    }
+
+    private void Deliver(Action<ReadOnlySpan<byte>> onMessage)
+    {
+        // On the store's loop, the store handles all messages of one read in one turn.
+        var turns = LoopTurns.Current is { } current && current.BeginBatch() ? current : null;
+        var count = 0;
+        try
+        {
+            for (; reader.TryRead(out var frame); count++)
+            {
+                var body = FrameChecksum.Verify(frame);
+                if (body[0] != (byte)FrameKind.Message)
+                    WireReader.Throw($"A frame of kind {body[0]} where a message was expected.");
+                onMessage(body[1..]);
+            }
+        }
+        finally
+        {
+            context.Counters.AddIn(count, 0);
+            turns?.EndBatch();
+        }
+    }
+
+    private bool TryClaim(int bytes)
+    {
+        if (bytes > _claimedBytes && !context.FrameBuffers.TryClaim(bytes - _claimedBytes))
+            return false;
+        if (bytes < _claimedBytes)
+            context.FrameBuffers.Release(_claimedBytes - bytes);
+        _claimedBytes = bytes;
+        return true;
+    }
+}

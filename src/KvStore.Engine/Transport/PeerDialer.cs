@@ -1,0 +1,118 @@
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using KvStore.Engine.Wire;
+
+namespace KvStore.Engine.Transport;
+
+/// <summary>Makes a node's outbound connections. Any thread.</summary>
+internal sealed class PeerDialer(Address self, TransportContext context)
+{
+    /// <summary>Far more than a cluster has; the history is forgotten beyond it.</summary>
+    private const int MaxRememberedPeers = 1024;
+
+    /// <summary>Outside messages in flight. A node sends eight probes a round, and one move to each member.</summary>
+    private const int MaxOutsideCalls = 256;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Address, (bool WasConnected, string? LastFailure)> _history = [];
+    private int _outsideCalls;
+
+    /// <summary>Opens the two connections of an association.</summary>
+    /// <exception cref="IOException">The peer can't be reached or refuses this node; the log says why.</exception>
+    public async Task<(PeerConnection Control, PeerConnection Data)> OpenAsync(
+        Address peer, CancellationToken cancellation)
+    {
+        var identity = new PeerIdentity(self, RandomNumberGenerator.GetInt32(int.MaxValue));
+        PeerConnection? control = null;
+        try
+        {
+            control = await CallAsync(new Hello(Channel.Control, identity, peer), cancellation);
+            var data = await CallAsync(new Hello(Channel.Data, identity, peer), cancellation);
+            Record(peer, failure: null);
+            return (control, data);
+        }
+        catch (Exception error) when (IsCallFailure(error))
+        {
+            if (control is not null)
+                await control.DisposeAsync();
+            if (error is not (SocketException or OperationCanceledException))
+                context.CountFailure(error);
+            var reason = error is OperationCanceledException ? "no answer in time" : error.Message;
+            if (!cancellation.IsCancellationRequested)
+                Record(peer, reason);
+            throw new IOException(reason, error);
+        }
+    }
+
+    /// <summary>Sends one message outside of all associations, and so past Akka's quarantine. It may be lost.</summary>
+    public async Task TellOutsideAsync(Address peer, byte[] content, CancellationToken cancellation)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref _outsideCalls) > MaxOutsideCalls)
+                return;
+            var hello = new Hello(Channel.Outside, new PeerIdentity(self, Uid: 0), peer);
+            await using var connection = await CallAsync(hello, cancellation);
+            connection.Sender.Send(content);
+            connection.Sender.Close();
+            await connection.Sender.Ended.WaitAsync(context.Settings.FlushOnClose, cancellation);
+        }
+        catch (Exception error) when (IsCallFailure(error) || error is TimeoutException)
+        {
+            // Most probes go to addresses where no node listens any more.
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _outsideCalls);
+        }
+    }
+
+    private static bool IsCallFailure(Exception error) => error is SocketException or IOException
+        or OperationCanceledException or AuthenticationException or RefusedException or MalformedFrameException
+        or ProtocolVersionException or ArgumentException;
+
+    // A peer that is started at the same time listens in a moment. Akka keeps the messages for it meanwhile, and would
+    // drop them after a failure.
+    private async Task<PeerConnection> CallAsync(Hello hello, CancellationToken cancellation)
+    {
+        // The caller may be the store's loop.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var settings = context.Settings;
+        using var calling = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        calling.CancelAfter(settings.ConnectTimeout);
+        using var dialling = CancellationTokenSource.CreateLinkedTokenSource(calling.Token);
+        dialling.CancelAfter(settings.DialTimeout);
+        while (true)
+        {
+            try
+            {
+                var call = await PeerCall.OpenAsync(settings, hello, dialling.Token, calling.Token);
+                return new PeerConnection(call.Socket, call.Stream, call.Reader, context);
+            }
+            catch (SocketException) when (hello.Channel == Channel.Control)
+            {
+                await Task.Delay(settings.ReconnectMin, dialling.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (dialling.IsCancellationRequested)
+                    throw;
+            }
+        }
+    }
+
+    // A failure is logged when it differs from the last one, since Akka tries again several times a second.
+    private void Record(Address peer, string? failure)
+    {
+        lock (_gate)
+        {
+            if (_history.Count >= MaxRememberedPeers)
+                _history.Clear();
+            var (wasConnected, lastFailure) = _history.GetValueOrDefault(peer);
+            if (failure is null)
+                context.Counters.AddConnect(again: wasConnected);
+            else if (failure != lastFailure && !context.WarnOfPeer(peer, $"can't connect: {failure}"))
+                return;
+            _history[peer] = (wasConnected || failure is null, failure);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using Akka.Remote.Transport;
+using KvStore.Engine.Dispatch;
+
+namespace KvStore.Engine.Transport;
+
+/// <summary>
+/// The <c>transport-class</c> that replaces DotNetty: TCP with the cluster secret, mutual TLS, a checksum on each frame
+/// and bounded queues. Associations, envelopes and quarantine remain Akka's.
+/// </summary>
+public sealed class PeerTransport : Akka.Remote.Transport.Transport
+{
+    private readonly PeerEndpoint _endpoint;
+    private readonly bool _ownsEndpoint;
+
+    /// <summary>Called by Akka.NET.</summary>
+    public PeerTransport(ActorSystem system, Config config)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        (System, Config) = (system, config);
+        var shared = system.Settings.Setup.Get<PeerEndpoint>();
+        _ownsEndpoint = !shared.HasValue;
+        _endpoint = shared.HasValue ? shared.Value : Open(system.Settings.Config, system);
+        SchemeIdentifier = _endpoint.TransportAddress.Protocol;
+        MaximumPayloadBytes = _endpoint.Context.MaxMessageBytes;
+    }
+
+    /// <inheritdoc/>
+    public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen() =>
+        Task.FromResult((_endpoint.TransportAddress, _endpoint.AkkaListener));
+
+    /// <inheritdoc/>
+    public override bool IsResponsibleFor(Address remote) => true;
+
+    /// <inheritdoc/>
+    public override async Task<AssociationHandle> Associate(Address remoteAddress)
+    {
+        try
+        {
+            return await _endpoint.AssociateAsync(remoteAddress);
+        }
+        catch (IOException error)
+        {
+            throw new InvalidAssociationException(error.Message);
+        }
+    }
+
+    /// <inheritdoc/>
+    public override async Task<bool> Shutdown()
+    {
+        if (_ownsEndpoint)
+            _endpoint.Dispose();
+        await _endpoint.DetachAsync();
+        return true;
+    }
+
+    /// <summary>Binds the peer port for the node whose store is in <paramref name="storeSystem"/>.</summary>
+    internal static PeerEndpoint Open(Config config, ActorSystem storeSystem) => new(
+        new TransportContext(config, storeSystem.Name, Akka.Event.Logging.GetLogger(storeSystem, "peers")),
+        LoopDispatcherConfigurator.LoopOf(storeSystem));
+}

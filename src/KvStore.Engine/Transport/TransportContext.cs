@@ -1,0 +1,91 @@
+using KvStore.Engine.Seam;
+using KvStore.Engine.Wire;
+
+namespace KvStore.Engine.Transport;
+
+/// <summary>The settings, limits, counters and log that all connections of a node share. Any thread.</summary>
+internal sealed class TransportContext
+{
+    private const string Section = "akka.remote.dot-netty.tcp";
+
+    /// <summary>About a second of replication at full speed. A peer that lags by more catches up by backfill.</summary>
+    private const int LeastQueueBytes = 32 * 1024 * 1024;
+
+    private readonly ILoggingAdapter _log;
+
+    // Two gates, so that strangers at the port can't hide the trouble of a peer.
+    private readonly LogGate _peerWarnings = new(TimeProvider.System);
+    private readonly LogGate _callerWarnings = new(TimeProvider.System);
+
+    /// <summary>Reads the settings, and the certificates that they name.</summary>
+    /// <exception cref="ConfigurationException">A setting is out of range, or a certificate can't be used.</exception>
+    public TransportContext(Config config, string systemName, ILoggingAdapter log)
+    {
+        _log = log;
+        Settings = RemoteSettings.Read(config, systemName, uid: 0);
+        // Messages are not split, so a frame may be as large as the largest message.
+        MaxMessageBytes =
+            config.HasPath($"{Section}.maximum-message-size") ? Settings.MaxMessageBytes : Settings.MaxFrameBytes;
+        MaxQueuedBytes = Math.Max(LeastQueueBytes, 2L * MaxMessageBytes);
+        FrameBuffers = new ReassemblyBudget(Math.Max(Settings.MaxFrameBufferBytes, 2L * MaxMessageBytes));
+        Counters.Budgets = [FrameBuffers];
+        Settings.Tls?.RenewalFailed = error =>
+            log.Warning("the renewed certificate can't be used, so the previous one stays: {0}", error.Message);
+    }
+
+    public TransportSettings Settings { get; }
+
+    public int MaxMessageBytes { get; }
+
+    /// <summary>The most that may wait for one connection.</summary>
+    public long MaxQueuedBytes { get; }
+
+    /// <summary>Bounds the memory of frames that have arrived in part, over all connections.</summary>
+    public ReassemblyBudget FrameBuffers { get; }
+
+    public TransportCounters Counters { get; } = new();
+
+    /// <summary>Logs a line, unless another was logged a moment ago; false then.</summary>
+    public bool WarnOfPeer(Address peer, string reason)
+    {
+        if (!_peerWarnings.TryPass(out var more))
+            return false;
+        _log.Warning("peer {0}:{1}: {2}{3}", peer.Host, peer.Port, reason, more);
+        return true;
+    }
+
+    public void WarnOfCaller(string caller, string reason)
+    {
+        if (_callerWarnings.TryPass(out var more))
+            _log.Warning("refused a connection from {0}: {1}{2}", caller, reason, more);
+    }
+
+    /// <summary>The counters, with two that only Akka's writer and reader know.</summary>
+    public RemotingStatistics Statistics(long tooLarge, long undeliverable) => new()
+    {
+        MessagesIn = Counters.FramesIn,
+        MessagesOut = Counters.FramesOut,
+        Sends = Counters.Sends,
+        BytesIn = Counters.BytesIn,
+        BytesOut = Counters.BytesOut,
+        Dropped = Counters.Dropped + tooLarge,
+        TooLarge = tooLarge,
+        IncompleteBytes = Counters.ReassemblyBytes,
+        IncompleteDropped = Counters.Unassembled,
+        Undeliverable = undeliverable,
+        MalformedPeers = Counters.Malformed,
+        RefusedPeers = Counters.Refused + Counters.HandshakeTimeouts,
+        Reconnects = Counters.Reconnects,
+    };
+
+    /// <summary>Counts a failed handshake by its cause.</summary>
+    public void CountFailure(Exception error)
+    {
+        if (error is MalformedFrameException)
+            Counters.AddMalformed();
+        else if (error is TlsFailedException)
+            Counters.AddTlsFailure();
+        else
+            Counters.AddRefused();
+    }
+}

@@ -1,0 +1,68 @@
+namespace KvStore.Engine.Wire;
+
+/// <summary>
+/// The frames between two nodes, little-endian throughout. The caller sends a Hello, and the listener answers Accept
+/// or Refuse; with a cluster secret both prove it first, see <see cref="HandshakeStream"/>. Message frames follow.
+/// <code>
+/// frame     := u32 length of what follows | u8 kind | body
+/// Hello     := magic | u8 version | u8 channel | address of the sender | i32 uid | address that it dialled
+/// Accept    := magic | u8 version | address | i32 uid
+/// Refuse    := magic | u8 version | text reason
+/// Challenge := magic | u8 version | 32 random bytes
+/// Proof     := magic | u8 version | 32 bytes, see <see cref="ClusterSecret"/>
+/// Message   := content | checksum
+/// magic     := "KVSA"
+/// checksum  := u32, see <see cref="FrameChecksum"/>
+/// address, text: see <see cref="AddressCodec"/>
+/// </code>
+/// The simulator's runtime compiles this folder too. Each engine has its own part of this class, with its protocol
+/// version and the content of its messages.
+/// </summary>
+internal static partial class Frames
+{
+    public const int LengthBytes = sizeof(uint);
+
+    /// <summary>
+    /// Two addresses and a few numbers. Before the handshake no connection gets more memory than this.
+    /// </summary>
+    public const int MaxHandshakeBytes = 4096;
+
+    /// <summary>A maximum-frame-size below this would not even hold three long names.</summary>
+    public const int MinMaxFrameBytes = 8 * 1024;
+
+    /// <summary>One line for a log.</summary>
+    public const int MaxReasonBytes = 512;
+
+    public static ReadOnlySpan<byte> Magic => "KVSA"u8;
+}
+
+internal enum FrameKind : byte
+{
+    Hello = 1,
+    Accept = 2,
+    Refuse = 3,
+    Message = 4,
+    Begin = 5,
+    Part = 6,
+    Challenge = 7,
+    Proof = 8,
+}
+
+/// <summary>
+/// Each channel is a connection of its own, so that a backlog of data can never delay heartbeats until a healthy node
+/// looks dead.
+/// </summary>
+internal enum Channel : byte
+{
+    /// <summary>What actors say to each other.</summary>
+    Data = 0,
+
+    /// <summary>Heartbeats, gossip and the like: little, and urgent.</summary>
+    Control = 1,
+
+    /// <summary>One message to a node of another cluster; only the Akka.NET transport has this channel.</summary>
+    Outside = 2,
+}
+
+/// <summary>Who is at the other end: its address, and which of the incarnations there.</summary>
+internal sealed record PeerIdentity(Address Address, int Uid);

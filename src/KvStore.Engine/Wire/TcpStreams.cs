@@ -1,0 +1,125 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+
+namespace KvStore.Engine.Wire;
+
+/// <summary>
+/// The one place where a socket becomes a stream, and where the stream is encrypted if it is to be.
+/// </summary>
+internal static class TcpStreams
+{
+    /// <summary>Seconds of silence before the system asks whether the peer's host is still there.</summary>
+    private const int KeepAliveTimeSeconds = 10;
+
+    /// <summary>
+    /// A connection on which the peer's host has confirmed nothing for so long is given up. The system would wait ever
+    /// longer before it sends again, and the node would stay away long after the network is whole.
+    /// </summary>
+    private const int LongestUnconfirmedMs = 5000;
+
+    // <linux/tcp.h>; the framework has no name for the option.
+    private const int TcpLevel = 6;
+    private const int TcpUserTimeout = 18;
+
+    private const int KeepAliveIntervalSeconds = 5;
+    private const int KeepAliveRetries = 3;
+
+    /// <summary>Binds a port and listens on it.</summary>
+    /// <exception cref="SocketException">The host or port cannot be bound.</exception>
+    public static Socket Listen(string hostname, int port, int backlog)
+    {
+        var ip = IPAddress.TryParse(hostname, out var parsed) ? parsed : Dns.GetHostAddresses(hostname)[0];
+        var listener = new Socket(ip.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            listener.Bind(new IPEndPoint(ip, port));
+            listener.Listen(backlog);
+            return listener;
+        }
+        catch
+        {
+            listener.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Connects, and encrypts where there are settings for it.</summary>
+    /// <param name="remote">The node to call.</param>
+    /// <param name="tls">How to encrypt; null for not at all.</param>
+    /// <param name="dialling">Ends the wait for the peer's host.</param>
+    /// <param name="cancellation">Ends the wait for the peer.</param>
+    /// <exception cref="TlsFailedException">The peer has no TLS, or one of the two does not trust the
+    /// other.</exception>
+    public static async ValueTask<(Socket Socket, Stream Stream)> ConnectAsync(
+        Address remote, TlsSettings? tls, CancellationToken dialling, CancellationToken cancellation)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            Configure(socket);
+            await socket.ConnectAsync(remote.Host!, remote.Port ?? 0, dialling);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+        var plain = new NetworkStream(socket, ownsSocket: true);
+        if (tls is null)
+            return (socket, plain);
+        var verdict = new TlsVerdict();
+        return (socket, await EncryptAsync(
+            plain,
+            verdict,
+            stream => stream.AuthenticateAsClientAsync(tls.ForClient(remote.Host!, verdict), cancellation)));
+    }
+
+    /// <summary>Takes over an accepted connection, and encrypts where there are settings for it.</summary>
+    /// <exception cref="TlsFailedException">The peer has no TLS, or one of the two does not trust the
+    /// other.</exception>
+    public static async ValueTask<Stream> AcceptAsync(
+        NetworkStream plain, TlsSettings? tls, CancellationToken cancellation)
+    {
+        Configure(plain.Socket);
+        if (tls is null)
+            return plain;
+        var verdict = new TlsVerdict();
+        return await EncryptAsync(
+            plain, verdict, stream => stream.AuthenticateAsServerAsync(tls.ForServer(verdict), cancellation));
+    }
+
+    private static async Task<Stream> EncryptAsync(
+        NetworkStream plain, TlsVerdict verdict, Func<SslStream, Task> authenticate)
+    {
+        var stream = new SslStream(plain, leaveInnerStreamOpen: false);
+        try
+        {
+            await authenticate(stream);
+            return stream;
+        }
+        catch (Exception e)
+        {
+            await stream.DisposeAsync();
+            if (e is AuthenticationException or IOException or InvalidOperationException)
+                throw new TlsFailedException($"TLS: {verdict.Objection ?? Innermost(e)}", e);
+            throw;
+        }
+    }
+
+    private static string Innermost(Exception e) =>
+        e.InnerException is { } inner ? $"{e.Message} {inner.Message}" : e.Message;
+
+    private static void Configure(Socket socket)
+    {
+        // Frames are batched here already; the system should not wait for more.
+        socket.NoDelay = true;
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveTimeSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveIntervalSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveRetries);
+        if (OperatingSystem.IsLinux())
+            socket.SetRawSocketOption(TcpLevel, TcpUserTimeout, BitConverter.GetBytes(LongestUnconfirmedMs));
+    }
+}

@@ -1,0 +1,167 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace KvStore.Engine.Wire;
+
+/// <summary>
+/// How connections are encrypted: <c>akka.remote.dot-netty.tcp.ssl</c>, with Akka.NET's keys and defaults. Which peers
+/// a node trusts is decided by the operating system's trusted roots or, where it is given, by
+/// <c>trusted-certificates-path</c> alone: a cluster with its own authority should not let in every holder of a public
+/// certificate.
+/// </summary>
+/// <remarks>
+/// DotNetty lacks <c>certificate.key-path</c>, for a certificate and key in PEM, and
+/// <c>trusted-certificates-path</c>. Certificates in the system's store, by thumbprint, are not read. Revocation is not
+/// checked, as on DotNetty.
+/// </remarks>
+internal sealed class TlsSettings
+{
+    private const string Section = "akka.remote.dot-netty.tcp.ssl";
+
+    private readonly FileValue<Certificates> _certificates;
+
+    internal TlsSettings(
+        X509Certificate2 certificate,
+        X509Certificate2Collection? intermediates = null,
+        X509Certificate2Collection? trusted = null)
+        : this(new FileValue<Certificates>([], () => Certificates.Of(certificate, intermediates, trusted)))
+    {
+    }
+
+    private TlsSettings(FileValue<Certificates> certificates) => _certificates = certificates;
+
+    /// <summary>Told why certificates that were renewed can't be used; those from before stay.</summary>
+    internal Action<Exception>? RenewalFailed
+    {
+        set => _certificates.Failed = value;
+    }
+
+    /// <summary><c>suppress-validation</c>: any certificate will do. For a first try, and for nothing else.</summary>
+    internal bool SuppressesValidation { get; init; }
+
+    /// <summary><c>require-mutual-authentication</c>: who connects must show a certificate as well.</summary>
+    internal bool RequiresMutualAuthentication { get; init; } = true;
+
+    /// <summary>
+    /// <c>validate-certificate-hostname</c>: the certificate must be made out to the host that was dialled.
+    /// </summary>
+    internal bool ValidatesHostname { get; init; }
+
+    /// <summary>Reads the section, and the files that it names.</summary>
+    /// <exception cref="ConfigurationException">There is no certificate with a key, or a file cannot be
+    /// read.</exception>
+    internal static TlsSettings Read(Config config)
+    {
+        var path = Text(config, "certificate.path")
+            ?? throw new ConfigurationException(
+                $"{Section}.certificate.path is missing: enable-ssl needs a certificate with its key.");
+        var (password, keyPath) = (Text(config, "certificate.password"), Text(config, "certificate.key-path"));
+        var roots = Text(config, "trusted-certificates-path");
+        string?[] files = [path, keyPath, roots];
+        return new TlsSettings(
+            new FileValue<Certificates>([.. files.OfType<string>()], () => Load(path, keyPath, password, roots)))
+        {
+            SuppressesValidation = config.GetBoolean($"{Section}.suppress-validation"),
+            RequiresMutualAuthentication =
+                config.GetBoolean($"{Section}.require-mutual-authentication", @default: true),
+            ValidatesHostname = config.GetBoolean($"{Section}.validate-certificate-hostname"),
+        };
+    }
+
+    internal SslClientAuthenticationOptions ForClient(string host, TlsVerdict verdict) => new()
+    {
+        TargetHost = host,
+        ClientCertificateContext = _certificates.Current.Identity,
+        CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+        CertificateChainPolicy = _certificates.Current.Trust?.Clone(),
+        RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+            verdict.Judge(this, certificate, chain, errors, mustHaveOne: true),
+    };
+
+    internal SslServerAuthenticationOptions ForServer(TlsVerdict verdict) => new()
+    {
+        ServerCertificateContext = _certificates.Current.Identity,
+        ClientCertificateRequired = RequiresMutualAuthentication,
+        CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+        CertificateChainPolicy = _certificates.Current.Trust?.Clone(),
+        RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+            verdict.Judge(this, certificate, chain, errors, RequiresMutualAuthentication),
+    };
+
+    private static Certificates Load(string path, string? keyPath, string? password, string? roots)
+    {
+        var (certificate, intermediates) = keyPath is null
+            ? Load("certificate", path, () => FromPkcs12(path, password))
+            : Load("certificate", path, () => FromPem(path, keyPath, password));
+        if (!certificate.HasPrivateKey)
+            throw new ConfigurationException($"{Section}.certificate: '{path}' holds no private key.");
+        var trusted = roots is null ? null : Load("trusted-certificates-path", roots, () => Roots(roots));
+        return Certificates.Of(certificate, intermediates, trusted);
+    }
+
+    private static (X509Certificate2, X509Certificate2Collection) FromPkcs12(string path, string? password)
+    {
+        var all = X509CertificateLoader.LoadPkcs12CollectionFromFile(path, password);
+        var own = all.FirstOrDefault(
+            static each => each.HasPrivateKey) ?? throw new CryptographicException("no private key in it");
+        all.Remove(own);
+        return (own, all);
+    }
+
+    private static (X509Certificate2, X509Certificate2Collection) FromPem(string path, string keyPath, string? password)
+    {
+        using var loose = password is null
+            ? X509Certificate2.CreateFromPemFile(path, keyPath)
+            : X509Certificate2.CreateFromEncryptedPemFile(path, password, keyPath);
+        var others = new X509Certificate2Collection();
+        others.ImportFromPemFile(path);
+        others.Remove(loose);
+        // Windows does not take a key that was only ever in memory.
+        return (X509CertificateLoader.LoadPkcs12(loose.Export(X509ContentType.Pkcs12), null), others);
+    }
+
+    private static X509Certificate2Collection Roots(string path)
+    {
+        var roots = new X509Certificate2Collection();
+        roots.ImportFromPemFile(path);
+        return roots.Count > 0 ? roots : throw new CryptographicException("no certificate in it");
+    }
+
+    private static T Load<T>(string key, string path, Func<T> load)
+    {
+        try
+        {
+            return load();
+        }
+        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new ConfigurationException($"{Section}.{key}: '{path}' cannot be used: {e.Message}", e);
+        }
+    }
+
+    private static string? Text(Config config, string key) =>
+        config.GetString($"{Section}.{key}") is { Length: > 0 } text ? text : null;
+
+    /// <summary>
+    /// The certificate that this node shows, and the authorities that it trusts; null where the system says that.
+    /// </summary>
+    private sealed record Certificates(SslStreamCertificateContext Identity, X509ChainPolicy? Trust)
+    {
+        public static Certificates Of(
+            X509Certificate2 certificate, X509Certificate2Collection? intermediates, X509Certificate2Collection? trusted)
+        {
+            var identity = SslStreamCertificateContext.Create(certificate, intermediates, offline: true);
+            if (trusted is not { Count: > 0 })
+                return new Certificates(identity, Trust: null);
+            var trust = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
+                DisableCertificateDownloads = true,
+            };
+            trust.CustomTrustStore.AddRange(trusted);
+            return new Certificates(identity, trust);
+        }
+    }
+}

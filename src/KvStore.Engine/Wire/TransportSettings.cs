@@ -1,0 +1,114 @@
+using KvStore.Loop;
+
+namespace KvStore.Engine.Wire;
+
+/// <summary>
+/// What governs the transport. Where a HOCON key is named, it is below <c>akka.remote.dot-netty.tcp</c> and has
+/// Akka.NET's default.
+/// </summary>
+internal sealed record TransportSettings
+{
+    /// <summary>What Akka.NET calls the protocol in addresses with <c>enable-ssl</c>.</summary>
+    public const string TlsProtocol = "akka.ssl.tcp";
+
+    public string Protocol { get; init; } = "akka.tcp";
+
+    /// <summary><c>ssl</c>; null sends in the clear.</summary>
+    public TlsSettings? Tls { get; init; }
+
+    /// <summary>
+    /// <c>secret</c>, which DotNetty lacks: who does not know it is not let in; null lets everybody in.
+    /// </summary>
+    public ClusterSecret? Secret { get; init; }
+
+    /// <summary>
+    /// The loop that reads data channels, by <c>akka.remote.use-dispatcher</c>; null for the threads of .NET.
+    /// </summary>
+    public PollLoop? DataLoop { get; init; }
+
+    /// <summary>The actor system's name; nodes of another are refused.</summary>
+    public required string System { get; init; }
+
+    /// <summary>This incarnation's number, drawn anew at every start.</summary>
+    public required int Uid { get; init; }
+
+    /// <summary><c>hostname</c>: where to bind.</summary>
+    public string Hostname { get; init; } = "127.0.0.1";
+
+    /// <summary><c>port</c>: where to bind; 0 lets the system choose.</summary>
+    public int Port { get; init; }
+
+    /// <summary><c>public-hostname</c>: under which others reach this node; null means the bound one.</summary>
+    public string? PublicHostname { get; init; }
+
+    /// <summary><c>public-port</c>; null means the bound one.</summary>
+    public int? PublicPort { get; init; }
+
+    /// <summary><c>maximum-frame-size</c></summary>
+    public int MaxFrameBytes { get; init; } = 128_000;
+
+    /// <summary>
+    /// <c>maximum-message-size</c>, which DotNetty lacks: larger payloads than a frame travel in parts, up to
+    /// this. Sixteen frames by default: a snapshot's chunk or a large value fits, and at 1 Gbit/s it holds its channel
+    /// up for less than 20 ms.
+    /// </summary>
+    public int MaxMessageBytes { get; init; } = DefaultFramesPerMessage * 128_000;
+
+    /// <summary>See <see cref="MaxMessageBytes"/>.</summary>
+    public const int DefaultFramesPerMessage = 16;
+
+    /// <summary>
+    /// What half-arrived messages may hold, over all connections: thirty-two of the default's largest.
+    /// </summary>
+    public long MaxReassemblyBytes { get; init; } = 64 * 1024 * 1024;
+
+    /// <summary>
+    /// What the buffers of all connections may have grown by for frames that are still arriving: eight of the largest,
+    /// more than a network brings at once. A connection that needs more is closed, and its peer connects again.
+    /// </summary>
+    public long MaxFrameBufferBytes => 8L * Math.Max(MaxFrameBytes, 1024 * 1024);
+
+    /// <summary>
+    /// Bytes that may wait on a data channel, in flight included: a second or so of replication at full speed. Beyond,
+    /// the peer has fallen behind, and catches up by anti-entropy instead.
+    /// </summary>
+    public int DataBufferBytes { get; init; } = 32 * 1024 * 1024;
+
+    /// <summary>Control frames are repeated anyway, so few need to wait.</summary>
+    public int ControlBufferBytes { get; init; } = 1024 * 1024;
+
+    /// <summary>Two channels for each of five hundred nodes; and a bound on what strangers can occupy.</summary>
+    public int MaxInboundConnections { get; init; } = 1024;
+
+    /// <summary>A stranger that connects and stays silent is closed after this.</summary>
+    public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// A peer that has said nothing for this long may have lost its connection, and another takes its place. Members
+    /// send a heartbeat every second.
+    /// </summary>
+    public TimeSpan LongestSilence { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>Whether a caller has proven that it belongs to the cluster, and not only said who it is.</summary>
+    public bool AuthenticatesCallers =>
+        Secret is not null || Tls is { RequiresMutualAuthentication: true, SuppressesValidation: false };
+
+    /// <summary>How long the peer may take to say who it is.</summary>
+    public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// How long the peer's host may take to answer. The system asks again after one second, and then waits ever longer:
+    /// a new attempt finds a network that has healed sooner.
+    /// </summary>
+    public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
+    public TimeSpan ReconnectMin { get; init; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// With <see cref="DialTimeout"/> it makes a peer that can be reached again be found within two seconds.
+    /// </summary>
+    public TimeSpan ReconnectMax { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>How long a close waits for what is queued.</summary>
+    public TimeSpan FlushOnClose { get; init; } = TimeSpan.FromSeconds(2);
+}

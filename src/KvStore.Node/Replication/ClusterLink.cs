@@ -1,0 +1,55 @@
+using KvStore.Engine.Seam;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>
+/// The store's access to its current membership, which is replaced when the node rejoins. Used on the store's turn.
+/// </summary>
+internal sealed class ClusterLink
+{
+    private readonly INodeRuntime _runtime;
+    private readonly IActorRef _store;
+    private ClusterMembership _membership;
+
+    public ClusterLink(INodeRuntime runtime, IActorRef store)
+    {
+        (_runtime, _store) = (runtime, store);
+        _membership = runtime.Attach(store);
+        Mediator = DistributedPubSub.Get(_membership.System).Mediator;
+    }
+
+    public Cluster Cluster => _membership.Cluster;
+
+    /// <summary>The DistributedPubSub mediator. The simulator replaces it, to observe what is published.</summary>
+    public IActorRef Mediator { get; set; }
+
+    /// <summary>The actor that peers know as this node's store.</summary>
+    public IActorRef Self => _membership.StoreProxy ?? _store;
+
+    /// <summary>Uses another membership from now on; the store has to subscribe again.</summary>
+    public void SwitchTo(ClusterMembership membership)
+    {
+        _membership = membership;
+        Mediator = DistributedPubSub.Get(membership.System).Mediator;
+    }
+
+    /// <summary>The store of the member at that address.</summary>
+    public ActorSelection StoreAt(Address member) =>
+        _membership.System.ActorSelection(member + _store.Path.ToStringWithoutAddress());
+
+    public void Subscribe(string topic) => Mediator.Tell(new Subscribe(topic, Self));
+
+    /// <summary>Publishes to the stores of all members, through DistributedPubSub.</summary>
+    public void Publish(string topic, object message, int sizeBytes)
+    {
+        _runtime.CountSent(sizeBytes);
+        Mediator.Tell(new Publish(topic, message), Self);
+    }
+
+    /// <summary>Sends to the store of one member.</summary>
+    public void Send(ICanTell store, object message, int sizeBytes)
+    {
+        _runtime.CountSent(sizeBytes);
+        store.Tell(message, Self);
+    }
+}

@@ -1,0 +1,21 @@
+using KvStore.Engine;
+using KvStore.Hocon;
+
+namespace KvStore.Tests;
+
+/// <summary>
+/// Specs run with the dispatchers and the transport of a node's process. <c>KV__GATEWAY__TRANSPORT=sockets</c> turns
+/// the loop off, for them as for processes.
+/// </summary>
+internal static class EngineSettings
+{
+    private static readonly string Chosen = Environment.GetEnvironmentVariable("KV__GATEWAY__TRANSPORT") == "sockets"
+        ? "kv.gateway.transport = sockets\n"
+        : "";
+
+    /// <summary>The engine's defaults, as HOCON.</summary>
+    public static string OfNode { get; } = ActorEngine.Defaults(HoconDocument.Parse(Chosen)).Render() + Chosen;
+
+    /// <summary>The same for specs of pub/sub, in which a publisher hears itself on either engine.</summary>
+    public static string OfCluster => OfNode + "akka.cluster.pub-sub.deliver-to-publisher = on\n";
+}
