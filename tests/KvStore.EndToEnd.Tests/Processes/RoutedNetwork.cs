@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
 
 namespace KvStore.EndToEnd.Tests.Processes;
 
@@ -8,12 +10,17 @@ namespace KvStore.EndToEnd.Tests.Processes;
 /// </summary>
 internal sealed class RoutedNetwork : IDisposable
 {
-    private readonly string _router = $"kv{Environment.ProcessId}r";
+    private const int CloneNewNet = 0x40000000;
+
+    private static int s_networks;
+
+    private readonly string _prefix = $"kv{Environment.ProcessId}n{Interlocked.Increment(ref s_networks)}";
+    private readonly string _router;
     private readonly int _hosts;
 
     public RoutedNetwork(int hosts)
     {
-        _hosts = hosts;
+        (_router, _hosts) = ($"{_prefix}r", hosts);
         Ip($"netns add {_router}");
         Run($"netns exec {_router} sysctl -qw net.ipv4.ip_forward=1");
         for (var host = 1; host <= hosts; host++)
@@ -41,6 +48,27 @@ internal sealed class RoutedNetwork : IDisposable
 
     public void Heal(int host) => Ip($"-n {_router} route del blackhole {AddressOf(host)}/32");
 
+    /// <summary>Loses the packets between two hosts only.</summary>
+    public void CutLink(int one, int other) => ChangeLink("add", one, other);
+
+    public void HealLink(int one, int other) => ChangeLink("del", one, other);
+
+    /// <summary>A socket of a host, which reaches that host's loopback whatever is cut.</summary>
+    public Socket SocketOn(int host)
+    {
+        Socket? socket = null;
+        // A socket stays in the namespace of the thread that created it.
+        var thread = new Thread(() =>
+        {
+            using var name = File.OpenHandle($"/run/netns/{NameOf(host)}");
+            if (SetNamespace((int)name.DangerousGetHandle(), CloneNewNet) == 0)
+                socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        });
+        thread.Start();
+        thread.Join();
+        return socket.ShouldNotBeNull("setns failed");
+    }
+
     public void Dispose()
     {
         for (var host = 1; host <= _hosts; host++)
@@ -48,7 +76,17 @@ internal sealed class RoutedNetwork : IDisposable
         Run($"netns del {_router}");
     }
 
-    private string NameOf(int host) => $"kv{Environment.ProcessId}h{host}";
+    private string NameOf(int host) => $"{_prefix}h{host}";
+
+    private void ChangeLink(string verb, int one, int other)
+    {
+        Ip($"-n {_router} rule {verb} from {AddressOf(one)} to {AddressOf(other)} blackhole");
+        Ip($"-n {_router} rule {verb} from {AddressOf(other)} to {AddressOf(one)} blackhole");
+    }
+
+    [DllImport("libc", EntryPoint = "setns")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int SetNamespace(int file, int kind);
 
     private static bool Probe()
     {

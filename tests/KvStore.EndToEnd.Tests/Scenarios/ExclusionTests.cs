@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Scenarios;
@@ -85,20 +84,8 @@ public sealed class ExclusionTests
         (await downed.WaitForExitAsync()).ShouldBe(0);
     }
 
-    // Between two actor systems no node listens, and a connection of the one that ends is cut.
     private static Task UntilAsync(NodeUnderTest node, Func<IReadOnlyDictionary<string, string>, bool> condition) =>
         Eventually.AreTrueAsync(
-        async () =>
-        {
-            try
-            {
-                var info = await node.InfoAsync();
-                return info.ContainsKey("kvstore_members") && condition(info);
-            }
-            catch (Exception error) when (error is SocketException or IOException)
-            {
-                return false;
-            }
-        },
+        async () => condition(await node.InfoAsync()),
         () => $"{node.Name} did not come so far:\n{node.Output}");
 }

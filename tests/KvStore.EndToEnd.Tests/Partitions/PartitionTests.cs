@@ -1,0 +1,81 @@
+using KvStore.EndToEnd.Tests.Processes;
+using Xunit.Abstractions;
+
+namespace KvStore.EndToEnd.Tests.Partitions;
+
+/// <summary>
+/// Real packet loss between real nodes, while a client writes to each. No client sees an error at level one, and no
+/// acknowledged write is lost. The output says how long the cluster took to be whole again.
+/// </summary>
+[Trait("Category", "Slow")]
+public sealed class PartitionTests(ITestOutputHelper output)
+{
+    [NetworkFact]
+    public Task A_node_that_was_unreachable_until_its_connections_timed_out_is_reachable_again() => RunAsync(
+        stableAfter: "10m",
+        async cluster =>
+        {
+            cluster.Network.Cut(3);
+            await cluster.Nodes[0].UntilInfoAsync("kvstore_members_reachable:2");
+            await cluster.Nodes[2].WaitForLineAsync(static l => l.Contains("no answer in time", StringComparison.Ordinal));
+            cluster.Network.Heal(3);
+        });
+
+    [NetworkFact]
+    public Task A_node_in_the_minority_keeps_serving_after_it_was_downed_and_rejoins() => DownedAsync(host: 3);
+
+    [NetworkFact]
+    public Task The_first_seed_founds_no_second_cluster_after_it_was_downed() => DownedAsync(host: 1);
+
+    [NetworkFact]
+    public Task Both_ends_of_one_cut_link_keep_serving_while_the_resolver_downs_them() => RunAsync(
+        stableAfter: "3s",
+        async cluster =>
+        {
+            cluster.Network.CutLink(2, 3);
+            foreach (var node in cluster.Nodes.Skip(1))
+            {
+                await cluster.Nodes[0].WaitForLineAsync(line =>
+                    line.Contains("member removed", StringComparison.Ordinal)
+                    && line.Contains(RoutedNetwork.AddressOf(node.Host), StringComparison.Ordinal));
+            }
+            cluster.Network.HealLink(2, 3);
+        });
+
+    [NetworkFact]
+    public Task Three_nodes_that_were_all_cut_off_and_downed_form_one_cluster_again() => RunAsync(
+        stableAfter: "3s",
+        async cluster =>
+        {
+            foreach (var node in cluster.Nodes)
+                cluster.Network.Cut(node.Host);
+            foreach (var node in cluster.Nodes)
+                await node.UntilInfoAsync("kvstore_members:0");
+            foreach (var node in cluster.Nodes)
+                cluster.Network.Heal(node.Host);
+        });
+
+    private Task DownedAsync(int host) => RunAsync(
+        stableAfter: "3s",
+        async cluster =>
+        {
+            cluster.Network.Cut(host);
+            await cluster.Nodes[1].UntilInfoAsync("kvstore_members:2");
+            await cluster.Nodes[host - 1].UntilInfoAsync("kvstore_members:0");
+            cluster.Network.Heal(host);
+        });
+
+    private async Task RunAsync(string stableAfter, Func<RoutedCluster, Task> cutAndHeal)
+    {
+        await using var cluster = new RoutedCluster();
+        await cluster.StartAsync(stableAfter);
+        var writers = cluster.Nodes.Select(static node => new SteadyWriter(node)).ToList();
+
+        await cutAndHeal(cluster);
+        output.WriteLine($"whole again after {(await cluster.UntilWholeAsync()).TotalSeconds:F1} s");
+
+        var written = await Task.WhenAll(writers.Select(static writer => writer.StopAsync()));
+        written.ShouldAllBe(static count => count > 0);
+        await cluster.UntilIdenticalAsync(written.Sum());
+    }
+}

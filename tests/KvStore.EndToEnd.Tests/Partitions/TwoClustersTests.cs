@@ -1,0 +1,34 @@
+using KvStore.EndToEnd.Tests.Processes;
+
+namespace KvStore.EndToEnd.Tests.Partitions;
+
+/// <summary>A first seed that is restarted out of reach founds a second cluster of the same database.</summary>
+[Trait("Category", "Slow")]
+public sealed class TwoClustersTests
+{
+    [NetworkFact]
+    public Task They_become_one_by_themselves_and_keep_the_writes_of_both() => RunAsync(isTold: false);
+
+    [NetworkFact]
+    public Task They_become_one_when_an_operator_says_heal() => RunAsync(isTold: true);
+
+    private static async Task RunAsync(bool isTold)
+    {
+        await using var cluster = new RoutedCluster();
+        await cluster.StartAsync(stableAfter: "3s");
+        cluster.Network.Cut(1);
+        var (alone, majority) = (await cluster.RestartAsync(cluster.Nodes[0]), cluster.Nodes[1]);
+        await alone.UntilInfoAsync("kvstore_members:1");
+        await majority.UntilInfoAsync("kvstore_members:2");
+        var writers = new[] { new SteadyWriter(alone), new SteadyWriter(majority) };
+
+        cluster.Network.Heal(1);
+        await majority.UntilInfoAsync("clusters_outside:1");
+        if (isTold)
+            (await majority.AskAsync("KVCLUSTER HEAL")).ShouldContain("told to join the cluster of 2");
+        await cluster.UntilWholeAsync();
+
+        var written = await Task.WhenAll(writers.Select(static writer => writer.StopAsync()));
+        await cluster.UntilIdenticalAsync(written.Sum());
+    }
+}
