@@ -15,7 +15,6 @@ internal sealed class AkkaLogFilter(TimeProvider time)
     // By the start of their templates. The first ones come several times a second while a peer is away.
     private static readonly string[] Redundant =
     [
-        "Tried to associate with unreachable remote address",
         "Association with remote system",
         "Couldn't join seed nodes after",
         "Received InitJoin",
@@ -25,6 +24,7 @@ internal sealed class AkkaLogFilter(TimeProvider time)
         "CoordinatedShutdown invoked due to",
         "This node is now the leader responsible",
         "This node is not the leader any more",
+        "SBR is downing",
         "Starting remoting",
         "Remoting ",
         "Remote daemon shut down",
@@ -42,7 +42,9 @@ internal sealed class AkkaLogFilter(TimeProvider time)
     {
         more = "";
         var template = Template(logEvent);
-        if (Array.Exists(Redundant, start => template.StartsWith(start, StringComparison.Ordinal)))
+        // A connection that ends is an error with a stack trace to Akka, and routine to the store.
+        if (logEvent.Cause?.GetType().Name == "EndpointDisassociatedException"
+            || Array.Exists(Redundant, start => template.StartsWith(start, StringComparison.Ordinal)))
             return false;
         var isAkkas = logEvent.LogClass?.Namespace?.StartsWith("Akka.", StringComparison.Ordinal) == true
             && logEvent.LogClass != typeof(DummyClassForStringSources);

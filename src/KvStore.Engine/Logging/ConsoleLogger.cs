@@ -19,7 +19,7 @@ public class ConsoleLogger : MinimalLogger
         // The first event of a system is a debug event, where those are wanted.
         _isDebugging |= logEvent is Debug;
         var more = "";
-        if (!_isDebugging && !_filter.TryPass(logEvent, out more))
+        if (!_isDebugging && !(Filter.ShouldTryKeepMessage(logEvent, out _) && _filter.TryPass(logEvent, out more)))
             return;
         try
         {

@@ -35,7 +35,9 @@ internal sealed class MemberSystem
         string name, Config config, SeedPlan plan, Setup? transport, Func<IActorRef?> store, Action<Address> onRemoved)
     {
         var bootstrap = BootstrapSetup.Create().WithConfig(plan.ToConfig().WithFallback(config));
-        var setup = transport is null ? ActorSystemSetup.Create(bootstrap) : bootstrap.And(transport);
+        // KvStore's transport says in one line why it can't connect. Akka repeats that with a stack trace.
+        var quiet = new LogFilterBuilder().ExcludeMessageContaining("Tried to associate with unreachable").Build();
+        var setup = transport is null ? ActorSystemSetup.Create(bootstrap) : bootstrap.And(transport).And(quiet);
         var system = ActorSystem.Create(name, setup);
         try
         {
