@@ -17,7 +17,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
         {
             cluster.Network.Cut(3);
             await cluster.Nodes[0].UntilInfoAsync("kvstore_members_reachable:2");
-            await cluster.Nodes[2].WaitForLineAsync(static l => l.Contains("no answer in time", StringComparison.Ordinal));
+            await cluster.Nodes[2].WaitForLineAsync(static l => l.Contains("can't connect", StringComparison.Ordinal));
             cluster.Network.Heal(3);
         });
 

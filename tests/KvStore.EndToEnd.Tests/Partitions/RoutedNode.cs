@@ -5,7 +5,7 @@ using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Partitions;
 
-/// <summary>A node process on a host of a <see cref="RoutedNetwork"/>, where it has the default ports to itself.</summary>
+/// <summary>A node process on a host of a <see cref="RoutedNetwork"/>, with the default ports.</summary>
 internal sealed class RoutedNode(RoutedNetwork network, int host, string[] arguments)
     : ProductProcess("KvStore.Host", arguments, network.LauncherOf(host))
 {

@@ -18,7 +18,8 @@ public sealed class StalledPeerTests
     public async Task Writes_for_a_stalled_peer_take_bounded_memory_and_reach_it_when_it_resumes()
     {
         await using var writer = await NodeUnderTest.StartByAsync(
-            ["env", "DOTNET_GCHeapHardLimit=0x10000000", "AKKA__CLUSTER__SPLIT_BRAIN_RESOLVER__STABLE_AFTER=10m"], "n1");
+            ["env", "DOTNET_GCHeapHardLimit=0x10000000", "AKKA__CLUSTER__SPLIT_BRAIN_RESOLVER__STABLE_AFTER=10m"],
+            "n1");
         await using var stalled = await NodeUnderTest.StartAsync("n2", seeds: [writer.Remoting], more: NoDowning);
         await stalled.WaitUntilReadyAsync(members: 2);
         await writer.WaitUntilWritableAsync();

@@ -13,7 +13,7 @@ internal sealed class SteadyWriter
 
     public SteadyWriter(RoutedNode node) => _writes = RunAsync(node);
 
-    /// <summary>Returns how many keys were acknowledged; throws if any reply was an error, or the connection ended.</summary>
+    /// <summary>Returns how many keys were acknowledged; throws after an error reply or a lost connection.</summary>
     public Task<int> StopAsync()
     {
         _isStopping = true;
