@@ -1,4 +1,5 @@
 using Akka.Actor.Setup;
+using Akka.Cluster.Tools.PublishSubscribe;
 using KvStore.Engine.Seam;
 
 namespace KvStore.Engine.Membership;
@@ -9,6 +10,7 @@ internal sealed class MemberSystem
     private readonly KnownMembers _known = new();
     private readonly CoordinatedShutdown _shutdown;
     private IReadOnlyList<Address> _seeds;
+    private volatile Address[] _moveTargets = [];
 
     private MemberSystem(ClusterMembership membership, SeedPlan plan)
     {
@@ -27,6 +29,9 @@ internal sealed class MemberSystem
     /// <summary>The other members, as they were when this membership ended.</summary>
     public IReadOnlyList<Address> FormerMembers => _known.Addresses;
 
+    /// <summary>The members of the cluster for which this membership was given up; empty if it was not.</summary>
+    public IReadOnlyList<Address> MoveTargets => _moveTargets;
+
     /// <summary>Whether an operator told the node to leave; then it does not come back, even if it is downed.</summary>
     public bool WasToldToLeave => IsLeave(_shutdown.ShutdownReason, _known.IsLeaving);
 
@@ -42,6 +47,8 @@ internal sealed class MemberSystem
         try
         {
             PbmHost.Start(system);
+            // Now, since a busy store may ask for the mediator when this system can't start actors any more.
+            DistributedPubSub.Get(system);
             var proxy = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
             system.ActorOf(StoreProxy.ParentProps(store, proxy), "node");
             var member = new MemberSystem(new ClusterMembership(system, await proxy.Task), plan);
@@ -82,8 +89,13 @@ internal sealed class MemberSystem
         Membership.Cluster.JoinSeedNodes(_seeds);
     }
 
-    /// <summary>Ends the membership at once, without waiting for the other members to agree.</summary>
-    public void Down() => Membership.Cluster.Down(Address);
+    /// <summary>Ends the membership at once, so that the next one can join those nodes.</summary>
+    public void MoveTo(IReadOnlyCollection<Address> others)
+    {
+        _moveTargets = [.. others.Where(address => address != Address)];
+        if (_moveTargets.Length > 0)
+            Membership.Cluster.Down(Address);
+    }
 
     /// <summary>Stops looking for a cluster, and terminates the system.</summary>
     public void GiveUp() => _ = _shutdown.Run(CoordinatedShutdown.ClusterJoinUnsuccessfulReason.Instance);

@@ -31,14 +31,13 @@ internal sealed class RejoiningRuntime : INodeRuntime
     private readonly PeerEndpoint? _endpoint;
     private readonly OutsideLine _outside;
     private Config _config;
-    private IReadOnlyList<Address> _formerMembers = [];
+
+    // Null until the node has been a member.
+    private IReadOnlyList<Address>? _formerMembers;
 
     // Written under the lock, so that the store hears of every membership after the one that it has attached to.
     private volatile MemberSystem _member = null!;
     private volatile IActorRef? _store;
-
-    // Written on the store's turn, taken when the membership has ended.
-    private IReadOnlyCollection<Address>? _moveTo;
 
     private RejoiningRuntime(ActorSystem local, Config config, bool hasOwnTransport)
     {
@@ -75,6 +74,8 @@ internal sealed class RejoiningRuntime : INodeRuntime
             throw;
         }
         var memberships = runtime.RunAsync();
+        // For a local system that is terminated without its coordinated shutdown.
+        local.RegisterOnTermination(() => runtime._drained.TrySetResult());
         CoordinatedShutdown.Get(local).AddTask(CoordinatedShutdown.PhaseClusterLeave, "leave-cluster", async () =>
         {
             runtime._drained.TrySetResult();
@@ -129,8 +130,8 @@ internal sealed class RejoiningRuntime : INodeRuntime
     private async Task<bool> TryRejoinAsync()
     {
         var ended = _member;
-        if (ended.FormerMembers.Count > 0)
-            _formerMembers = ended.FormerMembers;
+        ResolveCache.Release(ended.Membership.System);
+        var plan = PlanAfter(ended);
         if (ended.HasJoined)
             _log.Warning("this node is out of its cluster; it keeps serving, and asks to be let in again");
         // A membership that ended without joining may end again at once.
@@ -140,8 +141,8 @@ internal sealed class RejoiningRuntime : INodeRuntime
                 return true;
             try
             {
-                await JoinAsync(NextPlan(ended.Address, out var isMove));
-                if (isMove)
+                await JoinAsync(plan);
+                if (ended.MoveTargets.Count > 0)
                     _ = GiveUpMoveAsync(_member);
                 return true;
             }
@@ -153,18 +154,14 @@ internal sealed class RejoiningRuntime : INodeRuntime
         return false;
     }
 
-    private SeedPlan NextPlan(Address self, out bool isMove)
+    private SeedPlan PlanAfter(MemberSystem ended)
     {
-        var moveTo = Interlocked.Exchange(ref _moveTo, null);
-        isMove = moveTo is not null;
-        if (moveTo is not null)
-        {
-            _formerMembers = [.. moveTo.Union(_formerMembers).Take(KnownMembers.MaxAddresses)];
-            return SeedPlan.ToMove(moveTo);
-        }
-        return _formerMembers.Count > 0 || _member.HasJoined
-            ? SeedPlan.ToRejoin(_config, self, _formerMembers)
-            : SeedPlan.AtStart(_config, self);
+        // A membership that was never let in knows no members, and leaves what the one before it knew.
+        if (ended.HasJoined)
+            _formerMembers = [.. ended.MoveTargets.Union(ended.FormerMembers).Take(KnownMembers.MaxAddresses)];
+        return ended.MoveTargets.Count > 0 ? SeedPlan.ToMove(ended.MoveTargets)
+            : _formerMembers is null ? SeedPlan.AtStart(_config, ended.Address)
+            : SeedPlan.ToRejoin(_config, ended.Address, _formerMembers);
     }
 
     private async Task JoinAsync(SeedPlan plan)
@@ -191,15 +188,9 @@ internal sealed class RejoiningRuntime : INodeRuntime
     private void JoinInstead(IReadOnlyCollection<Address> others)
     {
         var member = _member;
-        if (!member.HasJoined)
-        {
+        if (member.HasJoined)
+            member.MoveTo(others);
+        else
             member.AlsoAsk(others);
-            return;
-        }
-        Address[] targets = [.. others.Where(address => address != member.Address)];
-        if (targets.Length == 0)
-            return;
-        Volatile.Write(ref _moveTo, targets);
-        member.Down();
     }
 }

@@ -42,17 +42,20 @@ public sealed class StalledPeerTests
     [LinuxFact]
     public async Task A_node_that_was_paused_marks_no_healthy_peer_unreachable()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(3, NoDowning);
-        var paused = cluster.Nodes[2];
-        var logged = cluster.Nodes.Select(static node => node.Output.Length).ToList();
+        // The other notices the pause only when it has lasted twice as long as the paused node would tolerate.
+        await using var healthy = await NodeUnderTest.StartAsync(
+            "n1", more: [.. NoDowning, "--set", "akka.cluster.failure-detector.acceptable-heartbeat-pause=8s"]);
+        await using var paused = await NodeUnderTest.StartAsync("n2", seeds: [healthy.Remoting], more: NoDowning);
+        await paused.WaitUntilReadyAsync(members: 2);
+        await healthy.WaitUntilReadyAsync(members: 2);
 
         paused.Freeze();
-        await cluster.Nodes[0].WaitUntilReadyAsync(members: 2);
-        await cluster.Nodes[1].WaitUntilReadyAsync(members: 2);
+        await healthy.WaitUntilReadyAsync(members: 1);
         paused.Thaw();
-        await cluster.WaitUntilReadyAsync();
+        await healthy.WaitUntilReadyAsync(members: 2);
+        await paused.WaitUntilReadyAsync(members: 2);
 
-        var accusations = cluster.Nodes.SelectMany((node, i) => node.Output[logged[i]..].Split('\n'))
+        var accusations = $"{healthy.Output}\n{paused.Output}".Split('\n')
             .Where(static line => line.Contains("member unreachable", StringComparison.Ordinal));
         accusations.ShouldNotBeEmpty();
         accusations.ShouldAllBe(line => line.Contains(paused.Remoting, StringComparison.Ordinal));
