@@ -12,17 +12,18 @@ internal static class Commands
     /// </summary>
     public const string ChildOption = "--child";
 
+    private const string ConfigHelp = "A HOCON file of settings; without one the defaults apply.";
+
     public static RootCommand Create() =>
         new("KvStore, a replicated in-memory key-value database that any Redis client can talk to.")
-    {
-        Node(),
-        Local(),
-        Check(),
-    };
+        {
+            HelpName = Installation.Current.Name,
+            Subcommands = { Node(), Local(), Check() },
+        };
 
     private static Command Node()
     {
-        var config = new Option<FileInfo?>("--config") { Description = "A HOCON file (hocon/node1.conf); without one the defaults hold.", HelpName = "FILE" };
+        var config = new Option<FileInfo?>("--config") { Description = ConfigHelp, HelpName = "FILE" };
         var name = new Option<string?>("--name") { Description = "kv.node.name" };
         var gateway = new Option<int?>("--gateway-port") { Description = "kv.gateway.port: where clients connect; 0 for any free one." };
         var remoting = new Option<int?>("--remoting-port") { Description = "akka.remote.dot-netty.tcp.port: where the other nodes connect; 0 for any free one." };
@@ -79,7 +80,7 @@ internal static class Commands
     {
         var file = new Argument<FileInfo?>("file")
         {
-            Description = "A HOCON file (hocon/node1.conf); without one the defaults hold.",
+            Description = ConfigHelp,
             Arity = ArgumentArity.ZeroOrOne,
         };
         var set = SetOption();

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Reflection;
 using KvStore.Host.Configuration;
 
 namespace KvStore.Host.Local;
@@ -23,16 +22,14 @@ internal sealed class ChildNode : IDisposable
         _log = log;
         _print = print;
         _isVerbose = isVerbose;
-        var (program, prefix) = Self();
-        var start = new ProcessStartInfo(program)
+        string[] command = [.. Installation.Current.Command, .. arguments.ToCommandLine(), Commands.ChildOption];
+        var start = new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             UseShellExecute = false,
         };
-        foreach (var argument in (string[])[.. prefix, .. arguments.ToCommandLine(), Commands.ChildOption])
-            start.ArgumentList.Add(argument);
         _process = new Process { StartInfo = start, EnableRaisingEvents = true };
         _process.OutputDataReceived += (_, line) => OnLine(line.Data);
         _process.ErrorDataReceived += (_, line) => OnLine(line.Data);
@@ -57,14 +54,7 @@ internal sealed class ChildNode : IDisposable
     public string Web { get; private set; } = "";
 
     /// <summary>The exact command that starts this node again.</summary>
-    public string RestartCommand
-    {
-        get
-        {
-            var (program, prefix) = Self();
-            return string.Join(' ', ((string[])[program, .. prefix, .. Arguments.ToCommandLine()]).Select(Quote));
-        }
-    }
+    public string RestartCommand => Shell.Line([.. Installation.Current.Command, .. Arguments.ToCommandLine()]);
 
     /// <summary>Starts a process.</summary>
     /// <param name="arguments">Of the node.</param>
@@ -138,18 +128,6 @@ internal sealed class ChildNode : IDisposable
         _process.Dispose();
         _log.Dispose();
     }
-
-    private static (string Program, string[] Prefix) Self()
-    {
-        var program = Environment.ProcessPath!;
-        var assembly = Path.Combine(AppContext.BaseDirectory, Assembly.GetEntryAssembly()!.GetName().Name + ".dll");
-        return Path.GetFileNameWithoutExtension(program) == "dotnet" ? (program, [assembly]) : (program, []);
-    }
-
-    private static string Quote(string argument) =>
-        argument.All(static c => char.IsAsciiLetterOrDigit(c) || "/._-:=,@%+".Contains(c, StringComparison.Ordinal))
-            ? argument
-            : $"'{argument.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
     private void OnLine(string? line)
     {

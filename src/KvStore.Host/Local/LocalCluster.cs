@@ -128,6 +128,8 @@ internal static class LocalCluster
         Console.Out.WriteLine(
             $"Try:  printf 'SET name john\\nGET name\\nQUIT\\n' | nc localhost {nodes[0].Gateway.Port}");
         Console.Out.WriteLine($"      redis-cli -p {nodes[^1].Gateway.Port} GET name");
+        if (Installation.Current.FindKv() is { } kv)
+            Console.Out.WriteLine("      " + Shell.Line([kv, "cluster", "show", "--at", $"{nodes[0].Gateway.Port}"]));
     }
 
     private static async Task StopAsync(IReadOnlyList<ChildNode> nodes)
