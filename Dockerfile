@@ -1,7 +1,11 @@
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+# The SDK runs on the builder's own processor and cross-compiles: docker buildx build --platform linux/amd64,linux/arm64 .
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+ARG TARGETARCH
 WORKDIR /source
 COPY . .
-RUN dotnet publish src/KvStore.Host -c Release -o /app && dotnet publish src/KvStore.Cli -c Release -o /app
+# ReadyToRun code shortens the start; the JIT still recompiles hot methods.
+RUN dotnet publish src/KvStore.Host -c Release -a "$TARGETARCH" -p:PublishReadyToRun=true -o /app \
+ && dotnet publish src/KvStore.Cli -c Release -a "$TARGETARCH" -p:PublishReadyToRun=true -o /app
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /app /app
