@@ -1,0 +1,91 @@
+using System.Text;
+using System.Text.Json;
+using KvStore.Client;
+using KvStore.EndToEnd.Tests.Processes;
+
+namespace KvStore.EndToEnd.Tests.Upgrade;
+
+/// <summary>A fixture's <c>expected.json</c>. Each character of a key, field or value is one byte (Latin-1).</summary>
+internal sealed record ExpectedContents(
+    IReadOnlyList<ExpectedContents.Entry> Keys,
+    IReadOnlyList<ExpectedContents.AbsentKey> Absent,
+    IReadOnlyList<string> AclList,
+    IReadOnlyDictionary<string, string> Passwords)
+{
+    private const int Databases = 16;
+
+    private static readonly JsonSerializerOptions Json =
+        new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+
+    public static ExpectedContents Read(string file) =>
+        JsonSerializer.Deserialize<ExpectedContents>(File.ReadAllText(file), Json)!;
+
+    /// <summary>Asserts that a node has exactly these keys, in every database.</summary>
+    public async Task ShouldMatchKeysAsync(int port)
+    {
+        await using var connection = await ConnectAsync(port);
+        for (var db = 0; db < Databases; db++)
+        {
+            await connection.ExecuteAsync("SELECT", db);
+            var expected = Keys.Where(entry => entry.Db == db).ToList();
+            var names = await connection.ExecuteAsync("KEYS", "*");
+            names.Items.Select(Text).ShouldBe(expected.Select(static entry => entry.Key), ignoreOrder: true);
+            foreach (var entry in expected)
+                await ShouldMatchAsync(connection, entry);
+            foreach (var absent in Absent.Where(absent => absent.Db == db))
+                Text(await connection.ExecuteAsync("TYPE", Bytes(absent.Key))).ShouldBe("none", absent.Key);
+        }
+    }
+
+    /// <summary>Asserts that a node has exactly these users, and that each needs its password.</summary>
+    public async Task ShouldMatchUsersAsync(int port)
+    {
+        await using var connection = await ConnectAsync(port);
+        (await connection.ExecuteAsync("ACL", "LIST")).Items.Select(Text).ShouldBe(AclList);
+        foreach (var (user, password) in Passwords)
+        {
+            var refusal = await Should.ThrowAsync<KvErrorException>(connection.ExecuteAsync("AUTH", user, "wrong"));
+            refusal.Code.ShouldBe("WRONGPASS");
+            Text(await connection.ExecuteAsync("AUTH", user, password)).ShouldBe("OK", user);
+        }
+    }
+
+    private static Task<KvConnection> ConnectAsync(int port) =>
+        KvConnection.OpenAsync(
+            new KvEndpoint("127.0.0.1", port),
+            new KvClientOptions { ReplyTimeout = ProductProcess.Patience });
+
+    private static async Task ShouldMatchAsync(KvConnection connection, Entry entry)
+    {
+        var key = Bytes(entry.Key);
+        var where = $"'{entry.Key}' in database {entry.Db} at {connection.Endpoint}";
+        Text(await connection.ExecuteAsync("TYPE", key)).ShouldBe(entry.Type, where);
+        (await connection.ExecuteAsync("PEXPIRETIME", key)).Integer.ShouldBe(entry.ExpiresAtMs, where);
+        if (entry.Fields is null)
+        {
+            var value = string.Concat(Enumerable.Repeat(entry.Value, entry.Repeat));
+            Text(await connection.ExecuteAsync("GET", key)).ShouldBe(value, where);
+            return;
+        }
+        var fields = (await connection.ExecuteAsync("HGETALL", key)).Items.Chunk(2)
+            .Select(static pair => KeyValuePair.Create(Text(pair[0]), Text(pair[1])));
+        fields.ShouldBe(entry.Fields, ignoreOrder: true, where);
+    }
+
+    private static byte[] Bytes(string text) => Encoding.Latin1.GetBytes(text);
+
+    private static string Text(Reply reply) => Encoding.Latin1.GetString(reply.Bytes.Span);
+
+    /// <summary>A string, whose value is repeated <c>Repeat</c> times, or a hash. An expiry of -1 is none.</summary>
+    internal sealed record Entry(
+        int Db,
+        string Key,
+        string Type,
+        long ExpiresAtMs = -1,
+        string? Value = null,
+        int Repeat = 1,
+        IReadOnlyDictionary<string, string>? Fields = null);
+
+    /// <summary>A key that was deleted, flushed or has expired.</summary>
+    internal sealed record AbsentKey(int Db, string Key);
+}

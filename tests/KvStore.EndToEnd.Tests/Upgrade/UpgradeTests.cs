@@ -1,0 +1,106 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using KvStore.EndToEnd.Tests.Processes;
+using Entry = KvStore.EndToEnd.Tests.Upgrade.ExpectedContents.Entry;
+
+namespace KvStore.EndToEnd.Tests.Upgrade;
+
+/// <summary>This build reads the data folders and backups of released builds, which are in <c>Fixtures</c>.</summary>
+public sealed class UpgradeTests : IAsyncLifetime
+{
+    private static readonly string[] Names = ["n1", "n2", "n3"];
+
+    private readonly List<NodeUnderTest> _nodes = [];
+
+    public static TheoryData<string> Releases => ["934514a"];
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => KillAllAsync();
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task A_cluster_starts_on_the_folders_of_a_release_and_keeps_new_writes_over_a_restart(string release)
+    {
+        var (folder, expected) = await UnpackAsync(release);
+        await StartAllAsync(Path.Combine(folder, "data"));
+        await ShouldAllMatchAsync(expected);
+
+        foreach (var node in _nodes)
+        {
+            await node.WaitUntilWritableAsync();
+            (await node.AskAsync($"SET new:{node.Name} upgraded")).ShouldBe("OK");
+        }
+        (await _nodes[2].AskAsync("SET snap:plain overwritten")).ShouldBe("OK");
+        (await _nodes[2].AskAsync("DEL tail:hash")).ShouldBe("1");
+        await KillAllAsync();
+
+        await StartAllAsync(Path.Combine(folder, "data"));
+        await ShouldAllMatchAsync(expected with
+        {
+            Keys =
+            [
+                .. expected.Keys.Where(static entry => entry is not { Db: 0, Key: "snap:plain" or "tail:hash" }),
+                .. Names.Select(static name => new Entry(0, $"new:{name}", "string", Value: "upgraded")),
+                new(0, "snap:plain", "string", Value: "overwritten"),
+            ],
+        });
+    }
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task A_backup_of_a_release_is_restored_into_an_empty_node(string release)
+    {
+        var (folder, expected) = await UnpackAsync(release);
+        await using var node = await NodeUnderTest.StartAsync("n1");
+        await node.WaitUntilWritableAsync();
+
+        await using var kv = ProductProcess.Start(
+            "kv", "restore", Path.Combine(folder, "backup"), "--at", $"{node.GatewayPort}");
+
+        (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
+        await expected.ShouldMatchKeysAsync(node.GatewayPort);
+    }
+
+    private static async Task<(string Folder, ExpectedContents Expected)> UnpackAsync(string release)
+    {
+        var fixture = Path.Combine(AppContext.BaseDirectory, "Upgrade", "Fixtures", release);
+        var folder = DataFolders.Next();
+        await using var archive = new GZipStream(
+            File.OpenRead(Path.Combine(fixture, "fixture.tar.gz")), CompressionMode.Decompress);
+        await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
+        return (folder, ExpectedContents.Read(Path.Combine(fixture, "expected.json")));
+    }
+
+    private async Task StartAllAsync(string data)
+    {
+        foreach (var name in Names)
+        {
+            _nodes.Add(await NodeUnderTest.StartAsync(
+                name,
+                seeds: [.. _nodes.Take(1).Select(static first => first.Remoting)],
+                dataFolder: data,
+                more: ["--set", $"kv.consistency.voters={Names.Length}"]));
+        }
+        foreach (var node in _nodes)
+            await node.WaitUntilReadyAsync(Names.Length);
+    }
+
+    private async Task ShouldAllMatchAsync(ExpectedContents expected)
+    {
+        // A node serves what its folder has while it fetches the writes that it missed.
+        await _nodes[0].ShouldBeIdenticalAsync(Names.Length);
+        foreach (var node in _nodes)
+        {
+            await expected.ShouldMatchKeysAsync(node.GatewayPort);
+            await expected.ShouldMatchUsersAsync(node.GatewayPort);
+        }
+    }
+
+    private async Task KillAllAsync()
+    {
+        foreach (var node in _nodes)
+            await node.DisposeAsync();
+        _nodes.Clear();
+    }
+}
