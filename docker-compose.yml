@@ -2,6 +2,7 @@
 # 8080, 8081 and 8082. The nodes know each other by a secret. Make both first:
 #   openssl rand -hex 32 > client-password; openssl rand -hex 32 > cluster.secret
 # From outside: kv --password-file client-password verify localhost:6100 localhost:6101 localhost:6102
+# To upgrade from a build on the embedded engine, stop all nodes first: docker compose stop && docker compose up -d --build
 x-node: &node
   build: .
   secrets: [cluster, clients]
