@@ -110,6 +110,10 @@ public sealed class CommandSpec : CommandShape
     /// <inheritdoc/>
     public override bool MayWrite => Writes || ExecutesOthers;
 
+    /// <inheritdoc/>
+    public override bool MayWriteWith(RequestArguments arguments) =>
+        MayWrite || (arguments.Count > 1 && FindSubcommand(arguments[1]) is { MayWrite: true });
+
     internal bool Writes => Has(CommandFlags.Write);
 
     internal CommandMethod Method { get; }

@@ -196,7 +196,7 @@ public sealed class CommandBatch
     {
         for (var i = index; i < Count; i++)
         {
-            if (_commands[i].Command is { MayWrite: true })
+            if (_commands[i].Command is { } command && command.MayWriteWith(ArgumentsOf(in _commands[i])))
                 return true;
         }
         return false;

@@ -8,6 +8,9 @@ public abstract class CommandShape
     /// <summary>True when the command may change the data.</summary>
     public abstract bool MayWrite { get; }
 
+    /// <summary>True when this request may change the data. For a container, its subcommand decides.</summary>
+    public virtual bool MayWriteWith(RequestArguments arguments) => MayWrite;
+
     /// <summary>
     /// True when argument <paramref name="index"/> of <paramref name="count"/> is a key, and the limit of keys applies
     /// to it; 0 is the command's name.

@@ -152,6 +152,18 @@ public sealed class TransactionTests
         batch.HasWritesAhead.ShouldBeTrue();
     }
 
+    [Theory]
+    [InlineData("KVDATA IMPORT k v 0", true)]
+    [InlineData("KVDATA EXPORT 0", false)]
+    [InlineData("KVDATA", false)]
+    public void A_batch_may_write_if_a_subcommand_in_it_does(string request, bool writes)
+    {
+        var batch = new CommandBatch(RequestLimits.Default);
+        new RequestParser(RequestLimits.Default, StoreCommands.Table)
+            .Parse(System.Text.Encoding.ASCII.GetBytes(request + "\n"), batch);
+        batch.HasWritesAhead.ShouldBe(writes);
+    }
+
     [Fact]
     public void What_a_transaction_writes_leaves_in_one_message_and_the_next_write_may_join_another()
     {
