@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Akka.Cluster.Tools.PublishSubscribe;
@@ -31,6 +30,11 @@ internal static class AkkaSettings
         "akka.actor.deployment.", "akka.actor.serializers.", "akka.actor.serialization-", "akka.actor.mailbox.",
         "akka.actor.router.", "akka.coordinated-shutdown.phases.", "akka.remote.adapters.",
     ];
+
+    private const string Phases = "akka.coordinated-shutdown.phases.";
+
+    // Any phase may have these, though the reference shows them for a few only.
+    private static readonly HoconObject AnyPhase = HoconDocument.Parse("timeout = 5s, recover = on, enabled = on");
 
     // Values of hocon/engine.embedded.conf, and their counterparts here.
     private static readonly Dictionary<(string Path, string Value), string> Aliases = new()
@@ -69,73 +73,65 @@ internal static class AkkaSettings
             static unknown => !Array.Exists(Open, open => unknown.Path.StartsWith(open, StringComparison.Ordinal)))]);
         CheckChoices(chosen);
         var rewritten = new StringBuilder();
-        foreach (var (path, value) in Scalars(akka, "akka"))
+        foreach (var (path, value) in Values(akka, "akka"))
         {
-            var text = Aliases.GetValueOrDefault((path, value.Text))
-                ?? (known.Find(path) is HoconScalar example ? Rewrite(chosen, path, value.Text, example.Text) : null);
-            if (text is not null)
+            if (Rewrite(chosen, path, value, Example(known, path)) is { } text)
                 rewritten.Append(path).Append(" = ").Append(JsonSerializer.Serialize(text)).Append('\n');
         }
         return HoconDocument.Parse(rewritten.ToString()).WithFallback(chosen);
     }
 
-    // The default shows the kind of a setting. Many take a duration or a size, or else "off".
-    private static string? Rewrite(HoconObject chosen, string path, string value, string example)
+    private static HoconNode? Example(HoconObject known, string path) =>
+        known.Find(path) ?? (path.StartsWith(Phases, StringComparison.Ordinal)
+            ? AnyPhase.FindKey(path[(path.LastIndexOf('.') + 1)..])
+            : null);
+
+    private static string? Rewrite(HoconObject chosen, string path, HoconNode value, HoconNode? example)
     {
-        var isSize = path.EndsWith("-size", StringComparison.Ordinal)
-            || path.EndsWith("-size-exceeding", StringComparison.Ordinal);
-        var hasUnit = !IsNumber(example)
-            && (HoconUnits.ParseDuration(example) is not null || HoconUnits.ParseByteSize(example) is not null);
-        if (HoconUnits.ParseBoolean(example) is null && !hasUnit)
+        switch (example)
         {
-            if (IsNumber(example) && !IsNumber(value) && HoconUnits.ParseDuration(value) is null)
-                chosen.GetDouble(path);
-            return null;
+            case null:
+                return null;
+            case not null when value is HoconScalar { Kind: HoconScalarKind.Null }:
+                throw new HoconException(value.Position, $"{path} is null; leave it out to get the default");
+            case HoconScalar scalar:
+                return Aliases.GetValueOrDefault((path, chosen.GetString(path)))
+                    ?? AkkaValues.Rewrite(chosen, path, scalar.Text);
+            case HoconObject:
+                chosen.GetObject(path);
+                return null;
+            default:
+                // Akka.NET takes anything else for an empty list.
+                return value is HoconScalar or HoconObject
+                    ? throw new HoconException(value.Position, $"{path} must be a list, such as [a, b]")
+                    : null;
         }
-        if (HoconUnits.ParseBoolean(value) is { } isOn && !(hasUnit && isSize))
-            return isOn ? "on" : "off";
-        if (!hasUnit && HoconUnits.ParseDuration(value) is null && HoconUnits.ParseByteSize(value) is null)
-            chosen.GetBoolean(path);
-        if (isSize || (hasUnit && HoconUnits.ParseDuration(example) is null))
-            return $"{chosen.GetByteSize(path)}b";
-        var duration = chosen.GetDuration(path);
-        return duration == Timeout.InfiniteTimeSpan
-            ? "infinite"
-            : $"{(long)Math.Ceiling(duration.TotalMilliseconds)}ms";
     }
 
-    private static bool IsNumber(string text) =>
-        double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _);
-
-    // Akka.NET reports these with a stack trace, or when the cluster has started already.
+    // With these a node would fail after it has begun to start, or never serve.
     private static void CheckChoices(HoconObject chosen)
     {
-        foreach (var path in (string[])["akka.loglevel", "akka.stdout-loglevel"])
-        {
-            var level = chosen.GetString(path, null)?.ToUpperInvariant();
-            if (level is not (null or "DEBUG" or "INFO" or "WARNING" or "ERROR" or "OFF"))
-                throw Wrong(chosen, path, "it may be DEBUG, INFO, WARNING, ERROR or OFF");
-        }
+        const string provider = "akka.actor.provider", serialize = "akka.actor.serialize-messages";
+        if (!chosen.GetString(provider, "cluster")!.Contains("cluster", StringComparison.OrdinalIgnoreCase))
+            throw AkkaValues.Wrong(chosen, provider, "a node needs the cluster provider");
+        if (chosen.GetBoolean(serialize, false))
+            throw AkkaValues.Wrong(chosen, serialize, "it does not work between a node's two actor systems");
         const string strategy = $"{Resolver}.active-strategy", quorum = $"{Resolver}.static-quorum.quorum-size";
         if (chosen.GetString(strategy, null) == "static-quorum" && chosen.GetInt(quorum, 0) < 1)
-            throw Wrong(chosen, strategy, $"static-quorum needs {quorum} of at least 1");
+            throw AkkaValues.Wrong(chosen, strategy, $"static-quorum needs {quorum} of at least 1");
     }
 
-    private static HoconException Wrong(HoconObject chosen, string path, string reason) =>
-        new(chosen.Find(path)!.Position, $"{path} is '{chosen.GetString(path)}'; {reason}");
-
-    private static IEnumerable<(string Path, HoconScalar Value)> Scalars(HoconObject section, string path)
+    private static IEnumerable<(string Path, HoconNode Value)> Values(HoconObject section, string path)
     {
         foreach (var (key, value) in section.Entries)
         {
             // Keys that need quotes, such as actor paths and type names, have no reference to go by.
             if (key.Length == 0 || !key.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-'))
                 continue;
-            if (value is HoconScalar { Kind: not HoconScalarKind.Null } scalar)
-                yield return ($"{path}.{key}", scalar);
+            yield return ($"{path}.{key}", value);
             if (value is not HoconObject inner)
                 continue;
-            foreach (var found in Scalars(inner, $"{path}.{key}"))
+            foreach (var found in Values(inner, $"{path}.{key}"))
                 yield return found;
         }
     }
