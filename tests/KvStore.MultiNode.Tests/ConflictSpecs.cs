@@ -1,9 +1,7 @@
-using KvStore.Node;
-
 namespace KvStore.MultiNode.Tests;
 
 /// <summary>Concurrent writes of the same keys: one of the two is lost, and none without a word.</summary>
-public sealed class ConflictSpecs
+public sealed class ConflictSpecs : StoreSpec
 {
     private const int Keys = 10_000;
 
@@ -13,29 +11,24 @@ public sealed class ConflictSpecs
     [Fact]
     public async Task Two_nodes_that_wrote_the_same_keys_while_separated_agree_and_name_every_loser()
     {
-        using var folders = new SpecFolders();
-        await using var cluster = new SpecCluster(NodeSettings.Reference);
-        var stores = new List<SpecStore>();
-        for (var i = 0; i < 3; i++)
-            stores.Add(await SpecStore.StartAsync(cluster.Add(), $"n{i}", folders));
-        await SpecStore.JoinAsync(cluster, stores);
-        var clients = stores.ConvertAll(static s => s.Client);
+        var nodes = await StartStoresAsync(3, isDurable: true);
+        var clients = Array.ConvertAll(nodes, static node => node.Client);
         // Half of the keys are there before, so that the losers are overwrites as well as new keys.
         for (var from = 0; from < Keys / 2; from += Chunk)
             (await clients[0].TalkAsync(Sets(from, "before"))).ShouldBe(Oks);
-        await StoreSpecs.UntilIdenticalAsync(clients, Keys / 2);
+        await AwaitIdenticalAsync(nodes, Keys / 2);
 
-        var (here, there) = (cluster.Nodes.Skip(1).ToList(), cluster.Nodes.Take(1).ToList());
-        SpecCluster.Cut(here, there);
+        var (here, there) = (nodes[1..], nodes[..1]);
+        Partition(here, there);
         // The later one wins: of each half the other one, and with so much between the two that no clock can take them
         // for simultaneous.
         await WriteHalfAsync(clients[0], "n0", half: 0);
         await WriteHalfAsync(clients[1], "n1", half: 1);
         await WriteHalfAsync(clients[1], "n1", half: 0);
         await WriteHalfAsync(clients[0], "n0", half: 1);
-        SpecCluster.Heal(here, there);
-        await cluster.UntilAllSeeEachOtherAsync(cluster.Nodes);
-        await StoreSpecs.UntilIdenticalAsync(clients, Keys);
+        Heal(here, there);
+        await AwaitClusterAsync(nodes);
+        await AwaitIdenticalAsync(nodes, Keys);
 
         var conflicts = new List<Dictionary<string, (string Kind, string Winner, string Loser)>>();
         foreach (var client in clients)
@@ -53,7 +46,7 @@ public sealed class ConflictSpecs
         }
         foreach (var seen in conflicts)
             seen.Values.ShouldAllBe(static c => (c.Kind == "conflict" || c.Kind == "possible") && c.Winner != c.Loser);
-        await stores[2].ShouldBeIdenticalAsync(3);
+        await VerifyAsync(nodes[2], nodes: 3);
     }
 
     private static string Oks { get; } = string.Concat(Enumerable.Repeat("OK\n", Chunk));

@@ -1,63 +1,47 @@
 namespace KvStore.MultiNode.Tests;
 
-public sealed class LoadSpecs
+public sealed class LoadSpecs : ClusterSpec
 {
+    // A node delivers to the store and the cluster's own actors only, unless it is told otherwise.
+    private const string AnyReceiver = "akka.remote.untrusted-mode = off";
+
+    private static readonly string Payload = new('x', 1_000);
+
     [Fact]
     public async Task A_flood_of_data_does_not_starve_heartbeats()
     {
-        await using var cluster = await SpecCluster.StartAsync(2);
-        var (from, to) = (cluster.Nodes[0], cluster.Nodes[1]);
-        to.System.ActorOf(Props.Create(() => new Sink()), "sink");
-        var sink = from.System.ActorSelection(to.Address + "/user/sink");
-        var message = new string('x', 1_000);
-        // Longer than the failure detector's patience, and in portions that are waited for, so that no buffer decides.
-        var end = from.System.Scheduler.Now + TimeSpan.FromSeconds(4);
-        while (from.System.Scheduler.Now < end)
+        var nodes = await StartClusterAsync(2, AnyReceiver);
+        var (receiver, remote) = CreateRemoteProbe(nodes[0], nodes[1]);
+        receiver.IgnoreMessages(static message => Payload.Equals(message));
+        var unreachable = await SubscribeAsync<ClusterEvent.UnreachableMember>(nodes[0]);
+
+        // Longer than the failure detector waits, and in portions that are awaited, so that no buffer overflows.
+        var longEnough = Task.Delay(TimeSpan.FromSeconds(3));
+        while (!longEnough.IsCompleted)
         {
             for (var i = 0; i < 2_000; i++)
-                sink.Tell(message);
-            (await sink.Ask<string>(Sink.Flushed, SpecNode.Patience)).ShouldBe(Sink.Flushed);
-            from.UpAndReachable().Count.ShouldBe(2);
-            to.UpAndReachable().Count.ShouldBe(2);
+                remote.Tell(Payload, ActorRefs.NoSender);
+            remote.Tell("flushed", ActorRefs.NoSender);
+            await receiver.ExpectMsgAsync("flushed");
         }
+        unreachable.HasMessages.ShouldBeFalse();
     }
 
     [Fact]
     public async Task A_slow_link_keeps_its_order_and_loses_nothing()
     {
-        await using var cluster = await SpecCluster.StartAsync(2);
-        var (from, to) = (cluster.Nodes[0], cluster.Nodes[1]);
-        to.System.ActorOf(Props.Create(() => new Sink()), "sink");
-        var sink = from.System.ActorSelection(to.Address + "/user/sink");
-        from.Faults.Throttle(to.Address, bytesPerSecond: 40_000);
+        var nodes = await StartClusterAsync(2, AnyReceiver);
+        var (receiver, remote) = CreateRemoteProbe(nodes[0], nodes[1]);
+        nodes[1].Proxy.Throttle(nodes[0].Proxy, bytesPerSecond: 40_000);
         for (var i = 0; i < 40; i++)
-            sink.Tell(new string('x', 1_000));
-        (await sink.Ask<string>(Sink.Flushed, SpecNode.Patience)).ShouldBe(Sink.Flushed);
-        from.Faults.PassThrough(to.Address, FaultDirection.Send);
-        (await sink.Ask<int>(Sink.Count, SpecNode.Patience)).ShouldBe(40);
+            remote.Tell(i + Payload, ActorRefs.NoSender);
+        for (var i = 0; i < 40; i++)
+            await receiver.ExpectMsgAsync(i + Payload);
     }
 
-    private sealed class Sink : UntypedActor
+    private (TestProbe Probe, ActorSelection Remote) CreateRemoteProbe(SpecNode from, SpecNode to)
     {
-        public const string Flushed = "flushed";
-        public const string Count = "count";
-
-        private int _count;
-
-        protected override void OnReceive(object message)
-        {
-            switch (message)
-            {
-                case Flushed:
-                    Sender.Tell(Flushed);
-                    break;
-                case Count:
-                    Sender.Tell(_count);
-                    break;
-                default:
-                    _count++;
-                    break;
-            }
-        }
+        var probe = CreateTestProbe(to.MemberSystem);
+        return (probe, from.MemberSystem.ActorSelection(to.Address + probe.Ref.Path.ToStringWithoutAddress()));
     }
 }

@@ -1,4 +1,3 @@
-using KvStore.Node;
 using KvStore.Protocol.Peer;
 
 namespace KvStore.MultiNode.Tests;
@@ -6,33 +5,19 @@ namespace KvStore.MultiNode.Tests;
 /// <summary>
 /// A node of this version in one cluster with one of the version before, as while nodes are replaced.
 /// </summary>
-public sealed class VersionSpecs
+public sealed class VersionSpecs : StoreSpec
 {
     [Fact]
     public async Task A_node_of_the_version_before_has_and_gives_all_data()
     {
-        await using var cluster = new SpecCluster(NodeSettings.Reference);
         var older = $"akka.actor.serializers.kv-peer = \"{typeof(OlderPeerSerializer).AssemblyQualifiedName}\"\n";
-        foreach (var overrides in (string[])["", older])
-        {
-            _ = new StoreNode(
-                cluster.Add(overrides).System,
-                new NodeSettings { Gateway = null, Replica = new() { Name = $"n{cluster.Nodes.Count}" } },
-                new NodeIdentity(new((ulong)cluster.Nodes.Count), 7),
-                TimeProvider.System);
-        }
-        foreach (var node in cluster.Nodes)
-            node.Join(cluster.Nodes[0]);
-        await cluster.UntilAllSeeEachOtherAsync(cluster.Nodes);
-        var clients = cluster.Nodes.Select(static n => new SpecClient(n.System)).ToList();
-        foreach (var client in clients)
-            await StoreSpecs.UntilAsync(async () => await client.TalkAsync("PING\n") == "PONG\n");
+        var nodes = await StartStoresAsync(["", older]);
 
-        (await clients[0].TalkAsync("SET from new\n")).ShouldBe("OK\n");
-        (await clients[1].TalkAsync("SET to old\n")).ShouldBe("OK\n");
-        await StoreSpecs.UntilIdenticalAsync(clients, keys: 2);
+        (await nodes[0].Client.TalkAsync("SET from new\n")).ShouldBe("OK\n");
+        (await nodes[1].Client.TalkAsync("SET to old\n")).ShouldBe("OK\n");
+        await AwaitIdenticalAsync(nodes, keys: 2);
         // The older one does not understand that it is asked for this, and says it all the same.
-        (await clients[0].TalkAsync("WAIT 1 30000\n")).ShouldBe("1\n");
+        (await nodes[0].Client.TalkAsync("WAIT 1 30000\n")).ShouldBe("1\n");
     }
 }
 

@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
-using KvStore.Node;
+using KvStore.Engine;
+using KvStore.Engine.Seam;
 
 namespace KvStore.MultiNode.Tests;
 
@@ -7,7 +8,7 @@ namespace KvStore.MultiNode.Tests;
 /// Akka.NET's own check of messages: every local one is serialised and read again, unless it says of itself that it
 /// never leaves the node.
 /// </summary>
-public sealed class SerializeMessagesSpecs
+public sealed class SerializeMessagesSpecs : StoreSpec
 {
     private const string Settings =
         """
@@ -20,19 +21,17 @@ public sealed class SerializeMessagesSpecs
     [Fact]
     public async Task Two_stores_on_disks_replicate_with_every_message_serialised()
     {
-        using var folders = new SpecFolders();
-        await using var cluster = new SpecCluster(Settings + NodeSettings.Reference);
-        SpecStore[] stores = [
-            await SpecStore.StartAsync(cluster.Add(), "n0", folders),
-            await SpecStore.StartAsync(cluster.Add(), "n1", folders),
-        ];
-        await SpecStore.JoinAsync(cluster, stores);
+        var nodes = await StartStoresAsync(2, Settings, isDurable: true);
 
-        (await stores[0].Client.TalkAsync("SET key value\n")).ShouldBe("OK\n");
-        await StoreSpecs.UntilAsync(async () => await stores[1].Client.TalkAsync("GET key\n") == "value\n");
-        await stores[0].ShouldBeIdenticalAsync(nodes: 2);
+        (await nodes[0].Client.TalkAsync("SET key value\n")).ShouldBe("OK\n");
+        await AwaitIdenticalAsync(nodes, keys: 1);
+        await VerifyAsync(nodes[0], nodes: 2);
         JsonForAkkaAlone.Refused.ShouldBeEmpty();
     }
+
+    // A serialised reference can't point into another local actor system, so each node has only one here.
+    private protected override Task<INodeRuntime> StartRuntimeAsync(Config config) =>
+        Task.FromResult(ActorEngine.Use(ActorSystem.Create(PeerProxy.SystemName, config)));
 }
 
 /// <summary>

@@ -5,7 +5,7 @@ using KvStore.Commands.Views;
 using KvStore.Node.Store;
 using KvStore.Protocol.Resp;
 
-namespace KvStore.MultiNode.Tests;
+namespace KvStore.MultiNode.Tests.Fixtures;
 
 /// <summary>A client without a socket: it Tells the store the batches that a connection would.</summary>
 internal sealed class SpecClient(ActorSystem system)
