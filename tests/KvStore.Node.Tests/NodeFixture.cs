@@ -11,6 +11,21 @@ internal sealed class NodeFixture : IAsyncDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
+    /// <summary>For every system that hosts a probe. Only a failing spec waits this long.</summary>
+    public const string TestKitSettings = """
+        akka.loglevel = WARNING
+        akka.test { single-expect-default = 30s, default-timeout = 30s }
+        """;
+
+    // A node waits for a few leader actions when it starts, and again when it stops.
+    private const string QuickCluster = """
+        akka.remote.flush-wait-on-shutdown = 100ms
+        akka.cluster {
+          periodic-tasks-initial-delay = 20ms, leader-actions-interval = 20ms, gossip-interval = 50ms
+          pub-sub.gossip-interval = 50ms
+        }
+        """;
+
     private readonly IDisk? _disk;
 
     private readonly IncarnationId _incarnation;
@@ -22,27 +37,23 @@ internal sealed class NodeFixture : IAsyncDisposable
 
     public static Config Configuration(string overrides = "") =>
         ConfigurationFactory.ParseString($$"""
+            {{TestKitSettings}}
             kv.gateway.port = 0
             akka.remote.dot-netty.tcp.port = 0
             akka.loglevel = ERROR
             kv.durability = off
             {{EngineSettings.OfNode}}
+            {{QuickCluster}}
             {{overrides}}
             """).WithFallback(ConfigurationFactory.ParseString(NodeSettings.Reference));
 
-    /// <summary>Starts a node that joins another, or is a cluster of its own.</summary>
-    /// <param name="overrides">HOCON.</param>
-    /// <param name="join">The other one.</param>
-    /// <param name="disk">The data folder, which becomes the node's, and whose it is; the overrides name it
-    /// too.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="isInOneSystem">Whether it runs in one actor system, as when a program brings its own.</param>
+    /// <summary>For <see cref="NodeSpec"/>, which also waits until the node serves.</summary>
     public static async Task<NodeFixture> StartAsync(
-        string overrides = "",
-        NodeFixture? join = null,
-        (IDisk Disk, ReplicaId Replica)? disk = null,
-        TimeProvider? time = null,
-        bool isInOneSystem = false)
+        string overrides,
+        NodeFixture? join,
+        (IDisk Disk, ReplicaId Replica)? disk,
+        TimeProvider time,
+        bool isInOneSystem)
     {
         var config = Configuration(overrides);
         var runtime = isInOneSystem
@@ -50,12 +61,10 @@ internal sealed class NodeFixture : IAsyncDisposable
             : await ActorEngine.StartAsync("kvstore", config);
         var incarnation = new IncarnationId(join is null ? 0x1234UL : join._incarnation.Value + 1);
         var identity = new NodeIdentity(incarnation, 0x5678, disk?.Replica ?? ReplicaId.None);
-        var node = new StoreNode(runtime, NodeSettings.From(config), identity, time ?? TimeProvider.System, disk?.Disk);
+        var node = new StoreNode(runtime, NodeSettings.From(config), identity, time, disk?.Disk);
         await node.StartAsync().WaitAsync(Patience);
         node.Cluster.Join((join?.Node ?? node).Cluster.SelfAddress);
-        var fixture = new NodeFixture(node, incarnation, disk?.Disk);
-        await fixture.UntilAsync(async () => (await fixture.TalkAsync("PING\n")) == "PONG\n");
-        return fixture;
+        return new NodeFixture(node, incarnation, disk?.Disk);
     }
 
     public async Task<TcpClient> ConnectAsync()
@@ -92,27 +101,6 @@ internal sealed class NodeFixture : IAsyncDisposable
 
     public async Task<int> ClientCountAsync() =>
         (await TalkAsync("CLIENT LIST\n")).Split('\n').Count(static l => l.Contains("addr=", StringComparison.Ordinal));
-
-    public async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var patience = new CancellationTokenSource(Patience);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (!await condition())
-            await timer.WaitForNextTickAsync(patience.Token);
-    }
-
-    public Task UntilAnotherIsServedAsync() => UntilAsync(async () =>
-    {
-        try
-        {
-            return await TalkAsync("PING\n") == "PONG\n";
-        }
-        catch (IOException)
-        {
-            // It was refused, and closed before it had sent anything.
-            return false;
-        }
-    });
 
     public async ValueTask DisposeAsync()
     {

@@ -4,12 +4,12 @@ using System.Text;
 namespace KvStore.Node.Tests.Gateway;
 
 /// <summary>What one client can do to the connections of others, and to the bounds of all.</summary>
-public sealed class ClientCommandTests
+public sealed class ClientCommandTests : NodeSpec
 {
     [Fact]
     public async Task A_killed_connection_ends_at_once_and_the_others_go_on()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var idle = await fixture.ConnectAsync();
         var id = await AskAsync(idle, "CLIENT ID\n");
         using var other = await fixture.ConnectAsync();
@@ -23,12 +23,11 @@ public sealed class ClientCommandTests
     [Fact]
     public async Task A_connection_is_killed_also_while_its_command_waits()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var asleep = await fixture.ConnectAsync();
         var id = await AskAsync(asleep, "CLIENT ID\n");
         await SendAsync(asleep, "DEBUG SLEEP 60\nSET a 1\n");
-        await fixture.UntilAsync(async () =>
-            (await fixture.TalkAsync("INFO clients\n")).Contains("\nblocked_clients:1\n"));
+        await AwaitReplyContainingAsync(fixture, "INFO clients\n", "\nblocked_clients:1\n");
         (await fixture.TalkAsync($"CLIENT KILL ID {id}\n")).ShouldBe("1\n");
         await Should.ThrowAsync<IOException>(NodeFixture.ReadToEndAsync(asleep));
         (await fixture.TalkAsync("GET a\nINFO clients\n")).ShouldContain("\nblocked_clients:0\n");
@@ -37,7 +36,7 @@ public sealed class ClientCommandTests
     [Fact]
     public async Task A_killed_connection_makes_room_for_another_also_while_its_command_waits()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var waiting = await fixture.ConnectAsync();
         var id = await AskAsync(waiting, "CLIENT ID\n");
         using var operating = await fixture.ConnectAsync();
@@ -45,13 +44,13 @@ public sealed class ClientCommandTests
         (await NodeFixture.ReadAsync(waiting, 5)).ShouldBe("PONG\n", "it does not wait with the command behind it");
         (await AskAsync(operating, "CONFIG SET maxclients 2\n")).ShouldBe("OK");
         (await AskAsync(operating, $"CLIENT KILL ID {id}\n")).ShouldBe("1");
-        await fixture.UntilAnotherIsServedAsync();
+        await AwaitReplyAsync(fixture, "PING\n", "PONG\n");
     }
 
     [Fact]
     public async Task A_client_that_goes_while_its_command_waits_makes_room_for_another()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var operating = await fixture.ConnectAsync();
         using (var waiting = await fixture.ConnectAsync())
         {
@@ -59,13 +58,13 @@ public sealed class ClientCommandTests
             (await NodeFixture.ReadAsync(waiting, 5)).ShouldBe("PONG\n");
         }
         (await AskAsync(operating, "CONFIG SET maxclients 2\n")).ShouldBe("OK");
-        await fixture.UntilAnotherIsServedAsync();
+        await AwaitReplyAsync(fixture, "PING\n", "PONG\n");
     }
 
     [Fact]
     public async Task A_client_that_kills_all_and_itself_is_answered_first()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var other = await fixture.ConnectAsync();
         await AskAsync(other, "PING\n");
         (await fixture.TalkAsync("CLIENT KILL SKIPME no\nPING\n")).ShouldBe("2\n");
@@ -75,7 +74,7 @@ public sealed class ClientCommandTests
     [Fact]
     public async Task Replies_are_left_out_where_the_client_wants_none()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         var replies = await fixture.TalkAsync(
             "CLIENT REPLY OFF\nSET a 1\nGET a\nCLIENT REPLY ON\nCLIENT REPLY SKIP\nINCR a\nGET a\n");
         replies.ShouldBe("OK\n2\n");
@@ -84,7 +83,7 @@ public sealed class ClientCommandTests
     [Fact]
     public async Task A_client_that_sleeps_or_is_paused_goes_on_by_itself()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         (await fixture.TalkAsync("DEBUG SLEEP 0.2\nPING\n")).ShouldBe("OK\nPONG\n");
         (await fixture.TalkAsync("CLIENT PAUSE 300 WRITE\n")).ShouldBe("OK\n");
         (await fixture.TalkAsync("GET a\n")).ShouldBe("(nil)\n");
@@ -94,7 +93,7 @@ public sealed class ClientCommandTests
     [Fact]
     public async Task The_bounds_of_clients_change_while_the_node_runs()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.gateway.max-clients = 3");
+        await using var fixture = await StartNodeAsync("kv.gateway.max-clients = 3");
         (await fixture.TalkAsync("CONFIG GET maxclients timeout\n")).ShouldBe("maxclients\n3\ntimeout\n0\n\n");
         using var client = await fixture.ConnectAsync();
         (await AskAsync(client, "CONFIG SET maxclients 1\n")).ShouldBe("OK");
@@ -107,7 +106,7 @@ public sealed class ClientCommandTests
     [Fact]
     public async Task The_settings_say_what_the_node_was_told()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.limits.memory = 8m, kv.limits.value = 1m");
+        await using var fixture = await StartNodeAsync("kv.limits.memory = 8m, kv.limits.value = 1m");
         var port = fixture.Node.Endpoints.Gateway!.Port;
         (await fixture.TalkAsync("CONFIG GET port bind maxmemory* append* proto-max-bulk-len\n")).ShouldBe(
             $"appendfsync\neverysec\nappendonly\nno\nbind\n127.0.0.1\nmaxmemory\n8388608\nmaxmemory-clients\n0\n"
@@ -119,7 +118,7 @@ public sealed class ClientCommandTests
     [Fact]
     public async Task A_limit_of_memory_holds_from_the_moment_it_is_set()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         var replies = await fixture.TalkAsync(
             "SETRANGE b 1100000 x\nSET a 1\nCONFIG SET maxmemory 1mb\nSET a 2\nGET a\nDEL a\n"
                 + "CONFIG SET maxmemory 0\nSET a 3\n");

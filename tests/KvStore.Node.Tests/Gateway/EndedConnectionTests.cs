@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
@@ -19,22 +18,20 @@ using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Node.Tests.Gateway;
 
-/// <summary>The gateway with a store that writes down who it is told has gone.</summary>
-public sealed class EndedConnectionTests
+/// <summary>The gateway with a store that tells the test which sessions have ended.</summary>
+public sealed class EndedConnectionTests : NodeSpec
 {
     [Fact]
     public async Task The_store_is_told_of_the_end_of_a_connection_that_it_keeps_something_for_and_of_no_other()
     {
-        var system = ActorSystem.Create("gateway", NodeFixture.Configuration());
-        var gone = new ConcurrentQueue<long>();
-        var store = system.ActorOf(Props.Create(() => new ListeningStore(gone)));
+        var store = Sys.ActorOf(Props.Create(() => new ListeningStore(TestActor)));
         var server = new GatewayServer(
             new GatewaySettings { Port = 0 },
             RequestLimits.Default,
             store,
             new ClientRegistry(),
             TimeProvider.System,
-            Logging.GetLogger(system, "gateway"));
+            Logging.GetLogger(Sys, "gateway"));
         var endPoint = (await server.StartAsync()).EndPoint;
         string[] requests =
         [
@@ -48,13 +45,11 @@ public sealed class EndedConnectionTests
         foreach (var request in requests)
             await TalkAsync(endPoint, request);
         await TalkAsync(endPoint, "PING\n");
+        await ExpectMsgAsync(2L);
+        await ExpectMsgAsync(6L);
         using var patience = new CancellationTokenSource(NodeFixture.Patience);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (gone.Count < 2)
-            await timer.WaitForNextTickAsync(patience.Token);
-        gone.ShouldBe([2, 6]);
         await server.StopAsync(patience.Token);
-        await system.Terminate().WaitAsync(NodeFixture.Patience);
+        HasMessages.ShouldBeFalse();
     }
 
     [Fact]
@@ -102,10 +97,10 @@ public sealed class EndedConnectionTests
 
     private sealed class ListeningStore : UntypedActor
     {
-        private readonly ConcurrentQueue<long> _gone;
+        private readonly IActorRef _gone;
         private readonly CommandExecutor _executor;
 
-        public ListeningStore(ConcurrentQueue<long> gone)
+        public ListeningStore(IActorRef gone)
         {
             _gone = gone;
             var replica = new Replica(new ReplicaSettings(), new(7), hashSeed: 7, member: "one");
@@ -137,7 +132,7 @@ public sealed class EndedConnectionTests
             if (message is ClientBatch batch)
                 batch.OnExecuted(_executor.Run(batch.Commands, batch.Session));
             else if (message is ClientGone client)
-                _gone.Enqueue(client.Session.Id);
+                _gone.Tell(client.Session.Id);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -6,12 +5,12 @@ using KvStore.Node.Observation;
 
 namespace KvStore.Node.Tests.Gateway;
 
-public sealed class GatewayTests
+public sealed class GatewayTests : NodeSpec
 {
     [Fact]
     public async Task A_client_that_vanishes_without_an_end_is_noticed()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.gateway.tcp-keepalive = 100s");
+        await using var fixture = await StartNodeAsync("kv.gateway.tcp-keepalive = 100s");
         (await fixture.TalkAsync("CONFIG GET tcp-keepalive\n")).ShouldBe("tcp-keepalive\n100\n\n");
         if (!OperatingSystem.IsLinux())
             return;
@@ -19,14 +18,13 @@ public sealed class GatewayTests
         var (node, other) = (fixture.Node.Endpoints.Gateway!.Port, ((IPEndPoint)client.Client.LocalEndPoint!).Port);
         // The node's end of the connection is established, has nothing to send, and its keepalive timer runs.
         var line = $"0100007F:{node:X4} 0100007F:{other:X4} 01 00000000:00000000 02:";
-        await fixture.UntilAsync(async () =>
-            (await File.ReadAllTextAsync("/proc/net/tcp")).Contains(line, StringComparison.Ordinal));
+        await AwaitAssertAsync(async () => (await File.ReadAllTextAsync("/proc/net/tcp")).ShouldContain(line));
     }
 
     [Fact]
     public async Task Commands_in_one_write_are_answered_in_order_people_in_text_and_programs_in_RESP()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         (await fixture.TalkAsync("SET a 1\nINCR a\n*2\r\n$3\r\nGET\r\n$1\r\na\r\nINCR a\nGET none\n"))
             .ShouldBe("OK\n2\n$1\r\n2\r\n:3\r\n$-1\r\n");
         (await fixture.TalkAsync("PING\r\nGET a\r\n")).ShouldBe("+PONG\r\n$1\r\n3\r\n");
@@ -35,19 +33,16 @@ public sealed class GatewayTests
     [Fact]
     public async Task A_browser_is_shown_the_door_and_the_operator_is_told_once_a_minute()
     {
-        await using var fixture = await NodeFixture.StartAsync("akka.loglevel = WARNING");
-        var warnings = new ConcurrentQueue<string>();
-        var listener = fixture.Node.System.ActorOf(Props.Create(() => new WarningListener(warnings)));
-        fixture.Node.System.EventStream.Subscribe(listener, typeof(Warning));
+        await using var fixture = await StartNodeAsync("akka.loglevel = WARNING");
+        var warnings = WatchWarnings(fixture, containing: "HTTP");
         foreach (var request in (string[])["POST /", "GET /", "PUT /a", "OPTIONS /"])
         {
             var headers = $"{request} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 20\r\n\r\n";
             (await fixture.TalkAsync(headers + "SET a broken\r\n")).ShouldBeEmpty();
         }
         (await fixture.TalkAsync("DBSIZE\n")).ShouldBe("0\n");
-        await fixture.UntilAsync(() => Task.FromResult(!warnings.IsEmpty));
-        warnings.Single(static w => w.Contains("HTTP", StringComparison.Ordinal))
-            .ShouldContain("the connection of 127.0.0.1:");
+        $"{(await warnings.ExpectMsgAsync<Warning>()).Message}".ShouldContain("the connection of 127.0.0.1:");
+        warnings.HasMessages.ShouldBeFalse();
     }
 
     [Theory]
@@ -56,7 +51,7 @@ public sealed class GatewayTests
     [InlineData(4096)]
     public async Task A_request_may_arrive_in_pieces_of_any_size(int piece)
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         var value = new string('v', piece == 1 ? 300 : 100_000);
         var request = Encoding.ASCII.GetBytes(
             $"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${value.Length}\r\n{value}\r\n*2\r\n$3\r\nGET\r\n$1\r\nk\r\n");
@@ -70,7 +65,7 @@ public sealed class GatewayTests
     [Fact]
     public async Task Replies_far_larger_than_the_output_bound_come_whole_and_in_order()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         var value = new string('v', 200_000);
         var script = new StringBuilder($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${value.Length}\r\n{value}\r\n");
         for (var i = 0; i < 100; i++)
@@ -84,7 +79,7 @@ public sealed class GatewayTests
     [Fact]
     public async Task A_protocol_error_is_said_and_ends_the_connection()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var client = await fixture.ConnectAsync();
         await client.GetStream().WriteAsync("*1\r\n$4\r\nPING\r\n*1\r\n!4\r\nPING\r\n"u8.ToArray());
         (await NodeFixture.ReadToEndAsync(client)).ShouldBe("+PONG\r\n-ERR Protocol error: expected '$', got '!'\r\n");
@@ -93,7 +88,7 @@ public sealed class GatewayTests
     [Fact]
     public async Task What_is_beyond_a_limit_is_refused_by_name_and_the_connection_goes_on()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.limits.value = 1k");
+        await using var fixture = await StartNodeAsync("kv.limits.value = 1k");
         var big = new string('x', 5_000_000);
         var answer = await fixture.TalkAsync(
             $"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${big.Length}\r\n{big}\r\n*2\r\n$3\r\nGET\r\n$1\r\nk\r\n");
@@ -105,7 +100,7 @@ public sealed class GatewayTests
     [Fact]
     public async Task Clients_that_stop_half_way_or_leave_in_the_middle_of_a_reply_leave_nothing_behind()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         await fixture.TalkAsync($"SET big {new string('v', 60_000)}\n");
         var waiting = new List<TcpClient>();
         for (var i = 0; i < 20; i++)
@@ -120,17 +115,17 @@ public sealed class GatewayTests
             reader.Client.LingerState = new LingerOption(true, 0);
             reader.Close();
         }
-        await fixture.UntilAsync(async () => await fixture.ClientCountAsync() == 21);
+        await AwaitClientCountAsync(fixture, 21);
         foreach (var half in waiting)
             half.Dispose();
-        await fixture.UntilAsync(async () => await fixture.ClientCountAsync() == 1);
+        await AwaitClientCountAsync(fixture, 1);
         (await fixture.TalkAsync("EXISTS k\n")).ShouldBe("0\n");
     }
 
     [Fact]
     public async Task One_client_more_than_allowed_is_told_so()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.gateway.max-clients = 2");
+        await using var fixture = await StartNodeAsync("kv.gateway.max-clients = 2");
         using var first = await fixture.ConnectAsync();
         await first.GetStream().WriteAsync("PING\n"u8.ToArray());
         await NodeFixture.ReadAsync(first, 5);
@@ -140,38 +135,40 @@ public sealed class GatewayTests
         using var third = await fixture.ConnectAsync();
         (await NodeFixture.ReadToEndAsync(third)).ShouldBe("-ERR max number of clients reached\r\n");
         first.Dispose();
-        await fixture.UntilAnotherIsServedAsync();
+        await AwaitReplyAsync(fixture, "PING\n", "PONG\n");
     }
 
     [Fact]
     public async Task What_all_clients_have_sent_of_incomplete_requests_is_bounded()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.limits.request = 1m\nkv.limits.input = 1m");
+        await using var fixture = await StartNodeAsync("kv.limits.request = 1m\nkv.limits.input = 1m");
         using var first = await fixture.ConnectAsync();
         using var second = await fixture.ConnectAsync();
         var part = "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$900000\r\n" + new string('v', 800_000);
         await first.GetStream().WriteAsync(Encoding.ASCII.GetBytes(part));
-        await fixture.UntilAsync(() => Task.FromResult(
-            fixture.Node.Endpoints.Status?.Clients.InputBytes >= 800_000));
+        await AwaitAssertAsync(() => fixture.Node.Endpoints.Status!.Clients.InputBytes.ShouldBeGreaterThan(799_999));
         await second.GetStream().WriteAsync(Encoding.ASCII.GetBytes(part));
         (await NodeFixture.ReadAsync(second, 4)).ShouldBe("-ERR");
         // It is gone with what it held, and the first may end its request.
         await first.GetStream().WriteAsync(Encoding.ASCII.GetBytes(new string('v', 100_000) + "\r\n"));
         (await NodeFixture.ReadAsync(first, 5)).ShouldBe("+OK\r\n");
-        await fixture.UntilAsync(() => Task.FromResult(
-            fixture.Node.Endpoints.Status?.Clients is { InputBytes: < 100_000 } clients
-            && clients.Ended.Contains(new EndedFigure("input", 1))));
+        await AwaitAssertAsync(() =>
+        {
+            var clients = fixture.Node.Endpoints.Status!.Clients;
+            clients.InputBytes.ShouldBeLessThan(100_000);
+            clients.Ended.ShouldContain(new EndedFigure("input", 1));
+        });
     }
 
     [Fact]
     public async Task A_client_that_asked_to_be_spared_stays_when_all_hold_too_much_input()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.limits.request = 1m\nkv.limits.input = 1m");
+        await using var fixture = await StartNodeAsync("kv.limits.request = 1m\nkv.limits.input = 1m");
         using var other = await fixture.ConnectAsync();
         using var spared = await fixture.ConnectAsync();
         var set = Encoding.ASCII.GetBytes($"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$900000\r\n{new string('v', 900_000)}\r\n");
         await other.GetStream().WriteAsync(set.AsMemory(0, 800_000));
-        await fixture.UntilAsync(() => Task.FromResult(fixture.Node.Endpoints.Status?.Clients.InputBytes >= 799_000));
+        await AwaitAssertAsync(() => fixture.Node.Endpoints.Status!.Clients.InputBytes.ShouldBeGreaterThan(798_999));
         await spared.GetStream().WriteAsync("CLIENT NO-EVICT ON\r\n"u8.ToArray());
         await spared.GetStream().WriteAsync(set);
         (await NodeFixture.ReadAsync(spared, 10)).ShouldBe("+OK\r\n+OK\r\n");
@@ -180,7 +177,7 @@ public sealed class GatewayTests
     [Fact]
     public async Task A_client_that_is_idle_for_too_long_is_closed()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.gateway.idle-timeout = 1s");
+        await using var fixture = await StartNodeAsync("kv.gateway.idle-timeout = 1s");
         using var client = await fixture.ConnectAsync();
         await client.GetStream().WriteAsync("PING\n"u8.ToArray());
         (await NodeFixture.ReadToEndAsync(client)).ShouldBe("PONG\n");
@@ -189,18 +186,18 @@ public sealed class GatewayTests
     [Fact]
     public async Task A_client_that_does_not_take_its_replies_is_closed()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.gateway.write-timeout = 1s");
+        await using var fixture = await StartNodeAsync("kv.gateway.write-timeout = 1s");
         await fixture.TalkAsync($"SET big {new string('v', 60_000)}\n");
         using var client = await fixture.ConnectAsync();
         await client.GetStream()
             .WriteAsync(Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("GET big\n", 1_000))));
-        await fixture.UntilAsync(async () => await fixture.ClientCountAsync() == 1);
+        await AwaitClientCountAsync(fixture, 1);
     }
 
     [Fact]
     public async Task A_stopping_node_ends_idle_connections_at_once()
     {
-        var fixture = await NodeFixture.StartAsync();
+        var fixture = await StartNodeAsync();
         using var client = await fixture.ConnectAsync();
         await client.GetStream().WriteAsync("PING\n"u8.ToArray());
         await NodeFixture.ReadAsync(client, 5);

@@ -2,20 +2,20 @@ using System.Text;
 
 namespace KvStore.Node.Tests.Gateway;
 
-public sealed class LongCommandTests
+public sealed class LongCommandTests : NodeSpec
 {
     private const int Keys = 200_000;
 
     [Fact]
     public async Task Others_are_served_while_a_command_walks_over_all_keys()
     {
-        await using var node = await NodeFixture.StartAsync();
+        await using var node = await StartNodeAsync();
         await FillAsync(node);
         using var walker = await node.ConnectAsync();
         using var other = await node.ConnectAsync();
         // The other client sees that the walk has begun, and the walker has no answer yet. It may come too late for
         // that, so they try again.
-        await node.UntilAsync(async () =>
+        await AwaitAssertAsync(async () =>
         {
             await walker.GetStream().WriteAsync("KEYS nothing*\n"u8.ToArray());
             await other.GetStream().WriteAsync("CLIENT LIST\nPING\n"u8.ToArray());
@@ -26,8 +26,8 @@ public sealed class LongCommandTests
             (await NodeFixture.ReadAsync(walker, 1)).ShouldBe("\n");
             await walker.GetStream().WriteAsync("PING\n"u8.ToArray());
             (await NodeFixture.ReadAsync(walker, 5)).ShouldBe("PONG\n");
-            return isInterleaved;
-        });
+            isInterleaved.ShouldBeTrue();
+        }, interval: TimeSpan.FromMilliseconds(1));
     }
 
     private static async Task FillAsync(NodeFixture node)

@@ -7,12 +7,12 @@ namespace KvStore.Node.Tests.Gateway;
 /// <summary>
 /// Messages over real sockets: they reach connections that wait, that are busy, and that do not read.
 /// </summary>
-public sealed class SubscriberTests
+public sealed class SubscriberTests : NodeSpec
 {
     [Fact]
     public async Task A_message_reaches_a_connection_that_waits_for_input()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var client = await SubscribeAsync(fixture, "SUBSCRIBE news\n", "subscribe news 1\n");
         (await fixture.TalkAsync("PUBLISH news hello\nPUBLISH x x\nPUBLISH news \"and more\"\n")).ShouldBe("1\n0\n1\n");
         await ExpectAsync(client, "message news hello\nmessage news and more\n");
@@ -24,7 +24,7 @@ public sealed class SubscriberTests
     [Fact]
     public async Task A_message_is_sent_between_the_pieces_of_a_request()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var client = await SubscribeResp3Async(fixture);
         await SendAsync(client, "*2\r\n$4\r\nECHO\r\n$10\r\n01234");
         (await fixture.TalkAsync("PUBLISH x 1\n")).ShouldBe("1\n");
@@ -40,13 +40,12 @@ public sealed class SubscriberTests
         try
         {
             var disk = new FaultyDisk(folder.FullName);
-            await using var fixture = await NodeFixture.StartAsync(
+            await using var fixture = await StartNodeAsync(
                 $"kv.durability = on, kv.data-folder = \"{folder.FullName}\"", disk: (disk, disk.Replica));
             using var client = await SubscribeResp3Async(fixture);
             disk.HoldSyncs();
             await SendAsync(client, "*1\r\n$4\r\nSAVE\r\n");
-            await fixture.UntilAsync(async () =>
-                (await fixture.TalkAsync("INFO clients\n")).Contains("blocked_clients:1", StringComparison.Ordinal));
+            await AwaitReplyContainingAsync(fixture, "INFO clients\n", "blocked_clients:1");
             for (var i = 0; i < 3; i++)
             {
                 (await fixture.TalkAsync($"PUBLISH x {i}\n")).ShouldBe("1\n");
@@ -65,7 +64,7 @@ public sealed class SubscriberTests
     public async Task Many_messages_come_in_order_between_whole_replies()
     {
         const int count = 20_000;
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var client = await SubscribeResp3Async(fixture);
         var reading = ReadLinesAsync(client, count);
         var publishing = fixture.TalkAsync(Repeat(0, count, static i => $"PUBLISH x {i}\n"));
@@ -80,7 +79,7 @@ public sealed class SubscriberTests
     [Fact]
     public async Task A_subscriber_that_does_not_read_is_disconnected_and_the_others_get_everything()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.limits.subscriber = 1m");
+        await using var fixture = await StartNodeAsync("kv.limits.subscriber = 1m");
         using var slow = await SubscribeAsync(fixture, "SUBSCRIBE news\n", "subscribe news 1\n");
         using var quick = await SubscribeAsync(fixture, "SUBSCRIBE news\n", "subscribe news 1\n");
         var message = new string('m', 50_000);
@@ -92,14 +91,14 @@ public sealed class SubscriberTests
                 break;
             i.ShouldBeLessThan(10_000, "more than the system's buffers hold");
         }
-        await fixture.UntilAsync(async () => await fixture.ClientCountAsync() == 2);
+        await AwaitClientCountAsync(fixture, 2);
         (await fixture.TalkAsync("INFO stats\n")).ShouldContain("client_output_buffer_limit_disconnections:1");
     }
 
     [Fact]
     public async Task A_monitor_is_sent_each_command_of_the_others_as_it_is_executed()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var monitor = await SubscribeAsync(fixture, "MONITOR\n", "OK\n");
         await fixture.TalkAsync("SET a 1\nSET b 2\n");
         using var lines = new StreamReader(monitor.GetStream());
@@ -110,14 +109,14 @@ public sealed class SubscriberTests
     [Fact]
     public async Task A_subscriber_that_stays_behind_is_disconnected_before_all_of_its_room_is_taken()
     {
-        await using var fixture = await NodeFixture.StartAsync(
+        await using var fixture = await StartNodeAsync(
             "kv.limits.subscriber = 100m\nkv.limits.subscriber-soft = 64k\nkv.limits.subscriber-soft-time = 1s");
         using var slow = await SubscribeAsync(fixture, "SUBSCRIBE news\n", "subscribe news 1\n");
         // More than the system's buffers hold.
         var message = $"PUBLISH news {new string('m', 60_000)}\n";
         for (var i = 0; i < 300; i++)
             await fixture.TalkAsync(message);
-        await fixture.UntilAsync(async () => await fixture.ClientCountAsync() == 1);
+        await AwaitClientCountAsync(fixture, 1);
     }
 
     [Fact]
@@ -125,7 +124,7 @@ public sealed class SubscriberTests
     {
         const int length = 100_000;
         const int waiting = 200;
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var client = await SubscribeResp3Async(fixture);
         using var publisher = await fixture.ConnectAsync();
         var publish = $"*3\r\n$7\r\nPUBLISH\r\n$1\r\nx\r\n${length}\r\n{new string('m', length)}\r\n";
@@ -146,7 +145,7 @@ public sealed class SubscriberTests
     [Fact]
     public async Task Subscriptions_end_with_their_connection_however_it_ends()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var quits = await SubscribeAsync(fixture, "SUBSCRIBE news\n", "subscribe news 1\n");
         using var leaves = await SubscribeAsync(fixture, "PSUBSCRIBE n*\n", "psubscribe n* 1\n");
         using var breaks = await SubscribeAsync(fixture, "SSUBSCRIBE news\n", "ssubscribe news 1\n");
@@ -156,14 +155,13 @@ public sealed class SubscriberTests
         leaves.Close();
         breaks.Client.LingerState = new LingerOption(true, 0);
         breaks.Close();
-        await fixture.UntilAsync(async () =>
-            await fixture.TalkAsync("PUBSUB CHANNELS\nPUBSUB NUMPAT\nPUBSUB SHARDCHANNELS\n") == "\n0\n\n");
+        await AwaitReplyAsync(fixture, "PUBSUB CHANNELS\nPUBSUB NUMPAT\nPUBSUB SHARDCHANNELS\n", "\n0\n\n");
     }
 
     [Fact]
     public async Task A_subscriber_may_listen_for_longer_than_others_may_be_idle()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var idle = await fixture.ConnectAsync();
         using var client = await SubscribeAsync(fixture, "SUBSCRIBE news\n", "subscribe news 1\n");
         // Not before, or either could be closed before it has said anything.
@@ -178,7 +176,7 @@ public sealed class SubscriberTests
     [Fact]
     public async Task A_stopping_node_ends_subscribers_too()
     {
-        var fixture = await NodeFixture.StartAsync();
+        var fixture = await StartNodeAsync();
         using var client = await SubscribeAsync(fixture, "SUBSCRIBE news\n", "subscribe news 1\n");
         await fixture.DisposeAsync();
         (await NodeFixture.ReadToEndAsync(client)).ShouldBe("");

@@ -7,12 +7,12 @@ using KvStore.Node.Store;
 namespace KvStore.Node.Tests.Healing;
 
 /// <summary>What <c>KVCLUSTER HEAL</c> answers where there is nothing to heal.</summary>
-public sealed class HealTests
+public sealed class HealTests : NodeSpec
 {
     [Fact]
     public async Task A_cluster_that_sees_no_other_says_so_and_the_connection_goes_on()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         (await fixture.TalkAsync("KVCLUSTER HEAL\nPING\n"))
             .ShouldBe(
                 "ERR no other cluster is seen from here; while a replica is away or forgotten, one is seen within 5 seconds\nPONG\n");

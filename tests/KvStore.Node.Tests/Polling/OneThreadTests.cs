@@ -4,7 +4,7 @@ using System.Diagnostics.Tracing;
 namespace KvStore.Node.Tests.Polling;
 
 /// <summary>What a command costs in threads, where the node has its loop.</summary>
-public sealed class OneThreadTests
+public sealed class OneThreadTests : NodeSpec
 {
     private const int Sets = 1000;
 
@@ -12,8 +12,8 @@ public sealed class OneThreadTests
     public async Task A_SET_stays_on_the_loop_of_each_node_and_wakes_no_thread_of_the_pool()
     {
         var time = new WatchedTime();
-        await using var node = await NodeFixture.StartAsync("kv.node.name = first", time: time);
-        await using var peer = await NodeFixture.StartAsync("kv.node.name = peer", join: node, time: time);
+        await using var node = await StartNodeAsync("kv.node.name = first", time: time);
+        await using var peer = await StartNodeAsync("kv.node.name = peer", join: node, time: time);
         using var client = await node.ConnectAsync();
         async Task AskAsync(byte[] request, string reply)
         {

@@ -6,7 +6,7 @@ namespace KvStore.Node.Tests.Polling;
 /// <summary>
 /// Several loops share the clients of a node: each client's replies are in order, and the store is one.
 /// </summary>
-public sealed class SharedLoopTests
+public sealed class SharedLoopTests : NodeSpec
 {
     private const int Clients = 12;
     private const int Rounds = 20;
@@ -15,7 +15,7 @@ public sealed class SharedLoopTests
     [Fact]
     public async Task Clients_on_several_loops_see_one_store_and_their_replies_in_order()
     {
-        await using var node = await NodeFixture.StartAsync("kv.gateway.loops = 3");
+        await using var node = await StartNodeAsync("kv.gateway.loops = 3");
         var counted = await Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => CountAsync(node)));
 
         var all = counted.SelectMany(static numbers => numbers).Order().ToArray();

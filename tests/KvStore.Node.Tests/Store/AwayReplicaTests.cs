@@ -1,59 +1,48 @@
-using System.Collections.Concurrent;
-
 namespace KvStore.Node.Tests.Store;
 
 /// <summary>
 /// A registered replica that does not come back: the operator is told what waits for it, and what to do.
 /// </summary>
-public sealed class AwayReplicaTests
+public sealed class AwayReplicaTests : NodeSpec
 {
     [Fact]
     public async Task A_replica_that_is_away_for_long_while_deletions_wait_is_said_with_the_command_that_ends_it_once_an_hour()
     {
         var clock = new ForwardClock();
         await using var node =
-            await NodeFixture.StartAsync("kv.node.name = here, akka.loglevel = WARNING", time: clock);
-        var warnings = new ConcurrentQueue<string>();
-        var listener = node.Node.System.ActorOf(Props.Create(() => new WarningListener(warnings)));
-        node.Node.System.EventStream.Subscribe(listener, typeof(Warning));
-        await using (await NodeFixture.StartAsync("kv.node.name = gone", join: node))
-            await node.UntilAsync(
-                async () => (await node.TalkAsync("KVDATA REPLICAS\n")).Contains("gone", StringComparison.Ordinal));
+            await StartNodeAsync("kv.node.name = here, akka.loglevel = WARNING", time: clock);
+        var warnings = WatchWarnings(node, containing: "kv forget");
+        await using (await StartNodeAsync("kv.node.name = gone", join: node))
+            await AwaitReplyContainingAsync(node, "KVDATA REPLICAS\n", "gone");
 
         await node.TalkAsync("SET k v\nDEL k\n");
-        await node.UntilAsync(async () => (await AwaitedAsync(node)).StartsWith("gone=", StringComparison.Ordinal));
+        await AwaitAssertAsync(async () => (await AwaitedAsync(node)).ShouldStartWith("gone="));
         await ForwardAsync(node, clock, minutes: 9, expired: 1);
         (await AwaitedAsync(node)).ShouldStartWith("gone=5");
-        Said(warnings).ShouldBeEmpty();
+        warnings.HasMessages.ShouldBeFalse();
 
         await ForwardAsync(node, clock, minutes: 2, expired: 2);
-        await node.UntilAsync(() => Task.FromResult(Said(warnings).Count == 1));
-        Said(warnings)[0].ShouldContain("replica gone (store 1235) has been away for 11 minutes, and ");
-        Said(warnings)[0].ShouldContain($" kv forget gone --at {node.Node.Endpoints.Gateway}; that means");
+        var warning = $"{(await warnings.ExpectMsgAsync<Warning>()).Message}";
+        warning.ShouldContain("replica gone (store 1235) has been away for 11 minutes, and ");
+        warning.ShouldContain($" kv forget gone --at {node.Node.Endpoints.Gateway}; that means");
 
         await ForwardAsync(node, clock, minutes: 58, expired: 3);
-        Said(warnings).Count.ShouldBe(1);
+        warnings.HasMessages.ShouldBeFalse();
         await ForwardAsync(node, clock, minutes: 3, expired: 4);
-        await node.UntilAsync(() => Task.FromResult(Said(warnings).Count == 2));
+        await warnings.ExpectMsgAsync<Warning>();
 
         await node.TalkAsync("KVDATA FORGET gone\n");
         (await AwaitedAsync(node)).ShouldBeEmpty();
         await ForwardAsync(node, clock, minutes: 90, expired: 5);
-        Said(warnings).Count.ShouldBe(2);
+        warnings.HasMessages.ShouldBeFalse();
     }
 
-    private static List<string> Said(IEnumerable<string> warnings) =>
-        [.. warnings.Where(static w => w.Contains("kv forget", StringComparison.Ordinal))];
-
     /// <summary>Lets time pass until a tick has seen it, which finds a key that expires meanwhile.</summary>
-    private static async Task ForwardAsync(NodeFixture node, ForwardClock clock, int minutes, int expired)
+    private async Task ForwardAsync(NodeFixture node, ForwardClock clock, int minutes, int expired)
     {
         await node.TalkAsync("SET expiring v EX 60\n");
         clock.Forward(TimeSpan.FromMinutes(minutes));
-        await node.UntilAsync(
-            async () =>
-                (await node.TalkAsync("INFO stats\n"))
-                    .Contains($"\nexpired_keys:{expired}\n", StringComparison.Ordinal));
+        await AwaitReplyContainingAsync(node, "INFO stats\n", $"\nexpired_keys:{expired}\n");
     }
 
     private static async Task<string> AwaitedAsync(NodeFixture node)

@@ -7,14 +7,18 @@ namespace KvStore.Node.Tests.Store;
 /// A wall clock that was set back between two starts. Incarnation ids are random in life, which would hide it: here
 /// every start has the same one, so that nothing but the clock reservation in the log keeps the versions apart.
 /// </summary>
-public sealed class ClockTests : IDisposable
+public sealed class ClockTests : NodeSpec
 {
     private const int Starts = 4;
     private const int KeysPerStart = 40;
 
     private readonly string _root = Path.Combine(Path.GetTempPath(), "kv-clock-" + Guid.NewGuid().ToString("n"));
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    protected override void AfterAll()
+    {
+        base.AfterAll();
+        Directory.Delete(_root, recursive: true);
+    }
 
     [Theory]
     [InlineData(false, "interval")]
@@ -31,7 +35,7 @@ public sealed class ClockTests : IDisposable
             var settings = $"kv.durability = on, kv.data-folder = \"{folder}\", kv.log.fsync = {fsync}";
             var disk = new FileDisk(folder);
             var clock = new ShiftedClock(TimeSpan.FromHours(-start));
-            await using (var node = await NodeFixture.StartAsync(
+            await using (var node = await StartNodeAsync(
                 settings, disk: (disk, disk.Identify(new(0x77)).Replica), time: clock))
             {
                 // A name of its own in each start, and one that all of them overwrite.

@@ -6,12 +6,12 @@ using KvStore.Node.Store;
 
 namespace KvStore.Node.Tests.Store;
 
-public sealed class ClusterAdministrationTests
+public sealed class ClusterAdministrationTests : NodeSpec
 {
     [Fact]
     public async Task A_node_alone_shows_itself_and_what_happened_to_it()
     {
-        await using var fixture = await NodeFixture.StartAsync("akka.cluster.roles = [web, cache]");
+        await using var fixture = await StartNodeAsync("akka.cluster.roles = [web, cache]");
         var self = fixture.Node.Cluster.SelfAddress.ToString();
         var shown = (await fixture.TalkAsync("KVCLUSTER SHOW\n")).Split('\n');
         shown[0].ShouldStartWith($"node | {self} | [cache,web] | up | reachable");
@@ -37,7 +37,7 @@ public sealed class ClusterAdministrationTests
         "ERR this node is a member already (up), and a node joins once; one that is to wait for JOIN starts without seeds and with kv.cluster.start-alone = false\n")]
     public async Task A_request_that_cannot_be_is_one_line_and_the_connection_goes_on(string line, string error)
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         (await fixture.TalkAsync(line + "\nPING\n")).ShouldBe(error + "PONG\n");
     }
 
@@ -72,10 +72,7 @@ public sealed class ClusterAdministrationTests
             administration.Join($"{cluster.SelfAddress.Host}:{cluster.SelfAddress.Port}").ShouldBeNull();
             await joined.Task.WaitAsync(NodeFixture.Patience);
             // On Akka.NET the view is kept by another actor than the one that calls back.
-            using var patience = new CancellationTokenSource(NodeFixture.Patience);
-            using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-            while (!cluster.State.Members.Any(static member => member.Status == MemberStatus.Up))
-                await timer.WaitForNextTickAsync(patience.Token);
+            await AwaitAssertAsync(() => cluster.State.Members.Single().Status.ShouldBe(MemberStatus.Up));
             administration.Members.Single()
                 .ShouldSatisfyAllConditions(m => m.Status.ShouldBe("up"), m => m.IsReachable.ShouldBeTrue());
         }
@@ -88,7 +85,7 @@ public sealed class ClusterAdministrationTests
     [Fact]
     public async Task A_node_that_is_told_to_leave_answers_and_goes()
     {
-        var fixture = await NodeFixture.StartAsync();
+        var fixture = await StartNodeAsync();
         (await fixture.TalkAsync($"KVCLUSTER LEAVE {fixture.Node.Endpoints.Remoting}\n")).ShouldBe("OK\n");
         await fixture.Node.System.WhenTerminated.WaitAsync(NodeFixture.Patience);
     }
@@ -96,7 +93,7 @@ public sealed class ClusterAdministrationTests
     [Fact]
     public async Task The_log_of_events_keeps_the_last_ones_in_order()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         var member = fixture.Node.Cluster.SelfMember;
         var log = new ClusterEventLog();
         log.Since(0).ShouldBeEmpty();

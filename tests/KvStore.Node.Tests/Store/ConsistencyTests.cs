@@ -4,15 +4,15 @@ using KvStore.Node.Disk;
 namespace KvStore.Node.Tests.Store;
 
 /// <summary>Levels above one, over sockets: what two nodes hold is read on either.</summary>
-public sealed class ConsistencyTests
+public sealed class ConsistencyTests : NodeSpec
 {
     [Fact]
     public async Task What_is_acknowledged_at_quorum_on_one_node_is_read_at_quorum_on_the_other()
     {
         const string settings = "kv.consistency { voters = 2, read = quorum, write = quorum, timeout = 30s }";
-        await using var one = await NodeFixture.StartAsync(settings + "\nkv.node.name = n1");
-        await using var other = await NodeFixture.StartAsync(settings + "\nkv.node.name = n2", join: one);
-        await one.UntilAsync(async () => (await one.TalkAsync("SET k 0\n")) == "OK\n");
+        await using var one = await StartNodeAsync(settings + "\nkv.node.name = n1");
+        await using var other = await StartNodeAsync(settings + "\nkv.node.name = n2", join: one);
+        await AwaitReplyAsync(one, "SET k 0\n", "OK\n");
         for (var i = 1; i <= 20; i++)
         {
             (await one.TalkAsync($"SET k {i}\nGET k\n")).ShouldBe($"OK\n{i}\n");
@@ -26,9 +26,9 @@ public sealed class ConsistencyTests
     public async Task Fields_are_read_as_the_other_node_has_left_them_and_go_with_their_key()
     {
         const string settings = "kv.consistency { voters = 2, read = quorum, write = quorum, timeout = 30s }";
-        await using var one = await NodeFixture.StartAsync(settings + "\nkv.node.name = n1");
-        await using var other = await NodeFixture.StartAsync(settings + "\nkv.node.name = n2", join: one);
-        await one.UntilAsync(async () => (await one.TalkAsync("HSET h f 0\n")) == "1\n");
+        await using var one = await StartNodeAsync(settings + "\nkv.node.name = n1");
+        await using var other = await StartNodeAsync(settings + "\nkv.node.name = n2", join: one);
+        await AwaitReplyAsync(one, "HSET h f 0\n", "1\n");
         for (var i = 1; i <= 20; i++)
         {
             (await one.TalkAsync($"HSET h f {i} g {i}\nHMGET h f g\n")).ShouldEndWith($"\n{i}\n{i}\n\n");
@@ -44,9 +44,9 @@ public sealed class ConsistencyTests
     public async Task Conditionals_on_fields_and_strings_hold_across_nodes_where_only_they_are_linearizable()
     {
         const string settings = "kv.consistency { voters = 2, conditional = linearizable, timeout = 30s }";
-        await using var one = await NodeFixture.StartAsync(settings + "\nkv.node.name = n1");
-        await using var other = await NodeFixture.StartAsync(settings + "\nkv.node.name = n2", join: one);
-        await one.UntilAsync(async () => (await one.TalkAsync("INCRBY k 0\n")) == "0\n");
+        await using var one = await StartNodeAsync(settings + "\nkv.node.name = n1");
+        await using var other = await StartNodeAsync(settings + "\nkv.node.name = n2", join: one);
+        await AwaitReplyAsync(one, "INCRBY k 0\n", "0\n");
         for (var i = 1; i < 20; i += 2)
         {
             (await one.TalkAsync($"HINCRBY h n 1\nHSETNX h f{i} a\nSET k{i} a NX\n")).ShouldBe($"{i}\n1\nOK\n");
@@ -63,12 +63,12 @@ public sealed class ConsistencyTests
         const int each = 20;
         const string settings =
             "kv.consistency { voters = 3, read = linearizable, write = linearizable, timeout = 30s }";
-        await using var n1 = await NodeFixture.StartAsync(settings + "\nkv.node.name = n1");
-        await using var n2 = await NodeFixture.StartAsync(settings + "\nkv.node.name = n2", join: n1);
-        await using var n3 = await NodeFixture.StartAsync(settings + "\nkv.node.name = n3", join: n2);
+        await using var n1 = await StartNodeAsync(settings + "\nkv.node.name = n1");
+        await using var n2 = await StartNodeAsync(settings + "\nkv.node.name = n2", join: n1);
+        await using var n3 = await StartNodeAsync(settings + "\nkv.node.name = n3", join: n2);
         NodeFixture[] nodes = [n1, n2, n3];
         foreach (var node in nodes)
-            await node.UntilAsync(async () => (await node.TalkAsync("SET k 0\n")) == "OK\n");
+            await AwaitReplyAsync(node, "SET k 0\n", "OK\n");
 
         var counted = await Task.WhenAll(Enumerable.Range(0, clients).Select(i => CountAsync(nodes[i % 3])));
 
@@ -101,9 +101,9 @@ public sealed class ConsistencyTests
         const string settings =
             "kv.consistency { voters = 2, read = linearizable, write = linearizable, timeout = 30s }";
         const string add = "EVAL \"return redis.call('INCRBY', KEYS[1], ARGV[1])\" 1";
-        await using var one = await NodeFixture.StartAsync(settings + "\nkv.node.name = n1");
-        await using var other = await NodeFixture.StartAsync(settings + "\nkv.node.name = n2", join: one);
-        await one.UntilAsync(async () => (await one.TalkAsync("SET k 0\n")) == "OK\n");
+        await using var one = await StartNodeAsync(settings + "\nkv.node.name = n1");
+        await using var other = await StartNodeAsync(settings + "\nkv.node.name = n2", join: one);
+        await AwaitReplyAsync(one, "SET k 0\n", "OK\n");
         for (var i = 0; i < 50; i += 5)
         {
             (await one.TalkAsync("MULTI\nINCR k\nINCR k\nGET k\nEXEC\n"))
@@ -125,9 +125,9 @@ public sealed class ConsistencyTests
     {
         const string settings =
             "kv.consistency { voters = 2, read = linearizable, write = linearizable, timeout = 30s }";
-        await using var one = await NodeFixture.StartAsync(settings + "\nkv.node.name = n1");
-        await using var other = await NodeFixture.StartAsync(settings + "\nkv.node.name = n2", join: one);
-        await one.UntilAsync(async () => (await one.TalkAsync("SET k 0\n")) == "OK\n");
+        await using var one = await StartNodeAsync(settings + "\nkv.node.name = n1");
+        await using var other = await StartNodeAsync(settings + "\nkv.node.name = n2", join: one);
+        await AwaitReplyAsync(one, "SET k 0\n", "OK\n");
         var last = 0L;
         foreach (var (holder, rival) in new[] { (one, other), (other, one), (one, other) })
         {
@@ -144,7 +144,7 @@ public sealed class ConsistencyTests
     [Fact]
     public async Task A_node_alone_is_no_majority_of_three_and_says_so()
     {
-        await using var node = await NodeFixture.StartAsync("kv.consistency { voters = 3, timeout = 1s }");
+        await using var node = await StartNodeAsync("kv.consistency { voters = 3, timeout = 1s }");
         (await node.TalkAsync("CONSISTENCY quorum\nSET k v\nCONSISTENCY one\nGET k\n")).ShouldBe(
             "OK\nERR NOQUORUM 2 of 3 voters have to answer, and these did: node; not applied\nOK\n(nil)\n");
     }
@@ -159,7 +159,7 @@ public sealed class ConsistencyTests
         try
         {
             var disk = new FileDisk(folder);
-            await using var node = await NodeFixture.StartAsync(
+            await using var node = await StartNodeAsync(
                 $"kv.durability = on, kv.data-folder = \"{folder}\", kv.log {{ fsync = {fsync}, fsync-interval = 1h }}",
                 disk: (disk, disk.Identify(new(1)).Replica));
             (await node.TalkAsync("CONSISTENCY quorum\nSET k v\nGET k\n")).ShouldBe("OK\nOK\nv\n");

@@ -7,11 +7,15 @@ namespace KvStore.Node.Tests.Store;
 /// <summary>
 /// fsync says that it could not keep what it was given: nothing more is acknowledged, and the node stops with an error.
 /// </summary>
-public sealed class FailedSyncTests : IDisposable
+public sealed class FailedSyncTests : NodeSpec
 {
     private readonly string _folder = Path.Combine(Path.GetTempPath(), "kv-sync-" + Guid.NewGuid().ToString("n"));
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    protected override void AfterAll()
+    {
+        base.AfterAll();
+        Directory.Delete(_folder, recursive: true);
+    }
 
     [Theory]
     [InlineData("always")]
@@ -21,7 +25,7 @@ public sealed class FailedSyncTests : IDisposable
         var settings =
             $"kv.durability = on, kv.data-folder = \"{_folder}\", kv.log {{ fsync = {fsync}, fsync-interval = 50ms }}";
         var disk = new FaultyDisk(_folder);
-        await using (var failing = await NodeFixture.StartAsync(settings, disk: (disk, disk.Replica)))
+        await using (var failing = await StartNodeAsync(settings, disk: (disk, disk.Replica)))
         {
             (await failing.TalkAsync("SET before 1\n")).ShouldBe("OK\n");
             using var client = await failing.ConnectAsync();
@@ -42,7 +46,7 @@ public sealed class FailedSyncTests : IDisposable
         }
 
         var real = new FileDisk(_folder);
-        await using var again = await NodeFixture.StartAsync(settings, disk: (real, real.Identify(new(0)).Replica));
+        await using var again = await StartNodeAsync(settings, disk: (real, real.Identify(new(0)).Replica));
         (await again.TalkAsync("GET before\n")).ShouldBe("1\n");
         // It was in the file, and may or may not have survived: here it did, since only the answer was an error.
         (await again.TalkAsync("GET after\n")).ShouldBe("1\n");

@@ -3,14 +3,14 @@ using System.Net.Sockets;
 namespace KvStore.Node.Tests.Store;
 
 /// <summary>Every node applies every change, and tells its own subscribers of it.</summary>
-public sealed class KeyspaceNotificationTests
+public sealed class KeyspaceNotificationTests : NodeSpec
 {
     [Fact]
     public async Task Each_node_tells_its_own_subscribers_once_and_the_one_that_ran_the_command_says_which()
     {
         const string notify = "kv.notify-keyspace-events = EA, kv.node.name = ";
-        await using var here = await NodeFixture.StartAsync(notify + "here");
-        await using var there = await NodeFixture.StartAsync(notify + "there", join: here);
+        await using var here = await StartNodeAsync(notify + "here");
+        await using var there = await StartNodeAsync(notify + "there", join: here);
         using var local = await ListenAsync(here);
         using var remote = await ListenAsync(there);
         (await here.TalkAsync("INCR hits\nPEXPIRE hits 20\n")).ShouldBe("1\n1\n");
@@ -22,7 +22,7 @@ public sealed class KeyspaceNotificationTests
     [Fact]
     public async Task Nothing_is_published_unless_it_is_chosen()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var client = await ListenAsync(fixture);
         await fixture.TalkAsync("SET a 1\nPUBLISH __keyevent@0__:end x\n");
         await ExpectAsync(client, "end x");

@@ -1,6 +1,6 @@
 namespace KvStore.Node.Tests.Store;
 
-public sealed class MemoryLimitTests
+public sealed class MemoryLimitTests : NodeSpec
 {
     private static readonly string Large =
         $"*3\r\n$3\r\nSET\r\n$5\r\nlarge\r\n${1 << 20}\r\n{new string('x', 1 << 20)}\r\n";
@@ -8,7 +8,7 @@ public sealed class MemoryLimitTests
     [Fact]
     public async Task A_full_node_refuses_writes_and_says_what_its_limit_is()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.limits.memory = 1m");
+        await using var fixture = await StartNodeAsync("kv.limits.memory = 1m");
         (await fixture.TalkAsync(Large + "SET k v\nGET k\nDEL large\nSET k v\n")).ShouldBe(
             "+OK\r\n-OOM command not allowed when used memory > 'maxmemory'.\r\n$-1\r\n:1\r\n+OK\r\n");
         (await fixture.TalkAsync("CONFIG GET maxmemory maxmemory-policy\n"))
@@ -20,7 +20,7 @@ public sealed class MemoryLimitTests
     [Fact]
     public async Task A_full_cache_evicts()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.limits { memory = 1m, eviction = allkeys-lru }");
+        await using var fixture = await StartNodeAsync("kv.limits { memory = 1m, eviction = allkeys-lru }");
         (await fixture.TalkAsync(Large + "SET k v\nEXISTS large\n")).ShouldBe("+OK\r\n+OK\r\n:0\r\n");
         (await fixture.TalkAsync("CONFIG GET maxmemory maxmemory-policy\n"))
             .ShouldBe("maxmemory\n1048576\nmaxmemory-policy\nallkeys-lru\n\n");

@@ -3,12 +3,12 @@ using KvStore.Node.Replication;
 
 namespace KvStore.Node.Tests.Store;
 
-public sealed class ReplicationTests
+public sealed class ReplicationTests : NodeSpec
 {
     [Fact]
     public async Task The_engine_carries_messages_between_replicas_with_their_own_serializer()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         var serialization = fixture.Node.System.Serialization;
         var message = new Acknowledge(new(7), new(8), 42);
         var serializer = serialization.FindSerializerFor(message).ShouldBeOfType<PeerSerializer>();
@@ -19,7 +19,7 @@ public sealed class ReplicationTests
     [Fact]
     public async Task Info_names_no_field_twice()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         var names = (await fixture.TalkAsync("*1\r\n$4\r\nINFO\r\n"))
             .Split("\r\n")
             .Where(static l => l.Contains(':', StringComparison.Ordinal))
@@ -32,7 +32,7 @@ public sealed class ReplicationTests
     [Fact]
     public async Task Info_says_what_operators_ask_for()
     {
-        await using var fixture = await NodeFixture.StartAsync("kv.node.name = tested");
+        await using var fixture = await StartNodeAsync("kv.node.name = tested");
         // In one turn with the deletion, which a tick may collect.
         (await fixture.TalkAsync("SET a 1\nSET b 2\nDEL a\nINFO\n")).ShouldContain("\nentries_with_tombstones:2\n");
         var info = await fixture.TalkAsync("*1\r\n$4\r\nINFO\r\n");

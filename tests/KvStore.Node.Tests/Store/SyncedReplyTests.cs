@@ -3,17 +3,21 @@ using KvStore.Node.Tests.Disk;
 namespace KvStore.Node.Tests.Store;
 
 /// <summary>Under <c>fsync = always</c> nothing leaves before what it says is synced, reads included.</summary>
-public sealed class SyncedReplyTests : IDisposable
+public sealed class SyncedReplyTests : NodeSpec
 {
     private readonly string _folder = Path.Combine(Path.GetTempPath(), "kv-reply-" + Guid.NewGuid().ToString("n"));
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    protected override void AfterAll()
+    {
+        base.AfterAll();
+        Directory.Delete(_folder, recursive: true);
+    }
 
     [Fact]
     public async Task Neither_a_write_nor_a_read_of_it_is_answered_before_its_sync_is_done()
     {
         var disk = new FaultyDisk(_folder);
-        await using var node = await NodeFixture.StartAsync(
+        await using var node = await StartNodeAsync(
             $"kv.durability = on, kv.data-folder = \"{_folder}\", kv.log.fsync = always", disk: (disk, disk.Replica));
         (await node.TalkAsync("SET before 1\n")).ShouldBe("OK\n");
         using var writer = await node.ConnectAsync();
@@ -23,7 +27,7 @@ public sealed class SyncedReplyTests : IDisposable
         await writer.GetStream().WriteAsync("SET key value\n"u8.ToArray());
         await disk.SyncHeld.WaitAsync(NodeFixture.Patience);
         // That may be a sync of something else, as of the node's vote, and the read must not overtake the write.
-        await node.UntilAsync(() => Task.FromResult(node.Node.Endpoints.Status?.Data.Keys == 2));
+        await AwaitAssertAsync(() => node.Node.Endpoints.Status!.Data.Keys.ShouldBe(2));
         await reader.GetStream().WriteAsync("GET key\n"u8.ToArray());
         // The store has taken its turn: what it wanted to answer, it has answered.
         for (var turn = 0; turn < 3; turn++)

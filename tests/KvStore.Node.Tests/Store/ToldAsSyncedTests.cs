@@ -4,11 +4,15 @@ using KvStore.Node.Disk;
 namespace KvStore.Node.Tests.Store;
 
 /// <summary>What a node tells of its log as synced, and what its log says of that, by the policy.</summary>
-public sealed class ToldAsSyncedTests : IDisposable
+public sealed class ToldAsSyncedTests : NodeSpec
 {
     private readonly string _folder = Path.Combine(Path.GetTempPath(), "kv-told-" + Guid.NewGuid().ToString("n"));
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    protected override void AfterAll()
+    {
+        base.AfterAll();
+        Directory.Delete(_folder, recursive: true);
+    }
 
     [Theory]
     [InlineData("interval")]
@@ -17,11 +21,10 @@ public sealed class ToldAsSyncedTests : IDisposable
     public async Task A_deletion_is_collected_under_every_policy(string fsync)
     {
         var disk = new FileDisk(_folder);
-        await using var node = await NodeFixture.StartAsync(
+        await using var node = await StartNodeAsync(
             $"kv.durability = on, kv.data-folder = \"{_folder}\", kv.log {{ fsync = {fsync}, fsync-interval = 50ms }}", disk: (disk, disk.Identify(new(1)).Replica));
         (await node.TalkAsync("SET key value\nDEL key\n")).ShouldBe("OK\n1\n");
-        await node.UntilAsync(
-            async () => (await node.TalkAsync("INFO\n")).Contains("\ntombstones:0", StringComparison.Ordinal));
+        await AwaitReplyContainingAsync(node, "INFO\n", "\ntombstones:0");
         (await node.TalkAsync("INFO\n")).ShouldContain("\ntombstones_collected:1");
     }
 
@@ -33,7 +36,7 @@ public sealed class ToldAsSyncedTests : IDisposable
             var disk = new FileDisk(_folder);
             var replica = disk.Identify(new(1)).Replica;
             var boot = disk.Boot;
-            await using (await NodeFixture.StartAsync(
+            await using (await StartNodeAsync(
                 $"kv.durability = on, kv.data-folder = \"{_folder}\", kv.log.fsync = {fsync}", disk: (disk, replica)))
             {
             }

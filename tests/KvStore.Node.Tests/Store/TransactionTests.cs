@@ -4,7 +4,7 @@ using System.Text;
 namespace KvStore.Node.Tests.Store;
 
 /// <summary>Transactions, watches and waits over real connections.</summary>
-public sealed class TransactionTests
+public sealed class TransactionTests : NodeSpec
 {
     [Theory]
     [InlineData(1)]
@@ -12,7 +12,7 @@ public sealed class TransactionTests
     [InlineData(1 << 20)]
     public async Task A_transaction_may_come_in_pieces_of_any_size(int piece)
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         // Larger than a segment of the pipe, and more commands than one batch takes.
         var count = piece == 1 ? 3 : 3_000;
         var request = new StringBuilder(Resp("MULTI"));
@@ -35,7 +35,7 @@ public sealed class TransactionTests
     [Fact]
     public async Task A_client_that_leaves_in_the_middle_changes_nothing()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         (await fixture.TalkAsync("WATCH a\nMULTI\nSET a 1\n")).ShouldBe("OK\nOK\nQUEUED\n");
         (await fixture.TalkAsync("WATCH a\nGET a\nMULTI\nSET a 2\nEXEC\n")).ShouldBe("OK\n(nil)\nOK\nQUEUED\nOK\n\n");
     }
@@ -43,9 +43,9 @@ public sealed class TransactionTests
     [Fact]
     public async Task A_write_on_another_node_breaks_a_watch_when_it_has_come()
     {
-        await using var one = await NodeFixture.StartAsync("kv.node.name = one");
-        await using var two = await NodeFixture.StartAsync("kv.node.name = two", join: one);
-        await two.UntilAsync(async () => await two.TalkAsync("GET a\n") == "(nil)\n");
+        await using var one = await StartNodeAsync("kv.node.name = one");
+        await using var two = await StartNodeAsync("kv.node.name = two", join: one);
+        await AwaitReplyAsync(two, "GET a\n", "(nil)\n");
         using var client = await one.ConnectAsync();
         (await AskAsync(client, "WATCH a\n", "OK\n")).ShouldBe("OK\n");
         (await two.TalkAsync("SET a two\nWAIT 1 20000\n")).ShouldBe("OK\n1\n");
@@ -56,28 +56,25 @@ public sealed class TransactionTests
     [Fact]
     public async Task WAIT_ends_with_its_time_or_its_client_and_keeps_nobody_else_waiting()
     {
-        await using var fixture = await NodeFixture.StartAsync();
+        await using var fixture = await StartNodeAsync();
         using var client = await fixture.ConnectAsync();
         (await AskAsync(client, "SET a 1\nWAIT 1 200\n", "OK\n0\n")).ShouldBe("OK\n0\n");
         await client.GetStream().WriteAsync("WAIT 1 0\n"u8.ToArray());
-        await UntilOneWaitsAsync(fixture);
+        await AwaitReplyContainingAsync(fixture, "CLIENT LIST\n", "flags=b");
         client.Dispose();
-        await fixture.UntilAsync(async () => await fixture.ClientCountAsync() == 1);
+        await AwaitClientCountAsync(fixture, 1);
     }
 
     [Fact]
     public async Task A_node_that_stops_does_not_wait_for_who_waits()
     {
-        var fixture = await NodeFixture.StartAsync();
+        var fixture = await StartNodeAsync();
         using var client = await fixture.ConnectAsync();
         await client.GetStream().WriteAsync("WAIT 1 0\n"u8.ToArray());
-        await UntilOneWaitsAsync(fixture);
+        await AwaitReplyContainingAsync(fixture, "CLIENT LIST\n", "flags=b");
         await fixture.DisposeAsync();
         (await NodeFixture.ReadToEndAsync(client)).ShouldBe("0\n");
     }
-
-    private static Task UntilOneWaitsAsync(NodeFixture fixture) => fixture.UntilAsync(
-        async () => (await fixture.TalkAsync("CLIENT LIST\n")).Contains("flags=b", StringComparison.Ordinal));
 
     private static string Resp(params string[] arguments) =>
         $"*{arguments.Length}\r\n" + string.Concat(arguments.Select(static a => $"${a.Length}\r\n{a}\r\n"));

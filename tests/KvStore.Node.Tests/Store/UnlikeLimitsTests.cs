@@ -1,7 +1,7 @@
 namespace KvStore.Node.Tests.Store;
 
 /// <summary>Two nodes that were given unlike limits: what the replica compares is what the gateway applies.</summary>
-public sealed class UnlikeLimitsTests
+public sealed class UnlikeLimitsTests : NodeSpec
 {
     [Theory]
     [InlineData("key", "1k", "kv.limits.key is 1024 on this node, and 65536 on 'first'")]
@@ -9,13 +9,11 @@ public sealed class UnlikeLimitsTests
     public async Task The_node_that_came_later_refuses_writes_in_a_line_and_the_first_goes_on(
         string limit, string value, string why)
     {
-        await using var first = await NodeFixture.StartAsync("kv.node.name = first");
+        await using var first = await StartNodeAsync("kv.node.name = first");
         await using var later =
-            await NodeFixture.StartAsync($"kv.node.name = later, kv.limits.{limit} = {value}", join: first);
-        await later.UntilAsync(
-            async () =>
-                await later.TalkAsync("SET k v\n")
-                    == $"ERR MISCONF {why}: writes are refused here until all nodes have the same.\n");
+            await StartNodeAsync($"kv.node.name = later, kv.limits.{limit} = {value}", join: first);
+        await AwaitReplyAsync(
+            later, "SET k v\n", $"ERR MISCONF {why}: writes are refused here until all nodes have the same.\n");
         (await later.TalkAsync("INFO replication\n")).ShouldContain($"\nwrites_refused_because:{why}");
         (await first.TalkAsync("SET k v\nGET k\n")).ShouldBe("OK\nv\n");
     }
@@ -23,14 +21,14 @@ public sealed class UnlikeLimitsTests
     [Fact]
     public async Task A_limit_that_is_changed_while_the_nodes_run_has_to_be_changed_on_all_of_them()
     {
-        await using var first = await NodeFixture.StartAsync("kv.node.name = first");
-        await using var later = await NodeFixture.StartAsync("kv.node.name = later", join: first);
-        await later.UntilAsync(async () => await later.TalkAsync("SET k v\n") == "OK\n");
+        await using var first = await StartNodeAsync("kv.node.name = first");
+        await using var later = await StartNodeAsync("kv.node.name = later", join: first);
+        await AwaitReplyAsync(later, "SET k v\n", "OK\n");
         (await later.TalkAsync("CONFIG SET maxmemory 100mb\n")).ShouldBe("OK\n");
         const string why = "ERR MISCONF kv.limits.memory is 104857600 on this node, and 0 on 'first': "
             + "writes are refused here until all nodes have the same.\n";
-        await later.UntilAsync(async () => await later.TalkAsync("SET k v\n") == why);
+        await AwaitReplyAsync(later, "SET k v\n", why);
         (await first.TalkAsync("SET k v\nCONFIG SET maxmemory 100mb\n")).ShouldBe("OK\nOK\n");
-        await later.UntilAsync(async () => await later.TalkAsync("SET k v\n") == "OK\n");
+        await AwaitReplyAsync(later, "SET k v\n", "OK\n");
     }
 }
