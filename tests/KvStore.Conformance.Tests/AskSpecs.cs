@@ -2,7 +2,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "ask")]
 public sealed class AskSpecs : Spec
 {
     private static readonly TimeSpan s_short = TimeSpan.FromMilliseconds(100);

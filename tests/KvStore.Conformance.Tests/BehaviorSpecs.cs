@@ -2,7 +2,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "behavior")]
 public sealed class BehaviorSpecs : Spec
 {
     [Fact]

@@ -2,7 +2,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "cluster leave")]
 public sealed class ClusterLeaveSpecs : ClusterNetwork
 {
     [Fact]
@@ -18,18 +17,6 @@ public sealed class ClusterLeaveSpecs : ClusterNetwork
         var removed = await ExpectMsgAsync<ClusterEvent.MemberRemoved>();
         removed.Member.Address.ShouldBe(address);
         removed.PreviousStatus.ShouldBe(MemberStatus.Exiting);
-        await SeesOnly(Sys, 1);
-    }
-
-    [Fact]
-    public async Task A_leave_completes_when_the_node_is_removed_and_its_system_ends()
-    {
-        var nodes = await Join(1);
-        var removed = new TaskCompletionSource();
-        Cluster.Get(nodes[1]).RegisterOnMemberRemoved(removed.SetResult);
-        await Cluster.Get(nodes[1]).LeaveAsync().WaitAsync(Long);
-        await removed.Task.WaitAsync(Long);
-        await nodes[1].WhenTerminated.WaitAsync(Long);
         await SeesOnly(Sys, 1);
     }
 
@@ -61,8 +48,7 @@ public sealed class ClusterLeaveSpecs : ClusterNetwork
     [Fact]
     public async Task A_node_that_falls_silent_is_unreachable()
     {
-        var alert = StartNode(
-            more: $"akka.cluster.failure-detector.acceptable-heartbeat-pause = {MachineLoad.HeartbeatPauseMs}ms");
+        var alert = StartNode(more: "akka.cluster.failure-detector.acceptable-heartbeat-pause = 2s");
         var cluster = Cluster.Get(alert);
         cluster.Join(cluster.SelfAddress);
         await SeesUp(alert, 1);

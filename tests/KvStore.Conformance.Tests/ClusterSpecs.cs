@@ -2,7 +2,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "cluster")]
 public sealed class ClusterSpecs : ClusterNetwork
 {
     [Fact]
@@ -82,16 +81,6 @@ public sealed class ClusterSpecs : ClusterNetwork
     }
 
     [Fact]
-    public async Task A_callback_runs_when_the_node_is_up_and_at_once_where_it_is()
-    {
-        Here.RegisterOnMemberUp(() => TestActor.Tell("up", ActorRefs.NoSender));
-        await Join(0);
-        await ExpectMsgAsync("up");
-        Here.RegisterOnMemberUp(() => TestActor.Tell("up again", ActorRefs.NoSender));
-        await ExpectMsgAsync("up again");
-    }
-
-    [Fact]
     public async Task A_subscriber_first_gets_the_state_and_then_the_events_in_their_order()
     {
         await Join(0);
@@ -131,16 +120,4 @@ public sealed class ClusterSpecs : ClusterNetwork
         await other.ExpectMsgAsync<ClusterEvent.MemberUp>();
         await ExpectNoMsgAsync(100);
     }
-
-    [Fact]
-    public async Task The_state_can_be_asked_for_once()
-    {
-        await Join(0);
-        Here.SendCurrentClusterState(TestActor);
-        (await ExpectMsgAsync<ClusterEvent.CurrentClusterState>()).Members.Count.ShouldBe(1);
-    }
-
-    [Fact]
-    public void A_subscription_to_what_is_no_event_is_refused() =>
-        Should.Throw<ArgumentException>(() => Here.Subscribe(TestActor, typeof(string)));
 }

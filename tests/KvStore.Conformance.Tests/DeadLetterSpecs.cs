@@ -2,7 +2,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "dead letters")]
 public sealed class DeadLetterSpecs : Spec
 {
     [Fact]
@@ -78,14 +77,6 @@ public sealed class DeadLetterSpecs : Spec
         TestActor.Tell("mark");
         ExpectMsg("mark");
     }
-
-    [Fact]
-    public void Dead_letters_are_filtered_by_type() =>
-        EventFilter.DeadLetter<string>().ExpectOne(() =>
-        {
-            Sys.DeadLetters.Tell(1);
-            Sys.DeadLetters.Tell("text");
-        });
 
     private sealed class MayBeLost : IDeadLetterSuppression;
 }

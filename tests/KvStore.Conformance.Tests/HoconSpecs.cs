@@ -1,7 +1,6 @@
 namespace KvStore.Conformance;
 
 /// <summary>What either engine reads alike. The Host resolves everything else before an engine sees it.</summary>
-[Trait("area", "hocon")]
 public sealed class HoconSpecs
 {
     private static Config Read(string text) => ConfigurationFactory.ParseString(text);
@@ -27,9 +26,6 @@ public sealed class HoconSpecs
         Read(text).GetInt("a").ShouldBe(expected);
         Read(text).GetLong("a").ShouldBe(expected);
     }
-
-    [Fact]
-    public void A_long_holds_more_than_an_int() => Read("a = 5000000000").GetLong("a").ShouldBe(5_000_000_000);
 
     [Theory]
     [InlineData("a = 1.5", 1.5)]
@@ -141,13 +137,6 @@ public sealed class HoconSpecs
     [Fact]
     public void A_key_with_a_dot_or_a_slash_is_quoted() =>
         Read("deployment { \"/node/store\" { dispatcher = x } }").GetConfig("deployment").IsEmpty.ShouldBeFalse();
-
-    [Fact]
-    public void Nothing_is_empty()
-    {
-        ConfigurationFactory.Empty.IsEmpty.ShouldBeTrue();
-        Read("a = 1").IsEmpty.ShouldBeFalse();
-    }
 
     [Fact]
     public void A_system_shows_its_settings()

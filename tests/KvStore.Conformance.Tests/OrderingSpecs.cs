@@ -2,7 +2,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "ordering")]
 public sealed class OrderingSpecs : Spec
 {
     [Fact]

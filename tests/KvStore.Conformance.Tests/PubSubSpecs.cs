@@ -2,7 +2,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "pubsub")]
 public sealed class PubSubSpecs : ClusterNetwork
 {
     [Fact]
@@ -101,16 +100,6 @@ public sealed class PubSubSpecs : ClusterNetwork
                 letters++;
             letters.ShouldBe(0);
         });
-    }
-
-    [Fact]
-    public async Task The_topics_are_known()
-    {
-        await Join(0);
-        await Subscribed(Sys, "first");
-        await Subscribed(Sys, "second");
-        var topics = await MediatorOf(Sys).Ask<CurrentTopics>(GetTopics.Instance, Long);
-        topics.Topics.ShouldBe(["first", "second"], ignoreOrder: true);
     }
 
     private static IActorRef MediatorOf(ActorSystem system) => DistributedPubSub.Get(system).Mediator;

@@ -2,7 +2,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "remoting")]
 public sealed class RemoteSpecs : Network
 {
     private readonly ActorSystem _there;

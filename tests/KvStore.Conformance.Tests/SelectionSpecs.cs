@@ -2,7 +2,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "selection")]
 public sealed class SelectionSpecs : Spec
 {
     [Fact]

@@ -3,7 +3,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "serialization")]
 public sealed class SerializationSpecs() : Spec(Network.Serializers)
 {
     [Fact]

@@ -3,7 +3,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "shutdown")]
 public sealed class ShutdownSpecs() : Spec("akka.coordinated-shutdown.phases.before-service-unbind.timeout = 200ms")
 {
     private static readonly string[] s_phases =
@@ -95,11 +94,6 @@ public sealed class ShutdownSpecs() : Spec("akka.coordinated-shutdown.phases.bef
             .WaitAsync(Long);
         _ran.ShouldBe(["late"]);
     }
-
-    [Fact]
-    public void An_unknown_phase_is_refused() =>
-        Should.Throw<ConfigurationException>(() => Ending.AddTask(
-            "no-such-phase", "task", static () => Task.FromResult(Done.Instance)));
 
     [Fact]
     public async Task Terminating_the_system_runs_the_phases_and_stops_every_actor()

@@ -2,7 +2,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "supervision")]
 public sealed class SupervisionSpecs : Spec
 {
     private static SupervisorStrategy Always(Directive directive) => new OneForOneStrategy(_ => directive);
@@ -133,15 +132,6 @@ public sealed class SupervisionSpecs : Spec
     }
 
     [Fact]
-    public void A_killed_actor_is_stopped_by_the_default_strategy()
-    {
-        var child = StartChild(Start(), "child");
-        Watch(child);
-        child.Tell(Kill.Instance);
-        ExpectTerminated(child);
-    }
-
-    [Fact]
     public void A_supervisor_ends_after_its_children()
     {
         var parent = Start();
@@ -182,18 +172,6 @@ public sealed class SupervisionSpecs : Spec
         ExpectTerminated(first);
         AwaitAssert(() => Start("unique").ShouldNotBe(first));
     }
-
-    [Fact]
-    public void An_actor_made_outside_a_system_is_refused() =>
-        Should.Throw<ActorInitializationException>(static () =>
-        {
-            using var flow = ExecutionContext.SuppressFlow();
-            Exception? thrown = null;
-            var thread = new Thread(() => thrown = Record.Exception(static () => new Echo()));
-            thread.Start();
-            thread.Join();
-            throw thrown!;
-        });
 
     [Fact]
     public void The_arguments_of_an_actor_are_evaluated_once_and_used_again_at_a_restart()

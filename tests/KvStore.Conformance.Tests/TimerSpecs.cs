@@ -21,7 +21,6 @@ public abstract class TimedSpec()
     protected sealed class Mark;
 }
 
-[Trait("area", "timers")]
 public sealed class TimerSpecs : TimedSpec
 {
     [Fact]

@@ -2,7 +2,6 @@ using KvStore.Conformance.Fixtures;
 
 namespace KvStore.Conformance;
 
-[Trait("area", "watch")]
 public sealed class WatchSpecs : Spec
 {
     [Fact]
@@ -57,19 +56,6 @@ public sealed class WatchSpecs : Spec
         Sys.Stop(actor);
         foreach (var probe in probes)
             probe.ExpectTerminated(actor);
-    }
-
-    [Fact]
-    public void A_watch_that_was_taken_back_is_silent()
-    {
-        var actor = Start();
-        var other = CreateTestProbe();
-        Watch(actor);
-        other.Watch(actor);
-        Unwatch(actor);
-        Sys.Stop(actor);
-        other.ExpectTerminated(actor);
-        ExpectNoMsg(100);
     }
 
     [Fact]

@@ -42,7 +42,7 @@ internal sealed class TestNode : IAsyncDisposable
                 seed-node-timeout = 1s
                 retry-unsuccessful-join-after = 1s
                 failure-detector { heartbeat-interval = 100ms, expected-response-after = 100ms }
-                failure-detector.acceptable-heartbeat-pause = {{MachineLoad.HeartbeatPauseMs}}ms
+                failure-detector.acceptable-heartbeat-pause = 3s
                 pub-sub.gossip-interval = 100ms
               }
             }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using KvStore.Actors.Remoting;
 
@@ -9,6 +10,7 @@ public abstract class TcpTransportFixture : IAsyncLifetime
     private protected static readonly TimeSpan Patience = RecordingHandler.Patience;
 
     private readonly List<TcpTransport> _transports = [];
+    private readonly List<Socket> _reserved = [];
     private int _uid;
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -17,6 +19,17 @@ public abstract class TcpTransportFixture : IAsyncLifetime
     {
         foreach (var transport in _transports)
             await transport.DisposeAsync();
+        foreach (var socket in _reserved)
+            socket.Dispose();
+    }
+
+    /// <summary>An address that refuses connections. Its port stays bound, so that no other test gets it.</summary>
+    private protected Address NobodyAt()
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        _reserved.Add(socket);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        return new Address("akka.tcp", "kv", "127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port);
     }
 
     private protected static Socket Dial(TcpTransport transport)

@@ -310,11 +310,4 @@ public sealed class TcpTransportTests(ITestOutputHelper output) : TcpTransportFi
         await done.Task.WaitAsync(Patience);
         output.WriteLine($"{writers * each} frames from {writers} threads in {clock.ElapsedMilliseconds} ms");
     }
-
-    private static Address NobodyAt()
-    {
-        using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        probe.Bind(new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 0));
-        return new Address("akka.tcp", "kv", "127.0.0.1", ((System.Net.IPEndPoint)probe.LocalEndPoint!).Port);
-    }
 }

@@ -35,6 +35,7 @@ public abstract class Network(string hocon) : TestKit(ConfigurationFactory.Parse
         akka.actor.provider = {{provider}}
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} }
         akka.coordinated-shutdown.run-by-actor-system-terminate = off
+        akka.remote.flush-wait-on-shutdown = 100ms
         akka.cluster {
           gossip-interval = 100ms
           leader-actions-interval = 100ms
