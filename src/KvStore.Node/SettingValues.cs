@@ -36,7 +36,20 @@ public static class SettingValues
         where T : struct
     {
         ArgumentNullException.ThrowIfNull(config);
-        var text = config.GetString(path) ?? throw new NodeSettingsException($"{path} is missing; it is {expected}.");
+        var text = TextOf(config, path) ?? throw new NodeSettingsException($"{path} must be {expected}.");
         return parse(text) ?? throw new NodeSettingsException($"{path} is '{text}'; it must be {expected}.");
+    }
+
+    // Null for a list or an object. The embedded engine throws instead, with a place in the flat text, not the user's.
+    private static string? TextOf(Config config, string path)
+    {
+        try
+        {
+            return config.GetString(path);
+        }
+        catch (HoconException)
+        {
+            return null;
+        }
     }
 }
