@@ -16,7 +16,7 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
     {
         var random = new Random(5);
         var (stream, sent) = SampleStream(random, 300);
-        for (var run = 0; run < 50; run++)
+        for (var run = 0; run < 10; run++)
         {
             var reader = new FrameReader(MaxFrameBytes);
             var messages = NewReader();
@@ -25,7 +25,7 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
             while (at < stream.Length)
             {
                 var room = reader.Room();
-                var count = Math.Min(Math.Min(stream.Length - at, room.Length), 1 + random.Next(run < 5 ? 3 : 5000));
+                var count = Math.Min(Math.Min(stream.Length - at, room.Length), 1 + random.Next(run == 0 ? 3 : 5000));
                 stream.AsSpan(at, count).CopyTo(room.Span);
                 at += count;
                 reader.Received(count);

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
-using System.Net.Sockets;
 using KvStore.Actors.Remoting;
 using Xunit.Abstractions;
 using KvStore.Actors.Tests.Fixtures;
