@@ -93,5 +93,6 @@ public static class ActorEngine
     /// <summary>Writes what this turn has sent to peers now, instead of at its end.</summary>
     public static void SendDeferred() => LoopTurns.Current?.SendDeferred();
 
-    private static bool IsOwnTransport(string type) => Type.GetType(type) == typeof(PeerTransport);
+    private static bool IsOwnTransport(string type) =>
+        type.Split(',')[0].Trim() == typeof(PeerTransport).FullName;
 }
