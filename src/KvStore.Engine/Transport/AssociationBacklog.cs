@@ -61,9 +61,11 @@ internal sealed class AssociationBacklog(long maxBytes)
         /// <summary>Goes on counting until the peer answers, and closes the association on overflow.</summary>
         public async Task EndWithAsync(PeerAssociation association)
         {
-            await association.Answered.WaitAsync(Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Task settled = Task.WhenAny(association.Answered, association.Ended);
+            await settled.WaitAsync(Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // An orderly close would wait for the silent peer, while Akka goes on buffering.
             if (!association.Answered.IsCompleted)
-                association.Close();
+                association.Abort();
             Dispose();
         }
 

@@ -6,7 +6,8 @@ using KvStore.Engine.Wire;
 namespace KvStore.Engine.Transport;
 
 /// <summary>An Akka.Remote association: a control and a data connection, which end together.</summary>
-internal sealed class PeerAssociation(Address local, Address remote, PeerConnection control, TransportContext context)
+internal sealed class PeerAssociation(
+    Address local, Address remote, PeerConnection control, TransportContext context, bool isInbound)
     : AssociationHandle(local, remote)
 {
     /// <summary>Akka wraps a message once more after it has checked its size.</summary>
@@ -19,8 +20,10 @@ internal sealed class PeerAssociation(Address local, Address remote, PeerConnect
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile PeerConnection? _data;
 
-    /// <summary>Completes when the peer's first PDU has arrived, or the association has ended without one.</summary>
+    /// <summary>Completes when the peer's first PDU has been passed to Akka.</summary>
     public Task Answered => _answered.Task;
+
+    public Task Ended => _ended.Task;
 
     /// <summary>Never asks Akka to retry, since its writer would buffer without a bound meanwhile.</summary>
     public override bool Write(ByteString payload)
@@ -38,6 +41,13 @@ internal sealed class PeerAssociation(Address local, Address remote, PeerConnect
     /// <summary>Ends the association after what is queued has been written.</summary>
     public void Close() => _closing.TrySetResult();
 
+    /// <summary>Ends the association without waiting for the peer.</summary>
+    public void Abort()
+    {
+        _ = _abort.CancelAsync();
+        Close();
+    }
+
     /// <summary>Uses the data connection until the association has ended. A second one is ignored.</summary>
     public async Task RunDataAsync(PeerConnection data)
     {
@@ -47,8 +57,10 @@ internal sealed class PeerAssociation(Address local, Address remote, PeerConnect
                 return;
             _data = data;
         }
-        await ReceiveAsync(data);
-        await _ended.Task.WaitAsync(context.Settings.FlushOnClose, CancellationToken.None)
+        // Nothing may overtake the Associate, which comes on the control connection.
+        if (await Task.WhenAny(Answered, _closing.Task) == Answered)
+            await ReceiveAsync(data);
+        await Ended.WaitAsync(context.Settings.FlushOnClose, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -60,7 +72,8 @@ internal sealed class PeerAssociation(Address local, Address remote, PeerConnect
         PeerConnection[] connections;
         lock (_gate)
             connections = _data is { } data ? [control, data] : [control];
-        using var linger = new CancellationTokenSource(context.Settings.FlushOnClose);
+        using var linger = CancellationTokenSource.CreateLinkedTokenSource(_abort.Token);
+        linger.CancelAfter(context.Settings.FlushOnClose);
         foreach (var connection in connections)
         {
             connection.Sender.Close();
@@ -73,7 +86,6 @@ internal sealed class PeerAssociation(Address local, Address remote, PeerConnect
         await _abort.CancelAsync();
         await controlReceived;
         _ = NotifyEndAsync();
-        _answered.TrySetResult();
         _ended.TrySetResult();
     }
 
@@ -87,14 +99,7 @@ internal sealed class PeerAssociation(Address local, Address remote, PeerConnect
         {
             var listener = await ReadHandlerSource.Task.WaitAsync(context.Settings.HandshakeTimeout, _abort.Token);
             await connection.ReceiveAsync(
-                RemoteAddress,
-                context.MaxMessageBytes + WrapperBytes,
-                pdu =>
-                {
-                    _answered.TrySetResult();
-                    listener.Notify(new InboundPayload(ByteString.CopyFrom(pdu)));
-                },
-                _abort.Token);
+                RemoteAddress, context.MaxMessageBytes + WrapperBytes, pdu => Deliver(pdu, listener), _abort.Token);
         }
         catch (Exception error) when (error is TimeoutException or OperationCanceledException)
         {
@@ -104,5 +109,16 @@ internal sealed class PeerAssociation(Address local, Address remote, PeerConnect
         {
             Close();
         }
+    }
+
+    private void Deliver(ReadOnlySpan<byte> bytes, IHandleEventListener listener)
+    {
+        var pdu = ByteString.CopyFrom(bytes);
+        var isFirst = !Answered.IsCompleted;
+        if (isFirst && isInbound)
+            AssociatePdu.RequireOrigin(pdu, RemoteAddress);
+        listener.Notify(new InboundPayload(pdu));
+        if (isFirst)
+            _answered.TrySetResult();
     }
 }

@@ -51,6 +51,11 @@ internal sealed class PeerConnection(Socket socket, Stream stream, FrameReader r
         {
             // The failure detector reports a peer that stays away.
         }
+        catch (Exception error)
+        {
+            // Nobody awaits a connection, and its association must still end in order.
+            context.WarnOfPeer(peer, $"closing the connection after an internal error: {error}");
+        }
         finally
         {
             TryClaim(0);

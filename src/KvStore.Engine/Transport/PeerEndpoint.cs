@@ -18,9 +18,10 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     private readonly PeerDialer _dialer;
     private readonly CancellationTokenSource _closing = new();
     private readonly Lock _gate = new();
-    private readonly Dictionary<PeerAssociation, Task> _running = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<PeerAssociation> _running = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<PeerIdentity, PeerAssociation> _inbound = [];
     private TaskCompletionSource<IAssociationEventListener> _akka = NewAkkaSource();
+    private bool _isAttached;
 
     /// <summary>Binds the port, and starts to accept connections.</summary>
     /// <exception cref="System.Net.Sockets.SocketException">The host or port can't be bound.</exception>
@@ -44,29 +45,35 @@ internal sealed class PeerEndpoint : Setup, IDisposable
 
     public Address TransportAddress { get; }
 
+    /// <summary>Differs from the port of <see cref="Address"/> where <c>public-port</c> is set.</summary>
+    public int BoundPort => _listener.BoundPort;
+
     /// <summary>Receives the sender and the content of each outside message.</summary>
     public Action<Address, byte[]>? OnOutside { get; set; }
 
-    /// <summary>Where the current actor system registers for inbound associations.</summary>
-    public TaskCompletionSource<IAssociationEventListener> AkkaListener
+    /// <summary>Gives the endpoint to the next actor system, even if the previous one has not detached.</summary>
+    /// <returns>Where that system registers for inbound associations. It identifies the system in other calls.</returns>
+    public TaskCompletionSource<IAssociationEventListener> Attach()
     {
-        get
+        lock (_gate)
         {
-            lock (_gate)
-                return _akka;
+            if (_isAttached)
+                _ = DetachAsync(_akka);
+            _isAttached = true;
+            return _akka;
         }
     }
 
     /// <summary>Opens an association.</summary>
     /// <exception cref="IOException">The peer can't be reached, or refuses this node.</exception>
-    public async Task<AssociationHandle> AssociateAsync(Address remote)
+    public async Task<AssociationHandle> AssociateAsync(
+        Address remote, TaskCompletionSource<IAssociationEventListener> akka)
     {
-        var akka = AkkaListener;
         var attempt = Backlog.Begin();
         try
         {
             var (control, data) = await _dialer.OpenAsync(remote.WithProtocol(Address.Protocol), attempt.Token);
-            var association = new PeerAssociation(TransportAddress, remote, control, Context);
+            var association = new PeerAssociation(TransportAddress, remote, control, Context, isInbound: false);
             _ = RunOutboundAsync(association, akka, control, data);
             _ = attempt.EndWithAsync(association);
             return association;
@@ -78,15 +85,18 @@ internal sealed class PeerEndpoint : Setup, IDisposable
         }
     }
 
-    /// <summary>Ends the associations of the current actor system; the next one may register at once.</summary>
-    public Task DetachAsync()
+    /// <summary>Ends the associations of an actor system; the next one may attach at once.</summary>
+    public Task DetachAsync(TaskCompletionSource<IAssociationEventListener> akka)
     {
         lock (_gate)
         {
-            _akka = NewAkkaSource();
-            foreach (var association in _running.Keys)
+            // Akka stops waiting for a slow shutdown, which may then come after the next system has attached.
+            if (akka != _akka)
+                return Task.CompletedTask;
+            (_akka, _isAttached) = (NewAkkaSource(), false);
+            foreach (var association in _running)
                 association.Close();
-            return Task.WhenAll(_running.Values);
+            return Task.WhenAll(_running.Select(static association => association.Ended));
         }
     }
 
@@ -97,6 +107,8 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     {
         _closing.Cancel();
         _listener.Dispose();
+        lock (_gate)
+            _ = DetachAsync(_akka);
     }
 
     private static TaskCompletionSource<IAssociationEventListener> NewAkkaSource() =>
@@ -112,11 +124,11 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     private async Task ServeControlAsync(InboundCall call)
     {
         // Between two memberships the caller waits for the next one.
-        var akka = AkkaListener;
+        var akka = Volatile.Read(ref _akka);
         var listener = await akka.Task.WaitAsync(call.Deadline);
         var caller = call.Hello.Sender;
-        var association = new PeerAssociation(
-            TransportAddress, caller.Address.WithProtocol(TransportAddress.Protocol), call.Connection, Context);
+        var remote = caller.Address.WithProtocol(TransportAddress.Protocol);
+        var association = new PeerAssociation(TransportAddress, remote, call.Connection, Context, isInbound: true);
         // Before the Accept, after which the caller opens the data connection.
         lock (_gate)
         {
@@ -143,7 +155,7 @@ internal sealed class PeerEndpoint : Setup, IDisposable
         lock (_gate)
             association = _inbound.GetValueOrDefault(call.Hello.Sender);
         if (association is null)
-            return;
+            throw new RefusedException("it opens a data connection without a control connection");
         await call.AcceptAsync();
         await association.RunDataAsync(call.Connection);
     }
@@ -179,15 +191,14 @@ internal sealed class PeerEndpoint : Setup, IDisposable
 
     private async Task RunAsync(PeerAssociation association, TaskCompletionSource<IAssociationEventListener> akka)
     {
-        var running = association.RunAsync();
         lock (_gate)
         {
-            _running[association] = running;
+            _running.Add(association);
             // Its actor system has ended during the handshake.
             if (akka != _akka)
                 association.Close();
         }
-        await running;
+        await association.RunAsync();
         lock (_gate)
             _running.Remove(association);
     }

@@ -30,12 +30,13 @@ internal sealed class PeerListener : IDisposable
         (_context, _storeLoop) = (context, storeLoop);
         var settings = context.Settings;
         _socket = TcpStreams.Listen(settings.Hostname, settings.Port, Backlog);
+        BoundPort = ((IPEndPoint)_socket.LocalEndPoint!).Port;
         var host = settings.PublicHostname ?? settings.Hostname;
         Address = new Address(
             settings.Protocol,
             settings.System,
             host.Contains(':') && !host.StartsWith('[') ? $"[{host}]" : host,
-            settings.PublicPort ?? ((IPEndPoint)_socket.LocalEndPoint!).Port);
+            settings.PublicPort ?? BoundPort);
         if (storeLoop is null)
             return;
         storeLoop.Hold();
@@ -44,6 +45,8 @@ internal sealed class PeerListener : IDisposable
 
     /// <summary>The address at which other nodes reach this one.</summary>
     public Address Address { get; }
+
+    public int BoundPort { get; }
 
     private PeerIdentity Self => new(Address, Uid: 0);
 
@@ -81,6 +84,15 @@ internal sealed class PeerListener : IDisposable
         _closing.Cancel();
         _socket.Dispose();
     }
+
+    // Akka puts a peer's address into actor paths, and parses them again.
+    private static bool IsDiallable(Address address) =>
+        address is { Host: { } host, Port: > 0 }
+        && (host is ['[', .. var inner, ']']
+            ? IPAddress.TryParse(inner, out _) && inner.All(static c => IsNameCharacter(c) || c is ':' or '%')
+            : host.All(IsNameCharacter));
+
+    private static bool IsNameCharacter(char c) => char.IsLetterOrDigit(c) || c is '.' or '-' or '_';
 
     private void Admit(Socket socket, Func<InboundCall, Task> serve)
     {
@@ -147,6 +159,10 @@ internal sealed class PeerListener : IDisposable
         {
             // It left before it said who it is, as port scanners and TCP health checks do.
         }
+        catch (Exception error)
+        {
+            _context.WarnOfCaller(caller, $"internal error: {error}");
+        }
         finally
         {
             if (stream is not null)
@@ -162,7 +178,8 @@ internal sealed class PeerListener : IDisposable
         try
         {
             var hello = await handshake.ListenAsync(cancellation);
-            objection = Handshake.Judge(hello, Self);
+            objection = Handshake.Judge(hello, Self)
+                ?? (IsDiallable(hello.Sender.Address) ? null : $"'{hello.Sender.Address}' is not a node's address");
             if (objection is null)
                 return hello;
         }

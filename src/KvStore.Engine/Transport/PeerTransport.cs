@@ -11,22 +11,26 @@ public sealed class PeerTransport : Akka.Remote.Transport.Transport
 {
     private readonly PeerEndpoint _endpoint;
     private readonly bool _ownsEndpoint;
+    private readonly TaskCompletionSource<IAssociationEventListener> _listener;
 
     /// <summary>Called by Akka.NET.</summary>
     public PeerTransport(ActorSystem system, Config config)
     {
         ArgumentNullException.ThrowIfNull(system);
         (System, Config) = (system, config);
+        if (system.Settings.Config.GetBoolean("akka.remote.untrusted-mode"))
+            GuardedSerializer.Register(system);
         var shared = system.Settings.Setup.Get<PeerEndpoint>();
         _ownsEndpoint = !shared.HasValue;
         _endpoint = shared.HasValue ? shared.Value : Open(system.Settings.Config, system);
+        _listener = _endpoint.Attach();
         SchemeIdentifier = _endpoint.TransportAddress.Protocol;
         MaximumPayloadBytes = _endpoint.Context.MaxMessageBytes;
     }
 
     /// <inheritdoc/>
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen() =>
-        Task.FromResult((_endpoint.TransportAddress, _endpoint.AkkaListener));
+        Task.FromResult((_endpoint.TransportAddress, _listener));
 
     /// <inheritdoc/>
     public override bool IsResponsibleFor(Address remote) => true;
@@ -36,7 +40,7 @@ public sealed class PeerTransport : Akka.Remote.Transport.Transport
     {
         try
         {
-            return await _endpoint.AssociateAsync(remoteAddress);
+            return await _endpoint.AssociateAsync(remoteAddress, _listener);
         }
         catch (IOException error)
         {
@@ -47,9 +51,10 @@ public sealed class PeerTransport : Akka.Remote.Transport.Transport
     /// <inheritdoc/>
     public override async Task<bool> Shutdown()
     {
+        var detached = _endpoint.DetachAsync(_listener);
         if (_ownsEndpoint)
             _endpoint.Dispose();
-        await _endpoint.DetachAsync();
+        await detached;
         return true;
     }
 

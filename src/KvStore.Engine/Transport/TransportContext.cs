@@ -6,7 +6,10 @@ namespace KvStore.Engine.Transport;
 /// <summary>The settings, limits, counters and log that all connections of a node share. Any thread.</summary>
 internal sealed class TransportContext
 {
-    private const string Section = "akka.remote.dot-netty.tcp";
+    private const string Section = StockTransport.Section;
+
+    /// <summary>Enough for an exception with the top of its stack.</summary>
+    private const int MaxReasonChars = 1000;
 
     /// <summary>About a second of replication at full speed. A peer that lags by more catches up by backfill.</summary>
     private const int LeastQueueBytes = 32 * 1024 * 1024;
@@ -50,14 +53,14 @@ internal sealed class TransportContext
     {
         if (!_peerWarnings.TryPass(out var more))
             return false;
-        _log.Warning("peer {0}:{1}: {2}{3}", peer.Host, peer.Port, reason, more);
+        _log.Warning("peer {0}:{1}: {2}{3}", peer.Host, peer.Port, OneLine(reason), more);
         return true;
     }
 
     public void WarnOfCaller(string caller, string reason)
     {
         if (_callerWarnings.TryPass(out var more))
-            _log.Warning("refused a connection from {0}: {1}{2}", caller, reason, more);
+            _log.Warning("refused a connection from {0}: {1}{2}", caller, OneLine(reason), more);
     }
 
     /// <summary>The counters, with two that only Akka's writer and reader know.</summary>
@@ -74,7 +77,7 @@ internal sealed class TransportContext
         IncompleteDropped = Counters.Unassembled,
         Undeliverable = undeliverable,
         MalformedPeers = Counters.Malformed,
-        RefusedPeers = Counters.Refused + Counters.HandshakeTimeouts,
+        RefusedPeers = Counters.Refused + Counters.HandshakeTimeouts + Counters.TlsFailures,
         Reconnects = Counters.Reconnects,
     };
 
@@ -88,4 +91,8 @@ internal sealed class TransportContext
         else
             Counters.AddRefused();
     }
+
+    // A reason quotes what the other end has sent, which must not be able to forge log lines.
+    private static string OneLine(string reason) =>
+        string.Concat(reason.Take(MaxReasonChars).Select(static c => char.IsControl(c) ? ' ' : c));
 }
