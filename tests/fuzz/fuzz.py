@@ -1,6 +1,8 @@
 """Seeded nonsense at the gateway and at the port between the nodes of a real cluster; see ./run."""
 
 import argparse
+import contextlib
+import hashlib
 import os
 import random
 import re
@@ -17,6 +19,7 @@ import threading
 import time
 
 import files
+import pdus
 import peers
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
@@ -25,6 +28,8 @@ KV = os.path.join(ROOT, "src/KvStore.Cli/bin/Release/net10.0/kv")
 
 MEGABYTE = 1 << 20
 KEPT_KEYS = 500
+# See HybridClock.cs.
+CLOCK_COUNTER_BITS = 16
 # Who is sent what: requests as RESP and as text, frames between nodes, records of TLS, requests within TLS, and HTTP.
 KINDS = ("resp", "text", "peer", "resp", "tls", "https", "http")
 # What one connection is sent, and what it may take. A server that does not answer by then is stuck.
@@ -44,12 +49,6 @@ AMPLIFICATION = 2
 ADMIN = "admin-secret"
 # No command of this user reaches the kept keys, other clients, or the cluster.
 FUZZ_RULES = "reset on >fuzz ~fuzz:* &fuzz:* +@all -@dangerous -@admin +info"
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def encode(*words):
@@ -103,6 +102,7 @@ class Node:
             stdout=self.output, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
         self.port = int(self.wait_for(r"listening gateway=127\.0\.0\.1:(\d+) "))
         self.wait_for(r"(ready: serving)")
+        self.peer_port = int(self.wait_for(r" remoting=127\.0\.0\.1:(\d+)"))
         self.ports = {"resp": self.port, "text": self.port}
         for kind, pattern in (("tls", r" tls=127\.0\.0\.1:(\d+)"), ("http", r" web=127\.0\.0\.1:(\d+)")):
             if found := re.search(pattern, self.text()):
@@ -123,8 +123,13 @@ class Node:
 
     def crash(self):
         """The first exception in its log, with the place that it came from; None where there is none."""
-        found = re.search(r".*\n(?: +at System\..*\n)* +at KvStore\..*", self.text())
-        return found and found.group()
+        for entry in re.split(r"\n(?=\d{4}-\d\d-\d\dT)", self.text()):
+            # Akka logs why a serializer has refused a message, and goes on.
+            if "Serialization.Deserialize(" in entry and re.search(r"(Format|Serialization)Exception", entry):
+                continue
+            if found := re.search(r".*\n(?: +at System\..*\n)* +at KvStore\.(?!Engine\.Transport\.Guarded).*", entry):
+                return found.group()
+        return None
 
     def usage(self):
         """Resident bytes, open files, threads."""
@@ -181,11 +186,10 @@ class Nonsense:
     WORDS = [b"", b"0", b"-1", b"1", b"10", b"9223372036854775807", b"-9223372036854775808", b"1e308", b"nan", b"*",
              b"EX", b"NX", b"GET", b"MATCH", b"COUNT", b"WITHVALUES", b"\x00\xff\r\n", b"fuzz:" + b"k" * 70000]
 
-    def __init__(self, seed, commands, captured, forges=False):
+    def __init__(self, seed, commands, forges=False):
         self.forges = forges
         self.random = random.Random(seed)
-        self.commands = [c for c in commands if c.lower() not in ENDING]
-        self.captured = captured
+        self.commands = sorted(c for c in commands if c.lower() not in ENDING)
 
     def word(self):
         draw = self.random.random()
@@ -224,26 +228,7 @@ class Nonsense:
                 del data[at + length:]
         return bytes(data)
 
-    def frames(self, captured):
-        """Changed frames behind the hello of their member or, half of the time, of a node that no other knows."""
-        # length, kind, magic, version, channel; three texts; port and uid of the caller. See Handshake.cs.
-        end = 4 + int.from_bytes(captured[:4], "little")
-        hello = bytearray(captured[:end])
-        at = 11
-        for _ in range(3):
-            at += 2 + int.from_bytes(hello[at:at + 2], "little")
-        is_stranger = self.random.random() < 0.5
-        if is_stranger:
-            hello[at:at + 6] = self.random.randbytes(6)
-        rest = self.mutated(captured[end:], 4)
-        # A member is believed. Its frames are damaged on their way, and a stranger's are forged.
-        if is_stranger or self.forges:
-            rest = peers.sealed(rest)
-        return (bytes(hello) if self.random.random() < 0.8 else self.mutated(hello, 2)) + rest
-
     def stream(self, kind):
-        if kind == "peer":
-            return self.frames(self.random.choice(self.captured))
         if kind == "http":
             return b"".join(self.mutated(self.page(), 2) for _ in range(200))
         if kind == "tls":
@@ -290,24 +275,46 @@ def send(port, data, context=None):
 
 
 def attack(nonsense, port, kind, context, total, deadline, result):
-    sent = received = 0
-    while sent < total and time.monotonic() < deadline:
+    # Counting what is made up, not what the node takes, keeps the inputs independent of timing.
+    made = sent = received = 0
+    while made < total and time.monotonic() < deadline:
         data = nonsense.stream(kind)
         went, came = send(port, data, context)
-        sent += max(went, 1)
+        made += max(len(data), 1)
+        sent += went
         received += came
     result.append((kind, sent, received))
+
+
+def attack_peer_port(caller, total, deadline, result):
+    sent = received = 0
+    while sent < total and time.monotonic() < deadline:
+        call = caller.call()
+        received += caller.port.make(call)
+        sent += sum(map(len, call))
+    result.append(("peer", sent, received))
+
+
+def check_inputs(report, arguments, port, sources):
+    """Whether the calls reached Akka. Equal fingerprints mean equal inputs, apart from ports, uids and the clock."""
+    detail = f"{port.associated} of {port.calls} calls"
+    if arguments.secret:
+        report.check("no call passed the handshake", port.calls > 0 and port.associated == 0, detail)
+    else:
+        report.check("calls passed the handshake", port.associated > 0, detail)
+    states = repr([source.random.getstate() for source in sources])
+    print(f"inputs {hashlib.sha256(states.encode()).hexdigest()[:16]}", flush=True)
 
 
 class Rudeness(threading.Thread):
     """Connections that come and go, and others that stay and do not behave."""
 
-    CONNECTIONS = 10_000
     STAYING = 20
 
-    def __init__(self, port):
+    def __init__(self, port, connections):
         super().__init__(daemon=True)
         self.port = port
+        self.connections = connections
         self.came = 0
         self.is_over = False
 
@@ -324,7 +331,7 @@ class Rudeness(threading.Thread):
             for one in filter(None, slow):
                 at = self.came // 100 % len(request)
                 self.attempt(lambda one=one, at=at: one.send(request[at:at + 1]))
-            for _ in range(10 if self.came < self.CONNECTIONS else 0):
+            for _ in range(10 if self.came < self.connections else 0):
                 self.come_and_go()
             time.sleep(0.01)
         for one in filter(None, slow + greedy):
@@ -383,6 +390,20 @@ def is_known(node):
         return False
     finally:
         client.close()
+
+
+def origin_of(node):
+    """The incarnation under which the node numbers its mutations; those of an unknown one are ignored."""
+    client = Client(node.port)
+    client.ask("AUTH", ADMIN)
+
+    def own():
+        replicas = [dict(zip(fields[::2], fields[1::2])) for fields in client.ask("KVDATA", "REPLICAS")]
+        return [int(replica[b"start"], 16) for replica in replicas if replica[b"name"] == node.name.encode()]
+
+    with contextlib.closing(client):
+        wait_until(own, f"{node.name} did not register")
+        return own()[0]
 
 
 def what_is_wrong(node):
@@ -448,11 +469,12 @@ def judge(report, nodes, watches, before, results, began):
         report.check(f"{name} threads", now[2] <= threads + THREAD_LIMIT, f"{now[2]}, before {threads}")
 
 
-def forge(report, nodes, nonsense, port, context, seconds):
+def forge(report, nodes, caller, arguments):
     """A member that lies can have the others leave, or forget what they hold. None of them may crash of it."""
     results = []
-    attack(nonsense, port, "peer", context, sys.maxsize, time.monotonic() + seconds, results)
+    attack_peer_port(caller, arguments.mb * MEGABYTE, time.monotonic() + arguments.seconds, results)
     report.check("frames were forged", results[0][1] > 0, f"{results[0][1] / MEGABYTE:.1f} MB")
+    check_inputs(report, arguments, caller.port, [caller])
     for node in nodes:
         crash, code = node.crash(), node.process.poll()
         report.check(f"{node.name} has not crashed", not crash and not code, crash or f"exit {code}")
@@ -460,7 +482,6 @@ def forge(report, nodes, nonsense, port, context, seconds):
 
 def run(arguments, work, report):
     print(f"seed {arguments.seed}, {arguments.mb} MB", flush=True)
-    peer_port = free_port()
     tcp = "akka.remote.dot-netty.tcp"
     subprocess.run([KV, "certs", "create", f"{work}/certs", "127.0.0.1"], check=True, stdout=subprocess.DEVNULL)
     pem, key, authority = (f"{work}/certs/{n}" for n in ("127.0.0.1.pem", "127.0.0.1.key", "ca.pem"))
@@ -474,19 +495,24 @@ def run(arguments, work, report):
         with open(f"{work}/secret", "w", encoding="ascii") as secret:
             secret.write(os.urandom(32).hex())
         common += ["--set", f"kv.cluster.secret-file={work}/secret"]
-    relay = peers.Relay(peer_port, (pem, key) if arguments.tls else None)
-    contexts = {"https": peers.tls_context(ssl.PROTOCOL_TLS_CLIENT), "peer": relay.onward}
+    identity = (pem, key) if arguments.tls else None
+    contexts = {"https": peers.tls_context(ssl.PROTOCOL_TLS_CLIENT)}
+    # Reserves the address that the stranger gives as its own, since nodes dial it. It does not listen.
+    own = socket.socket()
+    own.bind(("127.0.0.1", 0))
+    stranger = pdus.Identity(own.getsockname()[1], 1)
     nodes = []
     try:
-        nodes.append(Node("first", work, "--remoting-port", str(peer_port), "--set", f"{tcp}.public-port={relay.port}",
-                          *common))
-        nodes.append(Node("second", work, "--remoting-port", "0", "--seed", f"127.0.0.1:{relay.port}", *common))
+        nodes.append(Node("first", work, "--remoting-port", "0", *common))
+        nodes.append(Node("second", work, "--remoting-port", "0", "--seed", f"127.0.0.1:{nodes[0].peer_port}", *common))
         commands = prepare(*nodes)
-        captured = [bytes(s) for s in relay.streams if s]
-        report.check("frames of members were captured", captured, f"{sum(map(len, captured))} bytes")
+        ports = [peers.Port(node.peer_port, identity) for node in nodes]
+        members = [pdus.Identity(p.port, 1 if arguments.secret else p.uid(stranger)) for p in ports]
+        sources = [Nonsense(arguments.seed * len(KINDS) + i, commands, arguments.forge) for i in range(len(KINDS))]
+        cluster = pdus.Cluster(members, origin_of(nodes[1]), int(time.time() * 1000) << CLOCK_COUNTER_BITS)
+        caller = peers.Caller(sources[KINDS.index("peer")], ports[0], stranger.port, cluster)
         if arguments.forge:
-            nonsense = Nonsense(arguments.seed, commands, captured, forges=True)
-            forge(report, nodes, nonsense, peer_port, relay.onward, arguments.seconds)
+            forge(report, nodes, caller, arguments)
             return
         before = [n.usage() for n in nodes]
         watches = [Watch(n) for n in nodes]
@@ -494,14 +520,13 @@ def run(arguments, work, report):
             watch.start()
         began = time.monotonic()
         results = []
-        ports = {**nodes[0].ports, "peer": peer_port}
+        share = (arguments.mb * MEGABYTE // len(KINDS), began + arguments.seconds, results)
         attackers = [
-            threading.Thread(target=attack, args=(
-                Nonsense(arguments.seed * len(KINDS) + i, commands, captured), ports[kind], kind, contexts.get(kind),
-                arguments.mb * MEGABYTE // len(KINDS), began + arguments.seconds, results))
-            for i, kind in enumerate(KINDS)]
-        half_open = peers.open_half(peer_port, captured[0])
-        rude = Rudeness(nodes[0].port)
+            threading.Thread(target=attack_peer_port, args=(caller, *share)) if kind == "peer" else
+            threading.Thread(target=attack, args=(source, nodes[0].ports[kind], kind, contexts.get(kind), *share))
+            for source, kind in zip(sources, KINDS)]
+        half_open = peers.open_half(nodes[0].peer_port, ports[0].hello(peers.CONTROL, stranger))
+        rude = Rudeness(nodes[0].port, min(max(500 * arguments.mb, 1000), 10_000))
         rude.start()
         # What they ask for first keeps the node busy for a moment, in which others would give up.
         wait_until(lambda: rude.came >= 1000, "connections are not taken")
@@ -509,11 +534,12 @@ def run(arguments, work, report):
             attacker.start()
         for attacker in attackers:
             attacker.join()
-        wait_until(lambda: rude.came >= rude.CONNECTIONS, "connections are no longer taken", seconds=180)
+        wait_until(lambda: rude.came >= rude.connections, "connections are no longer taken", seconds=180)
         rude.is_over = True
         rude.join(60)
         report.check("connections came and went", not rude.is_alive(), f"{rude.came}, and {2 * rude.STAYING} stayed")
         report.check("half-open peers are closed", all(map(peers.is_closed_by_node, half_open)), len(half_open))
+        check_inputs(report, arguments, ports[0], sources)
         judge(report, nodes, watches, before, results, began)
         # The files that are damaged below are a snapshot and what was logged behind it.
         admin = Client(nodes[0].port)
@@ -525,7 +551,7 @@ def run(arguments, work, report):
         for node in reversed(nodes):
             code = node.stop()
             report.check(f"{node.name} stops in order", code == 0, f"exit {code}")
-        nonsense = Nonsense(arguments.seed, commands, captured)
+        nonsense = Nonsense(arguments.seed, commands)
         files.check_configurations(report, nonsense, HOST, os.path.join(ROOT, "hocon"), work, arguments.files)
         files.check_damaged(
             report, nonsense, lambda data: Node("first", work, "--remoting-port", "0", data=data), what_is_wrong,
@@ -533,6 +559,7 @@ def run(arguments, work, report):
     except (OSError, RuntimeError, ValueError) as error:
         report.check("the run came to its end", False, f"{error}; exit codes {[n.process.poll() for n in nodes]}")
     finally:
+        own.close()
         for node in nodes:
             if node.process.poll() is None:
                 node.process.kill()

@@ -12,6 +12,7 @@ namespace KvStore.Engine.Transport;
 /// </summary>
 internal static class AssociatePdu
 {
+    /// <summary>Requires an Associate from <paramref name="caller"/>.</summary>
     /// <exception cref="MalformedFrameException">It is no Associate, or one from another address.</exception>
     public static void RequireOrigin(ByteString pdu, Address caller)
     {

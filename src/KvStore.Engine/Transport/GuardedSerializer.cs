@@ -42,7 +42,8 @@ internal abstract class GuardedSerializer(ExtendedActorSystem system, Serializer
         var serializers = system.Settings.Config.WithFallback(pubSub).GetConfig(Section);
         var replacements = Guarded.Where(serializers.HasPath).Select(name =>
         {
-            var guard = typeof(Around<>).MakeGenericType(Type.GetType(serializers.GetString(name), throwOnError: true)!);
+            var type = Type.GetType(serializers.GetString(name), throwOnError: true)!;
+            var guard = typeof(Around<>).MakeGenericType(type);
             return $"{Section}.{name} = \"{guard.AssemblyQualifiedName}\"\n";
         });
         // Akka ignores a fallback that has no new key.

@@ -52,7 +52,7 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     public Action<Address, byte[]>? OnOutside { get; set; }
 
     /// <summary>Gives the endpoint to the next actor system, even if the previous one has not detached.</summary>
-    /// <returns>Where that system registers for inbound associations. It identifies the system in other calls.</returns>
+    /// <returns>Where that system registers for inbound associations. It names the system in other calls.</returns>
     public TaskCompletionSource<IAssociationEventListener> Attach()
     {
         lock (_gate)

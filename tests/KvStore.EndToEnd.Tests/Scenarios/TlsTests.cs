@@ -19,9 +19,6 @@ public sealed class TlsTests : IDisposable
         _theirs = new TlsFiles(_folder.CreateSubdirectory("theirs").FullName);
     }
 
-    // What the engine brings lies beside the program.
-    private static bool IsOnAkka => File.Exists(Path.Combine(AppContext.BaseDirectory, "Akka.Remote.dll"));
-
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Theory]
@@ -33,7 +30,7 @@ public sealed class TlsTests : IDisposable
         "path=\"{folder}/none.pfx\"",
         "certificate.path: '{folder}/none.pfx' can't be used: there is no such file")]
     [InlineData("password=secret", "certificate.path is missing")]
-    [InlineData("path=\"{pfx}\", password=secret, key-pass=\"x\"", "certificate.key-pass is not a setting of ")]
+    [InlineData("path=\"{pfx}\", password=secret, key-pass=\"x\"", "certificate.key-pass is not a setting")]
     public async Task What_is_wrong_with_a_certificate_is_one_line_and_exits_with_2(string certificate, string says) =>
         await EndsWithOneLineAsync(
             _ours.In(says), [.. EncryptionAlone, "--set", $"{Tcp}.ssl.certificate={{ {_ours.In(certificate)} }}"]);
@@ -56,10 +53,8 @@ public sealed class TlsTests : IDisposable
     [Fact]
     public async Task A_stranger_with_a_certificate_of_its_own_gets_nothing()
     {
-        // Akka.NET trusts what the system trusts, and neither certificate is among that.
-        string[] trust = IsOnAkka ? [] : ["--set", $"{Tcp}.ssl.trusted-certificates-path=\"{_ours.Pem}\""];
-        string[] tls = [.. Enabled, .. Pfx(_ours), .. trust];
-        var refusal = IsOnAkka ? "due to TLS handshake failure" : "the certificate 'CN=node' is not trusted";
+        string[] tls = [.. Enabled, .. Pfx(_ours), "--set", $"{Tcp}.ssl.trusted-certificates-path=\"{_ours.Pem}\""];
+        const string refusal = "the certificate 'CN=node' is not trusted";
         await using var node = await NodeUnderTest.StartAsync("n1", more: tls);
         await node.WaitUntilReadyAsync(1);
         (await node.AskAsync("SET k v")).ShouldBe("OK");
@@ -69,8 +64,6 @@ public sealed class TlsTests : IDisposable
             more: [.. Enabled, .. Pfx(_theirs), "--set", $"{Tcp}.ssl.suppress-validation=true"]);
         await node.WaitForLineAsync(l => l.Contains(refusal, StringComparison.Ordinal));
         (await node.InfoAsync())["kvstore_members"].ShouldBe("1");
-        if (IsOnAkka)
-            return;
         await using var friend = await NodeUnderTest.StartAsync("n3", seeds: [node.Remoting], more: tls);
         await friend.WaitUntilReadyAsync(2);
         (await friend.AskAsync("GET k")).ShouldBe("v");
