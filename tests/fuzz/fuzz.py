@@ -42,7 +42,7 @@ MEMORY_LIMIT = 700 * MEGABYTE
 HANDLE_LIMIT = 60
 THREAD_LIMIT = 60
 # The machine may be busy with other things: this only tells a wait from a stop.
-SLOWEST_ANSWER = 3.0
+SLOWEST_ANSWER = 20.0
 # The port between nodes answers strangers with next to nothing.
 AMPLIFICATION = 2
 

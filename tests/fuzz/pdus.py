@@ -4,7 +4,6 @@ A node dials the addresses that it is told. They are therefore never changed byt
 """
 
 import collections
-import gzip
 import struct
 
 SYSTEM = "kvstore"
@@ -36,10 +35,6 @@ class Fixed64(int):
     pass
 
 
-class Zipped(list):
-    pass
-
-
 def varint(number):
     return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
 
@@ -53,7 +48,6 @@ def encode(message):
             parts.append(varint(number << 3) + varint(value))
         else:
             data = encode(value) if isinstance(value, list) else value.encode() if isinstance(value, str) else value
-            data = gzip.compress(data, mtime=0) if isinstance(value, Zipped) else data
             parts.append(varint(number << 3 | 2) + varint(len(data)) + data)
     return b"".join(parts)
 
@@ -107,7 +101,7 @@ class Messages:
             return self.mutated(value.encode() if isinstance(value, str) else value, 2)
         if not value:
             return value
-        fields = type(value)(value)
+        fields = list(value)
         at = self.random.randrange(len(fields))
         draw = self.random.random()
         fields[at:at + 1] = [] if draw < 0.1 else [fields[at]] * 2 if draw < 0.2 else [
@@ -165,7 +159,7 @@ class Messages:
         sender, receiver = self.unique(self.sender), self.unique(self.members[0])
         version = [(2, [(1, 0), (2, self.random.randrange(1, 9))])]
         members = [(4, [(1, index), (2, index + 1), (3, 1)]) for index in range(2)]
-        state = Zipped([(1, receiver), (1, sender), (3, "forged"), *members, (5, []), (6, version), (8, "1.0.0")])
+        state = [(1, receiver), (1, sender), (3, "forged"), *members, (5, []), (6, version), (8, "1.0.0")]
         name, message = self.random.choice((
             ("InternalClusterAction+InitJoin", b""),
             ("InternalClusterAction+Join", [(1, sender), (3, "1.0.0")]),

@@ -10,7 +10,7 @@ namespace KvStore.Engine.Transport;
 /// <summary>
 /// Completes Akka.NET's <c>untrusted-mode</c>, which lets <c>Kill</c> and <c>Suspend</c> through, and a
 /// <c>PoisonPill</c> inside a <c>Publish</c>. It wraps the stock serializers, so such messages are refused however they
-/// are addressed. It also bounds nesting, which they follow until the stack overflows.
+/// are addressed. It also bounds nesting, since they recurse and copy the rest of a message at each level.
 /// </summary>
 internal abstract class GuardedSerializer(ExtendedActorSystem system, Serializer stock)
     : SerializerWithStringManifest(system)
@@ -19,11 +19,12 @@ internal abstract class GuardedSerializer(ExtendedActorSystem system, Serializer
     private const int MaxDepth = 8;
 
     private const string Section = "akka.actor.serializers";
+    private const string PubSub = "akka-pubsub";
 
     private static readonly string[] Guarded =
     [
         "akka-containers", "akka-misc", "akka-system-msg", "proto", "daemon-create", "akka-cluster",
-        "reliable-delivery", "akka-pubsub",
+        "reliable-delivery", PubSub,
     ];
 
     // Identify, its answer, an actor reference, the remote watcher's heartbeat and its answer, and Status.Success.
@@ -37,18 +38,18 @@ internal abstract class GuardedSerializer(ExtendedActorSystem system, Serializer
     /// <summary>Replaces the stock serializers. Call it before the system receives anything.</summary>
     public static void Register(ActorSystem system)
     {
-        // Pub/sub would add its serializer later, with priority.
         var pubSub = DistributedPubSub.DefaultConfig();
         var serializers = system.Settings.Config.WithFallback(pubSub).GetConfig(Section);
         var replacements = Guarded.Where(serializers.HasPath).Select(name =>
         {
             var type = Type.GetType(serializers.GetString(name), throwOnError: true)!;
             var guard = typeof(Around<>).MakeGenericType(type);
-            return $"{Section}.{name} = \"{guard.AssemblyQualifiedName}\"\n";
+            // Pub/sub restores its own entry when it starts. Of two entries with one identifier, the later one reads.
+            var entry = name == PubSub ? $"{name}-guard" : name;
+            return $"{Section}.{entry} = \"{guard.AssemblyQualifiedName}\"\n";
         });
-        // Akka ignores a fallback that has no new key.
-        var config = $"akka.remote.guarded-serializers = on\n{string.Concat(replacements)}";
-        system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString(config).WithFallback(pubSub));
+        system.Settings.InjectTopLevelFallback(
+            ConfigurationFactory.ParseString(string.Concat(replacements)).WithFallback(pubSub));
     }
 
     public override string Manifest(object o) => Serialization.ManifestFor(stock, o);

@@ -83,8 +83,6 @@ internal sealed class PeerStranger : IDisposable
         foreach (var actor in actors)
             yield return ($"poisons {actor}", [.. poisons.SelectMany(poison => ByPathAndSelection(actor, poison))]);
         yield return ("publishes poison", [.. poisons.Select(poison => To(Mediator, AkkaPdus.Publish(Topic, poison)))]);
-        yield return ("nests selections", [To("/", Nested(static inner => AkkaPdus.Selection("/a", inner)))]);
-        yield return ("nests publications", [To(Mediator, Nested(static inner => AkkaPdus.Publish("a", inner)))]);
         yield return ("writes a key", [
             .. ByPathAndSelection(Store, Mutation()), To($"{Mediator}/{Topic}", Mutation()),
             To(Mediator, AkkaPdus.Publish(Topic, Mutation())),
@@ -172,10 +170,6 @@ internal sealed class PeerStranger : IDisposable
 
     private byte[] To(string actor, byte[] payload) =>
         AkkaPdus.Envelope(PathAt(_nodePort, actor), PathAt(OwnPort, Store), payload);
-
-    // Deep enough to overflow the stack of a reader that follows every level.
-    private static byte[] Nested(Func<byte[], byte[]> wrap) =>
-        Enumerable.Range(0, 10_000).Aggregate(AkkaPdus.Payload(BytesSerializer, "", [0]), (inner, _) => wrap(inner));
 
     private static string PathAt(int port, string actor) => $"akka.tcp://kvstore@127.0.0.1:{port}{actor}";
 

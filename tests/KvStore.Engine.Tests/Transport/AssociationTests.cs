@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Akka.Dispatch.SysMsg;
 using KvStore.EndToEnd.Tests.Processes;
 using KvStore.Engine.Transport;
@@ -107,6 +108,29 @@ public sealed class AssociationTests
         }
         await stream.WriteAsync(Envelope(inbox, AkkaPdus.Payload(serializer: 4, "", [42])));
         (await node.ReceiveAsync()).ShouldBe(new byte[] { 42 });
+    }
+
+    [Fact]
+    public async Task In_untrusted_mode_deep_nesting_and_serialized_exceptions_are_refused()
+    {
+        await using var node = await TestNode.StartAsync(akka: Untrusted);
+        // Pub/sub adds its settings after the transport has started.
+        DistributedPubSubSettings.Create(node.System);
+        object RoundTrip(object message)
+        {
+            var serializer = node.System.Serialization.FindSerializerFor(message);
+            var manifest = Serialization.ManifestFor(serializer, message);
+            return node.System.Serialization.Deserialize(serializer.ToBinary(message), serializer.Identifier, manifest);
+        }
+        Func<object, object>[] wrappers =
+            [static m => new Publish("t", m), static m => new ActorSelectionMessage(m, [new SelectChildName("a")])];
+        foreach (var wrap in wrappers)
+        {
+            var deepest = Enumerable.Range(0, 8).Aggregate((object)"content", (inner, _) => wrap(inner));
+            RoundTrip(deepest).ShouldBeOfType(deepest.GetType());
+            Should.Throw<SerializationException>(() => RoundTrip(wrap(deepest)));
+        }
+        Should.Throw<SerializationException>(() => RoundTrip(new Status.Failure(new IOException())));
     }
 
     [Fact]
