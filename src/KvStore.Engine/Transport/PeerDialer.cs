@@ -83,6 +83,7 @@ internal sealed class PeerDialer(Address self, TransportContext context)
         calling.CancelAfter(settings.ConnectTimeout);
         using var dialling = CancellationTokenSource.CreateLinkedTokenSource(calling.Token);
         dialling.CancelAfter(settings.DialTimeout);
+        SocketException? refusal = null;
         while (true)
         {
             try
@@ -90,12 +91,16 @@ internal sealed class PeerDialer(Address self, TransportContext context)
                 var call = await PeerCall.OpenAsync(settings, hello, dialling.Token, calling.Token);
                 return new PeerConnection(call.Socket, call.Stream, call.Reader, context);
             }
-            catch (SocketException) when (hello.Channel == Channel.Control)
+            catch (SocketException error) when (hello.Channel == Channel.Control)
             {
+                refusal = error;
                 await Task.Delay(settings.ReconnectMin, dialling.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (dialling.IsCancellationRequested)
-                    throw;
+            }
+            catch (OperationCanceledException) when (refusal is not null && !calling.IsCancellationRequested)
+            {
+                // The time for dialling is over, and the refusal says more than that.
+                throw refusal;
             }
         }
     }
