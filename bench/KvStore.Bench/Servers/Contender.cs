@@ -66,7 +66,7 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
     /// <summary>Garnet, in memory.</summary>
     public static Contender Garnet() => new("Garnet", "garnet-server", async launcher =>
     {
-        var port = Launcher.FreePort();
+        var port = launcher.ReservePort();
         var (process, _) = await launcher.StartAsync(
             "garnet-server", launcher.NextName("garnet"), ["--port", $"{port}", "--bind", "127.0.0.1"]);
         await Resp.AwaitServingAsync(port);
@@ -76,7 +76,7 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
     /// <summary>memcached, with room for all keys.</summary>
     public static Contender Memcached() => new("memcached", "memcached", async launcher =>
     {
-        var port = Launcher.FreePort();
+        var port = launcher.ReservePort();
         var (process, _) = await launcher.StartAsync(
             "memcached", launcher.NextName("memcached"), [
                 "-p", $"{port}", "-l", "127.0.0.1", "-m", "2048", "-u", "nobody",
@@ -89,12 +89,12 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
     public static Contender Etcd() => new("etcd", "etcd", async launcher =>
     {
         var names = Enumerable.Range(0, 3).Select(_ => launcher.NextName("etcd")).ToArray();
-        var peers = names.Select(static _ => Launcher.FreePort()).ToArray();
+        var peers = names.Select(_ => launcher.ReservePort()).ToArray();
         var cluster = string.Join(',', names.Zip(peers, static (n, p) => $"{n}=http://127.0.0.1:{p}"));
         var nodes = new List<Server>();
         for (var i = 0; i < names.Length; i++)
         {
-            var (port, peer) = (Launcher.FreePort(), $"http://127.0.0.1:{peers[i]}");
+            var (port, peer) = (launcher.ReservePort(), $"http://127.0.0.1:{peers[i]}");
             var client = $"http://127.0.0.1:{port}";
             var (process, _) = await launcher.StartAsync(
                 "etcd",
@@ -140,7 +140,7 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
 
     private static async Task<Server> StartRedisAsync(Launcher launcher, string name, string[] arguments)
     {
-        var port = Launcher.FreePort();
+        var port = launcher.ReservePort();
         var (process, _) = await launcher.StartAsync(
             "redis-server",
             launcher.NextName("redis"),

@@ -20,7 +20,7 @@ internal static class Encryption
     private static Contender Of(string name, string program, Func<string, int, string, string, Contender> make) =>
         new(name, program, async launcher =>
         {
-            var (port, folder) = (Launcher.FreePort(), launcher.FolderOf("certificates"));
+            var (port, folder) = (launcher.ReservePort(), launcher.FolderOf("certificates"));
             var (certificate, key) = (Path.Combine(folder, "node.pem"), Path.Combine(folder, "node.key"));
             if (!File.Exists(certificate))
                 Create(certificate, key);

@@ -13,6 +13,7 @@ internal sealed class Launcher : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("kv-bench-").FullName;
+    private readonly List<Socket> _reservations = [];
     private int _count;
 
     /// <summary>Whether a program is there to be measured.</summary>
@@ -24,12 +25,16 @@ internal sealed class Launcher : IDisposable
     /// <summary>A name for one more server.</summary>
     public string NextName(string kind) => $"{kind}{++_count}";
 
-    /// <summary>A port that no process listens on. Another process may take it before the server does.</summary>
-    public static int FreePort()
+    /// <summary>
+    /// Reserves a port for a server that cannot report one. The reservation is a socket that is bound but does not
+    /// listen: Linux gives its port to no other socket, but lets a server with SO_REUSEADDR listen there.
+    /// </summary>
+    public int ReservePort()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        _reservations.Add(socket);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
     /// <summary>Starts a program.</summary>
@@ -106,7 +111,12 @@ internal sealed class Launcher : IDisposable
     });
 
     /// <inheritdoc/>
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose()
+    {
+        foreach (var socket in _reservations)
+            socket.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
 
     private static string? PathOf(string program)
     {

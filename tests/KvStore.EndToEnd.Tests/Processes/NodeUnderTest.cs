@@ -72,13 +72,13 @@ internal sealed class NodeUnderTest : ProductProcess
         string[] more)
     {
         dataFolder ??= DataFolders.Next();
-        var remotingPort = remoting?.Split(':')[1] ?? $"{FreePorts.Next()}";
+        var remotingPort = remoting?.Split(':')[1] ?? $"{ReservedPorts.Next()}";
         string[] arguments = [
             "node",
             "--name",
             name,
             "--gateway-port",
-            $"{(gatewayPort == 0 ? FreePorts.Next() : gatewayPort)}",
+            $"{(gatewayPort == 0 ? ReservedPorts.Next() : gatewayPort)}",
             "--remoting-port",
             remotingPort,
             "--web-port",
@@ -161,16 +161,8 @@ internal sealed class NodeUnderTest : ProductProcess
     public Task WaitUntilReadyAsync(int members) => Eventually.AreTrueAsync(
         async () =>
         {
-            try
-            {
-                var info = await InfoAsync();
-                return info["loading"] == "0" && info["kvstore_members_reachable"] == $"{members}";
-            }
-            catch (Exception error) when (error is SocketException or IOException or KeyNotFoundException)
-            {
-                // On Akka.NET a node that was removed ends its actor system, and begins another on the same ports.
-                return false;
-            }
+            var info = await InfoAsync();
+            return info["loading"] == "0" && info["kvstore_members_reachable"] == $"{members}";
         },
         () => $"{Name} did not become ready among {members}:\n{Output}");
 

@@ -29,7 +29,7 @@ public sealed class TranscriptTests
     {
         for (var start = 0; start < Starts; start++)
         {
-            var gateway = FreePorts.Next(2 * Nodes);
+            var gateway = ReservedPorts.NextRange(2 * Nodes);
             var remoting = gateway + Nodes;
             var folder = DataFolders.Next();
             await using var local = ProductProcess.Start(
@@ -50,7 +50,7 @@ public sealed class TranscriptTests
         }
     }
 
-    // The transcript, with the ports that were free here.
+    // The transcript, with the ports that were reserved here.
     private static (List<string> Commands, string Shown) Read(int gateway, int remoting)
     {
         var text = File.ReadAllText(Path.Combine(Repository.Root, "README.md"));
