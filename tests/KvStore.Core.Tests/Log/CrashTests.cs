@@ -14,7 +14,7 @@ public sealed class CrashTests
     [Fact]
     public void After_any_crash_a_prefix_is_there_that_includes_everything_synced() =>
         Prop.ForAll<int>(static seed => new Story(seed, isOutOfOrder: false).Run().ShouldBe(Story.Starts))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+            .Check(PropertyRuns.Of(300));
 
     [Fact]
     public void A_disk_that_writes_out_of_order_is_recovered_to_such_a_prefix_where_only_what_is_claimed_is_told()
@@ -25,7 +25,7 @@ public sealed class CrashTests
             var story = new Story(seed, isOutOfOrder: true, TestLog.SmallClaimed);
             story.Run().ShouldBe(Story.Starts);
             holes += story.Holes;
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+        }).Check(PropertyRuns.Of(300));
         holes.ShouldBeGreaterThan(50);
     }
 
@@ -34,7 +34,7 @@ public sealed class CrashTests
     {
         var recovered = 0;
         Prop.ForAll<int>(seed => recovered += new Story(seed, isOutOfOrder: true).Run())
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(300));
+            .Check(PropertyRuns.Of(300));
         recovered.ShouldBeInRange(600, (300 * Story.Starts) - 1);
     }
 

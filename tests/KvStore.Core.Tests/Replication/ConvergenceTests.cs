@@ -42,7 +42,7 @@ public sealed class ConvergenceTests
             select new Step(replica, write, key, value, fate, message)).ListOf();
 
         Prop.ForAll(steps.ToArbitrary(), list => Converges([.. list]))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(400).WithEndSize(120));
+            .Check(PropertyRuns.Of(400).WithEndSize(120));
     }
 
     private static bool Converges(IReadOnlyList<Step> steps)

@@ -37,7 +37,7 @@ public sealed class ReplicaRegistryTests
             // Once all of them have received everything they agree, in whatever order it came.
             var all = a.Merge(b).Merge(c);
             c.Merge(a.Merge(b)).Merge(all).Hash.ShouldBe(all.Merge(b.Merge(c).Merge(a)).Hash);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(2_000));
+        }).Check(PropertyRuns.Of(2_000));
     }
 
     [Fact]

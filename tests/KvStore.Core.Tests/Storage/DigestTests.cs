@@ -49,7 +49,7 @@ public sealed class DigestTests : IDisposable
                     Apply(keyspace, step);
                 keyspace.KeptDigests().ShouldBe(keyspace.DerivedDigests());
             })
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(60).WithEndSize(400));
+            .Check(PropertyRuns.Of(60).WithEndSize(400));
     }
 
     [Fact]

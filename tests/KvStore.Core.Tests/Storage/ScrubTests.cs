@@ -46,7 +46,7 @@ public sealed class ScrubTests : IDisposable
                 keyspace.Mismatches.ShouldBe(0);
                 keyspace.KeptDigests().ShouldBe(keyspace.DerivedDigests());
             })
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(200).WithEndSize(600));
+            .Check(PropertyRuns.Of(200).WithEndSize(600));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Durability;
@@ -27,7 +26,7 @@ public sealed class KillTests
     [InlineData("interval")]
     public async Task A_node_that_is_killed_amid_writes_has_all_that_it_acknowledged(string fsync)
     {
-        var seed = RandomNumberGenerator.GetInt32(int.MaxValue);
+        var seed = TestSeed.Value;
         var random = new Random(seed);
         string[] settings = ["--set", $"kv.log.fsync={fsync}", .. SmallFiles];
         var folder = DataFolders.Next();
@@ -66,9 +65,10 @@ public sealed class KillTests
     [Theory]
     [InlineData("always")]
     [InlineData("interval")]
+    [Trait("Category", "Gate")]
     public async Task A_member_that_is_killed_amid_writes_comes_back_with_all_that_it_acknowledged_and_all_are_identical(string fsync)
     {
-        var seed = RandomNumberGenerator.GetInt32(int.MaxValue);
+        var seed = TestSeed.Value;
         var random = new Random(seed);
         var writers = new List<PipelinedWriter>();
         await using var cluster =

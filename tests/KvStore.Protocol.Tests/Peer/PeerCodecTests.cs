@@ -196,7 +196,7 @@ public sealed class PeerCodecTests
     [Fact]
     public void Any_bytes_are_a_message_or_one_kind_of_error()
     {
-        var random = new Random(11);
+        var random = new Random(TestSeed.Value);
         var survived = 0;
         for (var i = 0; i < FuzzRuns.Of(200_000); i++)
         {

@@ -21,7 +21,7 @@ public sealed class RequestParserFuzzTests
     [Fact]
     public void Random_input_gives_requests_or_typed_errors_and_nothing_else()
     {
-        var random = new Random(20_260_101);
+        var random = new Random(TestSeed.Value);
         var limits = new RequestLimits { MaxKeyBytes = 10, MaxValueBytes = 20, MaxRequestBytes = 100, MaxLineBytes = 50 };
         var buffer = new byte[512];
         var requests = 0;

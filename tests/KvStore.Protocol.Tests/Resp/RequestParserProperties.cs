@@ -50,7 +50,7 @@ public sealed class RequestParserProperties
             var whole = ParsedRequests.Of(Limits, bytes);
             return whole.SequenceEqual(ParsedRequests.Of(Limits, pieces))
                 && whole.SequenceEqual(ParsedRequests.OfSequence(Limits, pieces));
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(2000));
+        }).Check(PropertyRuns.Of(2000));
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class RequestParserProperties
             var actual = ParsedRequests.Of(RequestLimits.Default, Cut(bytes, s.Cuts));
             return expected.Zip(actual).All(static p => p.Second.StartsWith(p.First, StringComparison.Ordinal))
                 && actual.Count == s.Lists.Count;
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(1000));
+        }).Check(PropertyRuns.Of(1000));
     }
 
     private static List<byte[]> Cut(byte[] bytes, int[] cuts)

@@ -17,7 +17,7 @@ public sealed class TextQuotingTests
             return TextLine.TrySplit(quoted.AsSpan(0, length), out var read)
                 && read.Count == 1
                 && read[0].AsSpan().SequenceEqual(value);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(2000));
+        }).Check(PropertyRuns.Of(2000));
     }
 
     [Theory]

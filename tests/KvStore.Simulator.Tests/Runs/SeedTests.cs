@@ -6,53 +6,27 @@ using KvStore.Simulator.Runs;
 namespace KvStore.Simulator.Tests.Runs;
 
 /// <summary>
-/// Seeds that have to pass: a few that are the same every day, and a few new ones. <c>KV_SIM_SEEDS</c> and
-/// <c>KV_SIM_FIRST</c> ask for more, or for others.
+/// Whole clusters from fixed seeds. <c>KV_SIM_SEEDS</c> asks for more of them and <c>KV_SIM_FIRST</c> for others, as
+/// <c>.ci/run</c> and <c>.ci/long</c> do.
 /// </summary>
 public sealed class SeedTests
 {
-    private const int FreshSeeds = 2;
-
-    // With two cores that others use too, all of it stays within a minute.
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
+    private static SweepSettings Sweep =>
+        new(Number("KV_SIM_FIRST") ?? 1, Number("KV_SIM_SEEDS") ?? 2, Limit: null, Jobs: 2, StopsAtFirst: false);
 
     [Fact]
-    [Trait("Category", "Slow")]
-    public void Fixed_seeds_pass() => Pass(new SweepSettings(First: 1, Count: 4, Limit, Jobs: 2, StopsAtFirst: false));
-
-    [Fact]
-    public void Fresh_seeds_pass()
-    {
-        var first = Number("KV_SIM_FIRST") ?? long.Parse(
-            DateTime.UtcNow.ToString("yyyyMMdd", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture) * 1_000;
-        var count = Number("KV_SIM_SEEDS");
-        Pass(new SweepSettings(first, count ?? FreshSeeds, count is null ? Limit : null, Jobs: 2, StopsAtFirst: false));
-    }
+    public void Seeds_at_level_one_pass() => Pass(Sweep);
 
     /// <summary>As many clients of all nodes that ask for a quorum: what they see has to be linearizable.</summary>
     [Fact]
-    public void Seeds_at_quorum_pass()
-    {
-        var count = Number("KV_SIM_SEEDS");
-        var limit = count is null ? Limit : (TimeSpan?)null;
-        Pass(
-            new SweepSettings(Number("KV_SIM_FIRST") ?? 1, count ?? FreshSeeds, limit, Jobs: 2, StopsAtFirst: false),
-            static seed => PlanGenerator.WithVoters(PlanGenerator.Draw(seed)),
-            " --quorum");
-    }
+    public void Seeds_at_quorum_pass() =>
+        Pass(Sweep, static seed => PlanGenerator.WithVoters(PlanGenerator.Draw(seed)), " --quorum");
 
     /// <summary>The same at level linearizable, where what clients write depends on what they find.</summary>
     [Fact]
     [Trait("Category", "Slow")]
-    public void Seeds_at_level_linearizable_pass()
-    {
-        var count = Number("KV_SIM_SEEDS");
-        var limit = count is null ? Limit : (TimeSpan?)null;
-        Pass(
-            new SweepSettings(Number("KV_SIM_FIRST") ?? 1, count ?? FreshSeeds, limit, Jobs: 2, StopsAtFirst: false),
-            static seed => PlanGenerator.WithBallots(PlanGenerator.Draw(seed)),
-            " --linearizable");
-    }
+    public void Seeds_at_level_linearizable_pass() =>
+        Pass(Sweep, static seed => PlanGenerator.WithBallots(PlanGenerator.Draw(seed)), " --linearizable");
 
     /// <summary>
     /// An empty disk that is full at the start of a process: the node ends at once, and is started again. Two clusters
@@ -100,7 +74,7 @@ public sealed class SeedTests
             return false;
         });
         string.Join('\n', failed).ShouldBeEmpty();
-        summary.Seeds.ShouldBeGreaterThan(0);
+        ((long?)summary.Seeds).ShouldBe(settings.Count);
         summary.Operations.ShouldBeGreaterThan(0);
     }
 
