@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace KvStore.Scripting.Tests;
 
 /// <summary>
@@ -10,8 +8,16 @@ public sealed class LimitTests : IDisposable
     private const string ManyTimesOne =
         "local s = string.rep('x', 1e6) local t = {} for i = 1, 3000 do t[i] = s end ";
 
+    // Unwinding a stopped script reads the clock a few more times.
+    private const int MaxChecksAfterLimit = 5;
+
+    // Only ends a test whose script never checks the time.
+    private static readonly TimeSpan HangTimeout = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan NoTimeLimit = TimeSpan.FromDays(1);
+
     private readonly List<IDisposable> _resources = [];
-    private readonly StoppableTime _time = new();
+    private readonly SteppingTime _time = new();
 
     [Theory]
     [InlineData("while true do end")]
@@ -44,14 +50,16 @@ public sealed class LimitTests : IDisposable
     [InlineData("local co = coroutine.create(function() while true do end end) coroutine.resume(co) return 1")]
     [InlineData("local t = setmetatable({}, {__close = function() while true do end end}) "
         + "pcall(coroutine.wrap(function() local x <close> = t redis.call('nosuch') end)) while true do end")]
-    public void A_script_that_does_not_end_is_ended(string script)
+    public async Task A_script_that_does_not_end_is_ended(string script)
     {
-        var store = Store(TimeSpan.FromMilliseconds(50), out _);
-        var watch = Stopwatch.StartNew();
-        var reply = store.Resp("EVAL", script, "0");
-        watch.Elapsed.ShouldBeLessThan(TimeSpan.FromSeconds(5));
+        var store = Store(TimeSpan.FromMilliseconds(10), out _);
+        // The first script also sets up the interpreter, which reads the clock.
+        store.Resp("EVAL", "return 1", "0").ShouldBe(":1\r\n");
+        var before = _time.Steps;
+        var reply = await Task.Run(() => store.Resp("EVAL", script, "0")).WaitAsync(HangTimeout);
+        (_time.Steps - before).ShouldBeLessThanOrEqualTo(10 + MaxChecksAfterLimit);
         if (!reply.StartsWith("-ERR user_script:1: attempt to concatenate a table value", StringComparison.Ordinal))
-            reply.ShouldStartWith("-ERR Script stopped after 50 ms (kv.scripts.time-limit), it had written nothing");
+            reply.ShouldStartWith("-ERR Script stopped after 10 ms (kv.scripts.time-limit), it had written nothing");
         _time.StandsStill = true;
         store.Resp("EVAL", "return redis.call('ping')", "0").ShouldBe("+PONG\r\n");
     }
@@ -80,7 +88,7 @@ public sealed class LimitTests : IDisposable
     [Fact]
     public void A_script_that_is_ended_between_two_strings_leaves_the_next_one_its_own()
     {
-        var store = Store(TimeSpan.FromMilliseconds(1), out _);
+        var store = Store(TimeSpan.FromMilliseconds(10), out _);
         for (var i = 0; i < 100; i++)
         {
             // Its instructions are counted, and the number of them moves the place where it ends.
@@ -105,7 +113,7 @@ public sealed class LimitTests : IDisposable
     [InlineData("local t = {} for i = 1, 1e5 do t[i] = 'x' end return string.rep(table.concat(t), 1e5)")]
     public void Memory_has_an_end_and_the_next_script_has_all_of_it(string script)
     {
-        var store = Store(TimeSpan.FromSeconds(20), out var scripts);
+        var store = Store(NoTimeLimit, out var scripts);
         store.Resp("EVAL", script, "0").ShouldNotStartWith("+");
         scripts.InterpreterBytes.ShouldBeLessThan(4 << 20);
         store.Resp("EVAL", "local t = {} for i = 1, 1e5 do t[i] = i end return #t", "0").ShouldBe(":100000\r\n");
@@ -118,7 +126,7 @@ public sealed class LimitTests : IDisposable
     [InlineData("return #cjson.decode('[' .. string.rep('1,', 3e6) .. '1]')")]
     public void What_functions_of_the_host_take_for_a_script_has_the_same_end(string script)
     {
-        var store = Store(TimeSpan.FromSeconds(20), out _);
+        var store = Store(NoTimeLimit, out _);
         store.Resp("EVAL", script, "0").ShouldStartWith("-ERR user_script:1: not enough memory");
         store.Resp("PING").ShouldBe("+PONG\r\n");
     }
@@ -126,7 +134,7 @@ public sealed class LimitTests : IDisposable
     [Fact]
     public void A_table_within_itself_is_answered_to_a_depth()
     {
-        var store = Store(TimeSpan.FromSeconds(20), out _);
+        var store = Store(NoTimeLimit, out _);
         store.Resp("EVAL", "local a = {} a[1] = {a} return a", "0")
             .ShouldEndWith("*1\r\n-ERR reached lua stack limit\r\n");
         store.Resp("PING").ShouldBe("+PONG\r\n");
@@ -135,7 +143,7 @@ public sealed class LimitTests : IDisposable
     [Fact]
     public void The_scripts_that_were_not_run_for_longest_are_forgotten()
     {
-        var store = Store(TimeSpan.FromSeconds(20), out var scripts);
+        var store = Store(NoTimeLimit, out var scripts);
         for (var i = 0; i < 8; i++)
             store.Resp("EVAL", $"return {i}", "0");
         var first = store.Resp("SCRIPT", "LOAD", "return 0")[5..45];
@@ -149,7 +157,7 @@ public sealed class LimitTests : IDisposable
     [Fact]
     public void Scripts_that_fill_the_interpreter_are_forgotten_too()
     {
-        var store = Store(TimeSpan.FromSeconds(20), out var scripts, maxScripts: 4096);
+        var store = Store(NoTimeLimit, out var scripts, maxScripts: 4096);
         for (var i = 0; i < 100; i++)
             store.Resp("EVAL", Long(i), "0").ShouldBe(":5000\r\n");
         scripts.Count.ShouldBeInRange(2, 99);
@@ -159,7 +167,7 @@ public sealed class LimitTests : IDisposable
     [Fact]
     public void Only_what_has_come_since_the_last_collection_is_a_reason_for_one()
     {
-        var store = Store(TimeSpan.FromSeconds(20), out var scripts, maxScripts: 4096);
+        var store = Store(NoTimeLimit, out var scripts, maxScripts: 4096);
         for (var i = 0; scripts.InterpreterBytes < 5 << 20; i++)
             store.Resp("SCRIPT", "LOAD", Long(i));
         store.Resp("EVAL", "return #string.rep('x', 4e6)", "0");
@@ -181,7 +189,7 @@ public sealed class LimitTests : IDisposable
     [Fact]
     public void A_concatenation_is_as_long_as_Lua_5_1_takes_it()
     {
-        var store = Store(TimeSpan.FromSeconds(20), out _);
+        var store = Store(NoTimeLimit, out _);
         store.Resp("EVAL", $"local x = 4/2 return {string.Join(" .. ", Enumerable.Repeat("x", 180))}", "0")
             .ShouldBe($"$180\r\n{new string('2', 180)}\r\n");
     }
@@ -189,7 +197,7 @@ public sealed class LimitTests : IDisposable
     [Fact]
     public void A_table_that_can_be_concatenated_is_collected()
     {
-        var store = Store(TimeSpan.FromSeconds(20), out var scripts);
+        var store = Store(NoTimeLimit, out var scripts);
         for (var i = 0; i < 20; i++)
         {
             store.Resp("EVAL", "for i = 1, 2e4 do setmetatable({}, {__concat = function() return i end}) end", "0")
@@ -218,13 +226,5 @@ public sealed class LimitTests : IDisposable
         var store = Scripts.Store(scripts);
         _resources.AddRange([store, scripts]);
         return store;
-    }
-
-    /// <summary>The machine's time, but for what must not be ended however long its thread has to wait.</summary>
-    private sealed class StoppableTime : TimeProvider
-    {
-        public bool StandsStill { get; set; }
-
-        public override long GetTimestamp() => StandsStill ? 0 : base.GetTimestamp();
     }
 }

@@ -7,7 +7,11 @@ internal static class Scripts
 
     public static LuaScripts Create(
         ScriptSettings? settings = null, Action<int, string>? log = null, TimeProvider? time = null) =>
-        new(settings ?? new ScriptSettings(), time ?? TimeProvider.System, seed: 7, log ?? ((_, _) => { }));
+        new(
+            settings ?? new ScriptSettings(),
+            time ?? new SteppingTime { StandsStill = true },
+            seed: 7,
+            log ?? ((_, _) => { }));
 
     /// <summary>Runs commands as <see cref="CommandScript"/> does.</summary>
     public static void Run(string script)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using KvStore.Commands.Patterns;
 
@@ -37,25 +36,19 @@ public sealed class GlobPatternTests
         GlobPattern.IsMatch("MAX*"u8, "maxmemory"u8).ShouldBeFalse();
     }
 
+    // These patterns exhaust the backtracking budget and go on in GlobStates. `bench/run patterns` times them.
     [Theory]
     [InlineData("*", "a", "b")]
     [InlineData("*[", "b", "]")]
     [InlineData("a*", "a*", "b")]
-    public void The_worst_pattern_and_the_longest_key_take_milliseconds(string begin, string repeated, string end)
+    public void The_worst_patterns_are_matched_against_the_longest_key(string begin, string repeated, string end)
     {
         var room = (GlobPattern.MaxBytes - begin.Length - end.Length) / repeated.Length;
         var pattern = Encoding.ASCII.GetBytes(begin + string.Concat(Enumerable.Repeat(repeated, room)) + end);
         var text = Encoding.ASCII.GetBytes(new string('a', 64 * 1024));
-        // The fastest of many: the first ones run before the code is compiled well, and the machine has other work.
-        // One that tried the pattern at each byte would take 60 ms and more.
-        var fastest = TimeSpan.MaxValue;
-        for (var i = 0; i < 100 && fastest > TimeSpan.FromMilliseconds(15); i++)
-        {
-            var watch = Stopwatch.StartNew();
-            GlobPattern.IsMatch(pattern, text).ShouldBeFalse();
-            fastest = watch.Elapsed < fastest ? watch.Elapsed : fastest;
-        }
-        fastest.ShouldBeLessThan(TimeSpan.FromMilliseconds(15));
+        GlobPattern.IsMatch(pattern, text).ShouldBeFalse();
+        text[^1] = (byte)'b';
+        GlobPattern.IsMatch(pattern, text).ShouldBeTrue();
     }
 
     [Fact]

@@ -32,8 +32,7 @@ public sealed class FailOverTests
                     return false;
                 }
             },
-            () => $"no other node took a write: {connection.GetStatus()}",
-            TimeSpan.FromSeconds(10));
+            () => $"no other node took a write: {connection.GetStatus()}");
         ((string?)await database.StringGetAsync("before")).ShouldBe("kill");
     }
 

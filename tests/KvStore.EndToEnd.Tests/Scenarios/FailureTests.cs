@@ -1,15 +1,9 @@
-using System.Diagnostics;
 using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Scenarios;
 
 public sealed class FailureTests
 {
-    /// <summary>
-    /// What the survivors of a kill -9 may take to say so; the failure detector's default settings need about 5 s.
-    /// </summary>
-    private static readonly TimeSpan UnreachableWithin = TimeSpan.FromSeconds(10);
-
     [Fact]
     public async Task The_very_first_writes_after_a_start_reach_every_node()
     {
@@ -23,6 +17,7 @@ public sealed class FailureTests
     [InlineData(0)]
     [InlineData(2)]
     [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_killed_node_is_reported_missed_by_nobody_and_catches_up_when_it_is_started_again(int victim)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(3);
@@ -32,20 +27,13 @@ public sealed class FailureTests
         await cluster.WaitUntilIdenticalAsync(keys: 1);
 
         await dying.KillAsync();
-        var slowest = TimeSpan.Zero;
         for (var i = 0; i < 200; i++)
-        {
-            var asked = Stopwatch.GetTimestamp();
             (await survivors[i % 2].AskAsync($"SET after:{i} kill")).ShouldBe("OK");
-            slowest = TimeSpan.FromTicks(Math.Max(slowest.Ticks, Stopwatch.GetElapsedTime(asked).Ticks));
-        }
-        slowest.ShouldBeLessThan(TimeSpan.FromSeconds(2), "the survivors answer without a pause");
         foreach (var survivor in survivors)
         {
             await Eventually.AreTrueAsync(
                 async () => (await survivor.InfoAsync())["kvstore_members_reachable"] == "2",
-                () => $"{survivor.Name} did not report {dying.Name} unreachable:\n{survivor.Output}",
-                UnreachableWithin);
+                () => $"{survivor.Name} did not report {dying.Name} unreachable:\n{survivor.Output}");
         }
 
         var returned = await cluster.RestartAsync(dying);
@@ -54,6 +42,22 @@ public sealed class FailureTests
         await returned.WaitUntilWritableAsync();
         (await returned.AskAsync("SET after return")).ShouldBe("OK");
         await cluster.WaitUntilIdenticalAsync(keys: 202);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
+    public async Task Writes_do_not_wait_for_a_killed_node_to_be_detected()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            2, "--set", "akka.cluster.failure-detector.acceptable-heartbeat-pause=1h");
+        var survivor = cluster.Nodes[0];
+        await cluster.Nodes[1].KillAsync();
+
+        var replies = await survivor.AskAllAsync(Enumerable.Range(0, 1000).Select(static i => $"SET after:{i} kill"));
+
+        replies.ShouldAllBe(static reply => reply == "OK");
+        (await survivor.InfoAsync())["kvstore_members_reachable"].ShouldBe("2", "the failure is not detected yet");
     }
 
     [Fact]
