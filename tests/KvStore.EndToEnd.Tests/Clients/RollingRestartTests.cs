@@ -12,6 +12,7 @@ public sealed class RollingRestartTests
     private const int Writers = 8;
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_client_that_knows_three_nodes_sees_no_error_and_loses_no_write_while_all_are_restarted()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(3);

@@ -1,0 +1,40 @@
+# Commands that both .ci/run and .ci/long use. Source it after runner.sh.
+
+kv_sim=(dotnet sim/KvStore.Simulator/bin/Release/net10.0/kv-sim.dll)
+
+# install_packages PACKAGE...: installs the Debian packages that are missing.
+install_packages() {
+  local package missing=() as_root=()
+  for package in "$@"; do
+    [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
+  done
+  [ "${#missing[@]}" -gt 0 ] || return 0
+  [ "$(id -u)" -eq 0 ] || as_root=(sudo)
+  quiet "${as_root[@]}" apt-get update -qq \
+    && quiet "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
+      apt-get install -y -qq --no-install-recommends "${missing[@]}"
+}
+
+# Building the solution turns the analyzers on: see Directory.Build.props.
+step_build() { dotnet build -c Release; }
+
+# must_test COMMAND...: also fails if no test passed. `dotnet test` succeeds when its filter matches nothing.
+must_test() {
+  "$@" 2>&1 | tee "$work/tested" || return 1
+  grep -aqE 'Passed: +[1-9]' "$work/tested" || { echo "FAIL  no test was executed by: $*"; return 1; }
+}
+
+# tests_of PROJECT FILTER: runs tests of one project that is already built.
+tests_of() { must_test dotnet test "tests/KvStore.$1.Tests" -c Release --no-build --filter "$2"; }
+
+# all_tests FILTER: the same for every project.
+all_tests() { must_test dotnet test -c Release --no-build --filter "$1"; }
+
+# enter_copy: changes to a copy of the working tree. Both engines build into the same bin and obj, so a build on the
+# embedded engine would replace the binaries that other steps test.
+enter_copy() {
+  local copy
+  copy=$(mktemp -d -p "$work")
+  git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$copy" \
+    && cd "$copy"
+}
