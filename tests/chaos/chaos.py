@@ -47,6 +47,8 @@ class Node:
         if FAKETIME:
             self.environment |= {"LD_PRELOAD": FAKETIME[0], "FAKETIME_TIMESTAMP_FILE": self.clock,
                                  "FAKETIME_CACHE_DURATION": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+            # Otherwise libfaketime ends every timed wait on the monotonic clock at once, and the node's threads spin.
+            self.environment["FAKETIME_FORCE_MONOTONIC_FIX"] = "0"
             self.set_clock(0)
 
     def start(self):
@@ -61,7 +63,8 @@ class Node:
                 if "ready: serving" in log.read():
                     return
             time.sleep(0.1)
-        raise RuntimeError(f"{self.name} does not serve; see {self.log}")
+        with open(self.log, encoding="utf-8") as log:
+            raise RuntimeError(f"{self.name} is not serving after {START_SECONDS} s. Its log:\n{log.read()}")
 
     def set_clock(self, seconds):
         """Sets the clock on the wall so many seconds ahead of the machine's, within a second."""
