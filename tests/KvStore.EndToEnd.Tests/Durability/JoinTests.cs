@@ -27,7 +27,6 @@ public sealed class JoinTests
 
     [Fact]
     [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_donor_that_is_killed_amid_a_transfer_is_replaced_and_all_are_identical()
     {
         await using var cluster = await TwoWithDataAsync();
