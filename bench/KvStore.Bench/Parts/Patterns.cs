@@ -19,8 +19,8 @@ internal static class Patterns
     {
         (string Row, string Pattern)[] rows =
         [
-            ("*aa…ab", "*" + new string('a', PatternBytes - 2) + "b"),
-            ("*[bb…b]", "*[" + new string('b', PatternBytes - 3) + "]"),
+            ("star, then literals", "*" + new string('a', PatternBytes - 2) + "b"),
+            ("star, then a class", "*[" + new string('b', PatternBytes - 3) + "]"),
         ];
         var figures = new List<Figure>();
         Contender[] contenders = [Contender.Redis("Redis"), Contender.KvStore("KvStore", 1, "kv.durability=off")];
