@@ -3,7 +3,7 @@ namespace KvStore.Tests;
 /// <summary>How long tests with random inputs go on.</summary>
 internal static class FuzzRuns
 {
-    /// <summary>The trait of such tests: <c>.ci/run</c> runs them once more, with all inputs.</summary>
+    /// <summary>The trait of such tests: <c>.ci/long</c> runs them once more, with all inputs.</summary>
     public const string Category = "Fuzz";
 
     private static readonly bool IsAll = Environment.GetEnvironmentVariable("KV_FUZZ") == "all";

@@ -39,7 +39,9 @@ internal sealed class MemberSystem
     public static async Task<MemberSystem> StartAsync(
         string name, Config config, SeedPlan plan, Setup? transport, Func<IActorRef?> store, Action<Address> onRemoved)
     {
-        var bootstrap = BootstrapSetup.Create().WithConfig(plan.ToConfig().WithFallback(config));
+        // With the serializer of pub/sub from the start: peers gossip to a restarted node before its mediator exists.
+        var bootstrap = BootstrapSetup.Create()
+            .WithConfig(plan.ToConfig().WithFallback(config).WithFallback(DistributedPubSub.DefaultConfig()));
         // KvStore's transport says in one line why it can't connect. Akka repeats that with a stack trace.
         var quiet = new LogFilterBuilder().ExcludeMessageContaining("Tried to associate with unreachable").Build();
         var setup = transport is null ? ActorSystemSetup.Create(bootstrap) : bootstrap.And(transport).And(quiet);

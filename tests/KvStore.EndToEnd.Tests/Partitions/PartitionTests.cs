@@ -25,6 +25,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     public Task A_node_in_the_minority_keeps_serving_after_it_was_downed_and_rejoins() => DownedAsync(host: 3);
 
     [NetworkFact]
+    [Trait("Category", "Gate")]
     public Task The_first_seed_founds_no_second_cluster_after_it_was_downed() => DownedAsync(host: 1);
 
     [NetworkFact]

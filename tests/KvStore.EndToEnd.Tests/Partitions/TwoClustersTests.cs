@@ -10,6 +10,7 @@ public sealed class TwoClustersTests
     public Task They_become_one_by_themselves_and_keep_the_writes_of_both() => RunAsync(isTold: false);
 
     [NetworkFact]
+    [Trait("Category", "Gate")]
     public Task They_become_one_when_an_operator_says_heal() => RunAsync(isTold: true);
 
     private static async Task RunAsync(bool isTold)
