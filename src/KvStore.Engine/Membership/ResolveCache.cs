@@ -4,9 +4,9 @@ using Akka.Remote;
 namespace KvStore.Engine.Membership;
 
 /// <summary>
-/// Works around a leak in Akka.Remote. Each thread that reads messages keeps a cache of resolved actor references, which
-/// refers to its actor system, and Akka.NET never disposes it. The store's loop outlives every membership, and would
-/// keep all their systems in memory.
+/// Works around a leak in Akka.Remote. Each thread that reads messages keeps a cache of resolved actor references,
+/// which refers to its actor system, and Akka.NET never disposes it. The store's loop outlives every membership, and
+/// would keep all their systems in memory.
 /// </summary>
 internal static class ResolveCache
 {

@@ -13,6 +13,8 @@ public sealed class SerializeMessagesSpecs : StoreSpec
     private const string Settings =
         """
         akka.actor.serialize-messages = on
+        # Its guard would refuse some of Akka's own local messages.
+        akka.remote.untrusted-mode = off
         akka.actor.serializers.akka-alone = "KvStore.MultiNode.Tests.JsonForAkkaAlone, KvStore.MultiNode.Tests"
         akka.actor.serialization-bindings { "System.Object" = akka-alone }
 
