@@ -8,6 +8,9 @@ namespace KvStore.Node.Replication;
 /// </summary>
 public sealed class PeerSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
+    // Akka.Remote asks for the bytes of a published message once for each peer, one after the other. Any thread.
+    private volatile Encoded? _last;
+
     /// <summary>Part of the wire format: never changes.</summary>
     public override int Identifier => 6100;
 
@@ -15,10 +18,18 @@ public sealed class PeerSerializer(ExtendedActorSystem system) : SerializerWithS
     public override string Manifest(object o) => PeerCodec.Manifest(o);
 
     /// <inheritdoc/>
-    public override byte[] ToBinary(object obj) => PeerCodec.Encode(obj);
+    public override byte[] ToBinary(object obj)
+    {
+        var last = _last;
+        if (last is null || !ReferenceEquals(last.Message, obj))
+            _last = last = new Encoded(obj, PeerCodec.Encode(obj));
+        return last.Bytes;
+    }
 
     /// <inheritdoc/>
     /// <exception cref="FormatException">The bytes are not a message; the engine drops it and says so.</exception>
     public override object FromBinary(byte[] bytes, string manifest) =>
         PeerCodec.Decode(bytes, manifest, HybridClock.LimitAt(system.Scheduler.Now.ToUnixTimeMilliseconds()));
+
+    private sealed record Encoded(object Message, byte[] Bytes);
 }
