@@ -52,8 +52,18 @@ internal sealed class ExclusionWatch(Action<ClusterEvent.IMemberEvent> onMember)
     // The others have removed this node while it could not hear them. Akka.NET would wait for its own resolver.
     private void OnQuarantined(Address by)
     {
+        if (_cluster.IsTerminated)
+            return;
+        var members = _cluster.State.Members;
+        if (members.IsEmpty)
+        {
+            // Its Welcome was lost, and the cluster will never hear this uid again.
+            _log.Warning("{0} has removed this node before it could join", by);
+            _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterJoinUnsuccessfulReason.Instance);
+            return;
+        }
         // A node that this side has removed belongs to another cluster, and has no say.
-        if (_cluster.IsTerminated || !_cluster.State.Members.Any(member => member.Address == by))
+        if (!members.Any(member => member.Address == by))
             return;
         _log.Warning("{0} has removed this node from the cluster", by);
         _cluster.Down(_cluster.SelfAddress);

@@ -7,9 +7,12 @@ namespace KvStore.Engine.Membership;
 /// <summary>The actor system of one membership, from its request to join until it has terminated.</summary>
 internal sealed class MemberSystem
 {
+    /// <summary>How long a seed's answer that it is in no cluster counts.</summary>
+    private static readonly TimeSpan AskingRound = TimeSpan.FromSeconds(5);
+
     private readonly KnownMembers _known = new();
     private readonly CoordinatedShutdown _shutdown;
-    private IReadOnlyList<Address> _seeds;
+    private volatile IReadOnlyList<Address> _seeds;
     private volatile Address[] _moveTargets = [];
 
     private MemberSystem(ClusterMembership membership, SeedPlan plan)
@@ -56,6 +59,9 @@ internal sealed class MemberSystem
             var member = new MemberSystem(new ClusterMembership(system, await proxy.Task), plan);
             Action<ClusterEvent.IMemberEvent> onMember = change => member.OnMember(change, onRemoved);
             system.ActorOf(Props.Create(() => new ExclusionWatch(onMember)), ExclusionWatch.Name);
+            // Akka's first seed never asks again a node that has answered, though that may be in a cluster by now.
+            if (plan.AwaitsAllAnswers)
+                system.Scheduler.Advanced.ScheduleRepeatedly(AskingRound, AskingRound, member.AskAgain);
             return member;
         }
         catch
@@ -88,7 +94,7 @@ internal sealed class MemberSystem
         if (others.All(_seeds.Contains))
             return;
         _seeds = [.. _seeds.Union(others).Take(2 * KnownMembers.MaxAddresses)];
-        Membership.Cluster.JoinSeedNodes(_seeds);
+        AskAgain();
     }
 
     /// <summary>Ends the membership at once, so that the next one can join those nodes.</summary>
@@ -104,6 +110,12 @@ internal sealed class MemberSystem
 
     /// <summary>Leaves the cluster in order, and terminates the system.</summary>
     public void Leave() => _ = _shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance);
+
+    private void AskAgain()
+    {
+        if (!HasJoined)
+            Membership.Cluster.JoinSeedNodes(_seeds);
+    }
 
     private void OnMember(ClusterEvent.IMemberEvent change, Action<Address> onRemoved)
     {

@@ -114,6 +114,11 @@ internal sealed class RejoiningRuntime : INodeRuntime
             _member.Leave();
             await _member.Terminated;
         }
+        catch (Exception error)
+        {
+            _log.Error(error, "can't keep this node in its cluster: stopping");
+            _ = DrainAsync(CoordinatedShutdown.ClusterDowningReason.Instance);
+        }
         finally
         {
             _endpoint?.Dispose();

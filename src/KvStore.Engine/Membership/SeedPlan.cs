@@ -12,6 +12,9 @@ internal sealed record SeedPlan(IReadOnlyList<Address> Seeds, TimeSpan Timeout)
     // Akka.NET has no value for "never".
     private static readonly TimeSpan Never = TimeSpan.FromDays(3650);
 
+    /// <summary>Whether this node founds a cluster only when all others have answered that they are in none.</summary>
+    public bool AwaitsAllAnswers => Timeout == Never;
+
     /// <summary>The plan of a node that has just started.</summary>
     /// <param name="config">The node's.</param>
     /// <param name="self">Its address; null where the port is not known yet, so that it can't be a seed.</param>

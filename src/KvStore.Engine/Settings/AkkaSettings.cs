@@ -24,6 +24,14 @@ internal static class AkkaSettings
         akka.cluster.pub-sub.deliver-to-publisher = off
         """;
 
+    // A membership's actor system has to terminate, and the process to go on.
+    private static readonly (string Path, bool Needed)[] ShutdownSwitches =
+    [
+        ("akka.cluster.run-coordinated-shutdown-when-down", true),
+        ("akka.coordinated-shutdown.terminate-actor-system", true),
+        ("akka.coordinated-shutdown.exit-clr", false),
+    ];
+
     // Sections whose keys the user chooses.
     private static readonly string[] Open =
     [
@@ -116,6 +124,11 @@ internal static class AkkaSettings
             throw AkkaValues.Wrong(chosen, provider, "a node needs the cluster provider");
         if (chosen.GetBoolean(serialize, false))
             throw AkkaValues.Wrong(chosen, serialize, "it does not work between a node's two actor systems");
+        foreach (var (path, needed) in ShutdownSwitches)
+        {
+            if (chosen.GetBoolean(path, needed) != needed)
+                throw AkkaValues.Wrong(chosen, path, "a downed node could not rejoin with that");
+        }
         const string strategy = $"{Resolver}.active-strategy", quorum = $"{Resolver}.static-quorum.quorum-size";
         if (chosen.GetString(strategy, null) == "static-quorum" && chosen.GetInt(quorum, 0) < 1)
             throw AkkaValues.Wrong(chosen, strategy, $"static-quorum needs {quorum} of at least 1");

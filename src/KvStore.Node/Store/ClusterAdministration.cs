@@ -58,7 +58,7 @@ internal sealed class ClusterAdministration(
     public string? Join(string address)
     {
         if (current().IsTerminated)
-            return "this node has left its cluster; start it again to join one";
+            return "this node's membership has just ended; unless it was told to leave, try again in a moment";
         if (current().SelfMember.Status != MemberStatus.Removed)
             return $"this node is a member already ({Name(current().SelfMember.Status)}), and a node joins once; one that is to wait for JOIN starts without seeds and with kv.cluster.start-alone = false";
         var self = current().SelfAddress;

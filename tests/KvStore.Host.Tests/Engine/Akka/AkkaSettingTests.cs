@@ -80,6 +80,8 @@ public sealed class AkkaSettingTests
     [InlineData("akka.cluster.app-version=1.x.y")]
     [InlineData("akka.cluster.gossip-interval=null")]
     [InlineData("akka.actor.serialize-messages=on")]
+    [InlineData("akka.cluster.run-coordinated-shutdown-when-down=off")]
+    [InlineData("akka.coordinated-shutdown.exit-clr=on")]
     [InlineData("akka.cluster.gossip-interval=0")]
     [InlineData($"{Resolver}.stable-after=0s")]
     [InlineData($"{Resolver}.active-strategy=static-quorum")]
