@@ -113,6 +113,8 @@ internal sealed class PeerAssociation(
 
     private void Deliver(ReadOnlySpan<byte> bytes, IHandleEventListener listener)
     {
+        if (context.IsUntrustedMode)
+            PduSequence.RequireInRange(bytes);
         var pdu = ByteString.CopyFrom(bytes);
         var isFirst = !Answered.IsCompleted;
         if (isFirst && isInbound)

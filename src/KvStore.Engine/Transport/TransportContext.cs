@@ -31,6 +31,7 @@ internal sealed class TransportContext
             config.HasPath($"{Section}.maximum-message-size") ? Settings.MaxMessageBytes : Settings.MaxFrameBytes;
         MaxQueuedBytes = Math.Max(LeastQueueBytes, 2L * MaxMessageBytes);
         FrameBuffers = new ReassemblyBudget(Math.Max(Settings.MaxFrameBufferBytes, 2L * MaxMessageBytes));
+        IsUntrustedMode = config.GetBoolean("akka.remote.untrusted-mode");
         Counters.Budgets = [FrameBuffers];
         Settings.Tls?.RenewalFailed = error =>
             log.Warning("the renewed certificate can't be used, so the previous one stays: {0}", error.Message);
@@ -39,6 +40,8 @@ internal sealed class TransportContext
     public TransportSettings Settings { get; }
 
     public int MaxMessageBytes { get; }
+
+    public bool IsUntrustedMode { get; }
 
     /// <summary>The most that may wait for one connection.</summary>
     public long MaxQueuedBytes { get; }

@@ -14,6 +14,9 @@ public sealed class AkkaSettingTests
     private const string Tcp = "akka.remote.dot-netty.tcp";
     private const string Resolver = "akka.cluster.split-brain-resolver";
 
+    // Off is refused.
+    private const string TerminateSystem = "akka.coordinated-shutdown.terminate-actor-system";
+
     // The one default of either engine that a node can't run with.
     private static readonly HoconObject ClusterProvider = HoconDocument.Parse("akka.actor.provider = cluster");
 
@@ -27,7 +30,7 @@ public sealed class AkkaSettingTests
     public static TheoryData<string> Embedded => [.. EmbeddedDefaults.Keys];
 
     public static TheoryData<string> Typed =>
-        [.. EmbeddedDefaults.Keys.Where(static path => Other(path) is not null)];
+        [.. EmbeddedDefaults.Keys.Where(static path => path != TerminateSystem && Other(path) is not null)];
 
     public static TheoryData<Type, string> References => new()
     {
