@@ -9,6 +9,8 @@ internal sealed record SeedPlan(IReadOnlyList<Address> Seeds, TimeSpan Timeout)
 {
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(250);
 
+    private static readonly TimeSpan DefaultFoundingWait = TimeSpan.FromSeconds(5);
+
     // Akka.NET has no value for "never".
     private static readonly TimeSpan Never = TimeSpan.FromDays(3650);
 
@@ -22,7 +24,9 @@ internal sealed record SeedPlan(IReadOnlyList<Address> Seeds, TimeSpan Timeout)
     {
         var seeds = Configured(config);
         var isFirst = seeds.Count > 0 && seeds[0] == self;
-        return new SeedPlan(seeds, isFirst ? config.GetTimeSpan("akka.cluster.seed-node-timeout") : AskEvery);
+        // The node's configuration does not include Akka's defaults, and without them the wait would be zero.
+        var wait = config.GetTimeSpan("akka.cluster.seed-node-timeout", DefaultFoundingWait);
+        return new SeedPlan(seeds, isFirst ? wait : AskEvery);
     }
 
     /// <summary>

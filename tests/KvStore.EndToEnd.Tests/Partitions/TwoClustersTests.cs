@@ -13,6 +13,19 @@ public sealed class TwoClustersTests
     [Trait("Category", "Gate")]
     public Task They_become_one_when_an_operator_says_heal() => RunAsync(isTold: true);
 
+    [NetworkFact]
+    [Trait("Category", "Gate")]
+    public async Task A_first_seed_that_reaches_the_others_joins_them_and_founds_nothing()
+    {
+        await using var cluster = new RoutedCluster();
+        await cluster.StartAsync(stableAfter: "10m");
+
+        var restarted = await cluster.RestartAsync(cluster.Nodes[0]);
+
+        // It takes writes by now, so it is in a cluster.
+        (await restarted.AskAsync("CLUSTER INFO")).ShouldContain("cluster_known_nodes:3");
+    }
+
     private static async Task RunAsync(bool isTold)
     {
         await using var cluster = new RoutedCluster();

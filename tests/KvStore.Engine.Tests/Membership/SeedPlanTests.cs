@@ -30,6 +30,13 @@ public sealed class SeedPlanTests
         SeedPlan.AtStart(Settings("1,2,3", startsAlone: true), Node(self)).Timeout
             .ShouldBe(TimeSpan.FromMilliseconds(timeoutMs));
 
+    [Fact]
+    public void Without_a_setting_the_first_seed_waits_for_the_others_before_it_founds_a_cluster()
+    {
+        var config = ConfigurationFactory.ParseString($"akka.cluster.seed-nodes = [\"{Node(1)}\", \"{Node(2)}\"]");
+        SeedPlan.AtStart(config, Node(1)).Timeout.ShouldBe(TimeSpan.FromSeconds(5));
+    }
+
     private static Config Settings(string seeds, bool startsAlone) =>
         ConfigurationFactory.ParseString($"kv.cluster.start-alone = {(startsAlone ? "on" : "off")}")
             .WithFallback(new SeedPlan(Nodes(seeds), TimeSpan.FromSeconds(5)).ToConfig());
