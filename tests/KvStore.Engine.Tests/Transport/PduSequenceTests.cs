@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using KvStore.Engine.Transport;
-using KvStore.Engine.Wire;
 
 namespace KvStore.Engine.Tests.Transport;
 
