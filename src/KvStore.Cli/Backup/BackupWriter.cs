@@ -1,4 +1,5 @@
-using System.Buffers.Binary;
+using System.Buffers;
+using KvStore.Core.Backup;
 
 namespace KvStore.Cli.Backup;
 
@@ -10,8 +11,8 @@ internal sealed class BackupWriter : IDisposable
 {
     private readonly string _path;
     private readonly FileStream _file;
-    private uint _checksum;
-    private long _bytes;
+    private readonly ArrayBufferWriter<byte> _encoded = new();
+    private readonly BackupEncoder _encoder;
     private bool _isComplete;
 
     /// <summary>Begins the file in <paramref name="folder"/>, which is created if need be.</summary>
@@ -23,42 +24,31 @@ internal sealed class BackupWriter : IDisposable
             throw Exists();
         Directory.CreateDirectory(folder);
         _file = new FileStream(_path + ".tmp", FileMode.Create, FileAccess.Write, FileShare.None);
-        Span<byte> header = stackalloc byte[BackupFormat.HeaderBytes];
-        BackupFormat.Magic.CopyTo(header);
-        BinaryPrimitives.WriteUInt32LittleEndian(header[8..], BackupFormat.Version);
-        BinaryPrimitives.WriteInt64LittleEndian(header[12..], createdAtMs);
-        _checksum = BackupFormat.HeaderChecksum(header[..20]);
-        BinaryPrimitives.WriteUInt32LittleEndian(header[20..], _checksum);
-        _file.Write(header);
+        _encoder = new BackupEncoder(_encoded, createdAtMs);
     }
 
     /// <summary>Where the backup will be.</summary>
     public string FileName => _path;
 
     /// <summary>How many entries were written.</summary>
-    public long Entries { get; private set; }
+    public long Entries => _encoder.Entries;
 
     /// <summary>How long the file is.</summary>
-    public long Length => _file.Position;
+    public long Length => _encoder.Length;
 
     /// <summary>Writes a block of <paramref name="count"/> records.</summary>
     public void Write(ReadOnlySpan<byte> records, int count)
     {
-        if (count == 0)
-            return;
-        WriteBlock(records.Length, count, records);
-        Entries += count;
-        _bytes += records.Length;
+        _encoder.AddBlock(records, count);
+        Drain();
     }
 
     /// <summary>Ends the file and gives it its name.</summary>
     /// <exception cref="FailedException">There is a backup already, which was not there before.</exception>
     public void Complete()
     {
-        Span<byte> totals = stackalloc byte[BackupFormat.TotalsBytes];
-        BinaryPrimitives.WriteInt64LittleEndian(totals, Entries);
-        BinaryPrimitives.WriteInt64LittleEndian(totals[8..], _bytes);
-        WriteBlock(0, 0, totals);
+        _encoder.Complete();
+        Drain();
         _file.Flush(flushToDisk: true);
         if (File.Exists(_path))
             throw Exists();
@@ -74,15 +64,10 @@ internal sealed class BackupWriter : IDisposable
         _file.Dispose();
     }
 
-    private void WriteBlock(int length, int count, ReadOnlySpan<byte> body)
+    private void Drain()
     {
-        _checksum = BackupFormat.BlockChecksum(_checksum, length, count, body);
-        Span<byte> head = stackalloc byte[BackupFormat.BlockHeadBytes];
-        BinaryPrimitives.WriteInt32LittleEndian(head, length);
-        BinaryPrimitives.WriteUInt32LittleEndian(head[4..], _checksum);
-        BinaryPrimitives.WriteInt32LittleEndian(head[8..], count);
-        _file.Write(head);
-        _file.Write(body);
+        _file.Write(_encoded.WrittenSpan);
+        _encoded.ResetWrittenCount();
     }
 
     private FailedException Exists() => new($"{_path} is there already: choose another folder, or remove it");

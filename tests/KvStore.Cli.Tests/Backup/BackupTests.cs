@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Cli.Backup;
 using KvStore.Core;
+using KvStore.Core.Backup;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using KvStore.Core.Log;
 
-namespace KvStore.Cli.Backup;
+namespace KvStore.Core.Backup;
 
 /// <summary>
 /// The file of a backup. Numbers are little-endian; each checksum, a CRC-32C, takes in the one before it, so that a
@@ -14,13 +14,22 @@ namespace KvStore.Cli.Backup;
 /// </code>
 /// The checksum of a block or of the end is of the previous checksum, the length, the count, and what follows.
 /// </summary>
-internal static class BackupFormat
+public static class BackupFormat
 {
     /// <summary>The name of the file in the folder of a backup.</summary>
     public const string FileName = "kvstore-backup.kvb";
 
-    /// <summary>What this program writes, and the only one that it reads.</summary>
-    public const uint Version = 1;
+    /// <summary>The extension of every backup file.</summary>
+    public const string Extension = ".kvb";
+
+    /// <summary>The format that is written. Its keys are storage keys (<see cref="Storage.StorageKey"/>).</summary>
+    public const uint Version = 2;
+
+    /// <summary>
+    /// The oldest format that is read. It has the same layout, but its keys are either storage keys or plain client
+    /// keys, and the file does not say which. The two differ only for keys that begin with the byte 0xFF.
+    /// </summary>
+    public const uint OldestVersion = 1;
 
     /// <summary>Header, with its checksum.</summary>
     public const int HeaderBytes = 24;
@@ -35,10 +44,10 @@ internal static class BackupFormat
     public static ReadOnlySpan<byte> Magic => "KVBACKUP"u8;
 
     /// <summary>The checksum of the header's bytes before it.</summary>
-    public static uint HeaderChecksum(ReadOnlySpan<byte> header) => Crc32c.End(Crc32c.Add(Crc32c.Start, header));
+    internal static uint HeaderChecksum(ReadOnlySpan<byte> header) => Crc32c.End(Crc32c.Add(Crc32c.Start, header));
 
     /// <summary>The checksum of a block or the end.</summary>
-    public static uint BlockChecksum(uint previous, int length, int count, ReadOnlySpan<byte> body)
+    internal static uint BlockChecksum(uint previous, int length, int count, ReadOnlySpan<byte> body)
     {
         Span<byte> head = stackalloc byte[12];
         BinaryPrimitives.WriteUInt32LittleEndian(head, previous);
