@@ -10,6 +10,7 @@ x-node: &node
     KV__CLUSTER__SECRET_FILE: /run/secrets/cluster
     KV__CLIENTS__PASSWORD_FILE: /run/secrets/clients
     KV__CONSISTENCY__VOTERS: 3
+    KV__CLUSTER__WAIT_FOR_MAJORITY: "on"
   restart: unless-stopped
   # A node takes up to 30 s to leave.
   stop_grace_period: 40s

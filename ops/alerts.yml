@@ -65,6 +65,17 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The memory of {{ $labels.instance }} changes by itself."
+      - alert: KvStoreDataSetAside
+        expr: kvstore_set_aside_backups > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has set data aside that may be missing from the database."
+      - alert: KvStoreTwoDatabases
+        expr: kvstore_other_database_nodes > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster of {{ $labels.instance }} has two databases, and an operator has to choose one."
       - alert: KvStoreInternalErrors
         expr: increase(kvstore_internal_errors_total[15m]) > 0
         labels: {severity: warning}

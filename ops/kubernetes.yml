@@ -91,6 +91,9 @@ spec:
                 secretKeyRef: {name: kvstore, key: clients}
             - name: KV__CONSISTENCY__VOTERS
               value: "3"
+            # A new pod's name may not resolve at once; without this it would serve apart from the others meanwhile.
+            - name: KV__CLUSTER__WAIT_FOR_MAJORITY
+              value: "on"
             # Below the memory that the container has: buffers and the runtime come on top.
             - name: KV__LIMITS__MEMORY
               value: 1g

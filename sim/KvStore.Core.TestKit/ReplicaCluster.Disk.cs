@@ -1,19 +1,38 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.TestKit;
 
 /// <content>The disks of its replicas.</content>
 internal sealed partial class ReplicaCluster
 {
+    private long _latestClockMs;
+
     /// <summary>What a start of a replica would take in: its snapshot and its log.</summary>
     public IReadOnlyList<LogItem> Written(Replica replica) => _disks[replica.Incarnation].Items;
+
+    /// <summary>Whether a replica that must set its contents aside does so in this turn.</summary>
+    public Func<Replica, bool> SetsAside { get; set; } = static _ => true;
+
+    /// <summary>The set-aside backups in a replica's folder, each as the versions of its keys.</summary>
+    public IReadOnlyList<Dictionary<string, VersionStamp>> SetAside(Replica replica) =>
+        _disks[replica.Incarnation].Shelf.Backups;
+
+    private void TendShelf(Replica replica)
+    {
+        _latestClockMs = Math.Max(_latestClockMs, replica.NowMs);
+        if (replica.IsDurable && _disks.TryGetValue(replica.Incarnation, out var disk))
+            disk.Shelf.AfterTurn(replica, () => SetsAside(replica), _latestClockMs);
+    }
 
     /// <summary>What a process has written, how much of it a power cut leaves, and what it has said of that.</summary>
     private sealed class Disk
     {
         public List<LogItem> Items { get; init; } = [];
+
+        public SetAsideShelf Shelf { get; init; } = new();
 
         public int Synced { get; set; }
 

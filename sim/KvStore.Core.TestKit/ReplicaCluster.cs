@@ -84,10 +84,15 @@ internal sealed partial class ReplicaCluster : IDisposable
         var disk = _disks[crashed];
         if (syncedOnly)
             disk.Items.RemoveRange(disk.Synced, disk.Items.Count - disk.Synced);
-        _disks[replica.Incarnation] =
-            new Disk { Items = [.. disk.Items], Synced = disk.Items.Count, Reported = disk.Reported };
+        _disks[replica.Incarnation] = new Disk
+        {
+            Items = [.. disk.Items], Synced = disk.Items.Count, Reported = disk.Reported, Shelf = disk.Shelf,
+        };
+        replica.IsRecovering = true;
         foreach (var item in disk.Items)
             replica.Restore(item);
+        replica.IsRecovering = false;
+        disk.Shelf.OnRecovered(replica);
         Invariant.Holds(
             disk.Reported.All(e => replica.Vector()[e.Key].Number >= e.Value.Number),
             () => $"{crashed:x} has said that it synced {disk.Reported}, and holds {replica.Vector()}");
@@ -207,6 +212,7 @@ internal sealed partial class ReplicaCluster : IDisposable
             }
             _replicas.Add(replica.Incarnation, replica);
         }
+        TendShelf(replica);
         Collect();
     }
 

@@ -17,6 +17,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["replicas"] = new(0, 0, ""),
         ["voters"] = new(0, 3, "[add NODE | remove NODE | replace OLD NEW]"),
         ["forget"] = new(1, 1, "NODE", "--yes"),
+        ["keep"] = new(0, 0, "", "--yes"),
         ["conflicts"] = new(0, 1, "[COUNT]"),
         ["certs"] = new(2, int.MaxValue, "create DIR HOST ... | show FILE ..."),
     };

@@ -47,6 +47,7 @@ internal static class HelpText
           voters [add NODE | remove NODE | replace OLD NEW]
                                            the nodes that commands above level one ask
           forget NODE [--yes]              keep deletions no longer for a replica that does not come back; asks first
+          keep [--yes]                     of two databases in one cluster, keep that of the node at --at; asks first
           conflicts [COUNT]                the last writes that lost to another which did not know of them (10)
 
         Without a node:

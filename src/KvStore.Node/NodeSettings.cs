@@ -112,6 +112,7 @@ public sealed record NodeSettings
             {
                 LeastVoters = Number(config, "kv.consistency.voters", 1, ReplicaRegistry.MaxEntries),
                 TakesVote = config.ReadSwitch("kv.consistency.votes"),
+                WaitsForMajority = config.ReadSwitch("kv.cluster.wait-for-majority"),
                 QuorumTimeoutMs = Milliseconds(config, "kv.consistency.timeout", 1_000),
                 Name = Text(config, "kv.node.name"),
                 MemoryLimitBytes = MemoryLimit(config),

@@ -117,6 +117,16 @@ public sealed class DataCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Keep_needs_a_confirmation_before_it_tells_the_node()
+    {
+        (await RunAsync("keep")).ShouldBe(ExitCode.Usage);
+        _node.Requests.ShouldBeEmpty();
+
+        (await RunAsync("keep --yes")).ShouldBe(ExitCode.Ok);
+        _node.Requests.ShouldBe(["keep"]);
+    }
+
+    [Fact]
     public async Task Forget_with_yes_asks_nobody_and_a_refusal_exits_with_1()
     {
         (await RunAsync("forget node-2 --yes")).ShouldBe(ExitCode.Ok);

@@ -110,6 +110,8 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
 
     public string? Forget(string name) => Ask("forget " + name);
 
+    public string? Keep() => Ask("keep");
+
     public string? ChangeVoters(string? added, string? removed) => Ask($"voters +{added} -{removed}");
 
     public void Import(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs) =>

@@ -24,7 +24,7 @@ public sealed class VersionSpecs : StoreSpec
 /// <summary>Understands what nodes of the version before do.</summary>
 public sealed class OlderPeerSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    private const byte Version = PeerCodec.Version - 1;
+    private const byte Version = PeerCodec.OldestVersion;
 
     public override int Identifier => 6100;
 

@@ -59,6 +59,16 @@ internal sealed partial class ChaosRun
         _excluded.Clear();
     }
 
+    /// <summary>An operator chooses between established databases until one is left.</summary>
+    private void ChooseDatabase()
+    {
+        for (var i = 0; i < _wanted && Any(static r => r is { Ready: true, Rival: not null }) is { } kept; i++)
+        {
+            _cluster.Turn(kept, static r => r.KeepGeneration());
+            _cluster.Run(20_000);
+        }
+    }
+
     private void Snapshot()
     {
         if (_durable && Any(static r => r.IsComplete && !r.HasUnwritten) is { } replica)

@@ -66,6 +66,7 @@ internal sealed partial class ChaosRun : IDisposable
             Durable = _durable,
         });
         _cluster.Published = Note;
+        _cluster.SetsAside = _ => _random.Next(8) == 0;
         _cluster.Syncs = _ => _random.Next(4) == 0;
         _cluster.Lags = _ => _random.Next(4) > 0;
         _cluster.Loses = (from, to, _) => from != to && (_cut.Contains((from, to)) || _random.NextDouble() < _loss);
@@ -151,6 +152,7 @@ internal sealed partial class ChaosRun : IDisposable
         _cluster.Loses = static (_, _, _) => false;
         _cluster.Syncs = static _ => true;
         _cluster.Lags = static _ => false;
+        _cluster.SetsAside = static _ => true;
         _cluster.AheadMs.Clear();
         foreach (var replica in _cluster.Replicas.Where(_cluster.IsSnapshotting))
             Snapshot(replica, chunks: int.MaxValue);
@@ -168,6 +170,7 @@ internal sealed partial class ChaosRun : IDisposable
             _cluster.Turn(replica, r => r.MemberUp(r.Member));
         }
         _cluster.Run(20_000);
+        ChooseDatabase();
         CheckReady();
         // A durable store that was lost and came back empty is one that no replica hears from any more, under a
         // name that lives.

@@ -59,6 +59,11 @@ internal static class AdministrationTable
             Summary = "Keep deletions no longer for a replica that does not come back",
             Since = "0.1.0",
         },
+        new(Group, "kvdata|keep", 2, ForOperators, NoKey, KvDataCommands.Keep)
+        {
+            Summary = "Of two databases in one cluster, keep this node's and have the other set aside",
+            Since = "0.1.0",
+        },
         new(Group, "kvdata|voters", -2, ForOperators, NoKey, KvDataCommands.Voters)
         {
             Syntax = "[ADD name] [REMOVE name]",

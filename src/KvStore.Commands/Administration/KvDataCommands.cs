@@ -80,6 +80,8 @@ internal static class KvDataCommands
 
     public static void Forget(ref CommandContext context) => context.Reply.Answer(context.Data.Forget(context.Text(2)));
 
+    public static void Keep(ref CommandContext context) => context.Reply.Answer(context.Data.Keep());
+
     public static void Voters(ref CommandContext context)
     {
         if (context.Count == 2)

@@ -44,6 +44,9 @@ public interface IDataAdministration
     /// <summary>Stops keeping deletions for a replica that does not come back.</summary>
     string? Forget(string name);
 
+    /// <inheritdoc cref="Core.Replication.Replica.KeepGeneration"/>
+    string? Keep();
+
     /// <inheritdoc cref="Core.Replication.Replica.ChangeVoters"/>
     string? ChangeVoters(string? added, string? removed);
 }

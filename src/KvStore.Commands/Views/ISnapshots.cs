@@ -41,6 +41,12 @@ public sealed record PersistenceInfo
 
     /// <summary>Snapshots that failed since the start.</summary>
     public long FailedSnapshots { get; init; }
+
+    /// <summary>The paths of the backups in which the node has set discarded data aside.</summary>
+    public IReadOnlyList<string> SetAsideBackups { get; init; } = [];
+
+    /// <summary>Why such a backup can't be written at the moment; null if none is failing.</summary>
+    public string? SetAsideFailure { get; init; }
 }
 
 /// <summary>

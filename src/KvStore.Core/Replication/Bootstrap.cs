@@ -29,18 +29,28 @@ internal sealed class Bootstrap(
     SyncReceiver receiver,
     Registrar registrar)
 {
+    private readonly StartQuorum _quorum = new(context, lifecycle, registrations, peers);
     private Peer? _leader;
     private VersionVector _target = VersionVector.Empty;
     private long _readsFromMs;
+
+    /// <inheritdoc cref="Replica.AwaitedMajority"/>
+    public string? AwaitedMajority { get; private set; }
 
     /// <summary>Goes on towards the first answer, as far as what the peers have said allows.</summary>
     public void Load()
     {
         registrar.HeedForgotten();
-        if (!peers.IsSelfUp || lifecycle.IsRecovering || receiver.SyncSession is not null)
+        AwaitedMajority = null;
+        if (!peers.IsSelfUp
+            || lifecycle.IsRecovering
+            || lifecycle.HasUnsavedContents
+            || receiver.SyncSession is not null)
             return;
         if (ChooseDonor() is { } donor)
             LoadFrom(donor);
+        else if (_quorum.FindObstacle(contents.Keyspace.Count) is { } obstacle)
+            AwaitMajority(obstacle);
         else if (peers.Members.All(m => HasNothingToGive(m.Key, m.Value))
             && IsFirstToServe()
             && (clock.MayStampOrExtend() || MayServeReads()))
@@ -87,6 +97,14 @@ internal sealed class Bootstrap(
             CatchUp(donor);
         else
             receiver.Start(donor, SyncSessionReason.Loading);
+    }
+
+    private void AwaitMajority(string obstacle)
+    {
+        AwaitedMajority = obstacle;
+        // The rest of a split cluster recognises this node by its registration.
+        if (lifecycle.IsComplete)
+            registrar.EnsureRegistered();
     }
 
     private void BeginAlone()

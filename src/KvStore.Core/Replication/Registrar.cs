@@ -27,6 +27,7 @@ internal sealed class Registrar(
     // Not before: one that has just given up takes in first what others have to say of that, and identities do not
     // follow each other in a storm.
     private long _registersAtMs;
+    private ulong _leftGeneration;
 
     /// <summary>Why this replica gave up what it had the last time, for the log; null where it never has.</summary>
     public string? RebuildReason { get; private set; }
@@ -149,24 +150,17 @@ internal sealed class Registrar(
         if (HasTakenPart)
             rebuild.BecomeAnother();
         registrations.ForgetReports();
-        Set(ReplicaRegistry.Begin(context.Identity.Incarnation.Value));
+        Set(ReplicaRegistry.Begin(context.Identity.Incarnation.Value, Math.Max(context.NowMs, 1)));
     }
 
-    /// <summary>A peer of another generation reports: one of the two gives way.</summary>
-    public void OnDivergentHistory(Peer peer)
+    /// <summary>Leaves this generation in order to load another.</summary>
+    /// <param name="why">The reason, for the log.</param>
+    public void LeaveGeneration(string why)
     {
-        if (!peer.Ready || lifecycle.IsRecovering)
-            return;
-        var generation = registrations.Registry.Generation;
-        var entries = peers.All.Where(p => p.Ready && p.Generation == generation).Select(static p => p.Entries);
-        // One that has not loaded adds nothing to its generation.
-        if (lifecycle.IsComplete)
-            entries = entries.Append(status.Entries);
-        if (!DivergentHistory.GivesWay((entries, generation), (peer.Entries, peer.Generation)))
-            return;
+        _leftGeneration = registrations.Registry.Generation;
         // A keyspace that is complete, and empty, would else pass for a complete one of the other generation.
         if (HasTakenPart || lifecycle.IsComplete)
-            BeginRebuild($"it and '{peer.Name}' did not grow from one cluster, and that one has more");
+            BeginRebuild(why);
         registrations.ForgetReports();
         Set(ReplicaRegistry.Empty);
     }
@@ -202,8 +196,11 @@ internal sealed class Registrar(
                 theirs.Replica, new RegistryUpdate(context.Identity.Incarnation, registrations.Registry));
     }
 
+    // It returns to the generation that it left only if no other is served: else it would load and leave in a loop.
     private bool IsTakenIn(RegistryUpdate update) =>
-        peers.Find(update.Replica) is { Ready: true } peer && peer.Generation == update.Registry.Generation;
+        peers.Find(update.Replica) is { Ready: true } peer
+            && peer.Generation == update.Registry.Generation
+            && (peer.Generation != _leftGeneration || peers.Serving().All(p => p.Generation == _leftGeneration));
 
     /// <summary>A registration is stamped, and what is stamped stays below the reservation that is on disk.</summary>
     private bool MayRegister()

@@ -137,6 +137,13 @@ public sealed partial class Replica
     /// <returns>Null when it is done, otherwise why not.</returns>
     public string? Forget(string name) => _registrar.Forget(name);
 
+    /// <summary>Keeps this replica's database, and has the nodes of the <see cref="Rival"/> discard theirs.</summary>
+    /// <returns>Null when it is done, otherwise why not.</returns>
+    public string? KeepGeneration() => _generations.Keep();
+
+    /// <summary>The backup that <see cref="MustSetAside"/> asked for is on stable storage.</summary>
+    public void CompleteSetAside() => _lifecycle.HasUnsavedContents = false;
+
     /// <summary>
     /// Has a replica vote at the levels above one, or another no longer, or both in one step. All that vote, or have
     /// voted, have to be there.

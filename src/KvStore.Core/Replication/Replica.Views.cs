@@ -223,6 +223,18 @@ public sealed partial class Replica
     public string? RebuildReason => _registrar.RebuildReason;
 
     /// <summary>
+    /// True while the owner must save the keyspace (<see cref="Scan"/>) in a synced backup, and then call
+    /// <see cref="CompleteSetAside"/>. Meanwhile the keyspace does not change, and the replica does not load.
+    /// </summary>
+    public bool MustSetAside => _lifecycle.HasUnsavedContents;
+
+    /// <summary>A second established database in this cluster; null if there is none.</summary>
+    public RivalDatabase? Rival => _generations.Rival;
+
+    /// <summary>Why <c>kv.cluster.wait-for-majority</c> keeps this replica from serving; null if it does not.</summary>
+    public string? AwaitedMajority => Ready ? null : _bootstrap.AwaitedMajority;
+
+    /// <summary>
     /// True when the keyspace was given up since the snapshot began, or all up to a new flush version was dropped:
     /// chunks from now on lack what its claims are about, and the log that says why may not be synced when the snapshot
     /// is. It must not be published, unless the last chunk was taken before.
@@ -240,7 +252,7 @@ public sealed partial class Replica
             if (value)
                 _lifecycle.BeginRecovery();
             else
-                _lifecycle.EndRecovery();
+                _rebuild.EndRecovery();
         }
     }
 

@@ -44,6 +44,7 @@ public sealed partial class Replica : IDisposable
     private readonly StatusBoard _status;
     private readonly ReplicaDirectory _directory;
     private readonly Registrar _registrar;
+    private readonly Generations _generations;
     private readonly StatusIntake _statuses;
     private readonly Bootstrap _bootstrap;
     private readonly Quorum _quorum;
@@ -105,9 +106,10 @@ public sealed partial class Replica : IDisposable
         _registrar = new(
             _context, _lifecycle, _clock, _registrations, _peers, _directory, _status, _receiver,
             _rebuild, new(_context, _registrations, _peers));
+        _generations = new(_context, _lifecycle, _registrations, _users, _peers, _origins, _rebuild, _registrar);
         _statuses = new(
-            _context, _lifecycle, _registrations, _registrar, _users, _peers, _guard, _origins, _stream, _closer,
-            _collector);
+            _context, _lifecycle, _registrations, _registrar, _generations, _users, _peers, _guard, _origins, _stream,
+            _closer, _collector);
         _bootstrap = new(
             _context, _lifecycle, _log, _clock, _registrations, _peers, _watermark, _contents,
             _origins, _backfills, _guard, _status, _receiver, _registrar);
@@ -183,6 +185,9 @@ public sealed partial class Replica : IDisposable
                 break;
             case RegistryUpdate update:
                 OnRegistryUpdate(update);
+                break;
+            case GenerationClaim claim:
+                _generations.OnClaim(claim);
                 break;
             case UsersUpdate update:
                 _users.OnUpdate(update);

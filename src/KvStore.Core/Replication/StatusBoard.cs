@@ -18,14 +18,6 @@ internal sealed class StatusBoard(
     Origins origins,
     OriginCloser closer)
 {
-    private long _entriesTold;
-
-    /// <summary>
-    /// What this replica weighs against another generation: no fewer entries than peers were told, or both could give
-    /// way, and no fewer than it has, since its last status may be from before it had read its log.
-    /// </summary>
-    public long Entries => Math.Max(_entriesTold, contents.Keyspace.Count);
-
     /// <summary>Where clients reach this node; empty where they do not.</summary>
     public string Gateway { get; set; } = "";
 
@@ -54,10 +46,10 @@ internal sealed class StatusBoard(
 
     private ReplicaStatus Current()
     {
-        _entriesTold = contents.Keyspace.Count;
+        var entries = contents.Keyspace.Count;
         var identity = context.Identity;
         return new(
-            identity.Incarnation, identity.Member, identity.Name, lifecycle.IsServing, _entriesTold, origins.Vector())
+            identity.Incarnation, identity.Member, identity.Name, lifecycle.IsServing, entries, origins.Vector())
         {
             Complete = lifecycle.IsComplete || lifecycle.IsRecovering,
             ReplicaId = identity.ReplicaId,

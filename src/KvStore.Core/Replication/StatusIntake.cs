@@ -13,6 +13,7 @@ internal sealed class StatusIntake(
     Lifecycle lifecycle,
     Registrations registrations,
     Registrar registrar,
+    Generations generations,
     ReplicatedUsers users,
     Peers peers,
     ClockGuard guard,
@@ -38,7 +39,7 @@ internal sealed class StatusIntake(
         peer.HeardMs = context.ElapsedMs;
         if (peers.HasDivergentHistory(peer))
         {
-            registrar.OnDivergentHistory(peer);
+            generations.OnStatus(peer);
             return false;
         }
         // A status comes twice a second, and a published copy may come right behind it: that one says nothing about

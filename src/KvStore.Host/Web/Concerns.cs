@@ -25,6 +25,15 @@ internal static class Concerns
                 + "run kv verify, and report it";
         if (replication.DigestMismatches > 0)
             yield return "memory has changed by itself: check this machine's memory";
+        if (status.Rival is { } rival)
+            yield return $"{string.Join(", ", rival.Nodes)} in this cluster serve a separately founded database: "
+                + "run kv keep at a node of the one to keep";
+        if (status.Log.SetAsideFailure is { } error)
+            yield return $"this node can't set its data aside, and does not load until it can: {error}";
+        foreach (var path in status.Log.SetAsideBackups)
+            yield return $"data was set aside: merge it back with kv restore --newer {path}, then delete that file";
+        if (status.AwaitedMajority is { } awaited)
+            yield return $"this node does not serve yet: {awaited}";
         if (status.ClustersOutside > 0)
             yield return "a split has left another cluster: kv cluster heal makes one of them";
         foreach (var member in status.Members.Where(static m => m.State == "unreachable"))

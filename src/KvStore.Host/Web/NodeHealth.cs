@@ -33,8 +33,13 @@ internal static class NodeHealth
             reasons.Add(status.Membership == "removed"
                 ? "the node is in no cluster"
                 : $"the node is {status.Membership} in its cluster, and not up");
-        if (status.IsLoading)
+        if (status.AwaitedMajority is { } awaited)
+            reasons.Add("the node has not found its cluster: " + awaited);
+        else if (status.IsLoading)
             reasons.Add("the node is loading: its contents are not complete");
+        // A load balancer must not spread clients over two databases.
+        if (status.Rival is { IsPreferred: true } rival)
+            reasons.Add($"another database is served in this cluster, by {string.Join(", ", rival.Nodes)}");
         if (status.WriteRefusal is { } refusal)
             reasons.Add("writes are refused: " + WithoutCode(refusal));
         return reasons;

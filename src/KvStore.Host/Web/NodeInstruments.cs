@@ -103,6 +103,7 @@ internal sealed class NodeInstruments : IDisposable
             "What these syncs took.");
         Counter("snapshots", "Snapshots that were published.", static s => s.Log.Snapshots);
         Counter("snapshot.failures", "Snapshots that failed.", static s => s.Log.FailedSnapshots);
+        Gauge("set.aside.backups", "Backups of discarded data in the folder.", static s => s.Log.SetAsideBackups.Count);
     }
 
     private void OfReplication()
@@ -131,6 +132,7 @@ internal sealed class NodeInstruments : IDisposable
                 Labelled(s.Members.Count(m => m.State == state), "state", state)));
         Counter("members.downed", "Members that were judged dead and removed.", static s => s.MembersDowned);
         Gauge("clusters.outside", "Other clusters that a split has left.", static s => s.ClustersOutside);
+        Gauge("other.database.nodes", "Members that serve another database.", static s => s.Rival?.Nodes.Count ?? 0);
     }
 
     private void Counter(string name, string description, Func<NodeStatus, long> read, string? unit = null) =>

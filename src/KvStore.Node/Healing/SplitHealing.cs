@@ -166,13 +166,23 @@ internal sealed class SplitHealing(
         var theirs = sighting.Picture;
         var mine = Picture();
         var isRecognised = Registered(theirs).Count > 0;
-        if (mine.Members.Count > 0)
+        if (MayMoveAtOnce(mine, theirs, isRecognised))
+            Send(mine, theirs);
+        else if (mine.Members.Count > 0)
             _watch.OnPicture(mine, theirs, isRecognised, nowMs);
         else if (theirs.Members.Count > 0 && isRecognised)
             line.JoinInstead(AddressesOf(theirs.Members.Select(static m => m.Address)));
         if (!sighting.IsAnswer)
             Tell(from, new Sighting(mine with { Sees = _watch.Seen }, IsAnswer: true));
     }
+
+    // Nodes that wait for a majority serve nobody, so they need no proof that their side is the smaller one.
+    private bool MayMoveAtOnce(ClusterPicture mine, ClusterPicture theirs, bool isRecognised) =>
+        replica.AwaitedMajority is not null
+            && mine.Members.Count > 0
+            && theirs.Replicas.Count > mine.Replicas.Count
+            && !theirs.Members.Any(mine.Members.Contains)
+            && (isRecognised || replica.Registry.Generation == 0);
 
     private void OnMove(Move move, Address from)
     {
@@ -193,7 +203,9 @@ internal sealed class SplitHealing(
     // forgotten these.
     private void Probe(ClusterPicture mine)
     {
-        if (mine.Members.Count == 0 || replica.Replicas.All(static r => r.State == ReplicaState.Live))
+        var isNobodyMissing =
+            replica.AwaitedMajority is null && replica.Replicas.All(static r => r.State == ReplicaState.Live);
+        if (mine.Members.Count == 0 || isNobodyMissing)
             return;
         Address[] targets = [.. line.RemovedAddresses
             .Concat(seeds)

@@ -1,5 +1,6 @@
 using KvStore.Commands.Statistics;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Membership;
 
 namespace KvStore.Node.Observation;
 
@@ -59,6 +60,12 @@ public sealed record NodeStatus
 
     /// <summary>Other clusters that answer where members of this one were: a split that is not healed.</summary>
     public required int ClustersOutside { get; init; }
+
+    /// <summary>A second established database in this cluster; null if there is none.</summary>
+    public RivalDatabase? Rival { get; init; }
+
+    /// <summary>Why <c>kv.cluster.wait-for-majority</c> keeps the node from serving; null if it does not.</summary>
+    public string? AwaitedMajority { get; init; }
 }
 
 /// <summary>The connections of clients.</summary>

@@ -32,6 +32,8 @@ internal sealed class DataAdministration(
 
     public string? Forget(string name) => replica.Forget(name);
 
+    public string? Keep() => replica.KeepGeneration();
+
     public string? ChangeVoters(string? added, string? removed) => replica.ChangeVoters(added, removed);
 
     private DataNode View(ClusterMemberInfo member)

@@ -114,6 +114,8 @@ internal sealed class NodeInfo(
                 break;
             case "cluster":
                 cluster.AppendInfo(info);
+                info.Field("other_database_nodes", string.Join(',', replica.Rival?.Nodes ?? []));
+                info.Field("waiting_for_majority", replica.AwaitedMajority is null ? 0 : 1);
                 RemotingInfo.Append(runtime.Statistics, info);
                 break;
         }

@@ -45,6 +45,8 @@ internal sealed class StatusReporter(
             Members = Members(),
             MembersDowned = events.Downed,
             ClustersOutside = healing.ClustersOutside,
+            Rival = replica.Rival,
+            AwaitedMajority = replica.AwaitedMajority,
         };
 
     private ClientFigures Clients()

@@ -196,6 +196,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
                 _replica.Gateway = _endpoints.Gateway?.ToString() ?? "";
                 _replica.Tick();
                 _replica.Flush();
+                _log.Tick();
                 _departure.Observe();
                 _operatorLog.Observe();
                 _operatorLog.Blocked(_log.Refusal);

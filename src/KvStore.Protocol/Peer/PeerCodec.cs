@@ -15,7 +15,7 @@ public static class PeerCodec
     /// nodes of neighbouring versions understand each other in all that both know; a newer kind is refused, message by
     /// message, and replication needs none of them. So a kind never changes: one that must gets a new letter.
     /// </summary>
-    public const byte Version = 6;
+    public const byte Version = 7;
 
     /// <summary>The oldest version that is understood.</summary>
     public const byte OldestVersion = 5;

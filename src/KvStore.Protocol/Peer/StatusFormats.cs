@@ -20,6 +20,10 @@ internal static class StatusFormats
             Write,
             static (ref from) => new(from.Incarnation(), UserRegistry.Decode(from.Rest())),
             static m => sizeof(ulong) + m.Registry.Bytes.Length),
+        new ByteFormat<PeerMessage, GenerationClaim>((byte)'g', Write, ReadClaim, static _ => FixedBytes)
+        {
+            Since = 7,
+        },
     ];
 
     private static int SizeOf(ReplicaStatus status) =>
@@ -103,6 +107,22 @@ internal static class StatusFormats
         }
         return message;
     }
+
+    private static void Write(ByteWriter to, GenerationClaim claim)
+    {
+        var standing = claim.Standing;
+        to.Incarnation(claim.Replica);
+        to.UInt64(standing.Generation);
+        to.Int64(standing.FoundedMs);
+        to.Int32(standing.Nodes);
+        to.Int32(standing.Voters);
+        to.Flag(standing.IsWritten);
+        to.UInt64(standing.Replaces);
+    }
+
+    private static GenerationClaim ReadClaim(ref ByteReader from) => new(
+        from.Incarnation(),
+        new GenerationStanding(from.UInt64(), from.Number(), from.Int32(), from.Int32(), from.Flag(), from.UInt64()));
 
     private static void Write(ByteWriter to, UsersUpdate message)
     {

@@ -88,7 +88,7 @@ public sealed class RebuildTests
     }
 
     [Fact]
-    public void Of_two_that_began_apart_the_one_with_more_stays_and_the_other_joins_it()
+    public void Of_two_that_began_apart_the_one_that_is_kept_stays_and_the_other_joins_it()
     {
         using var cluster = new ReplicaCluster(0, new ReplicaSettings { BacklogBytes = 0 });
         cluster.Loses = static (from, to, m) => from != to && m is Mutations;
@@ -106,6 +106,8 @@ public sealed class RebuildTests
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Introduce(large, small);
+        cluster.Run(2_000);
+        cluster.Turn(large, static r => r.KeepGeneration().ShouldBeNull());
         cluster.Run(10_000);
         (large.Counters.Rebuilds, small.Counters.Rebuilds).ShouldBe((0, 1));
         cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Count == 5);

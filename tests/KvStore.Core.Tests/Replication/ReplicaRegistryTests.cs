@@ -8,6 +8,22 @@ namespace KvStore.Core.Tests.Replication;
 public sealed class ReplicaRegistryTests
 {
     [Fact]
+    public void The_founding_time_is_stored_in_version_4_and_a_registry_without_one_keeps_its_bytes()
+    {
+        const string entry = "0A00000000000000" + "0100000000000000" + "0500000000000000" + "0000000000000000" + "05";
+        var version2 = Convert.FromHexString("02" + "0700000000000000" + "0100" + entry + "026E31");
+        var version4 =
+            Convert.FromHexString("04" + "0700000000000000" + "E803000000000000" + "0100" + entry + "0100" + "026E31");
+
+        var (released, current) = (ReplicaRegistry.Decode(version2), ReplicaRegistry.Decode(version4));
+
+        (released.FoundedMs, current.FoundedMs).ShouldBe((0, 1_000));
+        current.Entries.ShouldBe(released.Entries);
+        released.Bytes.ToArray().ShouldBe(version2);
+        ReplicaRegistry.Empty.Merge(current).Bytes.ToArray().ShouldBe(version4);
+    }
+
+    [Fact]
     public void Changes_merge_to_the_same_in_any_order_and_grouping()
     {
         // A store keeps its name; a folder that is given another is told to everybody all the same, by the next change.

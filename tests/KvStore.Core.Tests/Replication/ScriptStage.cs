@@ -112,6 +112,9 @@ internal sealed partial class ScriptStage : IDisposable
             case ["user", var name, .. var rules]:
                 replica.PutUser(name, string.Join(' ', rules)).ShouldBeNull();
                 break;
+            case ["keep"]:
+                output.Append($"{replica.KeepGeneration() ?? "kept"}\n");
+                break;
             case ["repair"]:
                 replica.Repair();
                 break;

@@ -14,7 +14,7 @@ internal sealed class RoutedCluster : IAsyncDisposable
 
     public IReadOnlyList<RoutedNode> Nodes => _nodes;
 
-    public async Task StartAsync(string stableAfter)
+    public async Task StartAsync(string stableAfter, params string[] more)
     {
         var hosts = Enumerable.Range(1, Size).ToList();
         foreach (var host in hosts)
@@ -26,6 +26,7 @@ internal sealed class RoutedCluster : IAsyncDisposable
                 "--set", $"akka.remote.dot-netty.tcp.hostname=\"{RoutedNetwork.AddressOf(host)}\"",
                 "--set", "kv.protected-mode=off",
                 "--set", $"akka.cluster.split-brain-resolver.stable-after={stableAfter}",
+                .. more,
             ]));
         }
         foreach (var node in _nodes)
@@ -36,10 +37,18 @@ internal sealed class RoutedCluster : IAsyncDisposable
     /// <summary>Kills a node, and starts it again on its folder.</summary>
     public async Task<RoutedNode> RestartAsync(RoutedNode node)
     {
+        var next = await RelaunchAsync(node);
+        await UntilServingAsync(next);
+        return next;
+    }
+
+    /// <summary>The same, without waiting for it to serve.</summary>
+    public async Task<RoutedNode> RelaunchAsync(RoutedNode node)
+    {
         await node.KillAsync();
         var next = _nodes[node.Host - 1] = new RoutedNode(Network, node.Host, node.Arguments);
         await node.DisposeAsync();
-        await UntilServingAsync(next);
+        await next.WaitForLineAsync(static line => line.StartsWith("listening ", StringComparison.Ordinal));
         return next;
     }
 

@@ -26,6 +26,25 @@ public sealed class TwoClustersTests
         (await restarted.AskAsync("CLUSTER INFO")).ShouldContain("cluster_known_nodes:3");
     }
 
+    [NetworkFact]
+    public async Task A_first_seed_that_waits_for_a_majority_serves_no_stale_data_and_finds_its_cluster()
+    {
+        await using var cluster = new RoutedCluster();
+        await cluster.StartAsync("3s", "--set", "kv.consistency.voters=3", "--set", "kv.cluster.wait-for-majority=on");
+        (await cluster.Nodes[0].AskAsync("SET k old")).ShouldBe("OK");
+        await cluster.UntilIdenticalAsync(keys: 1);
+        cluster.Network.Cut(1);
+        var alone = await cluster.RelaunchAsync(cluster.Nodes[0]);
+        (await cluster.Nodes[1].AskAsync("SET k new")).ShouldBe("OK");
+        await alone.UntilInfoAsync("kvstore_members:1", "waiting_for_majority:1");
+        (await alone.AskAsync("GET k")).ShouldStartWith("ERR LOADING");
+
+        cluster.Network.Heal(1);
+
+        await alone.UntilInfoAsync("loading:0");
+        (await alone.AskAsync("GET k")).ShouldBe("new");
+    }
+
     private static async Task RunAsync(bool isTold)
     {
         await using var cluster = new RoutedCluster();

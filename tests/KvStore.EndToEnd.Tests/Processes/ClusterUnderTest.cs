@@ -48,16 +48,17 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     /// <param name="dead">The node.</param>
     /// <param name="emptied">Without its data.</param>
     /// <param name="more">Arguments for this start only.</param>
-    public async Task<NodeUnderTest> RestartAsync(NodeUnderTest dead, bool emptied = false, params string[] more)
+    public Task<NodeUnderTest> RestartAsync(NodeUnderTest dead, bool emptied = false, params string[] more) =>
+        RestartAsync(dead, [.. _nodes.OrderBy(n => n == dead).Select(static n => n.Remoting)], emptied, more);
+
+    /// <summary>The same with the node as its only seed, so that it founds a cluster at once.</summary>
+    public Task<NodeUnderTest> RestartAsFirstSeedAsync(NodeUnderTest dead, bool emptied) =>
+        RestartAsync(dead, [dead.Remoting], emptied, more: []);
+
+    private async Task<NodeUnderTest> RestartAsync(NodeUnderTest dead, string[] seeds, bool emptied, string[] more)
     {
-        var others = _nodes.Where(n => n != dead).Select(static n => n.Remoting);
         var node = await NodeUnderTest.StartAsync(
-            dead.Name,
-            dead.GatewayPort,
-            dead.Remoting,
-            [.. others, dead.Remoting],
-            emptied ? null : dead.DataFolder,
-            [.. _more, .. more]);
+            dead.Name, dead.GatewayPort, dead.Remoting, seeds, emptied ? null : dead.DataFolder, [.. _more, .. more]);
         _nodes[_nodes.IndexOf(dead)] = node;
         await dead.DisposeAsync();
         return node;

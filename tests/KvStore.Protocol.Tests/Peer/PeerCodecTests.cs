@@ -107,7 +107,10 @@ public sealed class PeerCodecTests
 
     private static readonly PeerMessage[] Newer = [new AcknowledgeRequest(new(7))];
 
-    public static TheoryData<PeerMessage> Messages() => new([.. Originals, .. Newer]);
+    private static readonly PeerMessage[] OfVersion7 =
+        [new GenerationClaim(new(7), new GenerationStanding(8, FoundedMs: 9, Nodes: 3, Voters: 5, true, Replaces: 10))];
+
+    public static TheoryData<PeerMessage> Messages() => new([.. Originals, .. Newer, .. OfVersion7]);
 
     /// <summary>
     /// Nodes of neighbouring versions understand each other. Where this fails, a kind of message was changed, and needs
@@ -118,6 +121,7 @@ public sealed class PeerCodecTests
     {
         HashOf(Originals).ShouldBe("DA9BA23DEAC3C83D", "version 5");
         HashOf(Newer).ShouldBe("77A54F86F9B22D60", "version 6");
+        HashOf(OfVersion7).ShouldBe("95BE0C90B8EA3D70", "version 7");
     }
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>

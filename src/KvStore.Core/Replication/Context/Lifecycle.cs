@@ -54,6 +54,11 @@ internal sealed class Lifecycle
         _ => null,
     };
 
+    /// <summary>
+    /// True while discarded contents wait to be set aside. Until they are, nothing may enter or leave the keyspace.
+    /// </summary>
+    public bool HasUnsavedContents { get; set; }
+
     private LifecycleState Behind => State is Recovering recovering ? recovering.Then : State;
 
     public void BeginRecovery()

@@ -69,6 +69,12 @@ public sealed record ReplicaSettings
     public bool TakesVote { get; init; } = true;
 
     /// <summary>
+    /// Whether a replica that finds no serving peer waits for a majority of the voters before it serves or founds a
+    /// database; <c>kv.cluster.wait-for-majority</c>.
+    /// </summary>
+    public bool WaitsForMajority { get; init; }
+
+    /// <summary>
     /// How long a command above level one waits for the voters, in each of its two rounds;
     /// <c>kv.consistency.timeout</c>.
     /// </summary>

@@ -1,19 +1,54 @@
+using KvStore.Core.Replication.Messages;
+
 namespace KvStore.Core.Replication.Membership;
 
+/// <summary>The fate of a generation that meets another.</summary>
+internal enum GenerationVerdict
+{
+    Stays,
+
+    /// <summary>Its replicas set their data aside and load the other generation.</summary>
+    Discarded,
+
+    /// <summary>Both are established, and an operator has to choose.</summary>
+    Undecided,
+}
+
 /// <summary>
-/// Two replicas grew from one exactly where their registries have the same generation, which a replica gives that
-/// begins with nothing to load from. Keyspaces of two generations are never made one: what was deleted in one was never
-/// known to the other. Where both are met, one gives way, replica by replica.
+/// Decides between two generations. Their keyspaces are never merged, because neither knows the other's deletions. The
+/// verdict depends on the two standings alone, so both sides reach the same one.
 /// </summary>
 internal static class DivergentHistory
 {
-    /// <summary>
-    /// Whether the generation of this replica gives way to another: the one whose largest keyspace has fewer entries
-    /// does, then the lesser one. It depends on what the replicas of both say alone, so that all of them come to the
-    /// same end.
-    /// </summary>
-    /// <param name="mine">This generation, and the entries that each of its serving replicas reports.</param>
-    /// <param name="theirs">The other, and the entries that a serving replica of it reports.</param>
-    public static bool GivesWay((IEnumerable<long> Entries, ulong Generation) mine, (long Entries, ulong Generation) theirs) =>
-        (mine.Entries.DefaultIfEmpty(-1).Max(), mine.Generation).CompareTo(theirs) <= 0;
+    public static GenerationVerdict Judge(GenerationStanding mine, GenerationStanding theirs)
+    {
+        var (older, younger) = IsOlder(mine, theirs) ? (mine, theirs) : (theirs, mine);
+        if (FindSurvivor(older, younger) is not { } survivor)
+            return GenerationVerdict.Undecided;
+        return survivor == mine ? GenerationVerdict.Stays : GenerationVerdict.Discarded;
+    }
+
+    public static bool IsOlder(GenerationStanding one, GenerationStanding other) =>
+        (one.FoundedMs, one.Generation).CompareTo((other.FoundedMs, other.Generation)) < 0;
+
+    private static GenerationStanding? FindSurvivor(GenerationStanding older, GenerationStanding younger)
+    {
+        if (older.Replaces == younger.Generation)
+            return older;
+        if (younger.Replaces == older.Generation)
+            return younger;
+        // A generation that was never written has nothing to lose.
+        if (older.IsWritten != younger.IsWritten)
+            return older.IsWritten ? older : younger;
+        var voters = Math.Max(older.Voters, younger.Voters);
+        // With the default of one voter, a node on a new disk would be a majority by itself. The older generation
+        // knows how large the cluster really is.
+        if (!IsMajority(younger.Nodes, Math.Max(voters, older.Nodes)))
+            return older;
+        if (!IsMajority(older.Nodes, voters))
+            return younger;
+        return older.IsWritten ? null : older;
+    }
+
+    private static bool IsMajority(int nodes, int of) => nodes > of / 2;
 }

@@ -63,6 +63,9 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// <summary>The generation of its registry; 0 while it knows none.</summary>
     public ulong Generation { get; private set; }
 
+    /// <summary>Its last claim as a replica of another generation; null if it has made none.</summary>
+    public GenerationStanding? Standing { get; set; }
+
     /// <summary>Its process's start by its own clock; by this the earlier of two is found.</summary>
     public long StartedMs { get; set; }
 

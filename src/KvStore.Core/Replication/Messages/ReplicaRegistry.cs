@@ -48,12 +48,14 @@ public sealed record RegisteredReplica(
 /// that only grows: the same whatever the order in which changes arrive, never shrunk by silence, and what was
 /// forgotten stays so. Immutable. Its bytes:
 /// <code>
-///   version     1   3
+///   version     1   4
 ///   generation  8   little-endian like all below
+///   founded     8   Unix milliseconds
 ///   count       2
 /// entry store 8, incarnation id 8, clock 8, donor 8, flags 1 (1 durable, 2 forgotten, 4 complete), vote changes 2,
 /// name 1 + UTF-8; ordered by store
 /// </code>
+/// Version 3 has no founding time, and is written for a generation that was founded without one.
 /// Version 2 has no vote changes: every replica that has loaded votes, and no other. It is written where that is so,
 /// for peers of before. Version 1, which older folders hold, has neither generation nor donors: all of those count as
 /// one generation, 1, and its entries as complete.
@@ -66,28 +68,30 @@ public sealed class ReplicaRegistry
     /// </summary>
     public const int MaxEntries = 1024;
 
-    private const byte FormatVersion = 3;
+    private const byte FormatVersion = 4;
+    private const byte VersionWithoutFoundingTime = 3;
     private const byte VersionWithoutVotes = 2;
     private const byte VersionWithoutGeneration = 1;
     private const ulong GenerationWithoutDonors = 1;
     private const byte DurableFlag = 1;
     private const byte ForgottenFlag = 2;
     private const byte CompleteFlag = 4;
-    private const int HeadBytes = 11;
+    private const int HeadBytes = 19;
     private const int SmallestEntryBytes = 26;
     private const ulong HashSeed = 0x5851f42d4c957f2d;
 
     /// <summary>Knows no replica.</summary>
-    public static readonly ReplicaRegistry Empty = new(0, []);
+    public static readonly ReplicaRegistry Empty = new(0, 0, []);
 
     private readonly RegisteredReplica[] _entries;
     private readonly Dictionary<ReplicaId, RegisteredReplica> _byReplica;
     private readonly Dictionary<IncarnationId, RegisteredReplica> _byIncarnation = [];
     private readonly byte[] _bytes;
 
-    private ReplicaRegistry(ulong generation, IEnumerable<RegisteredReplica> entries)
+    private ReplicaRegistry(ulong generation, long foundedMs, IEnumerable<RegisteredReplica> entries)
     {
         Generation = generation;
+        FoundedMs = foundedMs;
         _entries = [.. entries.OrderBy(static e => e.ReplicaId)];
         _byReplica = _entries.ToDictionary(static e => e.ReplicaId);
         foreach (var entry in Current)
@@ -101,6 +105,9 @@ public sealed class ReplicaRegistry
     /// these are equal. 0 where none has begun yet.
     /// </summary>
     public ulong Generation { get; }
+
+    /// <summary>When the generation was founded, in Unix milliseconds; 0 if an earlier release founded it.</summary>
+    public long FoundedMs { get; }
 
     /// <summary>Whether every replica but the founder has a donor: false where it grew from version 1.</summary>
     public bool NamesDonors => Generation != GenerationWithoutDonors;
@@ -134,7 +141,7 @@ public sealed class ReplicaRegistry
     public bool IsFull => Current.Count() >= MaxEntries;
 
     /// <summary>A registry in which no replica is registered yet, of a generation that begins.</summary>
-    public static ReplicaRegistry Begin(ulong generation) => new(generation, []);
+    public static ReplicaRegistry Begin(ulong generation, long foundedMs = 0) => new(generation, foundedMs, []);
 
     /// <summary>
     /// Whether the other is of another generation: the two grew apart from the beginning, and are never merged.
@@ -151,11 +158,13 @@ public sealed class ReplicaRegistry
         if (DivergesFrom(other.Generation))
             throw new ArgumentException(
                 $"A registry of generation {other.Generation:x} is none of {Generation:x}.", nameof(other));
-        return other.Hash == Hash ? this : Merge(Math.Max(Generation, other.Generation), other.Entries);
+        return other.Hash == Hash
+            ? this
+            : Merge(Math.Max(Generation, other.Generation), Math.Max(FoundedMs, other.FoundedMs), other.Entries);
     }
 
     /// <summary>With one entry added or changed.</summary>
-    public ReplicaRegistry With(RegisteredReplica entry) => Merge(Generation, [entry]);
+    public ReplicaRegistry With(RegisteredReplica entry) => Merge(Generation, FoundedMs, [entry]);
 
     /// <summary>With a store marked as forgotten; the same where it is unknown.</summary>
     public ReplicaRegistry Forget(ReplicaId replicaId) =>
@@ -165,7 +174,10 @@ public sealed class ReplicaRegistry
     public ReplicaRegistry WithPossibleClocks() =>
         _entries.All(static e => e.Clock < HybridClock.Limit)
             ? this
-            : new(Generation, _entries.Select(static e => e.Clock < HybridClock.Limit ? e : e with { Clock = 0 }));
+            : new(
+                Generation,
+                FoundedMs,
+                _entries.Select(static e => e.Clock < HybridClock.Limit ? e : e with { Clock = 0 }));
 
     /// <summary>Reads the bytes of a registry.</summary>
     /// <exception cref="FormatException">They are none.</exception>
@@ -176,6 +188,7 @@ public sealed class ReplicaRegistry
         if (version is < VersionWithoutGeneration or > FormatVersion)
             throw from.Malformed($"version {version}");
         var generation = version > VersionWithoutGeneration ? from.UInt64() : GenerationWithoutDonors;
+        var foundedMs = version > VersionWithoutFoundingTime ? from.Number() : 0;
         var entries = new RegisteredReplica[from.ShortCount(SmallestEntryBytes)];
         for (var i = 0; i < entries.Length; i++)
         {
@@ -184,7 +197,7 @@ public sealed class ReplicaRegistry
                 throw from.Malformed("entries out of order");
         }
         from.End();
-        return new ReplicaRegistry(generation, entries);
+        return new ReplicaRegistry(generation, foundedMs, entries);
     }
 
     private static RegisteredReplica ReadEntry(ref ByteReader from, byte version)
@@ -199,7 +212,7 @@ public sealed class ReplicaRegistry
         {
             throw from.Malformed("an entry that names no replica");
         }
-        var voteChanges = version == FormatVersion ? from.UInt16() : (flags & CompleteFlag) != 0 ? 1 : 0;
+        var voteChanges = version > VersionWithoutVotes ? from.UInt16() : (flags & CompleteFlag) != 0 ? 1 : 0;
         return new RegisteredReplica(
             replica,
             from.ShortText(),
@@ -211,7 +224,7 @@ public sealed class ReplicaRegistry
             Forgotten: (flags & ForgottenFlag) != 0) { VoteChanges = voteChanges };
     }
 
-    private ReplicaRegistry Merge(ulong generation, IReadOnlyList<RegisteredReplica> others)
+    private ReplicaRegistry Merge(ulong generation, long foundedMs, IReadOnlyList<RegisteredReplica> others)
     {
         var byReplica = new Dictionary<ReplicaId, RegisteredReplica>(_byReplica);
         foreach (var entry in others)
@@ -219,7 +232,7 @@ public sealed class ReplicaRegistry
             byReplica[entry.ReplicaId] =
                 byReplica.TryGetValue(entry.ReplicaId, out var known) ? Later(known, entry) : entry;
         }
-        var merged = new ReplicaRegistry(generation, Bound(byReplica.Values));
+        var merged = new ReplicaRegistry(generation, foundedMs, Bound(byReplica.Values));
         return merged.Hash == Hash ? this : merged;
     }
 
@@ -243,9 +256,11 @@ public sealed class ReplicaRegistry
     private byte[] Encode()
     {
         var to = new ByteWriter(HeadBytes + _entries.Sum(static e => SmallestEntryBytes + 10 + e.Name.Length));
-        var hasVotes = Array.Exists(_entries, static e => e.VoteChanges != (e.Complete ? 1 : 0));
-        to.Byte(hasVotes ? FormatVersion : VersionWithoutVotes);
+        var hasVotes = FoundedMs != 0 || Array.Exists(_entries, static e => e.VoteChanges != (e.Complete ? 1 : 0));
+        to.Byte(FoundedMs != 0 ? FormatVersion : hasVotes ? VersionWithoutFoundingTime : VersionWithoutVotes);
         to.UInt64(Generation);
+        if (FoundedMs != 0)
+            to.Int64(FoundedMs);
         to.UInt16(_entries.Length);
         foreach (var entry in _entries)
         {

@@ -152,6 +152,9 @@ internal sealed partial class MutationStream
     /// <summary>The fence, and what a replica that loads must not take.</summary>
     private bool MayTake(Mutations message)
     {
+        // The first chunk would clear it anyway, and until then the keyspace may hold contents to set aside.
+        if (!lifecycle.IsComplete && lifecycle.Source is null)
+            return false;
         // To a replica that loads, what is older than its donor's watermark comes with a chunk, or was deleted. It is
         // not noted as held: the transfer may end before.
         if (!lifecycle.IsComplete && LoadedClock > 0 && ClockOfFirst(message) <= LoadedClock)

@@ -14,6 +14,10 @@ namespace KvStore.Core.Replication.Streams;
 /// (what was given up stays forgotten), and keeps its keyspace; the keyspace goes when the first chunk of another
 /// replica's has come. Where all have stopped serving, the one with most begins again, with a generation of its own.
 /// </para>
+/// <para>
+/// Between the two steps a durable replica's owner sets the contents aside in a backup, since they may include
+/// writes that no other replica has.
+/// </para>
 /// </summary>
 internal sealed class Rebuild(
     ReplicaContext context,
@@ -40,8 +44,22 @@ internal sealed class Rebuild(
         context.Counters.Rebuilds++;
         var replicated = peers.All.Select(static p => p.Acknowledged).DefaultIfEmpty().Max();
         context.Counters.Lost += Math.Max(0, origins.Pending.Last - replicated);
+        // An incomplete keyspace has acknowledged nothing.
+        if (lifecycle.IsComplete)
+            RequireSetAside();
         lifecycle.Rebuild();
         BecomeAnother();
+    }
+
+    /// <summary>
+    /// Ends recovery. Contents that are neither complete nor part of a transfer were discarded by an earlier process,
+    /// which may have died before it had set them aside.
+    /// </summary>
+    public void EndRecovery()
+    {
+        lifecycle.EndRecovery();
+        if (!lifecycle.IsComplete && lifecycle.Source is null)
+            RequireSetAside();
     }
 
     /// <summary>It is another store and another origin, and claims nothing.</summary>
@@ -96,4 +114,7 @@ internal sealed class Rebuild(
         watermark.Clear();
         lifecycle.Empty();
     }
+
+    private void RequireSetAside() =>
+        lifecycle.HasUnsavedContents = context.Settings.Durable && contents.Keyspace.Live > 0;
 }

@@ -77,6 +77,9 @@ internal interface IStoreLog
     /// </summary>
     void SnapshotIfDue();
 
+    /// <summary>Time has passed: sets the replica's contents aside if it asks for that.</summary>
+    void Tick();
+
     /// <summary>Has a snapshot taken from here on; the reason if it can't be.</summary>
     string? StartSnapshot();
 

@@ -16,6 +16,12 @@ internal sealed record SnapshotStep : INoSerializationVerificationNeeded
     public static readonly SnapshotStep Instance = new();
 }
 
+/// <summary>The store to itself while it writes a set-aside backup: the next part. Not lost.</summary>
+internal sealed record SetAsideStep : INoSerializationVerificationNeeded
+{
+    public static readonly SetAsideStep Instance = new();
+}
+
 /// <summary>
 /// The disk to the store: a request that the store had submitted is done, or failed. Not lost while the store lives.
 /// </summary>

@@ -77,6 +77,12 @@ internal sealed class NoLog : IStoreLog
     }
 
     /// <inheritdoc/>
+    public void Tick()
+    {
+        // A replica without a disk sets nothing aside.
+    }
+
+    /// <inheritdoc/>
     public string? StartSnapshot() => "this node keeps no files: kv.durability is off";
 
     /// <inheritdoc/>

@@ -21,6 +21,8 @@ internal sealed partial class StoreDisk
         SyncTime = _syncTime,
         Snapshots = _writer?.Counters.Snapshots ?? 0,
         FailedSnapshots = _writer?.Counters.SnapshotsFailed ?? 0,
+        SetAsideBackups = _setAside.Paths,
+        SetAsideFailure = _setAside.Failure,
     };
 
     /// <inheritdoc/>
@@ -44,6 +46,7 @@ internal sealed partial class StoreDisk
             info.Field("snapshot_last_bytes", writer.Counters.LastSnapshotBytes);
         }
         info.Field("replies_held", repliesHeld);
+        _setAside.AppendInfo(info);
         if (_recovery is { } recovery)
         {
             info.Field("loading_total_bytes", recovery.BytesTotal);

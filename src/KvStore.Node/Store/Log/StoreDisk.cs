@@ -35,6 +35,7 @@ internal sealed partial class StoreDisk : IStoreLog
     private readonly Action<double> _progress;
     private readonly TimeProvider _time;
     private readonly IActorRef _store;
+    private readonly SetAsideBackups _setAside;
     private readonly List<LogItem> _early = [];
     private LogWriter? _writer;
     private long? _syncing;
@@ -69,6 +70,7 @@ internal sealed partial class StoreDisk : IStoreLog
         _time = time;
         _store = store;
         _progress = progress;
+        _setAside = new SetAsideBackups(disk, settings.Folder, replica, operatorLog.SetAside, store);
         _replica.IsRecovering = true;
         _disk.Completed = done => _store.Tell(new DiskCompleted(done), ActorRefs.NoSender);
     }
@@ -169,6 +171,9 @@ internal sealed partial class StoreDisk : IStoreLog
     }
 
     /// <inheritdoc/>
+    public void Tick() => _setAside.Tick();
+
+    /// <inheritdoc/>
     public bool MayReceive(PeerMessage message) => message is ReplicaStatus || (_writer is { IsFull: false });
 
     /// <inheritdoc/>
@@ -184,6 +189,9 @@ internal sealed partial class StoreDisk : IStoreLog
                 return true;
             case SnapshotStep:
                 OnSnapshotStep();
+                return true;
+            case SetAsideStep:
+                _setAside.Step();
                 return true;
             default:
                 return false;
@@ -228,7 +236,7 @@ internal sealed partial class StoreDisk : IStoreLog
 
     private void OnDone(DiskDone done)
     {
-        if (_writer is not { } writer || (!writer.OnDone(done) && !OnSnapshotDone(done)))
+        if (_setAside.OnDone(done) || _writer is not { } writer || (!writer.OnDone(done) && !OnSnapshotDone(done)))
             return;
         if (writer.Failure is { } failure)
         {

@@ -26,6 +26,8 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     // registry.
     private readonly Dictionary<ReplicaId, long> _saidAway = [];
 
+    private readonly DatabaseLog _database = new(log, replica);
+
     private long _progressAt = time.GetTimestamp();
     private bool _wasBlocked;
     private bool _wasReady;
@@ -45,6 +47,8 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     /// How long this node loaded before it served, its own data folder or a peer's data; −1 while it does.
     /// </summary>
     public long LoadingMs { get; private set; } = -1;
+
+    public SetAsideLog SetAside { get; } = new(log, replica);
 
     public void Up(Member member) => log.Info("member up: {0}", member.Address);
 
@@ -167,9 +171,12 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         if (replica.Counters.Rebuilds > _rebuilds)
         {
             log.Warning(
-                "this node gives up what it has and joins anew, because {0}; {1} of its writes had reached no peer, and those that had are lost too where the peers give up theirs",
+                "discarding local data and loading a peer's, because {0}; {1} of its writes had reached no peer; {2}",
                 replica.RebuildReason ?? "it was forgotten",
-                replica.Counters.Lost - _lost);
+                replica.Counters.Lost - _lost,
+                replica.IsDurable
+                    ? "its keys, if it has any, are set aside in a backup first"
+                    : "with kv.durability = off nothing is set aside");
             (_rebuilds, _lost) = (replica.Counters.Rebuilds, replica.Counters.Lost);
         }
         _wasReady = replica.Ready;
@@ -190,6 +197,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         }
         SuspectSlots(replica);
         AwayForLong();
+        _database.Observe();
     }
 
     // A client chooses it, and must not write lines of its own into the log.
@@ -208,7 +216,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                 _saidAway.Remove(old);
             _saidAway[away.ReplicaId] = time.GetTimestamp();
             log.Warning(
-                "replica {0} (store {1:x}) has been away for {2} minutes, and {3} deleted keys must be remembered until it is back; if it is gone for good: kv forget {0}{4}; that means that writes which only it has are lost, and that it discards its data should it come back",
+                "replica {0} (store {1:x}) has been away for {2} minutes, and {3} deleted keys must be remembered until it is back; if it is gone for good: kv forget {0}{4}; writes that only it has then leave the database: if it returns, it sets its data aside and loads a peer's",
                 [
                     away.Name,
                     away.ReplicaId,

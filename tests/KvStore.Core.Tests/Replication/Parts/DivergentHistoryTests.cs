@@ -1,34 +1,65 @@
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Core.Tests.Replication.Parts;
 
-/// <summary>Which of two generations gives way.</summary>
+/// <summary>Which of two generations stays.</summary>
 public sealed class DivergentHistoryTests
 {
+    private static readonly GenerationStanding Older = new(9, FoundedMs: 100, 1, 1, IsWritten: true, Replaces: 0);
+    private static readonly GenerationStanding Younger = new(2, FoundedMs: 200, 1, 1, IsWritten: true, Replaces: 0);
+
     [Theory]
-    [InlineData(new long[] { 3 }, 9, 4, 1, true, "it has fewer entries")]
-    [InlineData(new long[] { 4 }, 1, 3, 9, false, "it has more")]
-    [InlineData(new long[] { 3 }, 1, 3, 9, true, "of as many the lesser generation does")]
-    [InlineData(new long[] { 3 }, 9, 3, 1, false, "of as many the greater generation stays")]
-    [InlineData(new long[] { 1, 9, 2 }, 1, 5, 9, false, "its largest keyspace counts")]
-    [InlineData(new long[] { 4, 4, 4 }, 9, 5, 1, true, "what its replicas have is not added up")]
-    [InlineData(new long[] { }, 9, 0, 1, true, "nobody serves it, and an empty one that serves is more")]
-    [InlineData(new long[] { 0 }, 9, 0, 1, false, "an empty one that serves is as good as another")]
-    public void The_generation_with_less_gives_way(
-        long[] mine, ulong generation, long theirs, ulong other, bool givesWay, string because) =>
-        DivergentHistory.GivesWay((mine, generation), (theirs, other)).ShouldBe(givesWay, because);
+    [InlineData(3, 1, 3, "Stays")]
+    [InlineData(3, 1, 1, "Stays")]
+    [InlineData(2, 1, 1, "Stays")]
+    [InlineData(1, 2, 3, "Discarded")]
+    [InlineData(1, 1, 3, "Stays")]
+    [InlineData(1, 2, 5, "Stays")]
+    [InlineData(3, 2, 3, "Undecided")]
+    [InlineData(1, 1, 1, "Undecided")]
+    [InlineData(1, 3, 1, "Undecided")]
+    public void The_established_generation_stays_and_then_the_older(
+        int olderNodes, int youngerNodes, int voters, string verdictOfOlder) =>
+        DivergentHistory.Judge(
+                Older with { Nodes = olderNodes }, Younger with { Nodes = youngerNodes, Voters = voters })
+            .ToString().ShouldBe(verdictOfOlder);
 
     [Fact]
-    public void Of_two_generations_exactly_one_gives_way()
+    public void A_generation_that_was_never_written_yields_to_one_that_was() =>
+        DivergentHistory.Judge(Older with { Nodes = 3, IsWritten = false }, Younger)
+            .ShouldBe(GenerationVerdict.Discarded);
+
+    [Fact]
+    public void Two_unwritten_generations_need_no_operator() =>
+        DivergentHistory.Judge(Older with { IsWritten = false }, Younger with { IsWritten = false })
+            .ShouldBe(GenerationVerdict.Stays);
+
+    [Fact]
+    public void The_choice_of_an_operator_counts_only_against_the_generation_that_it_names()
     {
-        for (var one = 0; one < 4; one++)
+        DivergentHistory.Judge(Older, Younger with { Replaces = Older.Generation })
+            .ShouldBe(GenerationVerdict.Discarded);
+        DivergentHistory.Judge(Older, Younger with { Replaces = 77 }).ShouldBe(GenerationVerdict.Undecided);
+    }
+
+    [Fact]
+    public void Both_sides_reach_the_same_verdict()
+    {
+        var random = new Random(1);
+        for (var i = 0; i < 10_000; i++)
         {
-            for (var other = 0; other < 4; other++)
+            var (one, other) = (Draw(random, generation: 1), Draw(random, generation: 2));
+            var opposite = DivergentHistory.Judge(one, other) switch
             {
-                var oneGivesWay = DivergentHistory.GivesWay(([one], 7), (other, 8));
-                var otherGivesWay = DivergentHistory.GivesWay(([other], 8), (one, 7));
-                otherGivesWay.ShouldBe(!oneGivesWay, $"{one} and {other} entries");
-            }
+                GenerationVerdict.Stays => GenerationVerdict.Discarded,
+                GenerationVerdict.Discarded => GenerationVerdict.Stays,
+                _ => GenerationVerdict.Undecided,
+            };
+            DivergentHistory.Judge(other, one).ShouldBe(opposite, $"{one} and {other}");
         }
     }
+
+    private static GenerationStanding Draw(Random random, ulong generation) => new(
+        generation, random.Next(3), random.Next(6), random.Next(1, 6), random.Next(4) > 0, (ulong)random.Next(8));
 }

@@ -27,24 +27,6 @@ public sealed class FounderTests
     }
 
     [Fact]
-    public void A_replica_weighs_what_it_has_and_not_what_it_had_at_its_last_status()
-    {
-        using var cluster = CollectionTests.Started(1);
-        var holder = cluster.Replicas[0];
-        cluster.Turn(holder, static r => r.MemberUp("other"));
-        var lesser = new ReplicaStatus(new(7), "other", "other", true, 1, VersionVector.Empty) { Generation = 7 };
-
-        cluster.Turn(holder, r =>
-        {
-            ReplicaCluster.Set(r, "a", "1");
-            ReplicaCluster.Set(r, "b", "2");
-            r.Receive(lesser);
-        });
-
-        holder.Ready.ShouldBeTrue();
-    }
-
-    [Fact]
     public void A_replica_forgets_a_second_founder_and_keeps_its_data()
     {
         using var cluster = CollectionTests.Started(2);

@@ -1,0 +1,60 @@
+using System.Text;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.TestKit;
+
+/// <summary>The values that a replica had when it began a rebuild, less those found in a set-aside backup.</summary>
+internal sealed class DiscardedEntries
+{
+    private readonly Dictionary<string, (VersionStamp Version, long ExpiresAtMs)> _owed = new(StringComparer.Ordinal);
+
+    /// <summary>Records the live entries of a replica that has just begun a rebuild.</summary>
+    public DiscardedEntries(Replica replica) =>
+        Visit(replica, (key, version, expiresAtMs) => _owed[key] = (version, expiresAtMs));
+
+    /// <summary>Calls <paramref name="onEntry"/> with the name, version and expiry of every live entry.</summary>
+    public static void Visit(Replica replica, Action<string, VersionStamp, long> onEntry)
+    {
+        var visitor = new Visitor(onEntry);
+        ulong cursor = 0;
+        do
+            cursor = replica.Scan(cursor, budget: 1024, ref visitor);
+        while (cursor != 0);
+    }
+
+    /// <summary>Accounts for an entry of a backup.</summary>
+    public void Saved(string key, VersionStamp version)
+    {
+        if (_owed.TryGetValue(key, out var owed) && owed.Version == version)
+            _owed.Remove(key);
+    }
+
+    /// <summary>Accounts for a block of a backup.</summary>
+    public void Saved(ReadOnlySpan<byte> records)
+    {
+        while (!records.IsEmpty)
+        {
+            var record = EntryRecord.Read(ref records, IncarnationId.None);
+            Saved(Encoding.Latin1.GetString(record.Key), record.Version);
+        }
+    }
+
+    /// <summary>Describes the entries that were neither saved nor have expired; null if there are none.</summary>
+    /// <param name="latestClockMs">The latest time that the replica's clock may have shown.</param>
+    public string? FindLost(long latestClockMs)
+    {
+        var lost = _owed.Where(e => e.Value.ExpiresAtMs == 0 || e.Value.ExpiresAtMs > latestClockMs).ToList();
+        return lost.Count == 0
+            ? null
+            : $"{lost.Count} entries that are in no set-aside backup, such as {lost[0].Key} at {lost[0].Value.Version}";
+    }
+
+    private readonly struct Visitor(Action<string, VersionStamp, long> onEntry) : IEntryVisitor
+    {
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
+            onEntry(Encoding.Latin1.GetString(key), entry.Version, entry.ExpiresAtMs);
+    }
+}

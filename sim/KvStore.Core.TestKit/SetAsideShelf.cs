@@ -1,0 +1,54 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.TestKit;
+
+/// <summary>
+/// The set-aside backups of one data folder, which outlive its processes. It writes them as a node does, and checks
+/// that everything discarded is in one by the time the replica serves again.
+/// </summary>
+internal sealed class SetAsideShelf
+{
+    private DiscardedEntries? _discarded;
+    private bool _wasComplete;
+
+    /// <summary>Each backup, as the versions of its keys.</summary>
+    public List<Dictionary<string, VersionStamp>> Backups { get; } = [];
+
+    /// <summary>A process has read the folder.</summary>
+    public void OnRecovered(Replica replica)
+    {
+        _wasComplete = replica.IsComplete;
+        // Either the rebuild never reached the disk, or it had ended.
+        if (replica.IsComplete)
+            _discarded = null;
+    }
+
+    /// <summary>Called after every turn of the replica.</summary>
+    /// <param name="replica">The replica.</param>
+    /// <param name="mayWrite">Whether a backup that is due is written in this turn.</param>
+    /// <param name="latestClockMs">The latest time that any clock has shown.</param>
+    public void AfterTurn(Replica replica, Func<bool> mayWrite, long latestClockMs)
+    {
+        if (_wasComplete && !replica.IsComplete)
+            _discarded = new DiscardedEntries(replica);
+        _wasComplete = replica.IsComplete;
+        if (replica.MustSetAside && mayWrite())
+            Write(replica);
+        if (!replica.IsComplete || _discarded is null)
+            return;
+        var lost = _discarded.FindLost(latestClockMs);
+        _discarded = null;
+        Invariant.Holds(lost is null, () => $"{replica.Incarnation:x} has discarded {lost}");
+    }
+
+    private void Write(Replica replica)
+    {
+        var backup = new Dictionary<string, VersionStamp>(StringComparer.Ordinal);
+        DiscardedEntries.Visit(replica, (key, version, _) => backup[key] = version);
+        foreach (var (key, version) in backup)
+            _discarded?.Saved(key, version);
+        Backups.Add(backup);
+        replica.CompleteSetAside();
+    }
+}

@@ -1,0 +1,59 @@
+using System.Text;
+
+namespace KvStore.Cli;
+
+/// <summary>Runs the verbs that make nodes discard their data, after the operator has confirmed it.</summary>
+internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
+{
+    private bool IsConfirmed => line.Data!.Flags.Contains("--yes");
+
+    /// <summary><c>kv forget</c>: removes a dead replica for good. Returns the exit code.</summary>
+    public async Task<int> ForgetAsync()
+    {
+        var name = line.Data!.Words[0];
+        using var connection = await OpenAsync($"forget {name}");
+        var replicas = (await connection.AskAsync("KVDATA", "REPLICAS")).Items;
+        // A node that lost its folder is registered twice: as what it was, which is the one that can be forgotten, and
+        // live.
+        var replica =
+            replicas.Where(r => r.Text("name") == name).OrderBy(static r => r.Text("state") == "live").FirstOrDefault()
+            ?? throw new FailedException($"there is no replica '{name}'; kv replicas lists them");
+        var warning = $"""
+            {name} is {ReplicasCommand.Since(replica)}.
+            To forget it means: the cluster stops keeping deletions for it, and writes that only it has leave the
+            database. If it comes back, it sets its data aside in a backup and loads a peer's.
+            """;
+        return await ConfirmAsync(warning, name, "to forget it")
+            ? KvCommand.Print(await connection.AskAsync("KVDATA", "FORGET", name), line, terminal)
+            : ExitCode.ErrorReply;
+    }
+
+    /// <summary><c>kv keep</c>: of two databases in one cluster, keeps this node's. Returns the exit code.</summary>
+    public async Task<int> KeepAsync()
+    {
+        using var connection = await OpenAsync("keep");
+        var warning = $"""
+            The database of the node at {line.Endpoint} stays. The nodes of the other database set their keys aside
+            in a backup in their data folders, and load this one. With kv.durability = off those keys are lost.
+            """;
+        return await ConfirmAsync(warning, "keep", "to continue")
+            ? KvCommand.Print(await connection.AskAsync("KVDATA", "KEEP"), line, terminal)
+            : ExitCode.ErrorReply;
+    }
+
+    private Task<NodeConnection> OpenAsync(string verb) => terminal.Prompt is null && !IsConfirmed
+        ? throw new UsageException($"{verb} needs --yes where no person can be asked")
+        : NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
+
+    private async Task<bool> ConfirmAsync(string warning, string word, string purpose)
+    {
+        if (IsConfirmed)
+            return true;
+        terminal.WriteLine(warning);
+        var typed = await terminal.Prompt!(null).ReadAsync($"type {word} {purpose}: ");
+        if (typed is not null && typed.AsSpan().SequenceEqual(Encoding.UTF8.GetBytes(word)))
+            return true;
+        terminal.WriteError("kv: nothing was done");
+        return false;
+    }
+}

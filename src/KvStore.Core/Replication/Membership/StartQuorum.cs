@@ -1,0 +1,32 @@
+using KvStore.Core.Replication.Context;
+
+namespace KvStore.Core.Replication.Membership;
+
+/// <summary>
+/// Applies <see cref="ReplicaSettings.WaitsForMajority"/> to a replica that finds no serving peer. Without it, a node
+/// that starts out of reach of its cluster would serve stale data, or found a second database.
+/// </summary>
+internal sealed class StartQuorum(
+    ReplicaContext context, Lifecycle lifecycle, Registrations registrations, Peers peers)
+{
+    /// <summary>Why this replica may not be the first to serve; null if it may.</summary>
+    /// <param name="entries">The number of entries in its keyspace.</param>
+    public string? FindObstacle(long entries)
+    {
+        if (!context.Settings.WaitsForMajority)
+            return null;
+        var others = peers.All.Where(peers.IsWitness).ToList();
+        var present = others.Count + 1;
+        var registered = registrations.Registry.Current.Where(static e => e.Votes).DistinctBy(static e => e.Name);
+        var voters = Math.Max(context.Settings.LeastVoters, registered.Count());
+        if (present <= voters / 2)
+            return $"it waits for a majority of {voters} voters and sees {present} (kv.cluster.wait-for-majority)";
+        // Incomplete contents show that a database exists, and an absent node may have a complete copy of it.
+        var wouldFoundOnLeftovers = !lifecycle.IsComplete
+            && !others.Exists(static p => p.Complete)
+            && (entries > 0 || others.Exists(static p => p.Entries > 0));
+        return wouldFoundOnLeftovers && present < voters
+            ? $"it waits for all {voters} voters, because the {present} that it sees have only incomplete data"
+            : null;
+    }
+}

@@ -1,0 +1,90 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Core.Tests.Replication.Generations;
+
+/// <summary><c>kv.cluster.wait-for-majority</c>.</summary>
+public sealed class WaitForMajorityTests
+{
+    private static readonly ReplicaSettings Waiting =
+        new() { WaitsForMajority = true, LeastVoters = 3, Durable = true };
+
+    [Fact]
+    public void Only_a_majority_of_the_voters_founds_a_database()
+    {
+        using var cluster = new ReplicaCluster(1, Waiting);
+        cluster.Run(60_000);
+        cluster.Replicas[0].Ready.ShouldBeFalse();
+        cluster.Replicas[0].AwaitedMajority.ShouldNotBeNull().ShouldContain("a majority of 3 voters and sees 1");
+
+        cluster.Start();
+        cluster.Run(3_000);
+
+        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.AwaitedMajority == null);
+    }
+
+    [Fact]
+    public void A_single_node_with_one_voter_serves()
+    {
+        using var cluster = new ReplicaCluster(1, Waiting with { LeastVoters = 1 });
+        cluster.Run(1_000);
+        cluster.Replicas[0].Ready.ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(1)]
+    public void A_restarted_node_does_not_serve_until_it_has_found_its_cluster(int voters)
+    {
+        using var cluster = CollectionTests.Started(3, Waiting with { LeastVoters = voters }, durable: true);
+        cluster.Write(cluster.Replicas[0], "old", 10);
+        var stopped = cluster.StopAll();
+
+        var first = cluster.Restart(stopped[0]);
+        cluster.Run(60_000);
+        first.Ready.ShouldBeFalse();
+
+        cluster.Restart(stopped[1]);
+        cluster.Run(5_000);
+        cluster.ShouldAllServe("old", 10);
+    }
+
+    [Fact]
+    public void A_node_on_a_replaced_disk_waits_and_then_loads_the_database()
+    {
+        using var cluster = CollectionTests.Started(3, Waiting, durable: true);
+        cluster.Write(cluster.Replicas[0], "old", 10);
+        var stopped = cluster.StopAll();
+        var replaced = cluster.Start("n1");
+        cluster.Run(60_000);
+
+        cluster.Restart(stopped[1]);
+        cluster.Run(5_000);
+
+        cluster.ShouldAllServe("old", 10);
+        replaced.Counters.Rebuilds.ShouldBe(0);
+    }
+
+    [Fact]
+    public void A_majority_with_half_a_transfer_founds_nothing_while_a_voter_is_absent()
+    {
+        using var cluster = CollectionTests.Started(2, Waiting with { MessageBytes = 100 }, durable: true);
+        cluster.Write(cluster.Replicas[0], "old", 200);
+        var donors = cluster.Replicas;
+        var chunks = 0;
+        cluster.Loses = (_, _, message) => message is TransferChunk && ++chunks > 3;
+        var loader = cluster.Start("n3");
+        cluster.Run(1_500);
+        loader.EntryCount.ShouldBeInRange(1, 199);
+        foreach (var donor in donors)
+            cluster.Kill(donor);
+
+        cluster.Loses = static (_, _, _) => false;
+        cluster.Start("n1");
+        cluster.Run(60_000);
+
+        cluster.Replicas.ShouldAllBe(static r => !r.Ready);
+        loader.AwaitedMajority.ShouldNotBeNull().ShouldContain("only incomplete data");
+    }
+}
