@@ -23,6 +23,7 @@ internal sealed class NodeProcess
     private ActorCell? _cell;
     private long _rebuilds;
     private bool _isRecovered;
+    private bool _isComplete;
     private (IncarnationId Incarnation, long Number) _accepted;
 
     /// <summary>Starts it.</summary>
@@ -134,9 +135,13 @@ internal sealed class NodeProcess
         return _isRecovered = true;
     }
 
+    /// <summary>Whether its keyspace was complete before the last event.</summary>
+    public bool WasComplete { get; private set; }
+
     /// <summary>True when its replica has given up what it had since the last call.</summary>
     public bool HasBegunRebuild()
     {
+        (WasComplete, _isComplete) = (_isComplete, Replica?.IsComplete ?? false);
         var before = _rebuilds;
         _rebuilds = Replica?.Counters.Rebuilds ?? before;
         return _rebuilds > before;

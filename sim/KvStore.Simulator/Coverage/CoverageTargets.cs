@@ -211,6 +211,7 @@ internal static class CoverageTargets
         new(
             "check promised keys looked for in the end",
             "What had been acknowledged was looked for when all had come to rest."),
+        new("check discarded data found set aside", "A rebuilt node's earlier values were all in a synced backup."),
         new(
             "check promises ended by a rebuild",
             "A replica that gave up what it had was not held to what it had acknowledged."),

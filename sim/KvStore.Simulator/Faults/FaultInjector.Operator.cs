@@ -30,6 +30,7 @@ internal sealed partial class FaultInjector
             greatest!.Process!.Tell(queue, "KVCLUSTER HEAL\n");
             apart = 0;
         }
+        ChooseDatabase();
         ForgetTheReplaced();
         queue.After(OperatorInterval, () => Oversee(withoutCluster, apart));
     }
@@ -42,6 +43,16 @@ internal sealed partial class FaultInjector
         return cluster.Running.Any(
             m => m.Process!.Membership.State.Members.Count > 0
                 && !members.Any(member => member.UniqueAddress == m.Process!.Membership.SelfUniqueAddress));
+    }
+
+    private void ChooseDatabase()
+    {
+        var kept = cluster.Running.FirstOrDefault(
+            static m => m.Process!.Replica is { Ready: true, Rival.IsPreferred: false });
+        if (kept is null)
+            return;
+        coverage.Hit("an operator chose one of two databases");
+        kept.Process!.Tell(queue, "KVDATA KEEP\n");
     }
 
     private Machine? TheGreatest() =>

@@ -80,6 +80,8 @@ internal sealed partial class FaultInjector(
         FaultKind.Join => Join(),
         FaultKind.Snapshot or FaultKind.Repair or FaultKind.Forget => Operate(fault, machine),
         FaultKind.ChangeVoters => ChangeVoters(machine, other),
+        FaultKind.ReplaceAndStartFirst => ReplaceAndStartFirst(fault, machine),
+        FaultKind.JoinTheForgotten => JoinTheForgotten(fault, machine),
         _ => Divide(fault, machine, other),
     };
 

@@ -71,6 +71,15 @@ internal enum FaultKind
 
     /// <summary>An operator takes the vote from a node, or gives it back; in plans above level one.</summary>
     ChangeVoters,
+
+    /// <summary>All nodes stop. One starts with an empty disk, and the others after the duration.</summary>
+    ReplaceAndStartFirst,
+
+    /// <summary>
+    /// A node is cut off and restarted, a new machine joins it there, and the others forget it before the duration is
+    /// over.
+    /// </summary>
+    JoinTheForgotten,
 }
 
 /// <summary>One fault of a schedule.</summary>

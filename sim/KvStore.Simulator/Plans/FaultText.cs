@@ -36,6 +36,9 @@ internal static class FaultText
             FaultKind.Repair => $"have {a} compare its keyspace",
             FaultKind.Forget => $"have {a} forget a replica that is away",
             FaultKind.ChangeVoters => $"have {a} take the vote from {b}, or give it back",
+            FaultKind.ReplaceAndStartFirst => $"stop all, start {a} with an empty disk, and the others after {time}",
+            FaultKind.JoinTheForgotten =>
+                $"isolate and restart {a} for {time}; a new machine joins it, and the others forget it",
             _ => $"{fault.Kind} {a} {b} for {time}, {fault.Value}",
         };
     }

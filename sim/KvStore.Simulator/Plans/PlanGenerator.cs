@@ -20,7 +20,7 @@ internal sealed class PlanGenerator(long seed)
     private readonly Random _random = new Streams(seed).Plan;
 
     /// <summary>The plan of a seed.</summary>
-    public static RunPlan Draw(long seed) => new PlanGenerator(seed).Draw();
+    public static RunPlan Draw(long seed) => WithMishaps(new PlanGenerator(seed).Draw());
 
     /// <summary>The same plan with clients of all nodes that ask for a level above one.</summary>
     public static RunPlan WithVoters(RunPlan plan, ConsistencyLevel level = ConsistencyLevel.Quorum) => plan with
@@ -62,6 +62,31 @@ internal sealed class PlanGenerator(long seed)
         {
             Replica = voters.Replica with { BallotMs = (roundTripMs * random.Next(1, 4)) + random.Next(4, 40) },
             Workload = voters.Workload with { Keys = random.Next(1, 4) },
+        };
+    }
+
+    // These faults are sequences of several steps, which single faults would rarely line up for.
+    private static RunPlan WithMishaps(RunPlan plan)
+    {
+        var random = new Streams(plan.Seed).Mishaps;
+        if (random.Next(4) != 0)
+            return plan;
+        var mishap = new Fault(
+            TimeSpan.FromMilliseconds(random.Next(6_000, 15_000)),
+            random.Next(2) == 0 ? FaultKind.ReplaceAndStartFirst : FaultKind.JoinTheForgotten,
+            random.Next(64),
+            random.Next(64),
+            TimeSpan.FromMilliseconds(random.Next(8_000, 30_000)),
+            Value: 0);
+        var waits = random.Next(3) == 0;
+        return plan with
+        {
+            Replica = plan.Replica with
+            {
+                WaitsForMajority = waits,
+                LeastVoters = waits || random.Next(2) == 0 ? plan.Nodes : 1,
+            },
+            Schedule = [.. plan.Schedule.Append(mishap).OrderBy(static fault => fault.At)],
         };
     }
 
@@ -161,7 +186,7 @@ internal sealed class PlanGenerator(long seed)
     private List<Fault> Schedule(TimeSpan faulty, bool durable, int stepMs)
     {
         var kinds = Enum.GetValues<FaultKind>()
-            .Where(kind => kind != FaultKind.ChangeVoters && _random.Next(3) == 0 && (durable || !IsOfDisks(kind)))
+            .Where(kind => kind < FaultKind.ChangeVoters && _random.Next(3) == 0 && (durable || !IsOfDisks(kind)))
             .ToList();
         var faults = new List<Fault>();
         if (kinds.Count == 0)

@@ -33,6 +33,7 @@ internal sealed class Invariants
             new SessionHonesty(view),
             new LeftOnDisk(view, (what, machine, left) => Each(i => i.OnLeft(what, machine, left))),
             new AcknowledgedWritesSurvive(view),
+            new DiscardedDataIsSetAside(view),
             new TruthfulErrors(view),
             new NothingOutOfThinAir(view),
             new OneNodeIsLinearizable(view),

@@ -32,6 +32,9 @@ internal sealed class Streams(long seed)
     /// <summary>When the voters of a run above level one are changed.</summary>
     public Random Voters { get; } = Of(seed, 8);
 
+    /// <summary>Which runs have an operator's mishap, and which wait for a majority.</summary>
+    public Random Mishaps { get; } = Of(seed, 9);
+
     /// <summary>Latencies of a disk, and what a crash leaves on it.</summary>
     public static Random Disk(long seed, int machine) => Of(seed, 100 + machine);
 

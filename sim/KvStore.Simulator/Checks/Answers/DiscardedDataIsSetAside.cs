@@ -1,0 +1,66 @@
+using KvStore.Core.Backup;
+using KvStore.Core.Log;
+using KvStore.Core.TestKit;
+using KvStore.Node.Store.Log;
+using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Disk;
+using KvStore.Simulator.Ledgers;
+
+namespace KvStore.Simulator.Checks.Answers;
+
+/// <summary>
+/// Every acknowledged write is in the database, superseded by a later write, or set aside, unless all its copies were
+/// destroyed. <see cref="AcknowledgedWritesSurvive"/> holds a machine to its writes until it begins a rebuild; this
+/// takes over from there. Once the machine has loaded again, every value that it had must be in a backup that
+/// survives a power cut. Only a replaced or damaged disk releases it.
+/// </summary>
+internal sealed class DiscardedDataIsSetAside(RunView view) : Invariant(view)
+{
+    private readonly Dictionary<Machine, (DiscardedEntries Entries, DiskPast Disk)> _discarded = [];
+
+    public override string Name => "discarded data is set aside";
+
+    public override void OnRebuildBegun(Machine machine)
+    {
+        if (machine.Process!.WasComplete && DiskPast.Of(machine) is { } disk)
+        {
+            Check(machine);
+            _discarded[machine] = (new DiscardedEntries(machine.Process.Replica!), disk);
+        }
+    }
+
+    public override void OnRecovered(Machine machine)
+    {
+        // The rebuild never reached the disk, or it had ended.
+        if (machine.Process!.Replica!.IsComplete)
+            _discarded.Remove(machine);
+    }
+
+    public override void AtCheckpoint(Machine machine)
+    {
+        if (machine.Process!.Replica!.IsComplete)
+            Check(machine);
+    }
+
+    private void Check(Machine machine)
+    {
+        if (!_discarded.Remove(machine, out var discarded)
+            || machine.IsDamaged
+            || DiskPast.Of(machine)?.HasKeptAllSince(discarded.Disk, isAlwaysSynced: true) != true)
+            return;
+        var left = machine.Disk!.AfterPowerCut(View.Random, PowerLoss.All);
+        foreach (var name in left.Files.Where(SetAsideBackups.IsBackup))
+            Read(left, name, discarded.Entries);
+        if (discarded.Entries.FindLost(View.LatestClockMs) is { } lost)
+            Fail($"{machine} has discarded {lost}");
+        View.Coverage.Hit("check discarded data found set aside");
+    }
+
+    private static void Read(IDisk disk, string name, DiscardedEntries entries)
+    {
+        using var file = disk.Open(name);
+        var backup = new BackupDecoder(file.Length, (offset, into) => file.Read(offset, into));
+        while (backup.TryRead(out var records, out _))
+            entries.Saved(records.Span);
+    }
+}
