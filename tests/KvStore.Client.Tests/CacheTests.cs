@@ -51,7 +51,7 @@ public sealed class CacheTests : IAsyncLifetime
         _node.Received[^1].ShouldBe("PTTL cache:key");
         _leftMs = 599_000;
         (await Cache.GetStringAsync("key")).ShouldBe("content");
-        _node.Received[^1].ShouldBe("PEXPIRE cache:key 660000");
+        _node.Received[^1].ShouldBe($"SET cache:key {_value} PX 660000 IFVERSION 7");
     }
 
     [Fact]
@@ -63,14 +63,18 @@ public sealed class CacheTests : IAsyncLifetime
         _node.Received[^1].ShouldBe("PTTL cache:key");
     }
 
-    [Fact]
-    public async Task At_quorum_an_entry_is_renewed_by_writing_it_again()
+    [Theory]
+    [InlineData(KvConsistency.One, "CONSISTENCY One", "DEL cache:key")]
+    [InlineData(KvConsistency.Quorum, "CONSISTENCY Linearizable", "DEL cache:key")]
+    [InlineData(KvConsistency.All, "CONSISTENCY Linearizable", "EXISTS cache:key")]
+    public async Task Above_level_one_the_cache_writes_at_linearizable_and_at_all_waits_for_every_voter(
+        KvConsistency level, string greeting, string last)
     {
-        using var services = ServicesAt(KvConsistency.Quorum);
-        await SetAsync(sliding: 600, absolute: null);
-        _leftMs = 1;
-        (await services.GetRequiredService<IDistributedCache>().GetStringAsync("key")).ShouldBe("content");
-        _node.Received[^1].ShouldBe(_node.Received.First(static r => r.StartsWith("SET", StringComparison.Ordinal)));
+        await using var services = ServicesAt(level);
+        await services.GetRequiredService<KvClient>().PingAsync();
+        await services.GetRequiredService<IDistributedCache>().RemoveAsync("key");
+        _node.Received.SkipWhile(request => request != greeting).ShouldContain("DEL cache:key");
+        _node.Received[^1].ShouldBe(last);
     }
 
     [Fact]
@@ -104,9 +108,10 @@ public sealed class CacheTests : IAsyncLifetime
             _value = request["SET cache:key ".Length..].Split(" PX ")[0];
         return words[0] switch
         {
+            "SET" when _refusal is not null => _refusal,
             "SET" => "+OK\r\n",
             "GET" => $"${_value.Length}\r\n{_value}\r\n",
-            "PEXPIRE" when _refusal is not null => _refusal,
+            "GETV" => $"*2\r\n${_value.Length}\r\n{_value}\r\n:7\r\n",
             "PTTL" => $":{_leftMs}\r\n",
             _ => ":1\r\n",
         };

@@ -78,4 +78,12 @@ public sealed class KvClientOptions
         ArgumentNullException.ThrowIfNull(endpoints);
         return new KvClientOptions { Endpoints = [.. endpoints.Split(',').Select(KvEndpoint.Parse)] };
     }
+
+    /// <summary>A copy with another consistency level.</summary>
+    internal KvClientOptions At(KvConsistency level)
+    {
+        var copy = (KvClientOptions)MemberwiseClone();
+        copy.Consistency = level;
+        return copy;
+    }
 }

@@ -5,9 +5,33 @@ using Microsoft.Extensions.Caching.Distributed;
 namespace KvStore.Client;
 
 /// <summary>A distributed cache whose entries are strings of the store.</summary>
+/// <remarks>
+/// A read renews a sliding entry by compare-and-set, so that it never undoes a removal or a newer value. Levels quorum
+/// and all have no conditional writes, and a condition at linearizable holds only against writes at that level. So at
+/// those two levels every write of the cache goes through a second client, at linearizable.
+/// </remarks>
 [SuppressMessage("Usage", "VSTHRD002", Justification = "The interface blocks. Replies need no thread of the caller.")]
-internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDistributedCache
+internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDistributedCache, IDisposable
 {
+    private readonly Lock _gate = new();
+    private KvClient? _linearizable;
+    private bool _isDisposed;
+
+    private KvClient Writer =>
+        client.Options.Consistency is KvConsistency.Quorum or KvConsistency.All ? Linearizable : client;
+
+    private KvClient Linearizable
+    {
+        get
+        {
+            lock (_gate)
+            {
+                ObjectDisposedException.ThrowIf(_isDisposed, this);
+                return _linearizable ??= new KvClient(client.Options.At(KvConsistency.Linearizable));
+            }
+        }
+    }
+
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
         await ReadAsync(key, token).ConfigureAwait(false) is { } entry ? entry.Content.ToArray() : null;
 
@@ -34,15 +58,17 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
         ArgumentNullException.ThrowIfNull(options);
         var now = client.Options.Time.GetUtcNow();
         var time = CacheEntry.Create(value, options, now, out var bytes).TimeToLive(now);
-        await client.SetAsync(prefix + key, bytes, time, cancellation: token).ConfigureAwait(false);
+        await Writer.SetAsync(prefix + key, bytes, time, cancellation: token).ConfigureAwait(false);
+        await ReachAllVotersAsync(prefix + key, token).ConfigureAwait(false);
     }
 
     public Task RefreshAsync(string key, CancellationToken token = default) => ReadAsync(key, token);
 
-    public Task RemoveAsync(string key, CancellationToken token = default)
+    public async Task RemoveAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return client.DeleteAsync(prefix + key, token);
+        await Writer.DeleteAsync(prefix + key, token).ConfigureAwait(false);
+        await ReachAllVotersAsync(prefix + key, token).ConfigureAwait(false);
     }
 
     public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
@@ -60,6 +86,17 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
 
     public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
 
+    public void Dispose()
+    {
+        lock (_gate)
+            _isDisposed = true;
+        _linearizable?.Dispose();
+    }
+
+    // A write at linearizable is on a majority. A read at level all returns once every voter has stored what it found.
+    private Task ReachAllVotersAsync(string key, CancellationToken cancellation) =>
+        client.Options.Consistency == KvConsistency.All ? client.ExistsAsync(key, cancellation) : Task.CompletedTask;
+
     // Both questions leave together. Most entries are read many times before they are renewed.
     private async Task<CacheEntry?> ReadAsync(string key, CancellationToken cancellation)
     {
@@ -67,24 +104,33 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
         var value = client.GetAsync(prefix + key, cancellation);
         var left = client.GetTimeToLiveAsync(prefix + key, cancellation);
         await Task.WhenAll(value, left).ConfigureAwait(false);
-        var found = await value.ConfigureAwait(false);
-        if (!CacheEntry.TryRead(found, out var entry))
+        if (!CacheEntry.TryRead(await value.ConfigureAwait(false), out var entry))
             return null;
-        var now = client.Options.Time.GetUtcNow();
-        if (entry.IsToBeRenewed(await left.ConfigureAwait(false), now) && entry.TimeToLive(now) is { } time)
-            await RenewAsync(prefix + key, found, time, cancellation).ConfigureAwait(false);
+        if (entry.IsToBeRenewed(await left.ConfigureAwait(false), client.Options.Time.GetUtcNow()))
+            await RenewAsync(prefix + key, cancellation).ConfigureAwait(false);
         return entry;
     }
 
-    private async Task RenewAsync(string key, KvValue value, TimeSpan time, CancellationToken cancellation)
+    // Not PEXPIRE: it would give the old entry's lifetime to one that has replaced it since the read.
+    private async Task RenewAsync(string key, CancellationToken cancellation)
     {
         try
         {
-            // At these levels nodes take only writes that don't depend on what they find.
-            if (client.Options.Consistency is KvConsistency.Quorum or KvConsistency.All)
-                await client.SetAsync(key, value, time, cancellation: cancellation).ConfigureAwait(false);
-            else
-                await client.ExpireAsync(key, time, cancellation).ConfigureAwait(false);
+            if (await client.GetVersionedAsync(key, cancellation).ConfigureAwait(false) is not { } current
+                || !CacheEntry.TryRead(current.Value, out var entry)
+                || entry.SlidingMs == 0)
+                return;
+            var timeMs = (long)entry.TimeToLive(client.Options.Time.GetUtcNow())!.Value.TotalMilliseconds;
+            KvValue[] renewal = ["SET", key, current.Value, "PX", timeMs, "IFVERSION", current.Version];
+            try
+            {
+                await Writer.ExecuteAsync(renewal, cancellation).ConfigureAwait(false);
+            }
+            catch (KvErrorException refusal) when (refusal.Code == "ERR" && client.Options.Consistency is null)
+            {
+                // The default level of the node or the user is quorum or all.
+                await Linearizable.ExecuteAsync(renewal, cancellation).ConfigureAwait(false);
+            }
         }
         catch (KvException)
         {
