@@ -46,7 +46,7 @@ internal sealed record AccessOptions
                 User = User,
                 Password = Password,
                 UseTls = Tls,
-                Certificate = Certificate is null ? null : X509Certificate2.CreateFromPemFile(Certificate, Key),
+                Certificate = Certificate is null ? null : CertificateLoader.LoadPem(Certificate, Key),
                 CertificateCheck = IsInsecure ? static (_, _, _, _) => true : CheckByAuthorities(),
                 ConnectTimeout = timeout,
                 ReplyTimeout = Timeout.InfiniteTimeSpan,

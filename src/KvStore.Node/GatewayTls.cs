@@ -75,10 +75,10 @@ public sealed record GatewayTls
         var (keyPath, password) = (Text(config, "key-path"), Text(config, "password"));
         string[] files = [path, keyPath, trusted];
         GatewayCertificates Load() => GatewayCertificates.Of(
-            Use("certificate-path", path, () => CertificateFiles.Load(path, keyPath, password)),
+            Use("certificate-path", path, () => CertificateLoader.Load(path, keyPath, password)),
             trusted.Length == 0
                 ? []
-                : Use("trusted-certificates-path", trusted, () => CertificateFiles.LoadTrusted(trusted)));
+                : Use("trusted-certificates-path", trusted, () => CertificateLoader.LoadTrusted(trusted)));
         return new GatewayTls(new FileValue<GatewayCertificates>([.. files.Where(static f => f.Length > 0)], Load))
         {
             Port = port.Length == 0 ? null : int.TryParse(port, out var number) && number is >= 0 and <= 65535

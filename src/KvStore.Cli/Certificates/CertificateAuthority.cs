@@ -28,7 +28,7 @@ internal sealed class CertificateAuthority : IDisposable
         Directory.CreateDirectory(folder);
         var (certificate, key) = (Path.Combine(folder, "ca.pem"), Path.Combine(folder, "ca.key"));
         if (File.Exists(certificate) && File.Exists(key))
-            return new CertificateAuthority(folder, X509Certificate2.CreateFromPemFile(certificate, key));
+            return new CertificateAuthority(folder, CertificateLoader.LoadPem(certificate, key));
         using var own = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=kvstore authority", own, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(0));

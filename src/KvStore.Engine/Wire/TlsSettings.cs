@@ -91,41 +91,11 @@ internal sealed class TlsSettings
 
     private static Certificates Load(string path, string? keyPath, string? password, string? roots)
     {
-        var (certificate, intermediates) = keyPath is null
-            ? Load("certificate", path, () => FromPkcs12(path, password))
-            : Load("certificate", path, () => FromPem(path, keyPath, password));
-        if (!certificate.HasPrivateKey)
-            throw new ConfigurationException($"{Section}.certificate: '{path}' holds no private key.");
-        var trusted = roots is null ? null : Load("trusted-certificates-path", roots, () => Roots(roots));
-        return Certificates.Of(certificate, intermediates, trusted);
-    }
-
-    private static (X509Certificate2, X509Certificate2Collection) FromPkcs12(string path, string? password)
-    {
-        var all = X509CertificateLoader.LoadPkcs12CollectionFromFile(path, password);
-        var own = all.FirstOrDefault(
-            static each => each.HasPrivateKey) ?? throw new CryptographicException("no private key in it");
-        all.Remove(own);
-        return (own, all);
-    }
-
-    private static (X509Certificate2, X509Certificate2Collection) FromPem(string path, string keyPath, string? password)
-    {
-        using var loose = password is null
-            ? X509Certificate2.CreateFromPemFile(path, keyPath)
-            : X509Certificate2.CreateFromEncryptedPemFile(path, password, keyPath);
-        var others = new X509Certificate2Collection();
-        others.ImportFromPemFile(path);
-        others.Remove(loose);
-        // Windows does not take a key that was only ever in memory.
-        return (X509CertificateLoader.LoadPkcs12(loose.Export(X509ContentType.Pkcs12), null), others);
-    }
-
-    private static X509Certificate2Collection Roots(string path)
-    {
-        var roots = new X509Certificate2Collection();
-        roots.ImportFromPemFile(path);
-        return roots.Count > 0 ? roots : throw new CryptographicException("no certificate in it");
+        var own = Load("certificate", path, () => CertificateLoader.Load(path, keyPath, password));
+        var trusted = roots is null
+            ? null
+            : Load("trusted-certificates-path", roots, () => CertificateLoader.LoadTrusted(roots));
+        return Certificates.Of(own[0], [.. own.Skip(1)], trusted);
     }
 
     private static T Load<T>(string key, string path, Func<T> load)

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using KvStore.Hocon;
-using KvStore.Node;
 
 namespace KvStore.Host.Configuration;
 
@@ -66,14 +65,14 @@ internal static class TlsCheck
 
     private static void CheckCertificate(HoconObject chosen, string path)
     {
-        var all = CertificateFiles.Load(path, Text(chosen, KeyPath), Text(chosen, $"{Section}.certificate.password"));
+        var all = CertificateLoader.Load(path, Text(chosen, KeyPath), Text(chosen, $"{Section}.certificate.password"));
         foreach (var each in all)
             each.Dispose();
     }
 
     private static void CheckRoots(HoconObject chosen, string path)
     {
-        foreach (var root in CertificateFiles.LoadTrusted(path))
+        foreach (var root in CertificateLoader.LoadTrusted(path))
             root.Dispose();
     }
 
