@@ -8,14 +8,16 @@ namespace KvStore.Host;
 /// </summary>
 internal sealed class ReloadSignal : IDisposable
 {
-    private readonly PosixSignalRegistration _signal;
+    private readonly PosixSignalRegistration? _signal;
 
-    public ReloadSignal() => _signal = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal);
+    // On Windows .NET raises SIGHUP when the console is closed, which is a stop: see StopSignal.
+    public ReloadSignal() =>
+        _signal = OperatingSystem.IsWindows() ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal);
 
     /// <summary>Reads it, and returns what there is to say; null while no node runs to take it over.</summary>
     public Func<string>? Reload { get; set; }
 
-    public void Dispose() => _signal.Dispose();
+    public void Dispose() => _signal?.Dispose();
 
     private void OnSignal(PosixSignalContext signal)
     {

@@ -9,13 +9,23 @@ internal sealed class StopSignal : IDisposable
     public const string Word = "stop";
 
     private readonly TaskCompletionSource _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ManualResetEventSlim _stopped = new();
     private readonly List<PosixSignalRegistration> _signals = [];
 
     public StopSignal(bool isChild)
     {
         // Ctrl-C reaches the whole process group; a child waits for its parent's word, so that nodes leave in order.
         _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => OnSignal(signal, stops: !isChild)));
-        _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => OnSignal(signal, stops: true)));
+        if (OperatingSystem.IsWindows())
+        {
+            // SIGHUP is the closing of the console there, and SIGTERM the shutdown of the system.
+            _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGHUP, _ => StopAndWait()));
+            _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => StopAndWait()));
+        }
+        else
+        {
+            _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => OnSignal(signal, stops: true)));
+        }
         if (isChild)
             _ = ReadParentAsync();
     }
@@ -40,8 +50,20 @@ internal sealed class StopSignal : IDisposable
             SetHandler(hangup, handler: 0);
     }
 
+    /// <summary>
+    /// Requests the stop and blocks until this is disposed. Windows ends the process as soon as the handler of a closed
+    /// console returns, and after about five seconds in any case.
+    /// </summary>
+    public void StopAndWait()
+    {
+        _requested.TrySetResult();
+        _stopped.Wait();
+    }
+
     public void Dispose()
     {
+        // The event is not disposed: a handler may still be waiting on it, and it has no handle.
+        _stopped.Set();
         foreach (var signal in _signals)
             signal.Dispose();
     }

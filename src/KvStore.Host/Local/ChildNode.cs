@@ -54,7 +54,8 @@ internal sealed class ChildNode : IDisposable
     public string Web { get; private set; } = "";
 
     /// <summary>The exact command that starts this node again.</summary>
-    public string RestartCommand => Shell.Line([.. Installation.Current.Command, .. Arguments.ToCommandLine()]);
+    public string RestartCommand =>
+        Shell.Current.Line([.. Installation.Current.Command, .. Arguments.ToCommandLine()]);
 
     /// <summary>Starts a process.</summary>
     /// <param name="arguments">Of the node.</param>

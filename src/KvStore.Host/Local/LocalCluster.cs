@@ -125,11 +125,8 @@ internal static class LocalCluster
         Console.Out.WriteLine();
         PbmPorts.Print(nodes);
         Console.Out.WriteLine("Ctrl-C stops them all.");
-        Console.Out.WriteLine(
-            $"Try:  printf 'SET name john\\nGET name\\nQUIT\\n' | nc localhost {nodes[0].Gateway.Port}");
-        Console.Out.WriteLine($"      redis-cli -p {nodes[^1].Gateway.Port} GET name");
-        if (Installation.Current.FindKv() is { } kv)
-            Console.Out.WriteLine("      " + Shell.Line([kv, "cluster", "show", "--at", $"{nodes[0].Gateway.Port}"]));
+        var hints = Shell.Current.Hints(nodes[0].Gateway.Port, nodes[^1].Gateway.Port, Installation.Current.FindKv());
+        Console.Out.WriteLine("Try:  " + string.Join(Environment.NewLine + "      ", hints));
     }
 
     private static async Task StopAsync(IReadOnlyList<ChildNode> nodes)
