@@ -1,6 +1,9 @@
 # Three nodes. Clients on this machine reach them at 127.0.0.1:6100, 6101 and 6102, with a password; their pages are at
 # 8080, 8081 and 8082. The nodes know each other by a secret. Make both first:
 #   openssl rand -hex 32 > client-password; openssl rand -hex 32 > cluster.secret
+#   chmod 644 client-password cluster.secret; chmod 700 .
+# Compose mounts them with their owner and mode, and the image runs as user 1654: so the files must be readable by all,
+# and their folder keeps other users out. A node that can't read them restarts for ever; `docker compose logs` says why.
 # From outside: kv --password-file client-password verify localhost:6100 localhost:6101 localhost:6102
 # To upgrade from a build on the embedded engine, stop all nodes first: docker compose stop && docker compose up -d --build
 x-node: &node
@@ -11,6 +14,10 @@ x-node: &node
     KV__CLIENTS__PASSWORD_FILE: /run/secrets/clients
     KV__CONSISTENCY__VOTERS: 3
     KV__CLUSTER__WAIT_FOR_MAJORITY: "on"
+    # The names by which Prometheus asks for metrics (ops/prometheus.yml).
+    KV__WEB__HOSTS__0: n1
+    KV__WEB__HOSTS__1: n2
+    KV__WEB__HOSTS__2: n3
   restart: unless-stopped
   # A node takes up to 30 s to leave.
   stop_grace_period: 40s

@@ -94,9 +94,12 @@ spec:
             # A new pod's name may not resolve at once; without this it would serve apart from the others meanwhile.
             - name: KV__CLUSTER__WAIT_FOR_MAJORITY
               value: "on"
-            # Below the memory that the container has: buffers and the runtime come on top.
+            # The container's 2Gi: 1g of data, 128m of incomplete requests, 256m for the largest reply, 128m for
+            # scripts, and 512m for the runtime and the buffers of the log and of replication.
             - name: KV__LIMITS__MEMORY
               value: 1g
+            - name: KV__LIMITS__INPUT
+              value: 128m
           resources:
             requests: {cpu: 500m, memory: 2Gi}
             limits: {memory: 2Gi}
@@ -148,3 +151,9 @@ spec:
   ingress:
     - from:
         - podSelector: {}
+    # Prometheus (prometheus.kubernetes.yml) may read the web port, and no other. Name its namespace here.
+    - from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: monitoring}
+      ports:
+        - port: web

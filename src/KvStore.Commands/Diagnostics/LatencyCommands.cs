@@ -9,6 +9,9 @@ namespace KvStore.Commands.Diagnostics;
 /// </summary>
 internal static class LatencyCommands
 {
+    /// <summary>Redis's histogram ends at about a second, and counts all slower calls there.</summary>
+    private const int LastBucket = 20;
+
     public static void Nothing(ref CommandContext context) => context.Reply.Array(0);
 
     /// <summary>
@@ -42,7 +45,8 @@ internal static class LatencyCommands
     private static void Write(ref CommandContext context, CommandStatistics command)
     {
         var reply = context.Reply;
-        var durations = command.Durations;
+        var all = command.Durations;
+        List<long> durations = [.. all.Take(LastBucket), all.Skip(LastBucket).Sum()];
         reply.Bulk(command.Name);
         reply.Map(2);
         reply.Field("calls", command.Calls);
@@ -62,5 +66,5 @@ internal static class LatencyCommands
     // Redis keeps two digits of a time, and shows the greatest that it can't tell from the bound; but a second at most.
     private static long ShownMicroseconds(int bucket) => Math.Min(
         LatencyHistogram.BoundNanoseconds(bucket) * 129 / 128,
-        LatencyHistogram.BoundNanoseconds(LatencyHistogram.Buckets - 1)) / 1000;
+        LatencyHistogram.BoundNanoseconds(LastBucket)) / 1000;
 }

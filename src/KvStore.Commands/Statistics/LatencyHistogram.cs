@@ -3,14 +3,14 @@ using System.Numerics;
 namespace KvStore.Commands.Statistics;
 
 /// <summary>
-/// How many calls took how long, in buckets whose bounds double: up to 1.024 µs, up to 2.048 µs, and so on to a second.
+/// How many calls took how long, in buckets whose bounds double: up to 1.024 µs, up to 2.048 µs, and so on to 69 s.
 /// These are the steps in which Redis's <c>LATENCY HISTOGRAM</c> answers. To count a call costs an addition and the
 /// logarithm of an integer. Used on the store's turn.
 /// </summary>
 public sealed class LatencyHistogram
 {
     /// <summary>The last one takes all that took longer than the bound of the one before it.</summary>
-    public const int Buckets = 21;
+    public const int Buckets = 28;
 
     private const int FirstBoundNanoseconds = 1024;
 

@@ -30,7 +30,7 @@ internal static class MetricsExport
     public static MeterProvider Start(Uri collector, string node) => Sdk.CreateMeterProviderBuilder()
         .ConfigureResource(resource => resource.AddService("kvstore", serviceInstanceId: node))
         .AddMeter(NodeInstruments.MeterName, DurationSamples.MeterName, "System.Runtime")
-        // From a microsecond to a second: no list of bounds would do.
+        // From a microsecond to a minute: no list of bounds would do.
         .AddView("kvstore.*.duration", new Base2ExponentialBucketHistogramConfiguration())
         .AddOtlpExporter(options =>
         {

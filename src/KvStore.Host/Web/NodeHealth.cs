@@ -6,33 +6,31 @@ namespace KvStore.Host.Web;
 internal static class NodeHealth
 {
     /// <summary>
-    /// No command may take so long (scripts end after 5 s), nor does a start; a store that says nothing for longer does
-    /// not come back, and its process is best started again.
+    /// A store that is silent for this much longer than a script may run is stuck, and its process should be restarted.
     /// </summary>
-    public static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(25);
 
-    /// <summary>Clients are better served elsewhere by then.</summary>
+    /// <summary>When the store is silent for this much longer than a script may run, clients should move.</summary>
     public static readonly TimeSpan BusyAfter = TimeSpan.FromSeconds(3);
 
     /// <summary>Why the process should be ended and started again; null when it lives.</summary>
-    /// <param name="silence">For how long the store has said nothing.</param>
-    public static string? Dead(TimeSpan silence) =>
-        silence > StuckAfter ? $"the store has not answered for {silence.TotalSeconds:F0} s" : null;
-
-    /// <summary>Why the node should get no clients now; empty when it is ready.</summary>
-    /// <param name="status">What the store said last; null before it has begun.</param>
+    /// <param name="status">The store's last report; null before it has begun.</param>
     /// <param name="silence">How long ago that was.</param>
-    public static IReadOnlyList<string> Unready(NodeStatus? status, TimeSpan silence)
+    public static string? Dead(NodeStatus? status, TimeSpan silence) =>
+        status is not null && silence > status.ScriptTimeLimit + StuckAfter ? Silent(silence) : null;
+
+    /// <summary>
+    /// Why a proxy must not use the node even when none is ready; empty when the node answers reads of the database.
+    /// </summary>
+    /// <param name="status">The store's last report; null before it has begun.</param>
+    /// <param name="silence">How long ago that was.</param>
+    public static IReadOnlyList<string> NotServing(NodeStatus? status, TimeSpan silence)
     {
         if (status is null)
             return ["the node is starting"];
         var reasons = new List<string>();
-        if (silence > BusyAfter)
-            reasons.Add($"the store has not answered for {silence.TotalSeconds:F0} s");
-        if (status.Membership != "up")
-            reasons.Add(status.Membership == "removed"
-                ? "the node is in no cluster"
-                : $"the node is {status.Membership} in its cluster, and not up");
+        if (silence > status.ScriptTimeLimit + BusyAfter)
+            reasons.Add(Silent(silence));
         if (status.AwaitedMajority is { } awaited)
             reasons.Add("the node has not found its cluster: " + awaited);
         else if (status.IsLoading)
@@ -40,10 +38,27 @@ internal static class NodeHealth
         // A load balancer must not spread clients over two databases.
         if (status.Rival is { IsPreferred: true } rival)
             reasons.Add($"another database is served in this cluster, by {string.Join(", ", rival.Nodes)}");
+        return reasons;
+    }
+
+    /// <summary>Why the node should get no clients now; empty when it is ready.</summary>
+    /// <param name="status">What the store said last; null before it has begun.</param>
+    /// <param name="silence">How long ago that was.</param>
+    public static IReadOnlyList<string> Unready(NodeStatus? status, TimeSpan silence)
+    {
+        List<string> reasons = [.. NotServing(status, silence)];
+        if (status is null)
+            return reasons;
+        if (status.Membership != "up")
+            reasons.Add(status.Membership == "removed"
+                ? "the node is in no cluster"
+                : $"the node is {status.Membership} in its cluster, and not up");
         if (status.WriteRefusal is { } refusal)
             reasons.Add("writes are refused: " + WithoutCode(refusal));
         return reasons;
     }
+
+    private static string Silent(TimeSpan silence) => $"the store has not answered for {silence.TotalSeconds:F0} s";
 
     // ERR and MISCONF are for clients.
     private static string WithoutCode(string error) => error[(error.IndexOf(' ', StringComparison.Ordinal) + 1)..];

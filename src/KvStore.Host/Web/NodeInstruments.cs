@@ -37,6 +37,11 @@ internal sealed class NodeInstruments : IDisposable
     private static Measurement<long> Labelled(long value, string label, string content) =>
         new(value, new KeyValuePair<string, object?>(label, content));
 
+    // A node whose disk was replaced leaves several replicas with one name, and a series may appear only once.
+    private static IEnumerable<Measurement<long>> MaxByName(string label, IEnumerable<(string Name, long Value)> all) =>
+        all.GroupBy(static one => one.Name, StringComparer.Ordinal)
+            .Select(group => Labelled(group.Max(static one => one.Value), label, group.Key));
+
     private void OfNode()
     {
         Gauges("info", "1, with what the node is in the labels.", static s =>
@@ -120,9 +125,10 @@ internal sealed class NodeInstruments : IDisposable
         Counter("session.failures", "Comparisons that failed.", static s => s.Replication.SessionsFailed);
         Counter("entries.repaired", "Entries that they changed here.", static s => s.Replication.EntriesRepaired);
         Gauges("peer.lag", "Mutations of this node that a peer has not acknowledged.", static s =>
-            s.Members.Where(static m => m.Lag is not null).Select(static m => Labelled(m.Lag!.Value, "peer", m.Name)));
+            MaxByName(
+                "peer", s.Members.Where(static m => m.Lag is not null).Select(static m => (m.Name, m.Lag!.Value))));
         Gauges("replica.away", "For how long a registered replica has been away.", static s =>
-            s.Replication.Away.Select(static r => Labelled(r.Seconds, "replica", r.Name)), "s");
+            MaxByName("replica", s.Replication.Away.Select(static r => (r.Name, r.Seconds))), "s");
     }
 
     private void OfCluster()

@@ -10,23 +10,29 @@ internal sealed class WebPage
     private readonly byte[] _html;
     private readonly string _policy;
 
-    private WebPage()
+    internal WebPage(string source)
     {
-        using var stream = typeof(WebPage).Assembly.GetManifestResourceStream("page.html")!;
-        using var reader = new StreamReader(stream);
-        var html = reader.ReadToEnd();
+        // A browser turns CRLF into LF before it hashes, and a checkout on Windows may have CRLF.
+        var html = source.ReplaceLineEndings("\n");
         _html = Encoding.UTF8.GetBytes(html);
         _policy = "default-src 'none'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
             + $"frame-ancestors 'none'; script-src {Hash(html, "script")}; style-src {Hash(html, "style")}";
     }
 
-    public static WebPage Instance { get; } = new();
+    public static WebPage Instance { get; } = new(ReadSource());
 
     public Task WriteAsync(HttpResponse response)
     {
         response.ContentType = "text/html; charset=utf-8";
         response.Headers.ContentSecurityPolicy = _policy;
         return response.Body.WriteAsync(_html).AsTask();
+    }
+
+    private static string ReadSource()
+    {
+        using var stream = typeof(WebPage).Assembly.GetManifestResourceStream("page.html")!;
+        using var reader = new StreamReader(stream);
+        return reader.ReadToEnd();
     }
 
     // A browser runs what stands between the tags only where its hash is named.

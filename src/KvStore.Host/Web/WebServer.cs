@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using KvStore.Node;
+using KvStore.Node.Observation;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -17,11 +18,15 @@ namespace KvStore.Host.Web;
 internal sealed class WebServer : IAsyncDisposable
 {
     /// <summary>A few people, a monitoring and a load balancer; it keeps a mistake from taking all handles.</summary>
-    private const int MaxConnections = 100;
+    internal const int MaxConnections = 100;
+
+    /// <summary>How long a connection may wait before a request, and how long its headers may take.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
 
     private readonly WebApplication _application;
+    private readonly WebConnections _connections = new(MaxConnections);
     private readonly NodeMetrics _metrics;
     private readonly WebSettings _settings;
     private readonly NodeEndpoints _node;
@@ -38,9 +43,11 @@ internal sealed class WebServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(options =>
         {
             options.AddServerHeader = false;
-            options.Limits.MaxConcurrentConnections = MaxConnections;
+            options.Limits.KeepAliveTimeout = IdleTimeout;
+            options.Limits.RequestHeadersTimeout = IdleTimeout;
             options.Limits.MaxRequestBodySize = 0;
-            options.Listen(settings.EndPoint);
+            options.Listen(
+                settings.EndPoint, port => port.Use(next => connection => _connections.ServeAsync(connection, next)));
         });
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
@@ -50,9 +57,9 @@ internal sealed class WebServer : IAsyncDisposable
         Map("/status.json", WriteStatusAsync);
         Map("/metrics", context => WriteAsync(context, _metrics.Collect(), PrometheusText.ContentType));
         Map("/health/live", context => WriteHealthAsync(
-            context, "alive", NodeHealth.Dead(Silence) is { } reason ? [reason] : []));
-        Map("/health/ready", context => WriteHealthAsync(
-            context, "ready", _node.IsStopping ? ["it was told to stop"] : NodeHealth.Unready(_node.Status, Silence)));
+            context, "alive", NodeHealth.Dead(_node.Status, Silence) is { } reason ? [reason] : []));
+        MapHealth("ready", NodeHealth.Unready);
+        MapHealth("serving", NodeHealth.NotServing);
     }
 
     /// <summary>Where it listens.</summary>
@@ -119,9 +126,14 @@ internal sealed class WebServer : IAsyncDisposable
     private void Map(string path, RequestDelegate answer) =>
         _application.MapMethods(path, [HttpMethods.Get, HttpMethods.Head], answer);
 
+    private void MapHealth(string name, Func<NodeStatus?, TimeSpan, IReadOnlyList<string>> reasons) =>
+        Map("/health/" + name, context => WriteHealthAsync(
+            context, name, _node.IsStopping ? ["it was told to stop"] : reasons(_node.Status, Silence)));
+
     // The answers are for the page itself and for programs: no other site's page may read, frame or keep them.
     private Task GuardAsync(HttpContext context, RequestDelegate next)
     {
+        _connections.Touch(context.Features);
         var headers = context.Response.Headers;
         headers.CacheControl = "no-store";
         headers.XContentTypeOptions = "nosniff";

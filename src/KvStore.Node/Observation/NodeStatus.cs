@@ -13,6 +13,9 @@ public sealed record NodeStatus
     /// <summary>When the store said it, as a timestamp of its clock. One that says nothing for long is stuck.</summary>
     public required long Timestamp { get; init; }
 
+    /// <summary><c>kv.scripts.time-limit</c>. A healthy store reports nothing while a script runs.</summary>
+    public TimeSpan ScriptTimeLimit { get; init; }
+
     /// <summary><c>kv.node.name</c>.</summary>
     public required string Name { get; init; }
 

@@ -12,6 +12,7 @@ namespace KvStore.Node.Store;
 /// Puts together what the store says of itself to those who do not run on its turn. Used on the store's turn.
 /// </summary>
 internal sealed class StatusReporter(
+    NodeSettings settings,
     CommandExecutor executor,
     CommandViews views,
     Replica replica,
@@ -29,6 +30,7 @@ internal sealed class StatusReporter(
         last is not null && views.Time.GetElapsedTime(last.Timestamp) < Interval ? last : new NodeStatus
         {
             Timestamp = views.Time.GetTimestamp(),
+            ScriptTimeLimit = settings.Scripts.TimeLimit,
             Name = views.Server.NodeName,
             Version = views.Server.Version,
             Engine = ActorEngine.Name,

@@ -134,7 +134,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
         _executor = new CommandExecutor(StoreCommands.Table, views, limits);
         _notifier = new(_executor, _messages.Subscriptions, shown) { Events = settings.KeyspaceEvents };
         _ = new MonitorFeed(_executor, _messages.Subscriptions);
-        _reporter = new StatusReporter(_executor, views, _replica, clients, _events, _healing);
+        _reporter = new StatusReporter(settings, _executor, views, _replica, clients, _events, _healing);
         JitWarmUp.RunOnce(settings, _nodeInfo, views);
     }
 

@@ -13,7 +13,8 @@ public sealed class LatencyHistogramTests
     [InlineData(2.048, 1)]
     [InlineData(2.049, 2)]
     [InlineData(1_000_000, 20)]
-    [InlineData(1e12, 20)]
+    [InlineData(60_000_000, 26)]
+    [InlineData(1e12, 27)]
     public void A_time_falls_into_the_first_bucket_whose_bound_it_does_not_exceed(double microseconds, int bucket) =>
         LatencyHistogram.BucketOf(microseconds).ShouldBe(bucket);
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using KvStore.Host.Configuration;
+using KvStore.Host.Web;
 using KvStore.Node;
 
 namespace KvStore.Host.Tests.Configuration;
@@ -11,7 +12,43 @@ public sealed partial class DeploymentTests
     private const string Secret = "a secret of more than thirty-two characters";
 
     [Fact]
-    public void A_pod_has_all_that_a_node_in_the_image_asks_for()
+    public void A_pod_has_all_that_a_node_in_the_image_asks_for() =>
+        NodeSettings.From(PodConfiguration()).Gateway!.Host.ShouldBe("0.0.0.0");
+
+    [Fact]
+    public void The_memory_limits_of_a_pod_leave_half_a_gigabyte_of_its_container_to_the_runtime()
+    {
+        var config = PodConfiguration();
+        string[] limits = ["kv.limits.memory", "kv.limits.input", "kv.limits.reply", "kv.scripts.memory"];
+        File.ReadAllText(Path.Combine(Root(), "ops", "kubernetes.yml")).ShouldContain("limits: {memory: 2Gi}");
+        limits.Sum(limit => config.GetByteSize(limit)!.Value).ShouldBeLessThanOrEqualTo((2048L - 512) << 20);
+    }
+
+    [Fact]
+    public void The_nodes_of_Compose_answer_at_the_names_that_Prometheus_uses()
+    {
+        var environment = File.ReadLines(Path.Combine(Root(), "docker-compose.yml"))
+            .Select(static line => line.Trim().Split(": "))
+            .Where(static pair => pair[0].StartsWith("KV__WEB__", StringComparison.Ordinal))
+            .ToDictionary(static pair => pair[0], static pair => pair[1]);
+        environment["KV__CLUSTER__SECRET"] = environment["KV__CLIENTS__PASSWORD"] = Secret;
+        var web = WebSettings.From(
+            ConfigurationFactory.ParseString(HostConfiguration.Load(ImageArguments(), environment)))!;
+        var targets = File.ReadLines(Path.Combine(Root(), "ops", "prometheus.yml"))
+            .Single(static line => line.Contains("- targets: ", StringComparison.Ordinal));
+        JsonSerializer.Deserialize<string[]>(targets.Split(": ")[1])!
+            .ShouldAllBe(target => web.Allows(new Uri("http://" + target).Host));
+    }
+
+    [Fact]
+    public void A_container_without_secrets_is_told_what_it_lacks()
+    {
+        var refusal = Should.Throw<Exception>(() => NodeSettings.From(ConfigurationFactory.ParseString(
+            HostConfiguration.Load(ImageArguments(), new Dictionary<string, string>()))));
+        refusal.Message.ShouldContain("set kv.cl");
+    }
+
+    private static Config PodConfiguration()
     {
         var manifest = File.ReadAllText(Path.Combine(Root(), "ops", "kubernetes.yml"));
         var environment = Variables().Matches(manifest).ToDictionary(
@@ -26,16 +63,7 @@ public sealed partial class DeploymentTests
         environment["KV__NODE__NAME"] = "kvstore-0";
         environment.ShouldContainKey("KV__CLUSTER__SECRET");
 
-        var config = ConfigurationFactory.ParseString(HostConfiguration.Load(ImageArguments(), environment));
-        NodeSettings.From(config).Gateway!.Host.ShouldBe("0.0.0.0");
-    }
-
-    [Fact]
-    public void A_container_without_secrets_is_told_what_it_lacks()
-    {
-        var refusal = Should.Throw<Exception>(() => NodeSettings.From(ConfigurationFactory.ParseString(
-            HostConfiguration.Load(ImageArguments(), new Dictionary<string, string>()))));
-        refusal.Message.ShouldContain("set kv.cl");
+        return ConfigurationFactory.ParseString(HostConfiguration.Load(ImageArguments(), environment));
     }
 
     private static NodeArguments ImageArguments()
@@ -47,7 +75,7 @@ public sealed partial class DeploymentTests
         return new NodeArguments(null, null, null, null, [], [.. words[2..].Where(static (_, i) => i % 2 == 1)]);
     }
 
-    private static string Root()
+    internal static string Root()
     {
         var folder = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(folder, "KvStore.sln")))

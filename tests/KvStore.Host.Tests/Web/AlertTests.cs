@@ -32,6 +32,18 @@ public sealed partial class AlertTests
         lines.ShouldBe(alerts);
     }
 
+    [Theory]
+    [InlineData("ops/prometheus.yml")]
+    [InlineData("ops/prometheus.kubernetes.yml")]
+    public void The_scrape_configuration_defines_the_job_that_alerts_and_dashboard_select(string file)
+    {
+        var selected = Jobs().Matches(Read("ops/alerts.yml") + Read("ops/grafana.json")).Select(static m => m.Value);
+        Read(file).ShouldContain($"- job_name: {selected.Distinct(StringComparer.Ordinal).ShouldHaveSingleItem()}\n");
+    }
+
+    [GeneratedRegex(@"(?<=\bjob=\\?"")\w+", RegexOptions.None, 1000)]
+    private static partial Regex Jobs();
+
     [GeneratedRegex(@"\b(?:kvstore|dotnet)_\w+", RegexOptions.None, 1000)]
     private static partial Regex Names();
 

@@ -26,9 +26,30 @@ public sealed class NodeHealthTests
     [Fact]
     public void A_store_that_says_nothing_for_long_gets_no_clients_and_for_longer_no_process()
     {
-        NodeHealth.Unready(Well, TimeSpan.FromSeconds(4)).ShouldBe(["the store has not answered for 4 s"]);
-        NodeHealth.Dead(TimeSpan.FromSeconds(4)).ShouldBeNull();
-        NodeHealth.Dead(TimeSpan.FromSeconds(31)).ShouldBe("the store has not answered for 31 s");
+        NodeHealth.Unready(Well, TimeSpan.FromSeconds(9)).ShouldBe(["the store has not answered for 9 s"]);
+        NodeHealth.Dead(Well, TimeSpan.FromSeconds(9)).ShouldBeNull();
+        NodeHealth.Dead(Well, TimeSpan.FromSeconds(31)).ShouldBe("the store has not answered for 31 s");
+    }
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(120)]
+    public void A_script_that_runs_to_its_time_limit_fails_no_health_check(int limitSeconds)
+    {
+        var status = Well with { ScriptTimeLimit = TimeSpan.FromSeconds(limitSeconds) };
+        var silence = TimeSpan.FromSeconds(limitSeconds + 1);
+        NodeHealth.Unready(status, silence).ShouldBeEmpty();
+        NodeHealth.Dead(status, silence).ShouldBeNull();
+    }
+
+    [Fact]
+    public void A_node_is_serving_while_it_answers_reads_even_if_it_is_not_ready()
+    {
+        NodeHealth.NotServing(Well with { Membership = "removed" }, TimeSpan.Zero).ShouldBeEmpty();
+        NodeHealth.NotServing(Well with { WriteRefusal = "MISCONF no space" }, TimeSpan.Zero).ShouldBeEmpty();
+        NodeHealth.NotServing(Well with { IsLoading = true }, TimeSpan.Zero).ShouldHaveSingleItem();
+        NodeHealth.NotServing(Well, TimeSpan.FromSeconds(9)).ShouldHaveSingleItem();
+        NodeHealth.NotServing(status: null, TimeSpan.Zero).ShouldHaveSingleItem();
     }
 
     [Fact]

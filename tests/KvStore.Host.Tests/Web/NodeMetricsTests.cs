@@ -1,3 +1,4 @@
+using KvStore.Commands.Statistics;
 using KvStore.Host.Web;
 
 namespace KvStore.Host.Tests.Web;
@@ -37,6 +38,36 @@ public sealed class NodeMetricsTests
         text.ShouldContain($"\n{name}_bucket{{command=\"get\",le=\"+Inf\"}} 100\n");
         text.ShouldContain($"\n{name}_sum{{command=\"get\"}} 0.00025\n{name}_count{{command=\"get\"}} 100\n");
         text.ShouldEndWith("\nkvstore_level_duration_seconds_count{level=\"quorum\"} 3\n");
+    }
+
+    [Fact]
+    public void A_command_that_takes_seconds_falls_into_a_finite_bucket()
+    {
+        var durations = new long[LatencyHistogram.Buckets];
+        durations[LatencyHistogram.BucketOf(5e6)] = 1;
+        var commands = Statuses.Well.Commands with { Commands = [new("eval", 1, 0, 0, 5e6, durations)] };
+        using var instruments = new NodeInstruments(() => Statuses.Well with { Commands = commands });
+        using var metrics = new NodeMetrics(instruments);
+        var text = metrics.Collect();
+        text.ShouldContain("{command=\"eval\",le=\"4.294967296\"} 0\n");
+        text.ShouldContain("{command=\"eval\",le=\"17.179869184\"} 1\n");
+        text.ShouldContain("{command=\"eval\",le=\"68.719476736\"} 1\n");
+    }
+
+    [Fact]
+    public void Replicas_and_peers_that_share_a_name_give_one_series_with_the_largest_value()
+    {
+        var well = Statuses.Well;
+        using var instruments = new NodeInstruments(() => well with
+        {
+            Replication = well.Replication with { Away = [new("n3", 5), new("n3", 70)] },
+            Members = [.. well.Members, well.Members[1] with { Address = "10.0.0.9:4053", Lag = 9 }],
+        });
+        using var metrics = new NodeMetrics(instruments);
+        var samples = metrics.Collect().Split('\n').Where(static line => line is [not '#', ..]).ToList();
+        samples.Select(static line => line[..line.LastIndexOf(' ')]).ShouldBeUnique();
+        samples.ShouldContain("kvstore_replica_away_seconds{replica=\"n3\"} 70");
+        samples.ShouldContain("kvstore_peer_lag{peer=\"n2\"} 9");
     }
 
     [Fact]

@@ -11,6 +11,7 @@ internal static class Statuses
     public static NodeStatus Well { get; } = new()
     {
         Timestamp = 0,
+        ScriptTimeLimit = TimeSpan.FromSeconds(5),
         Name = "n1",
         Version = "1.2.3",
         Engine = "embedded",

@@ -1,0 +1,78 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using KvStore.Host.Web;
+using KvStore.Node;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+
+namespace KvStore.Host.Tests.Web;
+
+public sealed class WebServerTests
+{
+    [Theory]
+    [InlineData("")]
+    [InlineData("GET /health/live HTTP/1.1\r\nHo")]
+    public async Task Idle_connections_do_not_lock_out_a_health_check(string sent)
+    {
+        using var instruments = new NodeInstruments(static () => null);
+        await using var server = (await WebServer.TryStartAsync(
+            new WebSettings(new IPEndPoint(IPAddress.Loopback, 0), []),
+            new NodeEndpoints(),
+            instruments,
+            TimeProvider.System)).ShouldNotBeNull();
+        var idle = new List<TcpClient>();
+        try
+        {
+            for (var i = 0; i < WebServer.MaxConnections + 20; i++)
+            {
+                idle.Add(new TcpClient());
+                await idle[i].ConnectAsync(server.EndPoint);
+                await idle[i].GetStream().WriteAsync(System.Text.Encoding.ASCII.GetBytes(sent));
+            }
+            using var client = new HttpClient();
+            (await client.GetStringAsync($"http://{server.EndPoint}/health/live")).ShouldBe("alive\n");
+        }
+        finally
+        {
+            idle.ForEach(static connection => connection.Dispose());
+        }
+    }
+
+    [Fact]
+    public async Task A_connection_over_the_limit_closes_the_least_recently_used_one()
+    {
+        var connections = new WebConnections(limit: 2);
+        var end = new TaskCompletionSource();
+        Connection[] all = [new(), new(), new(), new()];
+        var first = connections.ServeAsync(all[0], _ => end.Task);
+        await connections.ServeAsync(all[1], static _ => Task.CompletedTask);
+        var third = connections.ServeAsync(all[2], _ => end.Task);
+        all.ShouldAllBe(static connection => !connection.IsAborted, "a connection that has ended does not count");
+
+        connections.Touch(all[0].Features);
+        var fourth = connections.ServeAsync(all[3], _ => end.Task);
+        all.Select(static connection => connection.IsAborted).ShouldBe([false, false, true, false]);
+        end.SetResult();
+        await Task.WhenAll(first, third, fourth);
+    }
+
+    [Theory]
+    [InlineData("\n")]
+    [InlineData("\r\n")]
+    public async Task The_policy_has_the_hashes_that_a_browser_computes_whatever_the_line_ends(string lineEnd)
+    {
+        var response = new DefaultHttpContext().Response;
+        await new WebPage($"<style>a{lineEnd}b</style><script>c{lineEnd}d</script>").WriteAsync(response);
+        var policy = response.Headers.ContentSecurityPolicy.ToString();
+        policy.ShouldContain($"style-src 'sha256-{Convert.ToBase64String(SHA256.HashData("a\nb"u8))}'");
+        policy.ShouldContain($"script-src 'sha256-{Convert.ToBase64String(SHA256.HashData("c\nd"u8))}'");
+    }
+
+    private sealed class Connection : DefaultConnectionContext
+    {
+        public bool IsAborted { get; private set; }
+
+        public override void Abort(ConnectionAbortedException abortReason) => IsAborted = true;
+    }
+}
