@@ -118,7 +118,7 @@ internal static partial class HostConfiguration
         ];
         string[] switches =
         [
-            "kv.cluster.start-alone", "kv.consistency.votes",
+            "kv.cluster.start-alone", "kv.cluster.wait-for-majority", "kv.consistency.votes",
             "kv.durability",
             "kv.log.accept-damage",
             "kv.protected-mode",

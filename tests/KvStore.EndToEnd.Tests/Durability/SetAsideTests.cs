@@ -2,7 +2,7 @@ using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Durability;
 
-/// <summary>All nodes stop, and the first seed starts alone with an empty folder.</summary>
+/// <summary>Ordinary operations that leave two histories, of which one is set aside.</summary>
 [Trait("Category", "Slow")]
 public sealed class SetAsideTests
 {
@@ -80,6 +80,31 @@ public sealed class SetAsideTests
 
         await Eventually.AreTrueAsync(async () => await older.AskAsync("DBSIZE") == "200", () => older.Output);
         (await older.InfoAsync())["set_aside_backups"].ShouldBe("1");
+    }
+
+    [Fact]
+    public async Task The_writes_of_a_node_that_joined_a_forgotten_one_are_merged_back_from_its_backup()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(3);
+        var (first, majority) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await first.KillAsync();
+        // On a new port and without seeds, it is out of the majority's reach.
+        await using var apart = await NodeUnderTest.StartAsync("n1", dataFolder: first.DataFolder);
+        await using var joiner = await NodeUnderTest.StartAsync("n4", seeds: [apart.Remoting]);
+        await WriteAsync(joiner, "joiner", 100);
+        (await majority.AskAsync($"KVCLUSTER DOWN {first.Remoting}")).ShouldBe("OK");
+        await majority.WaitUntilReadyAsync(members: 2);
+        await KvAsync(majority, "forget", "n1", "--yes");
+        await apart.KillAsync();
+        await joiner.KillAsync();
+
+        await using var returned =
+            await NodeUnderTest.StartAsync("n4", seeds: [majority.Remoting], dataFolder: joiner.DataFolder);
+        await returned.WaitForLineAsync(static l => l.Contains("set aside 100 entries", StringComparison.Ordinal));
+        await returned.WaitUntilWritableAsync();
+
+        await KvAsync(majority, "restore", "--newer", (await returned.InfoAsync())["set_aside_backup0"]);
+        (await majority.AskAsync("DBSIZE")).ShouldBe("100");
     }
 
     private static async Task<ClusterUnderTest> StoppedClusterAsync(params string[] settings)
