@@ -40,15 +40,13 @@ internal static class DivergentHistory
         // A generation that was never written has nothing to lose.
         if (older.IsWritten != younger.IsWritten)
             return older.IsWritten ? older : younger;
-        var voters = Math.Max(older.Voters, younger.Voters);
-        // With the default of one voter, a node on a new disk would be a majority by itself. The older generation
-        // knows how large the cluster really is.
-        if (!IsMajority(younger.Nodes, Math.Max(voters, older.Nodes)))
+        // With the default of one voter, a single node on a new disk would be established by itself.
+        if (!IsEstablished(younger) || (younger.Nodes == 1 && older.Nodes > 1))
             return older;
-        if (!IsMajority(older.Nodes, voters))
+        if (!IsEstablished(older))
             return younger;
         return older.IsWritten ? null : older;
     }
 
-    private static bool IsMajority(int nodes, int of) => nodes > of / 2;
+    private static bool IsEstablished(GenerationStanding generation) => generation.Nodes > generation.Voters / 2;
 }

@@ -16,9 +16,15 @@ internal sealed class StartQuorum(
         if (!context.Settings.WaitsForMajority)
             return null;
         var others = peers.All.Where(peers.IsWitness).ToList();
-        var present = others.Count + 1;
-        var registered = registrations.Registry.Current.Where(static e => e.Votes).DistinctBy(static e => e.Name);
-        var voters = Math.Max(context.Settings.LeastVoters, registered.Count());
+        // By name, so that a node on a replaced disk stands for the voter that it was.
+        var votes = registrations.Registry.Current.Where(static e => e.Complete)
+            .ToLookup(static e => e.Name, static e => e.Votes);
+        var voters = Math.Max(context.Settings.LeastVoters, votes.Count(static node => node.Contains(true)));
+        string[] names = [context.Identity.Name, .. others.Select(static p => p.Name)];
+        // Nodes without a vote count only when nobody is missing: some may have stopped before they could take it.
+        var present = votes.All(node => names.Contains(node.Key))
+            ? names.Length
+            : names.Count(name => !votes.Contains(name) || votes[name].Contains(true));
         if (present <= voters / 2)
             return $"it waits for a majority of {voters} voters and sees {present} (kv.cluster.wait-for-majority)";
         // Incomplete contents show that a database exists, and an absent node may have a complete copy of it.

@@ -44,8 +44,8 @@ internal sealed class Rebuild(
         context.Counters.Rebuilds++;
         var replicated = peers.All.Select(static p => p.Acknowledged).DefaultIfEmpty().Max();
         context.Counters.Lost += Math.Max(0, origins.Pending.Last - replicated);
-        // An incomplete keyspace has acknowledged nothing.
-        if (lifecycle.IsComplete)
+        // Half a transfer counts too, since its donor may be gone. Any other contents were dealt with before.
+        if (lifecycle.IsComplete || lifecycle.Source is not null)
             RequireSetAside();
         lifecycle.Rebuild();
         BecomeAnother();

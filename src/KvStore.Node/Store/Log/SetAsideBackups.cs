@@ -1,4 +1,3 @@
-using System.Globalization;
 using KvStore.Commands.Views;
 using KvStore.Core.Backup;
 using KvStore.Core.Log;
@@ -11,7 +10,7 @@ namespace KvStore.Node.Store.Log;
 /// <summary>
 /// The backups in which a node keeps the contents that it discards for a rebuild. It writes one when the replica asks
 /// for it, retries until that succeeds, and reports those in the data folder until an operator removes them. It never
-/// deletes or overwrites one. Used on the store's turn.
+/// deletes one. Used on the store's turn.
 /// </summary>
 internal sealed class SetAsideBackups(
     IDisk disk, string folder, Replica replica, SetAsideLog log, IActorRef store)
@@ -23,7 +22,6 @@ internal sealed class SetAsideBackups(
 
     private readonly Reminder _nextStep = new(store, SetAsideStep.Instance);
     private SetAsideWriter? _writer;
-    private string? _name;
     private long _retryAtMs;
     private long? _listAtMs = 0;
 
@@ -45,12 +43,9 @@ internal sealed class SetAsideBackups(
             List();
         if (!replica.MustSetAside || _writer is not null || replica.ElapsedMs < _retryAtMs)
             return;
-        // Every start and every rebuild has a new incarnation, so no earlier backup has this name.
-        var now = DateTimeOffset.FromUnixTimeMilliseconds(replica.NowMs);
-        _name ??= string.Create(
-            CultureInfo.InvariantCulture,
-            $"{Prefix}{now:yyyyMMdd-HHmmss}-{replica.Incarnation:x16}{BackupFormat.Extension}");
-        _writer = new SetAsideWriter(disk, replica, _name);
+        // Every rebuild has a new replica id, and its contents do not change until it loads. So this name is new, or
+        // that of a backup of the same contents from before a restart.
+        _writer = new SetAsideWriter(disk, replica, $"{Prefix}{replica.ReplicaId:x16}{BackupFormat.Extension}");
     }
 
     /// <summary>Writes the next part of the backup.</summary>
@@ -92,7 +87,7 @@ internal sealed class SetAsideBackups(
         }
         else if (_writer is { IsPublished: true } written)
         {
-            (_writer, _name, Failure) = (null, null, null);
+            (_writer, Failure) = (null, null);
             replica.CompleteSetAside();
             log.Written(Path.Combine(folder, written.Name), written.Entries);
             List();

@@ -93,6 +93,30 @@ public sealed class ReplacedDiskTests
     }
 
     [Fact]
+    public void Half_a_transfer_is_set_aside_when_its_donor_comes_back_with_an_empty_disk()
+    {
+        using var cluster = CollectionTests.Started(1, new ReplicaSettings { MessageBytes = 100 }, durable: true);
+        cluster.Write(cluster.Replicas[0], "old", 200);
+        var (donor, chunks) = (cluster.Replicas[0], 0);
+        cluster.Loses = (_, _, message) => message is TransferChunk && ++chunks > 3;
+        var loader = cluster.Start();
+        cluster.Run(1_500);
+        var received = (int)loader.Count;
+        cluster.Crash(donor);
+        cluster.Loses = static (_, _, _) => false;
+        var emptied = cluster.StartUnseen("n1");
+        cluster.Turn(emptied, static r => r.MemberUp(r.Member));
+        cluster.Run(1_000);
+
+        cluster.Introduce(emptied, loader);
+        cluster.Turn(loader, r => r.MemberUnreachable(donor.Member));
+        cluster.Run(30_000);
+
+        received.ShouldBeInRange(1, 199);
+        cluster.ShouldHaveSetAside(loader, "old", received);
+    }
+
+    [Fact]
     public void A_replica_between_two_databases_does_not_return_to_the_one_that_it_left()
     {
         using var cluster = CollectionTests.Started(3, new ReplicaSettings { LeastVoters = 5 }, durable: true);

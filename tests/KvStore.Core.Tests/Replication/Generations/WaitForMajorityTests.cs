@@ -51,6 +51,23 @@ public sealed class WaitForMajorityTests
     }
 
     [Fact]
+    public void A_node_without_a_vote_makes_no_majority()
+    {
+        using var cluster = CollectionTests.Started(3, Waiting, durable: true);
+        cluster.Told = static settings => settings with { TakesVote = false };
+        var learner = cluster.Start();
+        cluster.Run(3_000);
+        var (voter, withoutVote) = (cluster.Replicas[0].Incarnation, learner.Incarnation);
+        cluster.StopAll();
+
+        cluster.Restart(voter);
+        cluster.Restart(withoutVote);
+        cluster.Run(60_000);
+
+        cluster.Replicas.ShouldAllBe(static r => !r.Ready);
+    }
+
+    [Fact]
     public void A_node_on_a_replaced_disk_waits_and_then_loads_the_database()
     {
         using var cluster = CollectionTests.Started(3, Waiting, durable: true);

@@ -17,12 +17,15 @@ public sealed class DivergentHistoryTests
     [InlineData(1, 1, 3, "Stays")]
     [InlineData(1, 2, 5, "Stays")]
     [InlineData(3, 2, 3, "Undecided")]
+    [InlineData(6, 3, 3, "Undecided")]
+    [InlineData(5, 2, 1, "Undecided")]
     [InlineData(1, 1, 1, "Undecided")]
     [InlineData(1, 3, 1, "Undecided")]
     public void The_established_generation_stays_and_then_the_older(
         int olderNodes, int youngerNodes, int voters, string verdictOfOlder) =>
         DivergentHistory.Judge(
-                Older with { Nodes = olderNodes }, Younger with { Nodes = youngerNodes, Voters = voters })
+                Older with { Nodes = olderNodes, Voters = voters },
+                Younger with { Nodes = youngerNodes, Voters = voters })
             .ToString().ShouldBe(verdictOfOlder);
 
     [Fact]
