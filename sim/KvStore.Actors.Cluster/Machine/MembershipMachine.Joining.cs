@@ -15,9 +15,6 @@ internal sealed partial class MembershipMachine
     /// <summary>Successors waiting for their predecessors' removal: as many as restart at the same moment.</summary>
     private const int MaxSuccessors = 64;
 
-    /// <summary>A successor that stopped asking is not let in any more; longer than several of its retries.</summary>
-    private const long SuccessorPatienceMs = 20_000;
-
     /// <summary>Addresses asked beside those that were configured; more members than a cluster has.</summary>
     private const int MaxSeeds = 256;
 
@@ -284,8 +281,9 @@ internal sealed partial class MembershipMachine
     /// </summary>
     private void Supersede(Member predecessor, JoinMessage join, long nowMs)
     {
+        // After its retry time it may have joined another cluster, and would be a member of two.
         if (_successors.ContainsKey(join.Node.Address) || _successors.Count < MaxSuccessors)
-            _successors[join.Node.Address] = new Successor(join, nowMs + SuccessorPatienceMs);
+            _successors[join.Node.Address] = new Successor(join, nowMs + _settings.RetryUnsuccessfulJoinAfterMs);
         if (_gossip.Reachability.StatusOf(Self, predecessor.UniqueAddress) != ReachabilityStatus.Terminated)
         {
             Note(

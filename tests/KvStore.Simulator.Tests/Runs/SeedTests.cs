@@ -35,9 +35,10 @@ public sealed class SeedTests
     /// lost time brought an expired value back. A resolver downed every member but one that was joining, which became a
     /// cluster of its own. A machine joined while all others waited to be let in, and was told to found a cluster of
     /// which they did not know. Two replicas compared keyspaces while only one of them had collected a hundred
-    /// tombstones.
+    /// tombstones. A restarted node was admitted by one cluster after it had joined another.
     /// </summary>
     [Theory]
+    [InlineData(215)]
     [InlineData(7000106)]
     [InlineData(40002242)]
     [InlineData(40002625)]
