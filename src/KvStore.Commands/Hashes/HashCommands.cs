@@ -47,9 +47,19 @@ internal static class HashCommands
 
     public static void MultiGet(ref CommandContext context)
     {
-        context.Reply.Array(context.Count - 2);
-        for (var i = 2; i < context.Count; i++)
-            WriteField(ref context, context[i]);
+        var meter = default(ReplyMeter);
+        do
+        {
+            context.Reply.Array(context.Count - 2);
+            for (var i = 2; i < context.Count; i++)
+            {
+                if (context.Keyspace.Hashes.TryGet(context[1], context[i], out var entry))
+                    meter.Bulk(context.Reply, entry.Value);
+                else
+                    context.Reply.Null();
+            }
+        }
+        while (meter.Restart(context.Reply));
     }
 
     public static void Delete(ref CommandContext context)
@@ -131,14 +141,6 @@ internal static class HashCommands
         var printed = sum.Print();
         context.Keyspace.Hashes.Set(context[1], context[2], printed);
         context.Reply.Bulk(printed);
-    }
-
-    private static void WriteField(ref CommandContext context, ReadOnlySpan<byte> field)
-    {
-        if (context.Keyspace.Hashes.TryGet(context[1], field, out var entry))
-            context.Reply.Bulk(entry.Value);
-        else
-            context.Reply.Null();
     }
 
     private static bool TrySet(ref CommandContext context, out int added)

@@ -27,23 +27,11 @@ internal static class HashWalkCommands
         Values = 2,
     }
 
-    public static void GetAll(ref CommandContext context)
-    {
-        context.Reply.Map(context.Keyspace.Hashes.Count(context[1]));
-        Write(ref context, Parts.Fields | Parts.Values);
-    }
+    public static void GetAll(ref CommandContext context) => Write(ref context, Parts.Fields | Parts.Values);
 
-    public static void Keys(ref CommandContext context)
-    {
-        context.Reply.Array(context.Keyspace.Hashes.Count(context[1]));
-        Write(ref context, Parts.Fields);
-    }
+    public static void Keys(ref CommandContext context) => Write(ref context, Parts.Fields);
 
-    public static void Values(ref CommandContext context)
-    {
-        context.Reply.Array(context.Keyspace.Hashes.Count(context[1]));
-        Write(ref context, Parts.Values);
-    }
+    public static void Values(ref CommandContext context) => Write(ref context, Parts.Values);
 
     public static void RandomField(ref CommandContext context)
     {
@@ -53,7 +41,7 @@ internal static class HashWalkCommands
             if (fields == 0)
                 context.Reply.Null();
             else
-                context.Reply.Bulk(Copy(ref context, [Draw(ref context, fields)])[0].Field);
+                context.Reply.Bulk(Copy(ref context, [Draw(ref context, fields)], withValues: false)[0].Field);
             return;
         }
         var withValues = context.Count == 4 && context.Is(3, "WITHVALUES"u8);
@@ -93,15 +81,29 @@ internal static class HashWalkCommands
         const ulong turns = 1UL << TurnBits;
         var end = cursor >= turns ? turns : cursor + (turns / (ulong)(((fields - 1) / perCall) + 1)) + 1;
         var page = new PageWriter(context.Reply, options.Pattern, cursor, end);
-        var mark = context.Reply.BeginDeferred();
-        context.Keyspace.Hashes.Visit(context[1], ref page);
+        int mark;
+        do
+        {
+            mark = context.Reply.BeginDeferred();
+            context.Keyspace.Hashes.Visit(context[1], ref page);
+        }
+        while (page.Restart());
         context.Reply.EndDeferredScan(mark, end < turns ? end : 0, page.Count);
     }
 
     private static void Write(ref CommandContext context, Parts parts)
     {
         var writer = new PartWriter(context.Reply, parts);
-        context.Keyspace.Hashes.Visit(context[1], ref writer);
+        var count = context.Keyspace.Hashes.Count(context[1]);
+        do
+        {
+            if (parts == (Parts.Fields | Parts.Values))
+                context.Reply.Map(count);
+            else
+                context.Reply.Array(count);
+            context.Keyspace.Hashes.Visit(context[1], ref writer);
+        }
+        while (writer.Restart());
     }
 
     private static void WriteRandom(ref CommandContext context, long wanted, bool withValues)
@@ -110,23 +112,35 @@ internal static class HashWalkCommands
         var count = fields == 0 ? 0 : wanted < 0 ? -wanted : Math.Min(wanted, fields);
         // In RESP3 a field and its value are a pair.
         var isNested = withValues && context.Reply.Format == ReplyFormat.Resp3;
-        if (count > context.Limits.MaxReplyBytes)
-            throw new ReplyTooLongException();
-        context.Reply.Array((int)(withValues && !isNested ? 2 * count : count));
+        // Even empty strings take room. The count alone may be beyond any arithmetic.
+        context.Reply.ThrowIfTooLong(
+            Math.Min(count, int.MaxValue) * (withValues ? 2 : 1) * ReplyMeter.SizeOf(context.Reply, 0));
         var isWhole = count >= fields;
-        var copies = Copy(ref context, isWhole ? [.. Enumerable.Range(0, fields)]
+        int[] positions = isWhole ? [.. Enumerable.Range(0, fields)]
             : wanted < 0 ? DrawEach(ref context, (int)count, fields)
-            : DrawDistinct(ref context, (int)count, fields));
-        for (var i = 0; i < count; i++)
+            : DrawDistinct(ref context, (int)count, fields);
+        var copies = Copy(ref context, positions, withValues);
+        var meter = default(ReplyMeter);
+        do
         {
-            var (field, value) = copies[isWhole && wanted < 0 ? Draw(ref context, fields) : i];
-            if (isNested)
-                context.Reply.Array(2);
-            context.Reply.Bulk(field);
-            if (withValues)
-                context.Reply.Bulk(value);
+            context.Reply.Array((int)(withValues && !isNested ? 2 * count : count));
+            for (var i = 0; i < count; i++)
+            {
+                var (field, value) = copies[isWhole && wanted < 0 ? Draw(ref context, fields) : i];
+                if (!meter.Add(context.Reply, SizeOf(context.Reply, field, value, withValues)))
+                    continue;
+                if (isNested)
+                    context.Reply.Array(2);
+                context.Reply.Bulk(field);
+                if (withValues)
+                    context.Reply.Bulk(value);
+            }
         }
+        while (meter.Restart(context.Reply));
     }
+
+    private static long SizeOf(ReplyWriter reply, ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, bool withValue) =>
+        ReplyMeter.SizeOf(reply, field.Length) + (withValue ? ReplyMeter.SizeOf(reply, value.Length) : 0);
 
     private static int Draw(ref CommandContext context, int count) =>
         (int)(context.Keyspace.NextRandom() % (ulong)count);
@@ -152,20 +166,25 @@ internal static class HashWalkCommands
     }
 
     // The fields at these positions, in their order. No others are copied: a hash may be large.
-    private static (byte[] Field, byte[] Value)[] Copy(ref CommandContext context, int[] positions)
+    private static (byte[] Field, byte[] Value)[] Copy(ref CommandContext context, int[] positions, bool withValues)
     {
         var places = Enumerable.Range(0, positions.Length).ToArray();
         Array.Sort(positions, places);
-        var picker = new Picker(positions, places);
-        context.Keyspace.Hashes.Visit(context[1], ref picker);
+        var picker = new Picker(context.Reply, positions, places, withValues);
+        do
+            context.Keyspace.Hashes.Visit(context[1], ref picker);
+        while (picker.Restart());
         return picker.Picked;
     }
 
     /// <summary>Copies the fields at some positions.</summary>
+    /// <param name="reply">The reply that they must fit into.</param>
     /// <param name="positions">Where they are in the walk, in ascending order.</param>
     /// <param name="places">Where each of them goes.</param>
-    private struct Picker(int[] positions, int[] places) : IEntryVisitor
+    /// <param name="withValues">False to leave the values empty.</param>
+    private struct Picker(ReplyWriter reply, int[] positions, int[] places, bool withValues) : IEntryVisitor
     {
+        private ReplyMeter _meter;
         private int _position;
         private int _next;
 
@@ -174,35 +193,57 @@ internal static class HashWalkCommands
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
             for (; _next < positions.Length && positions[_next] == _position; _next++)
-                Picked[places[_next]] = (key.ToArray(), entry.Value.ToArray());
+            {
+                if (_meter.Add(reply, SizeOf(reply, key, entry.Value, withValues)))
+                    Picked[places[_next]] = (key.ToArray(), withValues ? entry.Value.ToArray() : []);
+            }
             _position++;
+        }
+
+        public bool Restart()
+        {
+            (_position, _next) = (0, 0);
+            return _meter.Restart(reply);
         }
     }
 
-    private readonly struct PartWriter(ReplyWriter reply, Parts parts) : IEntryVisitor
+    private struct PartWriter(ReplyWriter reply, Parts parts) : IEntryVisitor
     {
+        private ReplyMeter _meter;
+
+        public bool Restart() => _meter.Restart(reply);
+
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
             if (parts.HasFlag(Parts.Fields))
-                reply.Bulk(key);
+                _meter.Bulk(reply, key);
             if (parts.HasFlag(Parts.Values))
-                reply.Bulk(entry.Value);
+                _meter.Bulk(reply, entry.Value);
         }
     }
 
     private ref struct PageWriter(ReplyWriter reply, ReadOnlySpan<byte> pattern, ulong from, ulong to) : IEntryVisitor
     {
         private readonly ReadOnlySpan<byte> _pattern = pattern;
+        private ReplyMeter _meter;
 
         public int Count { get; private set; }
+
+        public bool Restart()
+        {
+            if (!_meter.Restart(reply))
+                return false;
+            Count = 0;
+            return true;
+        }
 
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
             var turn = ByteHash.Of(key, ScanSeed) >> (64 - TurnBits);
             if (turn < from || turn >= to || !GlobPattern.IsMatch(_pattern, key))
                 return;
-            reply.Bulk(key);
-            reply.Bulk(entry.Value);
+            _meter.Bulk(reply, key);
+            _meter.Bulk(reply, entry.Value);
             Count += 2;
         }
     }

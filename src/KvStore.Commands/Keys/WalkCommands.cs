@@ -47,8 +47,9 @@ internal static class WalkCommands
         ulong cursor,
         long budget)
     {
-        var keys = new KeyCollector(context.Reply, pattern, type);
+        var start = (cursor, budget);
         var earlier = context.Session.Waiting as SlicedReply;
+        var keys = new KeyCollector(context.Reply, pattern, type, earlier?.Meter ?? default);
         if (earlier is not null)
             (cursor, budget) = (earlier.Next, earlier.Left);
         var slice = new TurnSlice(in context);
@@ -59,23 +60,43 @@ internal static class WalkCommands
             // Where nothing is found, a step costs as if there were.
             budget -= Math.Max(keys.Visited - before, KeysPerStep);
             if (cursor == 0 || budget <= 0)
-                return (cursor, keys.Count + (earlier?.Complete(ref context, mark) ?? 0));
+            {
+                if (!keys.Restart())
+                    return (cursor, keys.Count + (earlier?.Complete(ref context, mark) ?? 0));
+                earlier?.Clear();
+                mark = context.Reply.BeginDeferred();
+                (cursor, budget) = start;
+            }
             if (!slice.IsOver())
                 continue;
-            (earlier ?? new SlicedReply()).Suspend(ref context, mark, keys.Count, slice.Taken, cursor, budget);
+            earlier ??= new SlicedReply();
+            earlier.Meter = keys.Meter;
+            earlier.Suspend(ref context, mark, keys.Count, slice.Taken, cursor, budget);
             return null;
         }
     }
 
     /// <summary>Writes the keys that match as they are visited.</summary>
-    private ref struct KeyCollector(ReplyWriter reply, ReadOnlySpan<byte> pattern, KeyType? type) : IKeyVisitor
+    private ref struct KeyCollector(ReplyWriter reply, ReadOnlySpan<byte> pattern, KeyType? type, ReplyMeter meter)
+        : IKeyVisitor
     {
         private readonly ReadOnlySpan<byte> _pattern = pattern;
         private readonly bool _takesAll = pattern is [(byte)'*'];
+        private ReplyMeter _meter = meter;
+
+        public readonly ReplyMeter Meter => _meter;
 
         public int Visited { get; private set; }
 
         public int Count { get; private set; }
+
+        public bool Restart()
+        {
+            if (!_meter.Restart(reply))
+                return false;
+            Count = 0;
+            return true;
+        }
 
         public void Visit(ReadOnlySpan<byte> key, bool isHash)
         {
@@ -84,7 +105,7 @@ internal static class WalkCommands
                 return;
             if (!_takesAll && !GlobPattern.IsMatch(_pattern, key))
                 return;
-            reply.Bulk(key);
+            _meter.Bulk(reply, key);
             Count++;
         }
     }

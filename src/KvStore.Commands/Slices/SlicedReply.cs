@@ -28,6 +28,16 @@ public sealed class SlicedReply : ISuspension
     /// <summary>What it has taken of the store's time, in timestamps.</summary>
     internal long Taken { get; private set; }
 
+    /// <summary>The size of the reply so far.</summary>
+    internal ReplyMeter Meter { get; set; }
+
+    /// <summary>Drops the values found so far: the command writes its reply again from the start.</summary>
+    internal void Clear()
+    {
+        _parts.Clear();
+        (_bytes, Count) = (0, 0);
+    }
+
     /// <summary>Has the command go on when the store looks at what it holds.</summary>
     public void GoOn() => IsOver = true;
 

@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Slices;
 using KvStore.Commands.Views;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Strings;
 
@@ -18,8 +19,13 @@ internal static class MultipleKeyCommands
             GetInSlices(ref context);
             return;
         }
-        context.Reply.Array(context.Count - 1);
-        Get(ref context, 1, context.Count);
+        var meter = default(ReplyMeter);
+        do
+        {
+            context.Reply.Array(context.Count - 1);
+            Get(ref context, ref meter, 1, context.Count);
+        }
+        while (meter.Restart(context.Reply));
     }
 
     public static void MultiSet(ref CommandContext context)
@@ -51,15 +57,22 @@ internal static class MultipleKeyCommands
         var mark = context.Reply.BeginDeferred();
         var first = earlier is null ? 1 : (int)earlier.Next;
         var next = first;
+        var meter = earlier?.Meter ?? default;
         var slice = new TurnSlice(in context);
         while (next < context.Count)
         {
             var end = Math.Min(next + KeysPerStep, context.Count);
-            Get(ref context, next, end);
+            Get(ref context, ref meter, next, end);
             next = end;
+            if (next == context.Count && meter.Restart(context.Reply))
+            {
+                earlier?.Clear();
+                (mark, first, next) = (context.Reply.BeginDeferred(), 1, 1);
+            }
             if (next == context.Count || !slice.IsOver())
                 continue;
             earlier ??= new SlicedReply();
+            earlier.Meter = meter;
             earlier.Suspend(ref context, mark, next - first, slice.Taken, (ulong)next, context.Count - next);
             return;
         }
@@ -67,14 +80,16 @@ internal static class MultipleKeyCommands
         context.Reply.EndDeferredArray(mark, context.Count - 1);
     }
 
-    private static void Get(ref CommandContext context, int from, int to)
+    private static void Get(ref CommandContext context, ref ReplyMeter meter, int from, int to)
     {
         for (var i = from; i < to; i++)
         {
             if (context.Keyspace.TryGet(context[i], out var entry, out var type))
-                context.Reply.Bulk(entry.Value);
+                meter.Bulk(context.Reply, entry.Value);
             else
                 context.Reply.Null();
+            if (meter.IsSecondPass)
+                continue;
             if (type == KeyType.None)
                 context.Counters.Misses++;
             else

@@ -66,6 +66,8 @@ public sealed class ReplyBuffer
 
     internal int ReplyStart { get; private set; }
 
+    internal int MaxReplyBytes => _maxReplyBytes;
+
     /// <summary>
     /// Forgets what was written, after it was sent, and gives back an array that grew beyond the ordinary.
     /// </summary>
@@ -96,6 +98,12 @@ public sealed class ReplyBuffer
         if (_bytes.Length - Length < count)
             Grow(count);
         return MemoryMarshal.CreateSpan(ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(_bytes), Length), count);
+    }
+
+    internal void ThrowIfTooLong(long replyBytes)
+    {
+        if (ReplyStart + replyBytes - (_limitedFrom ?? ReplyStart) > _maxReplyBytes)
+            throw new ReplyTooLongException();
     }
 
     internal Place BeginNested()
@@ -144,8 +152,7 @@ public sealed class ReplyBuffer
     private void Grow(int count)
     {
         var needed = (long)Length + count;
-        if (needed - (_limitedFrom ?? ReplyStart) > _maxReplyBytes)
-            throw new ReplyTooLongException();
+        ThrowIfTooLong(needed - ReplyStart);
         Enlarge(needed);
     }
 

@@ -65,6 +65,12 @@ public sealed partial class ReplyWriter
         }
     }
 
+    internal int MaxBytes => _buffer.MaxReplyBytes;
+
+    /// <summary>Refuses the current reply if this size, counted from its start, exceeds the limit.</summary>
+    /// <exception cref="ReplyTooLongException">It does.</exception>
+    public void ThrowIfTooLong(long bytes) => _buffer.ThrowIfTooLong(bytes);
+
     /// <summary>Begins the reply to a command, in its format.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Begin(ReplyFormat format)

@@ -8,7 +8,7 @@ namespace KvStore.Scripting.Values;
 /// table as an array up to its first nil, unless it has one of the fields by which it is a status, an error or a type
 /// of RESP3.
 /// </summary>
-internal readonly struct LuaToReply
+internal struct LuaToReply
 {
     // Each takes frames of the thread's stack. Only tables within themselves come near it.
     private const int MaxDepth = 500;
@@ -18,6 +18,9 @@ internal readonly struct LuaToReply
     private readonly int _respVersion;
     private readonly Action _checkTime;
 
+    // A table may hold one long string many times.
+    private ReplyMeter _meter;
+
     private LuaToReply(LuaStack stack, ReplyWriter reply, int respVersion, Action checkTime)
     {
         _stack = stack;
@@ -26,20 +29,28 @@ internal readonly struct LuaToReply
         _checkTime = checkTime;
     }
 
-    /// <summary>Writes the value on top of the stack, and drops it.</summary>
+    /// <summary>Writes the value on top of the stack.</summary>
     /// <param name="stack">The stack.</param>
     /// <param name="reply">Gets one value.</param>
     /// <param name="respVersion">What the script has asked for with <c>redis.setresp</c>.</param>
     /// <param name="checkTime">Called for each table; throws when there is no more time.</param>
-    public static void Write(LuaStack stack, ReplyWriter reply, int respVersion, Action checkTime) =>
-        new LuaToReply(stack, reply, respVersion, checkTime).Write(0);
+    public static void Write(LuaStack stack, ReplyWriter reply, int respVersion, Action checkTime)
+    {
+        var writer = new LuaToReply(stack, reply, respVersion, checkTime);
+        do
+        {
+            stack.PushCopy(-1);
+            writer.Write(0);
+        }
+        while (writer._meter.Restart(reply));
+    }
 
     private void Write(int depth)
     {
         switch (_stack.TypeAt(-1))
         {
             case LuaType.String:
-                _reply.Bulk(_stack.BytesAt(-1));
+                _meter.Bulk(_reply, _stack.BytesAt(-1));
                 break;
             case LuaType.Number:
                 _reply.Integer(Integer());
@@ -64,7 +75,7 @@ internal readonly struct LuaToReply
     }
 
     // As C casts a number, on the machines that Redis is built for.
-    private long Integer()
+    private readonly long Integer()
     {
         if (_stack.IsInteger(-1) && _stack.TryInteger(-1, out var integer))
             return integer;
@@ -91,7 +102,7 @@ internal readonly struct LuaToReply
         _stack.Cut(table);
     }
 
-    private bool TryWriteText(int table)
+    private readonly bool TryWriteText(int table)
     {
         if (_stack.PushField(table, "err"u8) == LuaType.String)
             _reply.Error(_stack.BytesAt(-1).TrimEnd("\r\n"u8));
@@ -106,7 +117,7 @@ internal readonly struct LuaToReply
         return true;
     }
 
-    private bool TryWriteVerbatim(int table)
+    private readonly bool TryWriteVerbatim(int table)
     {
         if (_stack.PushField(table, "verbatim_string"u8) != LuaType.Table)
             return false;
