@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Transfers;
 
@@ -16,6 +17,9 @@ internal static class DumpCommands
         }
         else if (type == KeyType.Hash)
         {
+            var size = default(DumpSize);
+            context.Keyspace.Hashes.Visit(context[1], ref size);
+            context.Reply.ThrowIfTooLong(size.MinBytes);
             var fields = new FieldCopies();
             context.Keyspace.Hashes.Visit(context[1], ref fields);
             context.Reply.Bulk(DumpPayload.OfHash(fields.All));
@@ -52,6 +56,11 @@ internal static class DumpCommands
             return;
         }
         var value = new DumpedValue(context[3], context.Limits.MaxValueBytes);
+        if (value.Unsupported is { } reason)
+        {
+            context.Reply.Error($"ERR Bad data format: {reason}");
+            return;
+        }
         if (!value.IsValid)
         {
             context.Reply.Error(value.IsTooLong ? Errors.StringTooLong : "ERR Bad data format"u8);
@@ -115,5 +124,13 @@ internal static class DumpCommands
             return true;
         context.Reply.Error(error);
         return false;
+    }
+
+    private struct DumpSize : IEntryVisitor
+    {
+        public long MinBytes { get; private set; }
+
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
+            MinBytes += RdbText.MinSize(key) + RdbText.MinSize(entry.Value);
     }
 }

@@ -12,7 +12,7 @@ namespace KvStore.Commands.Transfers;
 /// </summary>
 internal static class DumpPayload
 {
-    // Of Redis 7.0, which takes none that is newer.
+    // The version that DUMP writes: that of Redis 7.0, which every later Redis and Valkey reads.
     private const int FormatVersion = 10;
     private const int VersionBytes = 2;
 
@@ -40,10 +40,16 @@ internal static class DumpPayload
         return Seal(output);
     }
 
-    /// <summary>True when the payload is whole, and of a version that is known.</summary>
+    /// <summary>The version of the format of a sound payload.</summary>
+    public static int VersionOf(ReadOnlySpan<byte> payload) =>
+        BinaryPrimitives.ReadUInt16LittleEndian(payload[^FooterBytes..]);
+
+    /// <summary>
+    /// True when the checksum is right. Any version is accepted: Redis and Valkey give a new encoding a new type
+    /// number, so the type decides whether the value can be read.
+    /// </summary>
     public static bool IsSound(ReadOnlySpan<byte> payload) =>
         payload.Length >= FooterBytes
-        && BinaryPrimitives.ReadUInt16LittleEndian(payload[^FooterBytes..]) <= FormatVersion
         && BinaryPrimitives.ReadUInt64LittleEndian(payload[^sizeof(ulong)..]) == Crc64.Of(payload[..^sizeof(ulong)]);
 
     private static ArrayBufferWriter<byte> Begin(DumpedType type, int length)

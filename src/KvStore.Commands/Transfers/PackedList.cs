@@ -10,39 +10,56 @@ namespace KvStore.Commands.Transfers;
 /// </summary>
 internal static class PackedList
 {
-    private const int ListpackHeaderBytes = 6;
-    private const int ZiplistHeaderBytes = 10;
     private const byte End = 0xFF;
 
-    /// <summary>Reads the elements of a listpack.</summary>
-    public static List<byte[]> ReadListpack(scoped ref ByteCursor input)
+    // In a header: the list has this many elements or more.
+    private const ushort UnknownCount = ushort.MaxValue;
+
+    /// <summary>Reads the elements of a listpack; null when it is damaged.</summary>
+    public static List<byte[]>? ReadListpack(ReadOnlySpan<byte> list)
     {
+        var input = new ByteCursor(list);
         var elements = new List<byte[]>();
-        input.Take(ListpackHeaderBytes);
+        var size = input.LittleEndian(4);
+        var count = (ushort)input.LittleEndian(2);
         for (var code = input.Byte(); code != End && !input.HasFailed; code = input.Byte())
         {
             var before = input.Remaining;
             elements.Add(ReadListpackElement(ref input, code));
-            var length = before - input.Remaining + 1;
-            // Seven bits in each byte.
-            for (; length > 0; length >>= 7)
-                input.Byte();
+            ReadBackLength(ref input, before - input.Remaining + 1);
         }
-        return elements;
+        return size == list.Length && IsComplete(in input, count, elements) ? elements : null;
     }
 
-    /// <summary>Reads the elements of a ziplist.</summary>
-    public static List<byte[]> ReadZiplist(scoped ref ByteCursor input)
+    /// <summary>Reads the elements of a ziplist; null when it is damaged.</summary>
+    public static List<byte[]>? ReadZiplist(ReadOnlySpan<byte> list)
     {
+        var input = new ByteCursor(list);
         var elements = new List<byte[]>();
-        input.Take(ZiplistHeaderBytes);
+        var size = input.LittleEndian(4);
+        input.Take(4);
+        var count = (ushort)input.LittleEndian(2);
         for (var before = input.Byte(); before != End && !input.HasFailed; before = input.Byte())
         {
             if (before == End - 1)
                 input.Take(4);
             elements.Add(ReadZiplistElement(ref input, input.Byte()));
         }
-        return elements;
+        return size == list.Length && IsComplete(in input, count, elements) ? elements : null;
+    }
+
+    private static bool IsComplete(scoped in ByteCursor input, ushort count, List<byte[]> elements) =>
+        !input.HasFailed && input.Remaining == 0 && (count == UnknownCount || count == elements.Count);
+
+    // Seven bits a byte, the highest first. The length does not tell the number of bytes: Redis 7 writes 16,383 and
+    // 2,097,151 with a leading zero, Redis 8.8 and Valkey 9 without.
+    private static void ReadBackLength(scoped ref ByteCursor input, int expected)
+    {
+        var length = 0L;
+        while (length < expected && !input.HasFailed)
+            length = (length << 7) | (input.Byte() & 0x7Fu);
+        if (length != expected)
+            input.Fail();
     }
 
     private static byte[] ReadListpackElement(scoped ref ByteCursor input, byte code)

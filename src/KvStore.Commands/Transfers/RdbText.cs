@@ -58,6 +58,9 @@ internal static class RdbText
         output.Advance(1 + size);
     }
 
+    /// <summary>A lower bound of the bytes that <see cref="Write"/> takes.</summary>
+    public static int MinSize(ReadOnlySpan<byte> text) => 1 + (text.Length > MaxIntegerText ? text.Length : 0);
+
     /// <summary>Reads a length.</summary>
     public static ulong ReadLength(scoped ref ByteCursor input)
     {

@@ -121,13 +121,9 @@ public sealed class DumpsRedisTests
         """
         > RESTORE s 0 "\x00\xc0\x05\x0a\x00c/_f\x83/\xb3x"
         -ERR DUMP payload version or checksum are wrong\r\n
-        > RESTORE s 0 "\x00\xc0\x05\x0b\x00\x0a\xf0\xe2\x15~\xb0Z\xd8"
-        -ERR DUMP payload version or checksum are wrong\r\n
         > RESTORE s 0 "\x00\x1eval\x0a\x00\xb3\x02\x95\x18\xd0FA\x7f"
         -ERR Bad data format\r\n
         > RESTORE s 0 "\x00\xc3\x03\x14\x00a \x0a\x00m\xef\x91\x83\xe8\x8f\x15R"
-        -ERR Bad data format\r\n
-        > RESTORE s 0 "c\x01a\x0a\x00S\xc0\xfb\xdf\xba\xb5\xae\x06"
         -ERR Bad data format\r\n
         > RESTORE s 0 "\x04\x00\x0a\x00\x931\x96\xc0'\x92\x95\xbf"
         -ERR Bad data format\r\n
