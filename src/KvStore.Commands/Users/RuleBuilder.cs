@@ -138,8 +138,13 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
                 Rules = UserRules.None;
                 return null;
             // Every payload of RESTORE is looked at here.
-            case "sanitize-payload":
+            case "sanitize-payload" or "skip-sanitize-payload":
                 return null;
+            // Valkey writes this for every user that is not limited to some databases.
+            case "alldbs":
+                return null;
+            case "resetdbs" or ['d', 'b', '=', ..]:
+                return "Users can't be limited to some databases";
             case "resetconsistency":
                 Rules = Rules with { Level = null };
                 return null;
@@ -166,7 +171,7 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
         {
             var isPermission = modifier[0] is '~' or '%' or '&' or '+' or '-'
                 || modifier.ToLowerInvariant() is "allkeys" or "resetkeys" or "allchannels" or "resetchannels"
-                    or "allcommands" or "nocommands";
+                    or "allcommands" or "nocommands" or "alldbs";
             // Its end would be taken for the selector's when the rules are read again.
             isPermission &= modifier[^1] != ')';
             if ((isPermission ? selector.Apply(modifier, none) : Syntax) is { } why)
@@ -247,7 +252,7 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
         }
         // Redis has categories of which no command is here.
         var isCategory = name is ['@', ..] && AclCategories.All.Contains(name[1..], StringComparer.Ordinal);
-        if (!isCategory && !CommandsOf(name).Any())
+        if (!isCategory && !CommandsOf(name).Any() && !AbsentCommands.Contains(name))
             return Unknown;
         // What is said of a command replaces what was said of it and of its subcommands before.
         var others = Rules.Commands.Where(

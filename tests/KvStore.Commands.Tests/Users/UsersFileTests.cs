@@ -35,7 +35,39 @@ public sealed class UsersFileTests : IDisposable
         _store.Send("ACL GETUSER default\n").ShouldNotContain("nopass");
     }
 
+    // ACL SAVE after "ACL SETUSER app on nopass ~* +@read +@write -@dangerous" in Redis 7.0.15, 8.8.0 and Valkey 9.1.0.
     [Theory]
+    [InlineData("user app on nopass ~* resetchannels -@all +@string +@hash +@geo +@blocking +@bitmap +@set "
+        + "+@hyperloglog +@stream +@sortedset +@list +@keyspace -swapdb -pfselftest -xinfo|help -pfdebug "
+        + "+function|delete +function|restore +function|flush +function|load -flushdb -restore -keys -xgroup|help "
+        + "-sort -object|help -migrate -flushall +lolwut -sort_ro -restore-asking +memory|usage")]
+    [InlineData("user app on nopass sanitize-payload ~* resetchannels -@all +@read +@write -@dangerous")]
+    [InlineData("user app on nopass sanitize-payload ~* resetchannels alldbs -@all +@read +@write -@dangerous")]
+    public void Files_of_Redis_and_Valkey_are_loaded(string line)
+    {
+        _file.Lines = [line];
+        _store.Send("ACL LOAD\nACL DRYRUN app set k v\n").ShouldBe("OK\nOK\n");
+        _store.Send("ACL DRYRUN app flushall\n").ShouldContain("no permissions");
+    }
+
+    [Fact]
+    public void Rules_for_commands_that_are_not_implemented_are_kept()
+    {
+        const string rules = "+@all -shutdown -@json -ft.search (~q:* resetchannels -@all +lpush)";
+        _file.Lines = [$"user app on skip-sanitize-payload {rules} (alldbs)"];
+        _store.Send("ACL LOAD\nACL SAVE\n").ShouldBe("OK\nOK\n");
+        _file.Lines[0].ShouldContain(rules);
+    }
+
+    [Fact]
+    public void A_rule_can_name_every_command_of_Redis()
+    {
+        var names = Introspection.RedisCommand.All.Select(static command => "-" + command.Name);
+        _store.Resp(["ACL", "SETUSER", "app", .. names]).ShouldBe("+OK\r\n");
+    }
+
+    [Theory]
+    [InlineData("user carol db=0,1", "ERR ACL file: user 'carol', rule 'db=0,1': Users can't be limited to some")]
     [InlineData("user carol +nothing", "ERR ACL file: user 'carol', rule '+nothing': Unknown command")]
     [InlineData("user carol (+get", "ERR ACL file: user 'carol': no end of the selector that begins with '(+get'")]
     public void Nothing_is_changed_by_a_file_with_a_mistake(string line, string says)
