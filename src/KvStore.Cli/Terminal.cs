@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Text;
 using KvStore.Cli.Lines;
+using KvStore.Cli.Printing;
 
 namespace KvStore.Cli;
 
@@ -25,7 +27,7 @@ internal sealed class Terminal(Stream input, Stream output, Stream error)
     /// <summary>How long it takes until the next look at something that changes; a test does not wait.</summary>
     public Func<TimeSpan, Task> Pause { get; init; } = Task.Delay;
 
-    public void WriteLine(string line) => WriteOutput(Encoding.UTF8.GetBytes(line + "\n"));
+    public void WriteLine(string line) => WriteOutput(Printable(line));
 
     public void WriteOutput(ReadOnlySpan<byte> bytes)
     {
@@ -33,11 +35,20 @@ internal sealed class Terminal(Stream input, Stream output, Stream error)
         Output.Flush();
     }
 
-    public void WriteError(string line) => WriteError(Encoding.UTF8.GetBytes(line + "\n"));
+    public void WriteError(string line) => WriteError(Printable(line));
 
     public void WriteError(ReadOnlySpan<byte> bytes)
     {
         Error.Write(bytes);
         Error.Flush();
+    }
+
+    // Reports repeat names and errors that came from a node. Help texts may have CRLF from their source file.
+    private static ReadOnlySpan<byte> Printable(string line)
+    {
+        var text = new ArrayBufferWriter<byte>();
+        ControlCharacters.Escape(
+            text, Encoding.UTF8.GetBytes(line.Replace("\r\n", "\n", StringComparison.Ordinal) + "\n"));
+        return text.WrittenSpan;
     }
 }

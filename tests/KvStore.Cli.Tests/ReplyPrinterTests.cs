@@ -22,6 +22,9 @@ public sealed class ReplyPrinterTests
     [InlineData("(123456789012345678901\r\n", "123456789012345678901\n")]
     [InlineData("=8\r\ntxt:a\r\nb\r\n", "a\nb\n")]
     [InlineData("!5\r\nERR x\r\n", "ERR x\n")]
+    [InlineData("-ERR \e[2J\r\n", "ERR \\x1b[2J\n")]
+    [InlineData("+\a\u00c2\u009b\u00c3\u00a9\u00ff\r\n", "\\x07\\xc2\\x9b\u00c3\u00a9\u00ff\n")]
+    [InlineData("=11\r\ntxt:a\e\rb\t\r\n\r\n", "a\\x1b\\x0db\t\n")]
     [InlineData("*0\r\n", "")]
     [InlineData("*2\r\n$1\r\na\r\n*2\r\n:1\r\n*0\r\n", "a\n1\n")]
     [InlineData("%1\r\n+k\r\n~1\r\n:1\r\n", "k\n1\n")]
@@ -35,5 +38,15 @@ public sealed class ReplyPrinterTests
         var output = new ArrayBufferWriter<byte>();
         ReplyPrinter.Write(output, reply);
         Encoding.Latin1.GetString(output.WrittenSpan).ShouldBe(printed);
+    }
+
+    [Fact]
+    public void Reports_escape_control_characters()
+    {
+        using var output = new MemoryStream();
+        var terminal = new Terminal(Stream.Null, output, output);
+        terminal.WriteLine("node \e[2J\r\nnext");
+        terminal.WriteError("kv: \a");
+        Encoding.UTF8.GetString(output.ToArray()).ShouldBe("node \\x1b[2J\nnext\nkv: \\x07\n");
     }
 }

@@ -34,6 +34,10 @@ internal static class ReplyPrinter
                 output.Advance(TextQuoting.Write(room, reply.Bytes.Span));
                 output.Write("\n"u8);
                 break;
+            case ReplyKind.Bulk:
+                output.Write(reply.Bytes.Span);
+                output.Write("\n"u8);
+                break;
             case ReplyKind.Verbatim:
                 Verbatim(output, reply.Bytes.Span);
                 break;
@@ -55,7 +59,7 @@ internal static class ReplyPrinter
 
     private static void Line(IBufferWriter<byte> output, ReadOnlySpan<byte> line)
     {
-        output.Write(line);
+        ControlCharacters.Escape(output, line);
         output.Write("\n"u8);
     }
 }

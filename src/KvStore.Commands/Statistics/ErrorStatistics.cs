@@ -23,12 +23,14 @@ internal sealed class ErrorStatistics
         _kinds.Select(static k => (k.Name, k.Count)).OrderBy(static k => k.Name, StringComparer.Ordinal);
 
     /// <summary>Counts an error.</summary>
-    /// <param name="code">Its first word.</param>
-    public void Count(ReadOnlySpan<byte> code)
+    /// <param name="word">Its first word.</param>
+    public void Count(ReadOnlySpan<byte> word)
     {
         Total++;
-        // A script makes up its own, of any length.
-        code = code[..Math.Min(code.Length, MaxCodeBytes)];
+        // A script can make up any code, and INFO and metrics bring it to terminals and parsers.
+        Span<byte> code = stackalloc byte[Math.Min(word.Length, MaxCodeBytes)];
+        for (var i = 0; i < code.Length; i++)
+            code[i] = char.IsAsciiLetterOrDigit((char)word[i]) ? word[i] : (byte)'_';
         foreach (var kind in _kinds)
         {
             if (!code.SequenceEqual(kind.Code))
