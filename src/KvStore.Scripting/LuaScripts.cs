@@ -126,9 +126,10 @@ public sealed class LuaScripts : IScripts, IDisposable
             _sandbox ??= new LuaSandbox(_settings, _time, _seed, _log);
             return true;
         }
-        catch (Exception missing) when ((missing.InnerException ?? missing) is DllNotFoundException)
+        catch (Exception missing) when (missing.GetBaseException() is DllNotFoundException or BadImageFormatException)
         {
-            error = "ERR scripts need the library lua54, and KeraLua has none for this platform";
+            error = "ERR scripts are not available: the Lua library (lua54) could not be loaded. On Linux it needs "
+                + "glibc, which Alpine and other systems with musl lack; use an image based on Debian or Ubuntu";
             return false;
         }
     }

@@ -146,11 +146,7 @@ internal ref struct JsonDecoder
             || !Utf8Parser.TryParse(_text[start..], out double value, out var length) || double.IsNaN(value))
             throw Found("value", "invalid number", start);
         _at += length;
-        // Greater ones stay as they are, for their product would wrap as an integer.
-        if (Math.Abs(value) < 1L << 31 && Math.Truncate(value) == value && (value != 0 || !double.IsNegative(value)))
-            _stack.Push((long)value);
-        else
-            _stack.Push(value);
+        _stack.Push(value);
     }
 
     // What C reads as a number, and JSON does not.

@@ -55,8 +55,13 @@ internal static unsafe partial class LuaApi
     [LibraryImport(Library, EntryPoint = "luaL_requiref")]
     public static partial void Require(nint state, byte* name, nint open, int isGlobal);
 
-    [LibraryImport(Library, EntryPoint = "luaL_loadbufferx")]
-    public static partial int Load(nint state, byte* source, nuint length, byte* name, byte* mode);
+    [LibraryImport(Library, EntryPoint = "lua_load")]
+    public static partial int Load(
+        nint state,
+        delegate* unmanaged[Cdecl]<nint, SourceReader*, nuint*, byte*> read,
+        SourceReader* reader,
+        byte* name,
+        byte* mode);
 
     [LibraryImport(Library, EntryPoint = "lua_pcallk")]
     public static partial int Call(
@@ -127,6 +132,14 @@ internal static unsafe partial class LuaApi
     [SuppressGCTransition]
     [LibraryImport(Library, EntryPoint = "lua_pushlightuserdata")]
     public static partial void PushPointer(nint state, nint pointer);
+
+    [SuppressGCTransition]
+    [LibraryImport(Library, EntryPoint = "lua_pushthread")]
+    public static partial int PushThread(nint state);
+
+    [SuppressGCTransition]
+    [LibraryImport(Library, EntryPoint = "lua_tothread")]
+    public static partial nint ToThread(nint state, int index);
 
     [SuppressGCTransition]
     [LibraryImport(Library, EntryPoint = "lua_type")]

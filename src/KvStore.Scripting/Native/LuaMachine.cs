@@ -27,9 +27,6 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// <summary>What a function returns that raises the value on top of the stack.</summary>
     public const int Raise = -1;
 
-    // Few enough that a loop around something slow in C is ended in time, and enough for the question to cost nothing.
-    private const int InstructionsBetweenChecks = 1000;
-
     // Lua's own words.
     private const string NotEnoughMemory = "not enough memory";
 
@@ -41,6 +38,9 @@ internal sealed unsafe class LuaMachine : IDisposable
     private readonly long _memoryLimit;
     private readonly LuaStateHandle _state;
     private readonly LuaMemory* _memory;
+
+    // A reference that keeps the running coroutine from being collected while the allocator has its address.
+    private readonly int _running;
     private long _startedAt;
     private long _timeLimit = long.MaxValue;
     private Exception? _failure;
@@ -58,6 +58,8 @@ internal sealed unsafe class LuaMachine : IDisposable
         _state = new LuaStateHandle(this);
         _memory = _state.Memory;
         Stack = new LuaStack(_state.DangerousGetHandle());
+        Stack.Push(value: false);
+        _running = Stack.TakeReference();
     }
 
     /// <summary>The stack of the main coroutine.</summary>
@@ -78,12 +80,40 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// </summary>
     public string ErrorPlace { get; private set; } = "";
 
-    private static nint CountHook => (nint)(delegate* unmanaged[Cdecl]<nint, nint, void>)&OnInstructions;
+    /// <summary>The hook that reads the clock.</summary>
+    public static nint CountHook => (nint)(delegate* unmanaged[Cdecl]<nint, nint, void>)&OnInstructions;
 
-    private bool IsTimeUp => _time.GetTimestamp() - _startedAt > _timeLimit;
+    /// <summary>True when the limit of the current call or compilation has passed.</summary>
+    public bool IsTimeUp => _time.GetTimestamp() - _startedAt > _timeLimit;
 
     /// <inheritdoc/>
     public void Dispose() => _state.Dispose();
+
+    /// <summary>Starts the time limit of a call or compilation.</summary>
+    public void StartClock(TimeSpan timeLimit)
+    {
+        _startedAt = _time.GetTimestamp();
+        _timeLimit = (long)(timeLimit.TotalSeconds * _time.TimestampFrequency);
+    }
+
+    /// <summary>Forgets the strings of earlier scripts. Called before the next one's arguments are pushed.</summary>
+    /// <param name="textBytes">The length of its text, which bounds its constants.</param>
+    public void BeginScript(int textBytes) => _memory->Interval.LongestStringBytes = textBytes;
+
+    /// <summary>
+    /// For Lua to call around each resume: the coroutine in the first argument runs next, or else the caller does.
+    /// </summary>
+    public int SwitchCoroutine(LuaStack stack)
+    {
+        if (stack.TypeAt(1) == LuaType.Thread)
+            stack.Cut(1);
+        else
+            LuaApi.PushThread(stack.State);
+        _memory->Interval.Running = LuaApi.ToThread(stack.State, -1);
+        LuaApi.RawSetAt(stack.State, LuaApi.Registry, _running);
+        WatchTime(_memory->Interval.Running);
+        return 0;
+    }
 
     /// <summary>Pushes a function of the host.</summary>
     /// <param name="function">The function.</param>
@@ -111,18 +141,21 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// <param name="name">
     /// Its name with Lua's mark in front: <c>@</c> for a file, <c>=</c> for a name that is shown as it is.
     /// </param>
+    /// <exception cref="TimeoutException">The time is up.</exception>
     public bool Compile(LuaStack stack, ReadOnlySpan<byte> source, ReadOnlySpan<byte> name)
     {
         var terminated = new byte[name.Length + 1];
         name.CopyTo(terminated);
         var outer = _memory->Limit;
         _memory->Limit = _memoryLimit;
-        int status;
         fixed (byte* bytes = &MemoryMarshal.GetReference(source), text = terminated, mode = "t\0"u8)
-            status = LuaApi.Load(stack.State, bytes, (nuint)source.Length, text, mode);
-        _memory->Limit = outer;
-        IsOutOfMemory = status == LuaApi.OutOfMemory;
-        return status == 0;
+        {
+            var reader = new SourceReader(bytes, source.Length);
+            var status = LuaApi.Load(stack.State, &SourceReader.Read, &reader, text, mode);
+            _memory->Limit = outer;
+            IsOutOfMemory = status == LuaApi.OutOfMemory && !reader.HasTimedOut;
+            return reader.HasTimedOut ? throw new TimeoutException() : status == 0;
+        }
     }
 
     /// <summary>
@@ -137,12 +170,15 @@ internal sealed unsafe class LuaMachine : IDisposable
     {
         IsStopped = false;
         ErrorPlace = "";
-        _startedAt = _time.GetTimestamp();
-        _timeLimit = (long)(timeLimit.TotalSeconds * _time.TimestampFrequency);
+        StartClock(timeLimit);
+        _memory->Interval.Running = Stack.State;
         WatchTime(Stack.State);
         _memory->Limit = _memoryLimit;
         var status = LuaApi.Call(Stack.State, arguments, results, handler, 0, 0);
         _memory->Limit = long.MaxValue;
+        _memory->Interval.Running = 0;
+        Stack.Push(value: false);
+        LuaApi.RawSetAt(Stack.State, LuaApi.Registry, _running);
         IsOutOfMemory = status == LuaApi.OutOfMemory;
         if (_failure is { } failure)
         {
@@ -205,8 +241,7 @@ internal sealed unsafe class LuaMachine : IDisposable
 
     private static byte[] Latin1(string text) => System.Text.Encoding.Latin1.GetBytes(text);
 
-    private static void WatchTime(nint state) =>
-        LuaApi.SetHook(state, CountHook, LuaApi.OnCount, InstructionsBetweenChecks);
+    private void WatchTime(nint state) => _memory->Interval.Start(state, MemoryBytes);
 
     // "chunk:line" of the innermost function that is not the sandbox's. The prefix is "chunk:line: " when that function
     // has called the one that has raised the error.
@@ -235,6 +270,8 @@ internal sealed unsafe class LuaMachine : IDisposable
         var machine = LuaStateHandle.MachineOf(state);
         if (machine.IsStopped || machine.IsTimeUp)
             machine.Stop(state);
+        else if (machine._memory->Interval.HasEnded)
+            machine.WatchTime(state);
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]

@@ -9,6 +9,9 @@ namespace KvStore.Scripting.Native;
 /// </summary>
 internal unsafe struct LuaMemory
 {
+    /// <summary>When the running script next reads the clock.</summary>
+    public CheckInterval Interval;
+
     /// <summary>Bytes in use.</summary>
     public long Used { get; private set; }
 
@@ -39,7 +42,15 @@ internal unsafe struct LuaMemory
             return null;
         }
         if (growth > 0 && memory->Used + growth > memory->Limit)
+        {
+            // The collection that follows takes long, and a script near the limit can cause one per instruction.
+            memory->Interval.End();
             return null;
+        }
+        if (block is null && oldSize == (nuint)LuaType.String)
+            memory->Interval.LongestStringBytes = Math.Max(memory->Interval.LongestStringBytes, growth);
+        if (memory->Interval.IsTooLong(memory->Used + growth))
+            memory->Interval.End();
         try
         {
             var resized = NativeMemory.Realloc(block, newSize);

@@ -70,14 +70,23 @@ internal sealed class LuaSandbox : IDisposable
         Stack.Cut(0);
         (function, error) = (0, "");
         var before = MemoryBytes;
+        var isCompiled = false;
+        _machine.StartClock(_settings.TimeLimit);
         LuaApi.Collect(Stack.State, LuaApi.StopCollector);
-        var isCompiled = _machine.Compile(Stack, SourceTranslator.Translate(text), "@user_script"u8);
+        try
+        {
+            isCompiled = _machine.Compile(Stack, SourceTranslator.Translate(text), "@user_script"u8);
+            if (isCompiled)
+                function = Stack.TakeReference();
+            else
+                error = ErrorText.OfCompiler(Stack.BytesAt(-1));
+        }
+        catch (TimeoutException)
+        {
+            error = $"stopped after {_settings.TimeLimit.TotalMilliseconds:0} ms (kv.scripts.time-limit)";
+        }
         LuaApi.Collect(Stack.State, LuaApi.StartCollector);
         size = Math.Max(MemoryBytes - before, text.Length);
-        if (isCompiled)
-            function = Stack.TakeReference();
-        else
-            error = ErrorText.OfCompiler(Stack.BytesAt(-1));
         return isCompiled;
     }
 
@@ -88,6 +97,7 @@ internal sealed class LuaSandbox : IDisposable
     public void Run(CompiledScript script, in ScriptCall call, ReplyWriter reply)
     {
         Stack.Cut(0);
+        _machine.BeginScript(script.TextBytes);
         Stack.PushReference(_globals);
         PushList(call.Arguments, call.FirstKey, call.KeyCount);
         Stack.SetField("KEYS"u8);
@@ -173,7 +183,7 @@ internal sealed class LuaSandbox : IDisposable
         Add("include"u8, Include);
         Add("search"u8, Search);
         Add("load"u8, Load);
-        Add("check"u8, static _ => 0);
+        Add("switch"u8, _machine.SwitchCoroutine);
         Add("caught"u8, Caught, isHandler: true);
         Add("caughtText"u8, CaughtText, isHandler: true);
         Add("call"u8, _redis.Call);

@@ -68,9 +68,14 @@ internal static class LuaToken
     private static int NumberLength(ReadOnlySpan<byte> text)
     {
         var isHexadecimal = text.Length > 1 && text[0] == '0' && (text[1] | 0x20) == 'x';
+        var hasLetter = false;
         var i = 1;
         while (i < text.Length)
         {
+            // Lua 5.1 takes no dots after a letter, so 1e15..'' is a concatenation.
+            hasLetter |= char.IsAsciiLetter((char)text[i]);
+            if (hasLetter && text[i..].StartsWith(".."u8))
+                break;
             var isSign = text[i] is (byte)'+' or (byte)'-' && (text[i - 1] | 0x20) == (isHexadecimal ? 'p' : 'e');
             if (!isSign && text[i] != '.' && !char.IsAsciiLetterOrDigit((char)text[i]))
                 break;

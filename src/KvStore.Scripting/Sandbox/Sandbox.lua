@@ -74,8 +74,16 @@ globals._G = view
 
 -- The basic functions.
 
-for _, name in ipairs({ 'assert', 'error', 'next', 'rawequal', 'select', 'type' }) do
+for _, name in ipairs({ 'assert', 'error', 'rawequal', 'type' }) do
   globals[name] = _G[name]
+end
+
+function globals.next(list, key)
+  return next(shownBy[list] or list, key)
+end
+
+function globals.select(index, ...)
+  return select(index == '#' and index or whole(index), ...)
 end
 
 -- Those of Lua 5.4 say what is wrong only when the loop begins.
@@ -131,6 +139,7 @@ function globals.rawset(value, key, new)
   return rawset(value, key, new)
 end
 
+local proxied = host.include('Metatables')()
 local metatables = { [view] = protect({ __index = missing }), [''] = protect({ __index = false }) }
 
 function globals.getmetatable(value)
@@ -139,24 +148,12 @@ function globals.getmetatable(value)
   elseif shownBy[value] then
     return metatables[value]
   end
-  return getmetatable(value)
+  return proxied.get(value)
 end
 
--- Finalizers of tables are new in Lua 5.2, and run where no limit of time can end them: Lua looks for them here only, and finds none.
 function globals.setmetatable(value, metatable)
   refuseProtected(value)
-  if type(metatable) ~= 'table' then
-    return setmetatable(value, metatable)
-  end
-  local finalizer = rawget(metatable, '__gc')
-  if finalizer ~= nil then
-    rawset(metatable, '__gc', nil)
-  end
-  setmetatable(value, metatable)
-  if finalizer ~= nil then
-    rawset(metatable, '__gc', finalizer)
-  end
-  return value
+  return proxied.set(value, metatable)
 end
 
 -- What a function raises comes to the host first, which has to end its own part of raising it (see LuaMachine).

@@ -14,7 +14,8 @@ namespace KvStore.Scripting.Sandbox;
 /// </code>
 /// Integers stay where nothing is multiplied, and where they are keys or bounds of loops, since those are faster so.
 /// And the script begins with a variable that is closed at its end, for then Lua does not give up the frame of a script
-/// that ends with a call, <c>return f(x)</c>, and errors can tell the line.
+/// that ends with a call, <c>return f(x)</c>, and errors can tell the line. It also gets a local <c>_ENV</c>: the
+/// chunk's own is an upvalue of the cached function, and an assignment to it would outlive the run.
 /// <para>
 /// It reads tokens, and finds where the operands of <c>..</c> begin and end: all that binds closer belongs to them.
 /// What is no Lua at all stays wrong, and the compiler says why.
@@ -27,6 +28,9 @@ internal ref struct SourceTranslator
 
     // An integer of so many digits is the same as text in both.
     private const int PlainDigits = 14;
+
+    // With more digits, Lua 5.4 may wrap a hexadecimal integer as it reads it.
+    private const int ExactHexadecimalDigits = 15;
 
     private readonly ReadOnlySpan<byte> _source;
 
@@ -57,6 +61,7 @@ internal ref struct SourceTranslator
         OperandStart = 16,
         RemainderEnd = 32,
         RemainderStart = 64,
+        ForcedFraction = 128,
     }
 
     /// <summary>Translates a script.</summary>
@@ -98,7 +103,7 @@ internal ref struct SourceTranslator
             if (token[0] != '[')
                 LeaveOutEscapes(at, end);
         }
-        else if (char.IsAsciiDigit((char)token[^1]) && char.IsAsciiDigit((char)token[0]))
+        else if (char.IsAsciiDigit((char)token[0]))
         {
             ReadNumber(at, end);
         }
@@ -147,10 +152,14 @@ internal ref struct SourceTranslator
     private void ReadNumber(int at, int end)
     {
         BeginValue();
-        var isInteger = _source[at..end].IndexOfAnyExceptInRange((byte)'0', (byte)'9') < 0;
-        _scope.Add(at, isPlain: isInteger && end - at <= PlainDigits);
+        var isDecimal = !_source[at..end].ContainsAnyExceptInRange((byte)'0', (byte)'9');
+        var isHexadecimal = _source[at..end] is [(byte)'0', (byte)'x' or (byte)'X', _, ..]
+            && !_source[at..end].ContainsAny(".pP"u8);
+        _scope.Add(at, isPlain: isDecimal && end - at <= PlainDigits);
         var isKey = at > 0 && _source[at - 1] == '[' && end < _source.Length && _source[end] == ']';
-        if (isInteger && !isKey && !_scope.IsLoopHead)
+        if (isHexadecimal && end - at - 2 > ExactHexadecimalDigits)
+            _changes[end] |= Change.ForcedFraction;
+        else if ((isDecimal || isHexadecimal) && !isKey && !_scope.IsLoopHead)
             _changes[end] |= Change.Fraction;
     }
 
@@ -271,7 +280,7 @@ internal ref struct SourceTranslator
     private readonly byte[] Write()
     {
         var result = new List<byte>(_source.Length + 128);
-        result.AddRange("local sandbox_frame <close> = nil "u8);
+        result.AddRange("local _ENV, sandbox_frame <close> = _ENV, nil "u8);
         if (_joins)
             result.AddRange("local sandbox_text = sandbox_text "u8);
         var changes = MemoryMarshal.AsBytes(_changes.AsSpan());
@@ -290,7 +299,7 @@ internal ref struct SourceTranslator
 
     private readonly void WriteChange(Change change, List<byte> result)
     {
-        if (change.HasFlag(Change.Fraction) && _multiplies)
+        if (change.HasFlag(Change.ForcedFraction) || (change.HasFlag(Change.Fraction) && _multiplies))
             result.AddRange(".0"u8);
         if (change.HasFlag(Change.RemainderEnd))
             result.AddRange(" + 0)"u8);

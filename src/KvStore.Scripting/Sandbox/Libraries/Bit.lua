@@ -11,9 +11,10 @@ local function bits(value)
   return tointeger(number) and tointeger(number) & 0xFFFFFFFF or (tointeger(math.floor(number + 0.5) % 0x100000000) or 0)
 end
 
+-- A floating point number: a product of integers would wrap where Lua 5.1 rounds.
 local function signed(value)
   value = value & 0xFFFFFFFF
-  return value < 0x80000000 and value or value - 0x100000000
+  return (value < 0x80000000 and value or value - 0x100000000) + 0.0
 end
 
 local function fold(combine)

@@ -1,11 +1,10 @@
--- The library coroutine. Each coroutine counts its instructions anew, so the host has to be asked now and then whether there is time left.
+-- The library coroutine. Each coroutine has its own hook, so the host is told which one runs; it checks the time then too.
 -- And one that an error has ended stays as it is: Lua's own wrap closes its variables, where no limit of time can end them.
 
 local host = ...
 
 local create, resume, type, xpcall = coroutine.create, coroutine.resume, type, xpcall
-local ResumesBetweenChecks = 100
-local resumes = 0
+local switch = host.switch
 
 local function finished(isDone, ...)
   if isDone then
@@ -24,12 +23,14 @@ local function start(body)
   end)
 end
 
+local function returned(...)
+  switch()
+  return ...
+end
+
 local function proceed(thread, ...)
-  resumes = resumes + 1
-  if resumes % ResumesBetweenChecks == 0 then
-    host.check()
-  end
-  return resume(thread, ...)
+  switch(thread)
+  return returned(resume(thread, ...))
 end
 
 local function passed(isDone, ...)

@@ -148,7 +148,8 @@ function read(data, at)
   local number = numbers[kind]
   if number then
     need(data, at, string.packsize(number))
-    return unpack(number, data, at)
+    local value, after = unpack(number, data, at)
+    return value * 1.0, after
   end
   local sized = lengths[kind]
   if not sized then

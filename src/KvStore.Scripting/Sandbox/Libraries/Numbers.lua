@@ -4,12 +4,30 @@ local host = ...
 local select, tonumber, type = select, tonumber, type
 local whole, refuseArgument = host.conversions.whole, host.conversions.refuseArgument
 
-local numbers = { mod = math.fmod, pow = function(base, exponent) return base ^ exponent end }
+local numbers = { pow = function(base, exponent) return base ^ exponent end }
 
-for _, name in ipairs({
-  'abs', 'acos', 'asin', 'ceil', 'cos', 'deg', 'exp', 'floor', 'fmod', 'huge', 'modf', 'pi', 'rad', 'sin', 'sqrt', 'tan',
-}) do
+for _, name in ipairs({ 'acos', 'asin', 'cos', 'deg', 'exp', 'huge', 'pi', 'rad', 'sin', 'sqrt', 'tan' }) do
   numbers[name] = math[name]
+end
+
+-- Results are floating point numbers: a product of integers would wrap where Lua 5.1 rounds.
+local function float(value, index, name)
+  local number = tonumber(value)
+  if not number then
+    error(string.format("bad argument #%d to '%s' (number expected, got %s)", index, name, type(value)))
+  end
+  return number * 1.0
+end
+
+function numbers.abs(value) return math.abs(float(value, 1, 'abs')) end
+function numbers.floor(value) return (tonumber(value) or float(value, 1, 'floor')) // 1.0 end
+function numbers.ceil(value) return -(-float(value, 1, 'ceil') // 1) end
+function numbers.fmod(value, divisor) return math.fmod(float(value, 1, 'fmod'), float(divisor, 2, 'fmod')) end
+numbers.mod = numbers.fmod
+
+function numbers.modf(value)
+  local integral, fraction = math.modf(float(value, 1, 'modf'))
+  return integral * 1.0, fraction
 end
 
 -- Lua 5.4 compares strings as text here.
@@ -75,7 +93,7 @@ function numbers.random(...)
   if first > last then
     error("bad argument #" .. count .. " to 'random' (interval is empty)", 2)
   end
-  return math.floor(share * (last - first + 1)) + first
+  return share * (last - first + 1) // 1 + first
 end
 
 return numbers

@@ -51,17 +51,31 @@ local function asInteger(value)
   return integer
 end
 
+local function asUnsigned(value)
+  local integer = whole(value)
+  if typeofnumber(integer) == 'float' and integer >= 2 ^ 63 then
+    return integer < 2 ^ 64 and whole(integer - 2 ^ 64) or 0
+  end
+  return asInteger(integer)
+end
+
 -- A value whose kind is the one that is asked for stays as it is.
 local asText = { kindOf = type, kind = 'string', convert = subject, expected = 'string' }
 local asWhole = { kindOf = typeofnumber, kind = 'integer', convert = asInteger, expected = 'number' }
 local asNumber = { kindOf = type, kind = 'number', convert = tonumber, expected = 'number' }
 local conversions = { s = asText, q = asText }
-for letter in string.gmatch('cdiouxX', '.') do
+for letter in string.gmatch('cdi', '.') do
   conversions[letter] = asWhole
+end
+for letter in string.gmatch('ouxX', '.') do
+  conversions[letter] = { kindOf = typeofnumber, kind = 'integer', convert = asUnsigned, expected = 'number' }
 end
 for letter in string.gmatch('eEfgG', '.') do
   conversions[letter] = asNumber
 end
+
+-- Flags that C ignores for a conversion, and Lua 5.4 refuses.
+local idleFlags = { c = '[+ #0]', s = '[+ #0]', d = '#', i = '#', u = '[+ #]', o = '[+ ]', x = '[+ ]', X = '[+ ]' }
 
 -- What each pattern asks for, so that one is read only once: the conversions, and the pattern as Lua 5.4 takes it.
 local MaxLayouts, MaxKeptPattern = 200, 200
@@ -69,12 +83,16 @@ local layouts, layoutCount = {}, 0
 
 local function layoutOf(pattern)
   local layout = {}
-  layout.pattern = string.gsub(pattern, '%%([-+ #0]*%d*%.?%d*)(.)', function(options, letter)
+  layout.pattern = string.gsub(pattern, '%%([-+ #0]*)(%d*)(%.?%d*)(.)', function(flags, width, precision, letter)
     if letter == '%' then
       return nil
     end
     layout[#layout + 1] = conversions[letter] or error("invalid option '%" .. letter .. "' to 'format'", 5)
-    return letter == 'u' and '%' .. options .. 'd' or nil
+    if letter == 'q' then
+      return '%q'
+    end
+    flags = idleFlags[letter] and string.gsub(flags, idleFlags[letter], '') or flags
+    return '%' .. flags .. width .. (letter == 'c' and '' or precision) .. letter
   end)
   if #pattern <= MaxKeptPattern then
     if layoutCount == MaxLayouts then
@@ -83,6 +101,21 @@ local function layoutOf(pattern)
     layouts[pattern], layoutCount = layout, layoutCount + 1
   end
   return layout
+end
+
+-- Each conversion may read a long string and write nothing. Beyond this many, C gets them one at a time, so that the
+-- time is checked in between.
+local MaxConversionsAtOnce = 32
+
+local function formatEach(pattern, arguments, count)
+  local i = 0
+  return (string.gsub(pattern, '%%[-+ #0]*%d*%.?%d*.?', function(conversion)
+    if conversion == '%%' then
+      return '%'
+    end
+    i = i + 1
+    return i <= count and format(conversion, arguments[i]) or error('bad argument #' .. i + 1 .. " to 'format' (no value)")
+  end))
 end
 
 function strings.format(pattern, ...)
@@ -106,7 +139,9 @@ function strings.format(pattern, ...)
       end
     end
   end
-  if isChanged then
+  if #layout > MaxConversionsAtOnce then
+    return formatEach(layout.pattern, arguments, select('#', ...))
+  elseif isChanged then
     return format(layout.pattern, table.unpack(arguments, 1, select('#', ...)))
   end
   return format(layout.pattern, ...)

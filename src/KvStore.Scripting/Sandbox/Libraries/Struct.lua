@@ -71,7 +71,9 @@ function struct.pack(format, ...)
       add(pack(name, value))
     else
       -- As C does it: what is too great loses its upper bits.
-      value = math.tointeger(math.floor(tonumber(value)))
+      value = tonumber(value)
+      value = value >= 2 ^ 63 and value - 2 ^ 64 or value
+      value = math.tointeger(value < 0 and math.ceil(value) or math.floor(value)) or 0
       local bits = length < 8 and value & ((1 << (8 * length)) - 1) or value
       add(pack(string.gsub(name, 'i', 'I'), bits))
     end
@@ -95,7 +97,13 @@ function struct.unpack(format, data, first)
     elseif letter == 'x' then
       at = at + 1
     else
-      results[#results + 1], at = unpack(name, data, at)
+      local value
+      value, at = unpack(name, data, at)
+      if math.type(value) == 'integer' then
+        -- Lua 5.4 reads the upper half of the unsigned 64-bit range as negative.
+        value = value < 0 and string.find(name, 'I') and (value >> 32) * 2 ^ 32 + (value & 0xFFFFFFFF) or value + 0.0
+      end
+      results[#results + 1] = value
     end
   end)
   results[#results + 1] = at

@@ -56,24 +56,35 @@ function lists.concat(list, separator, first, last)
   return table.concat(list, subject(separator), first, last)
 end
 
--- Strings that are longer than this take so long to compare that the script's time has to be looked at meanwhile.
-local ShortString = 1000
+-- C sorts without checking the time, unless it calls a Lua function to compare. This many elements and bytes of
+-- strings, together, are sorted in milliseconds.
+local QuickSortSize = 100000
 
-local function hasLongString(list)
-  for i = 1, rawlen(list) do
-    if type(list[i]) == 'string' and #list[i] > ShortString then
-      return true
+local function isQuickToSort(list)
+  local size = rawlen(list)
+  for i = 1, size do
+    if size > QuickSortSize then
+      break
+    elseif type(list[i]) == 'string' then
+      size = size + #list[i]
     end
   end
-  return false
+  return size <= QuickSortSize
+end
+
+local function ascending(first, second)
+  return first < second
 end
 
 function lists.sort(list, isLess)
   refuseProtected(list)
-  if isLess == nil and hasLongString(list) then
-    isLess = function(first, second) return first < second end
+  local compare = isLess
+  if isLess == nil and not isQuickToSort(list) then
+    compare = ascending
+  elseif type(isLess) == 'function' and debug.getinfo(isLess, 'S').what == 'C' then
+    compare = function(first, second) return isLess(first, second) end
   end
-  return table.sort(list, isLess)
+  return table.sort(list, compare)
 end
 
 function lists.maxn(list)
