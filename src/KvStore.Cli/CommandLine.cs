@@ -149,7 +149,7 @@ internal sealed record CommandLine
     {
         try
         {
-            return File.ReadAllText(path).TrimEnd('\r', '\n');
+            return UserFile.ReadPassword(path);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {

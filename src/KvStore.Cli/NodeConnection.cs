@@ -125,7 +125,14 @@ internal sealed class NodeConnection : IDisposable
         catch (KvErrorException error) when (error.Code == "WRONGPASS")
         {
             Dispose();
-            throw new NoConnectionException($"{endpoint} does not let '{endpoint.Access.User}' in: {error.Message}");
+            var hint = endpoint.Access.Password switch
+            {
+                "" => " The password is empty.",
+                { } password when password.Trim() != password => " The password begins or ends with white space.",
+                _ => "",
+            };
+            throw new NoConnectionException(
+                $"{endpoint} does not let '{endpoint.Access.User}' in: {error.Message}{hint}");
         }
         catch (Exception error) when (error is KvException or TimeoutException)
         {

@@ -1,4 +1,3 @@
-using System.Text;
 using KvStore.Hocon.Parsing;
 
 namespace KvStore.Hocon;
@@ -19,12 +18,17 @@ public static class HoconDocument
     {
         ArgumentNullException.ThrowIfNull(text);
         ArgumentNullException.ThrowIfNull(sourceName);
+        return Read(new HoconSource(sourceName, text), options);
+    }
+
+    internal static HoconObject Read(HoconSource source, HoconOptions? options)
+    {
         options ??= HoconOptions.Default;
-        var tree = new HoconParser(new HoconSource(sourceName, text), options).ParseRoot();
+        var tree = new HoconParser(source, options).ParseRoot();
         return new Resolver(tree, options.Environment).Resolve();
     }
 
-    /// <summary>Reads a file as UTF-8, as <see cref="Parse"/> does.</summary>
+    /// <summary>Parses a file in UTF-8, or in the encoding that its byte order mark names.</summary>
     /// <exception cref="HoconException">The file cannot be read or is not what it should be.</exception>
     public static HoconObject Load(string path, HoconOptions? options = null)
     {
@@ -34,7 +38,7 @@ public static class HoconDocument
         {
             source = HoconOptions.ReadFile(path);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or DecoderFallbackException or ArgumentException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new HoconException(new SourcePosition(path, 1, 1), $"the file cannot be read: {e.Message}", e);
         }

@@ -125,7 +125,9 @@ public sealed partial class HoconObject
 
     private static List<string> StringList(string path, HoconNode node)
     {
-        var array = node as HoconArray ?? throw WrongType(path, node, "a list");
+        var array = node as HoconArray
+            ?? (node as HoconObject)?.AsNumberedList()
+            ?? throw WrongType(path, node, "a list");
         var texts = new List<string>(array.Items.Count);
         for (var i = 0; i < array.Items.Count; i++)
         {

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace KvStore.Hocon;
 
 /// <summary>An object: keys in the order in which they first appeared, each with its value.</summary>
@@ -79,6 +81,31 @@ public sealed partial class HoconObject : HoconNode
                 merged[key] = own with { Value = upper.WithFallback(lower) };
         }
         return new HoconObject(merged, Position);
+    }
+
+    /// <summary>
+    /// This object with a list in place of each inner object whose keys are all numbers, in the order of the numbers:
+    /// <c>hosts.0 = a</c> becomes <c>hosts = [a]</c>. For readers that do not convert such objects themselves.
+    /// </summary>
+    public HoconObject WithNumberedLists()
+    {
+        var converted = new OrderedDictionary<string, Entry>(_entries, StringComparer.Ordinal);
+        foreach (var (key, entry) in _entries)
+        {
+            if (entry.Value is HoconObject inner && inner.WithNumberedLists() is var done)
+                converted[key] = entry with { Value = done.AsNumberedList() ?? (HoconNode)done };
+        }
+        return new HoconObject(converted, Position);
+    }
+
+    /// <summary>The values in the order of their keys, if there are some and all keys are numbers.</summary>
+    internal HoconArray? AsNumberedList()
+    {
+        if (_entries.Count == 0
+            || !Keys.All(static key => int.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out _)))
+            return null;
+        var ordered = Entries.OrderBy(static entry => int.Parse(entry.Key, CultureInfo.InvariantCulture));
+        return new HoconArray(ordered.Select(static entry => entry.Value).ToList(), Position);
     }
 
     /// <summary>

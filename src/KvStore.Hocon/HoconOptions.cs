@@ -1,11 +1,13 @@
-using System.Text;
-
 namespace KvStore.Hocon;
 
 /// <summary>A text to read and the name by which errors and include cycles know it.</summary>
 /// <param name="Name">The name: for a file its path.</param>
 /// <param name="Text">The whole text.</param>
-public sealed record HoconSource(string Name, string Text);
+public sealed record HoconSource(string Name, string Text)
+{
+    /// <summary>False for a command-line argument, in which <c>//</c> and <c>#</c> begin no comment.</summary>
+    internal bool HasComments { get; init; } = true;
+}
 
 /// <summary>What the reader needs from outside: files and environment variables come in as functions.</summary>
 public sealed class HoconOptions
@@ -37,15 +39,7 @@ public sealed class HoconOptions
         return File.Exists(path) ? ReadFile(path) : null;
     }
 
-    /// <summary>Reads a file, unless it is longer than any configuration.</summary>
-    /// <exception cref="IOException">The file cannot be read, or is longer than any configuration.</exception>
-    /// <exception cref="DecoderFallbackException">The file is not UTF-8.</exception>
-    internal static HoconSource ReadFile(string path)
-    {
-        var sizeBytes = new FileInfo(path).Length;
-        if (sizeBytes > HoconLimits.MaxTextLength * 3L)
-            throw new IOException($"the file has {sizeBytes} bytes, more than a configuration may have");
-        var strict = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-        return new HoconSource(path, File.ReadAllText(path, strict));
-    }
+    /// <summary>Reads a file.</summary>
+    /// <exception cref="IOException">The file cannot be read, or is not text.</exception>
+    internal static HoconSource ReadFile(string path) => new(path, UserFile.ReadText(path));
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using KvStore.Hocon.Parsing;
 
 namespace KvStore.Hocon;
@@ -25,7 +24,16 @@ public static partial class HoconOverrides
     /// Its source is the variable's name.
     /// </exception>
     public static HoconObject FromEnvironment(
-        IEnumerable<KeyValuePair<string, string>> variables, params string[] prefixes)
+        IEnumerable<KeyValuePair<string, string>> variables, params string[] prefixes) =>
+        FromEnvironment(variables, HoconObject.Empty, prefixes);
+
+    /// <summary>
+    /// As above. Where <paramref name="defaults"/> has a scalar, the value is taken as it is, whatever it begins with:
+    /// a password may be <c>[abc]</c>.
+    /// </summary>
+    /// <exception cref="HoconException">As above.</exception>
+    public static HoconObject FromEnvironment(
+        IEnumerable<KeyValuePair<string, string>> variables, HoconObject defaults, params string[] prefixes)
     {
         ArgumentNullException.ThrowIfNull(variables);
         ArgumentNullException.ThrowIfNull(prefixes);
@@ -33,8 +41,8 @@ public static partial class HoconOverrides
         var root = new Branch();
         var chosen = variables.Where(v => wanted.Any(prefix => v.Key.StartsWith(prefix, StringComparison.Ordinal)));
         foreach (var (name, value) in chosen.OrderBy(static v => v.Key, StringComparer.Ordinal))
-            root.Add(name, value);
-        return root.Children.Count == 0 ? HoconObject.Empty : root.ToObject();
+            root.Add(name, value, defaults);
+        return root.Children.Count == 0 ? HoconObject.Empty : root.ToObject().WithNumberedLists();
     }
 
     /// <summary>The variables whose names share a beginning.</summary>
@@ -45,7 +53,7 @@ public static partial class HoconOverrides
         private HoconNode? _value;
         private SourcePosition _position;
 
-        public void Add(string name, string value)
+        public void Add(string name, string value, HoconNode? example)
         {
             var position = new SourcePosition(name, 1, 1);
             var elements = name.Split(ElementSeparator);
@@ -64,10 +72,11 @@ public static partial class HoconOverrides
                 if (child._value is not null)
                     throw new HoconException(position, $"{child._position.Source} sets the same path, or a part of it");
                 branch = child;
+                example = (example as HoconObject)?.FindKey(key);
             }
             if (branch.Children.Count > 0)
                 throw new HoconException(position, $"{branch._position.Source} sets a part of the same path");
-            branch._value = ReadValue(name, value);
+            branch._value = ReadValue(name, value, example);
             branch._position = position;
         }
 
@@ -75,25 +84,13 @@ public static partial class HoconOverrides
         {
             var entries = new OrderedDictionary<string, HoconObject.Entry>(StringComparer.Ordinal);
             foreach (var (key, child) in Children)
-                entries.Add(key, new HoconObject.Entry(child.ToNode(), child._position));
+                entries.Add(key, new HoconObject.Entry(child._value ?? child.ToObject(), child._position));
             return new HoconObject(entries, Children.GetAt(0).Value._position);
         }
 
-        private HoconNode ToNode()
+        private static HoconNode ReadValue(string name, string value, HoconNode? example)
         {
-            if (_value is not null)
-                return _value;
-            if (!Children.Keys.All(
-                static key => int.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out _)))
-                return ToObject();
-            var items = Children.OrderBy(static child => int.Parse(child.Key))
-                .Select(static child => child.Value.ToNode());
-            return new HoconArray(items.ToList(), _position);
-        }
-
-        private static HoconNode ReadValue(string name, string value)
-        {
-            if (!value.StartsWith('[') && !value.StartsWith('{'))
+            if (!IsListOrObject(value, example))
                 return HoconScalar.FromUnquoted(value, new SourcePosition(name, 1, 1));
             const string key = "value";
             var options = HoconOptions.Default;

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace KvStore.Hocon;
 
 /// <summary>
@@ -7,13 +9,17 @@ namespace KvStore.Hocon;
 public static partial class HoconOverrides
 {
     /// <summary>
-    /// Reads <c>path=value</c> arguments, a later one over an earlier. The value is HOCON: <c>kv.gateway.port=6200</c>,
-    /// <c>akka.cluster.roles=[a, b]</c>, <c>kv.gateway={ port = 0 }</c>. Errors name the argument by its path
-    /// (<c>--set kv.gateway.port=…:1:18: …</c>) and leave out the value, which may be a secret. Substitutions see this
-    /// argument and the environment.
+    /// Reads <c>path=value</c> arguments, a later one over an earlier. A value is taken as typed, unless it begins with
+    /// <c>"</c>, <c>[</c> or <c>{</c>, or contains <c>${</c>: then it is HOCON without comments, such as
+    /// <c>akka.cluster.roles=[a, b]</c>. Errors name the argument by its path (<c>--set kv.gateway.port=…:1:18: …</c>)
+    /// and leave out the value, which may be a secret. Substitutions see this argument and the environment.
     /// </summary>
-    /// <exception cref="HoconException">An argument is not of that form, or its value is not HOCON.</exception>
-    public static HoconObject FromArguments(IEnumerable<string> arguments, HoconOptions? options = null)
+    /// <param name="arguments">The arguments.</param>
+    /// <param name="options">Where files and environment variables come from.</param>
+    /// <param name="defaults">Where these have a scalar, <c>[</c> and <c>{</c> begin text too.</param>
+    /// <exception cref="HoconException">An argument is not of that form, or its HOCON is wrong.</exception>
+    public static HoconObject FromArguments(
+        IEnumerable<string> arguments, HoconOptions? options = null, HoconObject? defaults = null)
     {
         ArgumentNullException.ThrowIfNull(arguments);
         var all = HoconObject.Empty;
@@ -27,10 +33,32 @@ public static partial class HoconOverrides
             if (argument[separator - 1] == '+')
                 throw new HoconException(
                     source, 1, separator, "an argument cannot append; write the whole list as path=[…]");
-            all = HoconDocument.Parse(argument, source, options).WithFallback(all);
+            var text = QuoteValue(argument, separator, defaults);
+            all = HoconDocument.Read(new HoconSource(source, text) { HasComments = false }, options).WithFallback(all);
         }
         return all;
     }
+
+    // The argument as HOCON: with quotes around a value that is to be taken as typed.
+    private static string QuoteValue(string argument, int separator, HoconObject? defaults)
+    {
+        var (path, value) = (argument[..separator].Trim(), argument[(separator + 1)..].Trim());
+        var example = path.Split('.').Aggregate<string, HoconNode?>(
+            defaults, static (node, key) => (node as HoconObject)?.FindKey(key));
+        // In "kv { port = 1 }" the first equals sign is inside of the value.
+        var isHocon = path.Contains('{', StringComparison.Ordinal)
+            || value is "" or ['"', ..]
+            || value.Contains("${", StringComparison.Ordinal)
+            || IsListOrObject(value, example);
+        if (isHocon || HoconScalar.FromUnquoted(value, default).Kind != HoconScalarKind.Text)
+            return argument;
+        var text = new StringBuilder().Append(argument, 0, separator + 1);
+        HoconRenderer.AppendQuoted(text, value);
+        return text.ToString();
+    }
+
+    private static bool IsListOrObject(string value, HoconNode? example) =>
+        value is ['[' or '{', ..] && example is not HoconScalar;
 
     private static bool IsPathChar(char c) => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_';
 }

@@ -51,9 +51,12 @@ public static class HoconUnits
         var end = trimmed.IndexOfAnyExcept("0123456789.");
         if (end < 0)
             end = trimmed.Length;
+        // An exponent. No unit begins with an e, or contains a digit.
+        else if (trimmed[end] is 'e' or 'E')
+            end = Math.Max(end, trimmed.LastIndexOfAnyInRange('0', '9') + 1);
         unit = trimmed[end..].Trim().ToString();
-        return decimal.TryParse(
-            trimmed[..end], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out number);
+        const NumberStyles style = NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
+        return decimal.TryParse(trimmed[..end], style, CultureInfo.InvariantCulture, out number);
     }
 
     private static decimal? TicksPer(string unit) => unit switch

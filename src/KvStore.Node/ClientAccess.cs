@@ -67,7 +67,7 @@ internal static class ClientAccess
     {
         try
         {
-            var secret = File.ReadAllText(file).TrimEnd('\r', '\n');
+            var secret = UserFile.ReadPassword(file);
             return secret.Length > 0 ? secret : throw new NodeSettingsException($"{setting}: '{file}' is empty.");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

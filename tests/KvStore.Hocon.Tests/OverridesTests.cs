@@ -18,11 +18,34 @@ public sealed class OverridesTests
             .ShouldBe(Fixture.Parse("kv.gateway { port = 3, host = h }, akka.cluster.roles = [a, b]"));
     }
 
+    [Theory]
+    [InlineData("/srv//kv")]
+    [InlineData("/srv/kv#1")]
+    [InlineData(@"C:\data\new")]
+    [InlineData("http://collector:4317/v1?a=b")]
+    [InlineData("p@$$, w\"o'rd{")]
+    public void A_value_is_taken_as_typed(string value) =>
+        HoconOverrides.FromArguments([$"a.b={value}"]).GetString("a.b").ShouldBe(value);
+
+    [Theory]
+    [InlineData("a=\"b c\"", "a = \"b c\"")]
+    [InlineData("a = 5 ", "a = 5")]
+    [InlineData("a { b = 1 }", "a.b = 1")]
+    [InlineData("a=${BASE}//kv", "a = \"/srv//kv\"")]
+    [InlineData("a=[/b//c]", "a = [\"/b//c\"]")]
+    public void Quotes_lists_objects_and_substitutions_are_HOCON_without_comments(string argument, string same) =>
+        HoconOverrides.FromArguments([argument], new HoconOptions { Environment = static _ => "/srv" })
+            .ShouldBe(Fixture.Parse(same));
+
+    [Fact]
+    public void A_number_sign_after_HOCON_is_refused() =>
+        Fixture.Error(() => HoconOverrides.FromArguments(["a=\"b\"#c"])).ShouldContain("'#' cannot stand here");
+
     [Fact]
     public void A_wrong_argument_is_named_without_its_value()
     {
-        Fixture.Error(() => HoconOverrides.FromArguments(["kv.at=akka.tcp://x"]))
-            .ShouldStartWith("--set kv.at=…:1:15: ':' cannot stand here");
+        Fixture.Error(() => HoconOverrides.FromArguments(["kv.at=[akka.tcp://x]"]))
+            .ShouldStartWith("--set kv.at=…:1:16: ':' cannot stand here");
         Fixture.Error(() => HoconOverrides.FromArguments(["kv.port="]))
             .ShouldBe("--set kv.port=…:1:9: the key kv.port has no value");
         Fixture.Error(() => HoconOverrides.FromArguments(["kv.port"]))

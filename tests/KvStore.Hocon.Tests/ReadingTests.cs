@@ -63,7 +63,7 @@ public sealed class ReadingTests
     public void A_path_that_is_none_is_the_callers_mistake()
     {
         Should.Throw<FormatException>(() => Fixture.Parse(Config).Find("a..b"));
-        Should.Throw<FormatException>(() => Fixture.Parse(Config).Find("a b"));
+        Should.Throw<FormatException>(() => Fixture.Parse(Config).Find("a = b"));
     }
 
     [Theory]
@@ -97,6 +97,8 @@ public sealed class ReadingTests
     [Theory]
     [InlineData("512", 512)]
     [InlineData("7b", 7)]
+    [InlineData("1e9", 1_000_000_000)]
+    [InlineData("1.5E+3 kB", 1_500_000)]
     [InlineData("64k", 65_536)]
     [InlineData("64K", 65_536)]
     [InlineData("64KiB", 65_536)]
@@ -117,6 +119,8 @@ public sealed class ReadingTests
     [InlineData("5 parsecs")]
     [InlineData("s")]
     [InlineData("1.2.3s")]
+    [InlineData("1e")]
+    [InlineData("1e99")]
     [InlineData("99999999999999999999999999999d")]
     [InlineData("99999999999999d")]
     [InlineData("99999999999999999T")]

@@ -37,6 +37,30 @@ public sealed class SyntaxTests
         config.Find("deployment.\"/store/*\".a.b").ShouldBeNull();
     }
 
+    [Theory]
+    [InlineData("# c\ra = 1 // c\rb = [\rx\r\"y\"\r]\r", "a = 1, b = [x, y]")]
+    [InlineData("# c\ra = 1\r\nb = 2\n", "a = 1, b = 2")]
+    [InlineData("a b c : 42", "\"a b c\" = 42")]
+    [InlineData("a \"b.c\"d.e  f { g = 1 }", "\"a b.cd\".\"e  f\".g = 1")]
+    [InlineData("a b = 1, c = ${a b}", "\"a b\" = 1, c = 1")]
+    [InlineData("a // c\n{ b = it's }", "a.b = \"it's\"")]
+    public void CR_line_ends_and_spaces_in_keys_are_read(string text, string same) =>
+        Fixture.Parse(text).ShouldBe(Fixture.Parse(same));
+
+    [Theory]
+    [InlineData("include\n\"f\"")]
+    [InlineData("include \r\n required(\n file(\"f\")\n)")]
+    public void An_include_may_go_on_in_the_next_line(string text) =>
+        Fixture.ParseFiles(text, ("f", "a = 1")).GetInt("a").ShouldBe(1);
+
+    [Fact]
+    public void An_object_with_numbers_as_keys_reads_as_a_list()
+    {
+        var config = Fixture.Parse("a.b.10 = z, a.b.0 = x, a.b.2 = y, c { 0 = x, d = y }, e {}");
+        config.GetStringList("a.b").ShouldBe(["x", "y", "z"]);
+        config.WithNumberedLists().ShouldBe(Fixture.Parse("a.b = [x, y, z], c { 0 = x, d = y }, e {}"));
+    }
+
     [Fact]
     public void A_brace_may_stand_below_its_key()
     {

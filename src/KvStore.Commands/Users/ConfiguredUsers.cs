@@ -32,7 +32,7 @@ public static class ConfiguredUsers
         }
         foreach (var line in lines)
         {
-            var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries).AsSpan();
+            var words = Words(line).AsSpan();
             if (words is ["user", ..])
                 words = words[1..];
             if (words.Length == 0)
@@ -41,6 +41,23 @@ public static class ConfiguredUsers
                 throw new FormatException($"user '{words[0]}' is set twice");
         }
         return users.Count == 0 ? None : users;
+    }
+
+    // Any other space would silently become part of a name, a password or a pattern.
+    private static string[] Words(string line)
+    {
+        var words = line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
+        foreach (var c in line)
+        {
+            if (c is not (' ' or '\t') && char.IsWhiteSpace(c))
+            {
+                var name = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
+                    .FirstOrDefault(static word => word != "user");
+                var what = c == '\u00A0' ? "a no-break space" : "an unusual space";
+                throw new FormatException($"user '{name}': the line contains {what} (U+{(int)c:X4}); use plain spaces");
+            }
+        }
+        return words;
     }
 
     private static UserRules Read(CommandTable table, string name, string[] modifiers)

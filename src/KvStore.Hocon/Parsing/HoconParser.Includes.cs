@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace KvStore.Hocon.Parsing;
 
 /// <summary>
@@ -17,7 +15,7 @@ internal sealed partial class HoconParser
             if (!_cursor.Matches(Keyword))
                 return false;
             var next = _cursor.Peek(Keyword.Length);
-            return TextCursor.IsSpace(next) || next == '"';
+            return TextCursor.IsSpace(next) || next is '"' or '\n';
         }
     }
 
@@ -25,7 +23,7 @@ internal sealed partial class HoconParser
     {
         var statement = _cursor.Position;
         _cursor.Skip(Keyword.Length);
-        _cursor.TakeSpaces();
+        _cursor.SkipBlank();
         var required = TakeCall("required");
         var file = TakeCall("file");
         if (_cursor.Peek() != '"')
@@ -52,13 +50,13 @@ internal sealed partial class HoconParser
         if (!_cursor.Matches(function + "("))
             return false;
         _cursor.Skip(function.Length + 1);
-        _cursor.TakeSpaces();
+        _cursor.SkipBlank();
         return true;
     }
 
     private void TakeClosing(string function)
     {
-        _cursor.TakeSpaces();
+        _cursor.SkipBlank();
         if (_cursor.Peek() != ')')
             throw _cursor.Error($"expected ')' to close {function}(, found {_cursor.Describe()}");
         _cursor.Take();
@@ -70,7 +68,7 @@ internal sealed partial class HoconParser
         {
             return _options.Include(name, position.Source);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or DecoderFallbackException or ArgumentException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new HoconException(position, $"the file \"{name}\" cannot be read: {e.Message}", e);
         }

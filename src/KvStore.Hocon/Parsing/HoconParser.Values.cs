@@ -33,11 +33,23 @@ internal sealed partial class HoconParser
             var position = _cursor.Position;
             var spaces = _cursor.TakeSpaces();
             if (!AtPart)
-                return new ValueSyntax(parts);
+                return CheckQuotes(parts);
             if (spaces.Length > 0 && parts.Count > 0)
                 parts.Add(new ScalarPart(spaces, Quoted: false, IsSpace: true, position));
             parts.Add(ParsePart(at));
         }
+    }
+
+    // To HOCON these are ordinary characters, which would silently become part of a path or a password.
+    private static ValueSyntax CheckQuotes(List<ValuePart> parts)
+    {
+        if (parts is not [ScalarPart { Quoted: false } first, ..])
+            return new ValueSyntax(parts);
+        if (first.Text is [>= '\u2018' and <= '\u201F', ..])
+            throw new HoconException(first.Position, "curly quotes do not quote a value; use straight ones (\")");
+        if (first.Text is ['\'', ..] && parts[^1] is ScalarPart { Quoted: false, Text: [.., '\''] })
+            throw new HoconException(first.Position, "single quotes do not quote a value; use double ones (\")");
+        return new ValueSyntax(parts);
     }
 
     private ValuePart ParsePart(IReadOnlyList<string> at)

@@ -25,7 +25,7 @@ internal sealed partial class HoconParser
 
     private HoconParser(HoconSource source, HoconOptions options, IncludeChain chain, IncludeScope? scope)
     {
-        _cursor = new TextCursor(source.Text, source.Name);
+        _cursor = new TextCursor(source.Text, source.Name, source.HasComments);
         _options = options;
         _chain = chain;
         _scope = scope;
@@ -110,13 +110,13 @@ internal sealed partial class HoconParser
             return;
         }
         var keyPosition = _cursor.Position;
-        var path = PathParser.Parse(_cursor);
+        var path = PathParser.Parse(_cursor, out var gap);
         CheckNesting(at.Count + path.Count, keyPosition);
         List<string> full = [.. at, .. path];
         var afterKey = _cursor.Position;
         var spaced = _cursor.TakeSpaces();
         if (_cursor.Peek() is not ('=' or ':' or '+' or '{'))
-            SkipToBraceOnLaterLine(path, afterKey, spaced);
+            SkipToBraceOnLaterLine(path, afterKey, spaced, gap);
         var append = _cursor.Matches("+=");
         if (append)
             _cursor.Skip(2);
@@ -131,12 +131,16 @@ internal sealed partial class HoconParser
     }
 
     /// <summary>A separator or an opening brace may stand on a line of its own, below its key.</summary>
-    private void SkipToBraceOnLaterLine(IReadOnlyList<string> path, SourcePosition afterKey, string spaced)
+    private void SkipToBraceOnLaterLine(
+        IReadOnlyList<string> path, SourcePosition afterKey, string spaced, PathParser.Gap? gap)
     {
         var found = _cursor.Describe();
         var here = spaced.Length > 0 && !_cursor.AtComment && _cursor.Peek() is not '\n' and not -1
             ? _cursor.Position
             : afterKey;
+        // The words after the first are then a value, perhaps a password, which the error must not repeat.
+        if (gap is not null)
+            (path, here, found) = gap;
         _cursor.SkipBlank();
         if (_cursor.Peek() is not ('{' or '=' or ':'))
             throw new HoconException(

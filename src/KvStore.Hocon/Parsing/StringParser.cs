@@ -17,7 +17,8 @@ internal static class StringParser
         "the string that begins here is not closed on its line (use \"\"\" for text of several lines)";
     private const string Triple = "\"\"\"";
 
-    public static bool AtUnquoted(TextCursor cursor) => IsUnquoted(cursor.Peek()) && !cursor.AtComment;
+    public static bool AtUnquoted(TextCursor cursor, int ahead = 0) =>
+        IsUnquoted(cursor.Peek(ahead)) && !cursor.IsComment(ahead);
 
     public static string TakeUnquoted(TextCursor cursor, bool stopAtDot)
     {

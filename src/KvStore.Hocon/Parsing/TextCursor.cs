@@ -1,7 +1,10 @@
 namespace KvStore.Hocon.Parsing;
 
-/// <summary>A place in a text, which knows its line and column.</summary>
-internal sealed class TextCursor(string text, string source)
+/// <summary>
+/// A place in a text, which knows its line and column. A CR without LF ends a line too. HOCON takes it for a space, so
+/// that the first comment of a file with such line ends would swallow all its settings.
+/// </summary>
+internal sealed class TextCursor(string text, string source, bool hasComments = true)
 {
     private const int End = -1;
     private int _index;
@@ -12,15 +15,20 @@ internal sealed class TextCursor(string text, string source)
 
     public SourcePosition Position => new(source, _line, _column);
 
-    /// <summary>The character <paramref name="ahead"/> places on, or -1 behind the end.</summary>
-    public int Peek(int ahead = 0) => _index + ahead < text.Length ? text[_index + ahead] : End;
+    /// <summary>The character <paramref name="ahead"/> places on, or -1 behind the end. A lone CR is LF.</summary>
+    public int Peek(int ahead = 0)
+    {
+        var at = _index + ahead;
+        if (at >= text.Length)
+            return End;
+        return text[at] == '\r' && !text.AsSpan(at).StartsWith("\r\n") ? '\n' : text[at];
+    }
 
     public bool Matches(string expected) => string.CompareOrdinal(text, _index, expected, 0, expected.Length) == 0;
 
     public char Take()
     {
-        var c = text[_index++];
-        if (c == '\n')
+        if (Peek() == '\n')
         {
             _line++;
             _column = 1;
@@ -29,7 +37,7 @@ internal sealed class TextCursor(string text, string source)
         {
             _column++;
         }
-        return c;
+        return text[_index++];
     }
 
     public void Skip(int count)
@@ -68,7 +76,10 @@ internal sealed class TextCursor(string text, string source)
         return _line > line;
     }
 
-    public bool AtComment => Peek() == '#' || (Peek() == '/' && Peek(1) == '/');
+    public bool AtComment => IsComment(ahead: 0);
+
+    public bool IsComment(int ahead) =>
+        hasComments && (Peek(ahead) == '#' || (Peek(ahead) == '/' && Peek(ahead + 1) == '/'));
 
     public HoconException Error(string message) => new(Position, message);
 

@@ -12,21 +12,22 @@ namespace KvStore.Host.Configuration;
 /// </summary>
 internal static partial class HostConfiguration
 {
+    private static readonly HoconObject Reference = HoconDocument.Parse(NodeSettings.Reference, "reference.conf");
+
     /// <summary>Loads everything and returns the flat text.</summary>
     /// <exception cref="HoconException">A file, variable or argument is wrong: the message says where.</exception>
     /// <exception cref="IOException">The file can't be read.</exception>
     public static string Load(NodeArguments arguments, IDictionary environment)
     {
-        var reference = HoconDocument.Parse(NodeSettings.Reference, "reference.conf");
         var chosen = Choose(arguments, environment);
-        HoconUnknownKeys.ThrowIfAny(chosen, reference, "kv");
+        HoconUnknownKeys.ThrowIfAny(chosen, Reference, "kv");
+        SettingShapes.ThrowIfWrong(chosen, Reference);
         var translated = ActorEngine.Translate(chosen);
         CheckTypes(chosen);
         var transport = ActorEngine.Transport(chosen);
         TlsCheck.ThrowIfWrong(chosen, transport.HonoursTls, transport.Title);
-        var secret = PeerPort.Settle(
-            chosen, HoconOverrides.FromArguments(arguments.Set), transport.SecretSetting, transport.Title);
-        return translated.WithFallback(ActorEngine.Defaults(chosen)).WithFallback(reference).Render() + secret;
+        var secret = PeerPort.Settle(chosen, FromArguments(arguments.Set), transport.SecretSetting, transport.Title);
+        return translated.WithFallback(ActorEngine.Defaults(chosen)).WithFallback(Reference).Render() + secret;
     }
 
     /// <summary>
@@ -35,9 +36,7 @@ internal static partial class HostConfiguration
     public static HoconObject Effective(NodeArguments arguments, IDictionary environment)
     {
         var chosen = Choose(arguments, environment);
-        return chosen
-            .WithFallback(ActorEngine.Defaults(chosen))
-            .WithFallback(HoconDocument.Parse(NodeSettings.Reference, "reference.conf"));
+        return chosen.WithFallback(ActorEngine.Defaults(chosen)).WithFallback(Reference);
     }
 
     /// <summary>
@@ -62,15 +61,17 @@ internal static partial class HostConfiguration
     private static HoconObject Choose(NodeArguments arguments, IDictionary environment)
     {
         var file = arguments.ConfigFile is null ? HoconObject.Empty : HoconDocument.Load(arguments.ConfigFile);
-        var fromEnvironment =
-            HoconOverrides.FromEnvironment(Variables(environment), [.. HoconOverrides.DefaultPrefixes]);
-        var outside = fromEnvironment.WithFallback(file);
-        var isTls = HoconOverrides.FromArguments(arguments.Set)
+        var outside = HoconOverrides.FromEnvironment(Variables(environment), Reference).WithFallback(file);
+        var isTls = FromArguments(arguments.Set)
             .WithFallback(outside)
             .GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false);
-        return HoconOverrides.FromArguments(arguments.Overrides(isTls ? "akka.ssl.tcp" : "akka.tcp"))
-            .WithFallback(outside);
+        return FromArguments(arguments.Overrides(isTls ? "akka.ssl.tcp" : "akka.tcp"))
+            .WithFallback(outside)
+            .WithNumberedLists();
     }
+
+    private static HoconObject FromArguments(IEnumerable<string> settings) =>
+        HoconOverrides.FromArguments(settings, defaults: Reference);
 
     /// <summary>
     /// Reads what is read by type later, so that a wrong one is an error with file, line and column: the engines know

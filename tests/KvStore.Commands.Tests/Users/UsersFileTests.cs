@@ -27,6 +27,13 @@ public sealed class UsersFileTests : IDisposable
     }
 
     [Fact]
+    public void Tabs_separate_rules_as_spaces_do()
+    {
+        _file.Lines = ["\tuser bob\ton\tnopass ~a*\t+get"];
+        _store.Send("ACL LOAD\nAUTH bob any\nGET a\n").ShouldBe("OK\nOK\n(nil)\n");
+    }
+
+    [Fact]
     public void Whom_the_file_does_not_name_is_gone_but_for_the_default_user()
     {
         _store.Send("ACL SETUSER alice on\nACL SETUSER default resetpass >pw\n").ShouldBe("OK\nOK\n");
@@ -70,6 +77,7 @@ public sealed class UsersFileTests : IDisposable
     [InlineData("user carol db=0,1", "ERR ACL file: user 'carol', rule 'db=0,1': Users can't be limited to some")]
     [InlineData("user carol +nothing", "ERR ACL file: user 'carol', rule '+nothing': Unknown command")]
     [InlineData("user carol (+get", "ERR ACL file: user 'carol': no end of the selector that begins with '(+get'")]
+    [InlineData("user\u00A0carol on", "ERR ACL file: user 'carol': the line contains a no-break space (U+00A0)")]
     public void Nothing_is_changed_by_a_file_with_a_mistake(string line, string says)
     {
         _store.Send("ACL SETUSER alice on\n").ShouldBe("OK\n");
