@@ -6,6 +6,7 @@ using KvStore.Cli.Certificates;
 using KvStore.Cli.Printing;
 using KvStore.Cli.Verify;
 using KvStore.Client;
+using KvStore.Commands.Hints;
 
 namespace KvStore.Cli;
 
@@ -78,6 +79,15 @@ internal static class KvCommand
         return reply.IsError ? ExitCode.ErrorReply : ExitCode.Ok;
     }
 
+    /// <summary>As above, and after an error a hint on how <paramref name="command"/> was typed.</summary>
+    public static int Print(Reply reply, IReadOnlyList<byte[]> command, CommandLine line, Terminal terminal)
+    {
+        var exitCode = Print(reply, line, terminal);
+        if (reply.IsError && !line.Json && TypingHints.For(reply.ToString(), command) is { } hint)
+            terminal.WriteError($"kv: {hint}");
+        return exitCode;
+    }
+
     private static string Version =>
         typeof(KvCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
 
@@ -118,6 +128,6 @@ internal static class KvCommand
         using var connection = await NodeConnection.OpenAsync(line);
         if (SubscriberCommand.Is(line.Command))
             return await SubscriberCommand.RunAsync(connection, line.Command, line, terminal);
-        return Print(await connection.SendAsync(line.Command), line, terminal);
+        return Print(await connection.SendAsync(line.Command), line.Command, line, terminal);
     }
 }

@@ -37,7 +37,7 @@ internal sealed class ServerCompletions(Endpoint endpoint, TimeSpan patience) : 
             return [];
         var commands = await CommandsAsync(asksAgain: true);
         if (words.Count == 0)
-            return Matching([.. commands.Keys, .. OwnWords], begun);
+            return Matching([.. commands.Keys.Union(OwnWords, StringComparer.OrdinalIgnoreCase)], begun);
         if (!TryFind(commands, words, out var command, out var given))
             return [];
         if (command.Subcommands.Count > 0)

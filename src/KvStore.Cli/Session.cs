@@ -27,9 +27,11 @@ internal sealed class Session(CommandLine line, Terminal terminal)
             var prompt = _connection.Address + "> ";
             while (await lines.ReadAsync(prompt) is { } text)
             {
-                if (!TextLine.TrySplit(text, out var command))
+                if (!TextLine.TrySplit(text, out var command, out var fault))
                 {
-                    terminal.WriteError("ERR unbalanced quotes: that line was not sent");
+                    terminal.WriteError($"ERR {fault}: that line was not sent");
+                    if (TypedCharacters.HintOnSpaces(text) is { } hint)
+                        terminal.WriteError($"kv: {hint}");
                     exitCode = ExitCode.ErrorReply;
                 }
                 else if (command.Count > 0)
@@ -58,7 +60,7 @@ internal sealed class Session(CommandLine line, Terminal terminal)
         if (!_isInteractive && SubscriberCommand.Is(command))
             return await SubscriberCommand.RunAsync(_connection!, command, line, terminal);
         if (!_isInteractive)
-            return KvCommand.Print(await _connection!.SendAsync(command), line, terminal);
+            return KvCommand.Print(await _connection!.SendAsync(command), command, line, terminal);
         try
         {
             if (_connection is null)
@@ -79,7 +81,7 @@ internal sealed class Session(CommandLine line, Terminal terminal)
                 && reply.Kind is ReplyKind.Array or ReplyKind.Map
                 && !line.Json)
                 terminal.WriteOutput("(empty)\n"u8);
-            var exitCode = KvCommand.Print(reply, line, terminal);
+            var exitCode = KvCommand.Print(reply, command, line, terminal);
             if (reply.IsError && FindShellCommand(command) is { } shellCommand)
                 terminal.WriteError($"kv: in a shell that is '{shellCommand} --at {_connection.Address}'");
             return exitCode;

@@ -46,6 +46,30 @@ public sealed class SessionTests
         Error.ShouldBe("ERR no\nERR unbalanced quotes: that line was not sent\n");
     }
 
+    [Theory]
+    [InlineData("utf-8", "\n")]
+    [InlineData("utf-8", "\r")]
+    [InlineData("utf-16", "\r\n")]
+    [InlineData("utf-16BE", "\r")]
+    public async Task A_file_with_a_byte_order_mark_or_other_line_ends_gives_the_same_commands(string name, string end)
+    {
+        using var server = new ScriptedServer([Hello + "+OK\r\n", "+PONG\r\n"]);
+        var bytes = Encoding.GetEncoding(name).GetBytes($"\uFEFFPUT a é b{end}{end}PING{end}");
+        (await PipeAsync(server, Encoding.Latin1.GetString(bytes))).ShouldBe(ExitCode.Ok);
+        server.Received.ShouldEndWith("*3\r\n$3\r\nPUT\r\n$1\r\na\r\n$4\r\n\u00c3\u00a9 b\r\n*1\r\n$4\r\nPING\r\n");
+    }
+
+    [Theory]
+    [InlineData("SET a hello world\n", "ERR syntax error\nkv: quote a value that has spaces")]
+    [InlineData("GET\u00c2\u00a0a\n", "ERR syntax error\nkv: the command contains a no-break space")]
+    [InlineData("DEL a\rGET b\nPING\n", "ERR a carriage return (CR) between arguments: that line was not sent\n")]
+    public async Task An_error_is_followed_by_what_was_mistyped(string input, string error)
+    {
+        using var server = new ScriptedServer([Hello + "-ERR syntax error\r\n"]);
+        (await PipeAsync(server, input)).ShouldBe(ExitCode.ErrorReply);
+        Error.ShouldStartWith(error);
+    }
+
     [Fact]
     public async Task A_pipe_ends_with_the_first_loss_of_the_connection()
     {

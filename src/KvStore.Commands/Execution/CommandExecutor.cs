@@ -1,5 +1,5 @@
-using System.Text;
 using KvStore.Commands.Access;
+using KvStore.Commands.Hints;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
 using KvStore.Commands.Statistics;
@@ -38,9 +38,6 @@ public enum BatchStatus
 /// </summary>
 public sealed partial class CommandExecutor
 {
-    // What Redis repeats of an unknown command's name, and of its arguments.
-    private const int MaxRepeatedBytes = 128;
-
     private readonly VoterGate _voters;
 
     // The number of the last mutation when the run began.
@@ -160,6 +157,8 @@ public sealed partial class CommandExecutor
                 Execute((CommandSpec)request.Command, ref context, in gate);
             if (context.IsSuspended)
                 return Suspend(batch, ref context);
+            if (request.IsText)
+                TypingHints.AppendTo(batch.Reply, context.Arguments);
             if (isResumed)
             {
                 context.Session.Waiting = null;
@@ -228,9 +227,7 @@ public sealed partial class CommandExecutor
             if (spec is null)
             {
                 Counters.Rejected++;
-                Refuse(
-                    ref context,
-                    $"ERR unknown subcommand '{Cut(context.Text(1))}'. Try {container.Name.ToUpperInvariant()} HELP.");
+                Refuse(ref context, Errors.UnknownSubcommand(container, context.Text(1)));
                 CountError(context.Reply);
                 return;
             }
@@ -299,25 +296,10 @@ public sealed partial class CommandExecutor
     private void Reject(ref readonly RequestCommand request, ref CommandContext context)
     {
         Counters.Rejected++;
-        Refuse(ref context, request.Error?.Message ?? UnknownCommand(in context));
+        Refuse(ref context, request.Error?.Message ?? Errors.UnknownCommand(in context));
         context.Session.Closing |= request.Error is { Closes: true };
         CountError(context.Reply);
     }
-
-    // Redis prints the arguments into a C string of 128 bytes, the last one cut.
-    private static string UnknownCommand(ref readonly CommandContext context)
-    {
-        var text = new StringBuilder();
-        for (var i = 1; i < context.Count && text.Length < MaxRepeatedBytes; i++)
-        {
-            var argument = context.Text(i);
-            var length = Math.Min(argument.Length, MaxRepeatedBytes - text.Length);
-            text.Append('\'').Append(argument, 0, length).Append("' ");
-        }
-        return $"ERR unknown command '{Cut(context.Text(0))}', with args beginning with: {text}";
-    }
-
-    private static string Cut(string text) => text.Length <= MaxRepeatedBytes ? text : text[..MaxRepeatedBytes];
 
     private void Recover(ref CommandContext context, Exception error)
     {

@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Patterns;
 using KvStore.Core.Replication.Consistency;
 
@@ -6,6 +7,9 @@ namespace KvStore.Commands.Execution;
 /// <summary>Error lines that several commands give, in the words of Redis 7.0.15.</summary>
 internal static class Errors
 {
+    // What Redis repeats of an unknown command's name, and of its arguments.
+    private const int MaxRepeatedBytes = 128;
+
     public const string Loading = "LOADING KvStore is loading the dataset in memory";
 
     /// <summary>
@@ -96,6 +100,24 @@ internal static class Errors
         var container = context.Spec.Name.Split('|')[0].ToUpperInvariant();
         return $"ERR unknown subcommand or wrong number of arguments for '{context.Text(1)}'. Try {container} HELP.";
     }
+
+    // Redis prints the arguments into a C string of 128 bytes, the last one cut.
+    public static string UnknownCommand(ref readonly CommandContext context)
+    {
+        var text = new StringBuilder();
+        for (var i = 1; i < context.Count && text.Length < MaxRepeatedBytes; i++)
+        {
+            var argument = context.Text(i);
+            var length = Math.Min(argument.Length, MaxRepeatedBytes - text.Length);
+            text.Append('\'').Append(argument, 0, length).Append("' ");
+        }
+        return $"ERR unknown command '{Cut(context.Text(0))}', with args beginning with: {text}";
+    }
+
+    public static string UnknownSubcommand(CommandSpec container, string name) =>
+        $"ERR unknown subcommand '{Cut(name)}'. Try {container.Name.ToUpperInvariant()} HELP.";
+
+    private static string Cut(string text) => text.Length <= MaxRepeatedBytes ? text : text[..MaxRepeatedBytes];
 
     public static string InvalidExpireTime(CommandSpec spec) => $"ERR invalid expire time in '{spec.Name}' command";
 

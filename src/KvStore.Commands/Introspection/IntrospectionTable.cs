@@ -19,6 +19,12 @@ internal static class IntrospectionTable
             Difference = "Lists what is here, with the store's own commands, and without tips.",
             Subcommands = Subcommands(),
         },
+        new("connection", "help", -1, Always | NoScript | Extension, NoKey, HelpCommand.Help)
+        {
+            Syntax = "[topic [subcommand]]",
+            Summary = "List common commands, or those of a group, or show the syntax of one",
+            Complexity = "O(N) where N is the total number of commands",
+        },
     ];
 
     private static CommandSpec[] Subcommands() =>

@@ -122,6 +122,13 @@ internal sealed class ClientConnection(
             clients.CountReceived(taken);
             _readSize?.Observe(taken, requests);
             input.AdvanceTo(buffer.Start, buffer.End);
+            // A reset or an abort throws in the read, so this is an orderly end of the input.
+            if (isOpen && !_isEnding && read.IsCompleted)
+            {
+                _parser.Finish(Commands);
+                if (Commands.Count > 0)
+                    await ExecuteAsync();
+            }
             if (!isOpen || _isEnding || read.IsCompleted || !await MayHoldAsync())
                 return;
         }

@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Protocol.Text;
 
 namespace KvStore.Protocol.Resp;
@@ -5,6 +6,28 @@ namespace KvStore.Protocol.Resp;
 /// <content>The text format: lines ended by LF, an array ended by an empty line.</content>
 public sealed partial class ReplyWriter
 {
+    /// <summary>
+    /// The current reply without its newline, if it is one error in the text format; otherwise empty. A value that
+    /// begins like an error is quoted, and an array has more lines.
+    /// </summary>
+    public ReadOnlySpan<byte> TextError
+    {
+        get
+        {
+            var reply = _buffer.Written[_buffer.ReplyStart..];
+            var isError = Format == ReplyFormat.Text && reply.StartsWith("ERR "u8)
+                && reply.IndexOf((byte)'\n') == reply.Length - 1;
+            return isError ? reply[..^1] : [];
+        }
+    }
+
+    /// <summary>Appends a hint of one line to <see cref="TextError"/>, which must not be empty.</summary>
+    public void AppendToTextError(string hint)
+    {
+        _buffer.CutTo(_buffer.ReplyStart + TextError.TrimEnd(": "u8).Length);
+        _buffer.Write(Encoding.UTF8.GetBytes($"; hint: {hint}\n"));
+    }
+
     private void TextLine(ReadOnlySpan<byte> line)
     {
         _buffer.Write(line);

@@ -35,6 +35,12 @@ public sealed record RequestError(RequestErrorKind Kind, string Message)
     internal static RequestError UnbalancedQuotes { get; } =
         new(RequestErrorKind.Line, "ERR Protocol error: unbalanced quotes in request");
 
+    internal static RequestError CrLineEnds { get; } = new(
+        RequestErrorKind.Line,
+        "ERR Protocol error: a carriage return (CR) alone does not end a line; end each command with LF or CRLF");
+
+    internal static RequestError Utf16 { get; } = Protocol("the input is UTF-16; send it as UTF-8");
+
     /// <summary>True when nothing after this can be read.</summary>
     public bool Closes => Kind == RequestErrorKind.Protocol;
 

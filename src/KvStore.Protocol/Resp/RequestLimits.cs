@@ -2,7 +2,7 @@ namespace KvStore.Protocol.Resp;
 
 /// <summary>
 /// What one request may cost. Each limit bounds memory that a client could otherwise make the node hold; what
-/// exceeds one is skipped as it arrives, and answered with an error that names the setting (<c>kv.limits.*</c>).
+/// exceeds one is answered with an error that names the setting (<c>kv.limits.*</c>), and skipped as it arrives.
 /// </summary>
 public sealed record RequestLimits
 {

@@ -99,6 +99,7 @@ public sealed partial class RequestParser
         _headerLength = 0;
         _partialBytes = 0;
         _partialCount = 0;
+        _endsInCr = false;
         _command = null;
         _skip = null;
     }
@@ -130,7 +131,7 @@ public sealed partial class RequestParser
             return;
         }
         if (count > _limits.MaxArguments)
-            _skip = RequestError.TooManyArguments(count, _limits);
+            Refuse(RequestError.TooManyArguments(count, _limits), batch);
         _announced = count;
         _awaited = count;
         _state = State.Dollar;
@@ -156,7 +157,7 @@ public sealed partial class RequestParser
         _bulkRemaining = length;
         _state = length == 0 ? State.BulkCr : State.Bulk;
         if (_skip is null && Refusal(length) is { } error)
-            Skip(error);
+            Refuse(error, batch);
         if (_skip is null)
             AddPartialArgument((int)length);
     }
@@ -165,6 +166,13 @@ public sealed partial class RequestParser
     private RequestError? Refusal(long length) =>
         RequestError.OfArgument(_command, (int)(_announced - _awaited), (int)_announced, length, _limits)
         ?? (_requestBytes > _limits.MaxRequestBytes ? RequestError.RequestTooLong(_requestBytes, _limits) : null);
+
+    // Answered at the header, since the client may never send the body. What it does send is skipped.
+    private void Refuse(RequestError error, CommandBatch batch)
+    {
+        Skip(error);
+        batch.AddError(error, isText: false);
+    }
 
     private void Skip(RequestError error)
     {
@@ -196,9 +204,7 @@ public sealed partial class RequestParser
         if (_awaited > 0)
             return;
         _state = State.Start;
-        if (_skip is not null)
-            batch.AddError(_skip, isText: false);
-        else
+        if (_skip is null)
             HandOver(batch);
     }
 
@@ -216,38 +222,49 @@ public sealed partial class RequestParser
         ReleaseLargeBuffers();
     }
 
+    private ReadOnlySpan<byte> PartialLine => _scratch.AsSpan(_scratchUsed, _partialBytes);
+
     private int ReadLine(ReadOnlySpan<byte> input, CommandBatch batch)
     {
         var length = input.IndexOf((byte)'\n');
         var part = length < 0 ? input : input[..length];
         if (_state == State.Line && _partialBytes + part.Length > _limits.MaxLineBytes)
         {
-            _state = State.SkippedLine;
-            Skip(RequestError.LineTooLong(_limits));
+            // A long file with CR line ends is one such line.
+            var hasCr = PartialLine.Contains((byte)'\r')
+                || part[..(_limits.MaxLineBytes - _partialBytes)].Contains((byte)'\r');
+            SkipLine(hasCr ? RequestError.CrLineEnds : RequestError.LineTooLong(_limits));
         }
         if (_state == State.Line)
             Append(part, part.Length);
-        if (length < 0)
-        {
+        if (!part.IsEmpty)
             _endsInCr = part[^1] == '\r';
+        if (length < 0)
             return part.Length;
-        }
-        var skipped = _state == State.SkippedLine;
-        _state = State.Start;
-        if (skipped)
-            batch.AddError(_skip!, IsAnsweredAsText(part.IsEmpty ? _endsInCr : part[^1] == '\r'));
-        else
-            TakeAssembledLine(batch);
+        EndLine(_endsInCr, batch);
         return part.Length + 1;
     }
 
-    private void TakeAssembledLine(CommandBatch batch)
+    private void SkipLine(RequestError error)
     {
+        _state = State.SkippedLine;
+        Skip(error);
+    }
+
+    private void EndLine(bool endsInCrLf, CommandBatch batch)
+    {
+        var isText = IsAnsweredAsText(endsInCrLf);
+        _state = State.Start;
+        if (_skip is not null)
+        {
+            batch.AddError(_skip, isText);
+            return;
+        }
         var start = _scratchUsed;
         var length = _partialBytes;
         _scratchUsed += length;
         _partialBytes = 0;
-        TakeLine(_scratch ?? [], start, length, isOwned: true, batch);
+        TakeLine(_scratch ?? [], start, length, isOwned: true, isText, batch);
         ReleaseLargeBuffers();
     }
 
@@ -262,7 +279,6 @@ public sealed partial class RequestParser
     private void Fail(RequestError error, CommandBatch batch)
     {
         Failed = true;
-        Skip(error);
-        batch.AddError(error, isText: false);
+        Refuse(error, batch);
     }
 }

@@ -12,6 +12,7 @@ public sealed partial class RequestParser
     private const int MaxPooledBytes = 256 * 1024;
 
     private bool _hasSentArray;
+    private bool _hasSentLine;
     private bool _hasSentBareLine;
 
     /// <summary>Lets go of the request in the making; the parser has <see cref="Failed"/> from then on.</summary>
@@ -89,12 +90,15 @@ public sealed partial class RequestParser
     }
 
     // Cuts a line, without its newline, into a command. Quoted lines are unescaped in place, hence on an own copy.
-    private void TakeLine(byte[] buffer, int start, int length, bool isOwned, CommandBatch batch)
+    private void TakeLine(byte[] buffer, int start, int length, bool isOwned, bool isText, CommandBatch batch)
     {
-        var endsInCr = length > 0 && buffer[start + length - 1] == '\r';
-        var isText = IsAnsweredAsText(endsInCr);
-        if (endsInCr)
+        if (length > 0 && buffer[start + length - 1] == '\r')
             length--;
+        if (buffer.AsSpan(start, length) is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] or [> 0, 0, > 0, 0, ..])
+        {
+            Fail(RequestError.Utf16, batch);
+            return;
+        }
         if (BeginsAsHttp(buffer.AsSpan(start, length)))
         {
             Failed = IsHttp = true;
@@ -113,10 +117,13 @@ public sealed partial class RequestParser
         var tokens = new TextTokenizer(buffer.AsSpan(start, length));
         while (tokens.MoveNext())
             batch.AddArgument(start + tokens.Offset, tokens.Length);
-        if (tokens.IsUnbalanced)
+        if (tokens.IsUnbalanced || tokens.HasStrayCr)
         {
+            var error = tokens.HasStrayCr ? RequestError.CrLineEnds : RequestError.UnbalancedQuotes;
+            if (isText && TypedCharacters.HintOnSpaces(buffer.AsSpan(start, length)) is { } hint)
+                error = error with { Message = $"{error.Message}; hint: {hint}" };
             batch.DropArguments(first);
-            batch.AddError(RequestError.UnbalancedQuotes, isText);
+            batch.AddError(error, isText);
         }
         else if (batch.ArgumentTotal > first)
         {
@@ -124,9 +131,10 @@ public sealed partial class RequestParser
         }
     }
 
-    private bool IsAnsweredAsText(bool endsInCr)
+    private bool IsAnsweredAsText(bool endsInCrLf)
     {
-        _hasSentBareLine |= !endsInCr;
+        _hasSentLine = true;
+        _hasSentBareLine |= !endsInCrLf;
         return _hasSentBareLine && !_hasSentArray;
     }
 

@@ -11,6 +11,7 @@ namespace KvStore.Protocol.Resp;
 /// request  = array | line
 /// array    = "*" count CRLF { "$" length CRLF length*OCTET CRLF }     count ≤ 0 is ignored
 /// line     = *OCTET [CR] LF                                           does not begin with "*"; see TextTokenizer
+///          | *OCTET [CR] end-of-stream                                see Finish
 /// </code>
 /// A line is answered in RESP as Redis does it, where it comes from a program: the connection has sent an array before,
 /// or ends its lines in CRLF. Only who has ended a line in a bare LF, as nc does, and has sent no array gets text.
@@ -98,6 +99,22 @@ public sealed partial class RequestParser
         return position - start;
     }
 
+    /// <summary>
+    /// Takes a last line that lacks its newline. Call it once, when the client has ended its input in order and all of
+    /// it was parsed; not after a reset. An incomplete array is never taken.
+    /// </summary>
+    public void Finish(CommandBatch batch)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        if (Failed || _state is not (State.Line or State.SkippedLine))
+            return;
+        // This line has no ending to go by: it is answered like the lines before it, or else as text.
+        _hasSentBareLine |= !_hasSentLine;
+        if (_state == State.Line && PartialLine.TrimEnd((byte)'\r').Contains((byte)'\r'))
+            SkipLine(RequestError.CrLineEnds);
+        EndLine(endsInCrLf: !_hasSentBareLine, batch);
+    }
+
     // Takes one request that lies whole in [position, end); false leaves everything as it was.
     private bool TryTakeWhole(byte[] buffer, ref int position, int end, CommandBatch batch)
     {
@@ -153,7 +170,8 @@ public sealed partial class RequestParser
         var length = buffer.AsSpan(position, end - position).IndexOf((byte)'\n');
         if (length < 0 || length > _limits.MaxLineBytes)
             return false;
-        TakeLine(buffer, position, length, isOwned: false, batch);
+        var isText = IsAnsweredAsText(endsInCrLf: length > 0 && buffer[position + length - 1] == '\r');
+        TakeLine(buffer, position, length, isOwned: false, isText, batch);
         position += length + 1;
         return true;
     }

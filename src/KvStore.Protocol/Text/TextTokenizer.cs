@@ -4,11 +4,11 @@ namespace KvStore.Protocol.Text;
 /// Cuts one line of the text protocol into arguments, in place: a quoted argument is unescaped over its own bytes,
 /// a line without quotes is only read.
 /// <code>
-/// line     = "PUT" blank+ token blank *OCTET      the rest of the line is the value, verbatim
-///          | { blank } { token { blank } }
+/// line     = [BOM] "PUT" blank+ token blank *OCTET      the rest of the line is the value, verbatim
+///          | [BOM] { blank } { token { blank } }
 /// token    = { bare | '"' { byte | escape } '"' | "'" { byte | "\'" } "'" }   a closing quote ends the token
 /// escape   = "\n" "\r" "\t" "\b" "\a" | "\x" hex hex | "\" any               any stands for itself
-/// blank    = SP | HT | VT | FF | CR
+/// blank    = SP | HT | VT | FF | CR                      a CR between two tokens is an error
 /// </code>
 /// </summary>
 public ref struct TextTokenizer
@@ -19,7 +19,12 @@ public ref struct TextTokenizer
     private bool _isPut;
 
     /// <summary>Begins at the start of <paramref name="line"/>, which carries no newline.</summary>
-    public TextTokenizer(Span<byte> line) => _line = line;
+    public TextTokenizer(Span<byte> line)
+    {
+        _line = line;
+        // Editors on Windows begin a UTF-8 file with a byte order mark.
+        _position = line.StartsWith("\uFEFF"u8) ? "\uFEFF"u8.Length : 0;
+    }
 
     /// <summary>Where the current argument begins.</summary>
     public int Offset { get; private set; }
@@ -32,16 +37,24 @@ public ref struct TextTokenizer
     /// </summary>
     public bool IsUnbalanced { get; private set; }
 
-    /// <summary>Moves to the next argument; false at the end, or at a quote that makes no sense.</summary>
+    /// <summary>
+    /// True when <see cref="MoveNext"/> ended at a CR between two arguments. It was meant as a line end, and the next
+    /// command must not become arguments of this one.
+    /// </summary>
+    public bool HasStrayCr { get; private set; }
+
+    /// <summary>Moves to the next argument; false at the end, or at a quote or CR that makes no sense.</summary>
     public bool MoveNext()
     {
         if (_isPut && _index == 2)
             return TakeRest();
+        var passedCr = false;
         while (_position < _line.Length && IsBlank(_line[_position]))
-            _position++;
+            passedCr |= _line[_position++] == '\r';
         if (_position == _line.Length)
             return false;
-        if (!TakeToken())
+        HasStrayCr = passedCr && _index > 0;
+        if (HasStrayCr || !TakeToken())
             return false;
         _isPut |= _index == 0 && Length == 3 && System.Text.Ascii.EqualsIgnoreCase(_line.Slice(Offset, 3), "put"u8);
         _index++;

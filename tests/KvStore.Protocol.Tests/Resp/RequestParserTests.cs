@@ -71,7 +71,10 @@ public sealed class RequestParserTests
         // Not complete: nothing yet.
         { "*2\r\n$3\r\nGET\r\n$5\r\nab", "" },
         { "GET a", "" },
-        { "*536870912\r\n", "" },
+        // Beyond a limit: refused at the header, without a body.
+        { "*536870912\r\n", "error(ERR request of 536870912 arguments exceeds the limit of 6 arguments)" },
+        { "*2\r\n$4\r\nECHO\r\n$13\r\n", "error(ERR value of 13 bytes exceeds kv.limits.value (12 bytes))" },
+        { "*3\r\n$3\r\nSET\r\n$9\r\n", "error(ERR key of 9 bytes exceeds kv.limits.key (8 bytes))" },
     };
 
     [Theory]
