@@ -10,6 +10,7 @@ using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
@@ -140,6 +141,8 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     /// <summary>Has the node take in what another has accepted since it was last asked.</summary>
     public void Learn(FakeNode from)
     {
+        // Only a replica that has loaded takes mutations.
+        Replica.Restore(new ReadyItem());
         Replica.MemberUp(Replica.Member);
         Replica.MemberUp(from.Replica.Member);
         from.Replica.MemberUp(Replica.Member);

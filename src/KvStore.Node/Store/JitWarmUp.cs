@@ -39,7 +39,7 @@ internal static class JitWarmUp
     private static void Run(NodeSettings settings, NodeInfo nodeInfo, CommandViews views)
     {
         nodeInfo.IsWarmingUp = true;
-        var inMemory = settings.Replica with { Durable = false };
+        var inMemory = settings.Replica with { Durable = false, WaitsForMajority = false };
         using var origin = new Replica(inMemory with { Name = "origin" }, new(1), 1, "origin");
         using var peer = new Replica(inMemory with { Name = "peer" }, new(2), 2, "peer");
         origin.Advance(nodeInfo.StartedAtMs);

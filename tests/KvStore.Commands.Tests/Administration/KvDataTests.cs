@@ -99,6 +99,7 @@ public sealed class KvDataTests
     {
         using var other = new Replica(new ReplicaSettings(), incarnation: new(9), hashSeed: 9, member: "node-2");
         other.Advance(TestStore.StartMs);
+        other.Restore(new ReadyItem());
         other.MemberUp(other.Member);
         other.MemberUp(_store.Replica.Member);
         _store.Replica.MemberUp(_store.Replica.Member);
