@@ -89,7 +89,7 @@ public sealed class DataCommandTests : IDisposable
         _kv.Typed = "node-2";
         (await RunAsync("forget node-2")).ShouldBe(ExitCode.Ok);
         _kv.Output.ShouldStartWith("node-2 is away since 2026-11-18T11:05:40Z.\nTo forget it means: ");
-        _kv.Output.ShouldEndWith("anew.\nOK\n");
+        _kv.Output.ShouldEndWith("loads a peer's.\nOK\n");
         _node.Requests.ShouldBe(["forget node-2"]);
     }
 

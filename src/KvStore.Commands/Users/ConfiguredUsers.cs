@@ -43,22 +43,31 @@ public static class ConfiguredUsers
         return users.Count == 0 ? None : users;
     }
 
-    // Any other space would silently become part of a name, a password or a pattern.
+    // An unusual space between two rules would silently make the second part of a name, a password or a pattern.
+    // Elsewhere it is a character like any other, as in the files of ACL SAVE.
     private static string[] Words(string line)
     {
         var words = line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
-        foreach (var c in line)
+        foreach (var word in words)
         {
-            if (c is not (' ' or '\t') && char.IsWhiteSpace(c))
-            {
-                var name = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
-                    .FirstOrDefault(static word => word != "user");
-                var what = c == '\u00A0' ? "a no-break space" : "an unusual space";
-                throw new FormatException($"user '{name}': the line contains {what} (U+{(int)c:X4}); use plain spaces");
-            }
+            var pieces = word.Split((char[]?)null);
+            if (pieces.Length == 1 || (pieces[0] is not ("" or "user") && !pieces.Skip(1).Any(LooksLikeRule)))
+                continue;
+            var name = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
+                .FirstOrDefault(static other => other != "user");
+            var space = word[pieces[0].Length];
+            var what = space == '\u00A0' ? "a no-break space" : "an unusual space";
+            throw new FormatException($"user '{name}': the line contains {what} (U+{(int)space:X4}); use plain spaces");
         }
         return words;
     }
+
+    private static bool LooksLikeRule(string text) =>
+        text is "" or "on" or "off" or "nopass" or "nocommands"
+            || "+-~&%><#!(".Contains(text[0], StringComparison.Ordinal)
+            || text.StartsWith("all", StringComparison.Ordinal)
+            || text.StartsWith("reset", StringComparison.Ordinal)
+            || text.StartsWith("consistency=", StringComparison.Ordinal);
 
     private static UserRules Read(CommandTable table, string name, string[] modifiers)
     {

@@ -43,7 +43,8 @@ internal sealed class Generations(
         {
             var registry = registrations.Registry;
             // By name: a node whose disk was replaced is registered twice until its old store is forgotten.
-            var nodes = registry.Current.Where(static e => e.Complete).DistinctBy(static e => e.Name).Count();
+            var nodes = registry.Current.Where(static e => e.Complete)
+                .DistinctBy(static e => e.Name, StringComparer.Ordinal).Count();
             var isWritten = rebuild.HasContents
                 || origins.Pending.Last > 0
                 || users.Registry.Users.Any()

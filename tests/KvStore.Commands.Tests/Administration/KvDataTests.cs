@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Client;

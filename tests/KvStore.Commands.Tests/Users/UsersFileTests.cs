@@ -78,12 +78,24 @@ public sealed class UsersFileTests : IDisposable
     [InlineData("user carol +nothing", "ERR ACL file: user 'carol', rule '+nothing': Unknown command")]
     [InlineData("user carol (+get", "ERR ACL file: user 'carol': no end of the selector that begins with '(+get'")]
     [InlineData("user\u00A0carol on", "ERR ACL file: user 'carol': the line contains a no-break space (U+00A0)")]
+    [InlineData("user carol ~a:*\u00A0+get", "ERR ACL file: user 'carol': the line contains a no-break space")]
     public void Nothing_is_changed_by_a_file_with_a_mistake(string line, string says)
     {
         _store.Send("ACL SETUSER alice on\n").ShouldBe("OK\n");
         _file.Lines = ["user bob on", line];
         _store.Send("ACL LOAD\n").ShouldStartWith(says);
         _store.Send("ACL USERS\n").ShouldBe("alice\ndefault\n\n");
+    }
+
+    [Fact]
+    public void A_saved_pattern_with_an_ideographic_space_loads_again()
+    {
+        _store.Send("ACL SETUSER carol on ~shop\u3000tokyo:*\nACL SAVE\n").ShouldBe("OK\nOK\n");
+        var before = _store.Send("ACL LIST\n");
+
+        _store.Send("ACL LOAD\n").ShouldBe("OK\n");
+
+        _store.Send("ACL LIST\n").ShouldBe(before);
     }
 
     [Fact]

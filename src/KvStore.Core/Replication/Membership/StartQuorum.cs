@@ -18,11 +18,11 @@ internal sealed class StartQuorum(
         var others = peers.All.Where(peers.IsWitness).ToList();
         // By name, so that a node on a replaced disk stands for the voter that it was.
         var votes = registrations.Registry.Current.Where(static e => e.Complete)
-            .ToLookup(static e => e.Name, static e => e.Votes);
+            .ToLookup(static e => e.Name, static e => e.Votes, StringComparer.Ordinal);
         var voters = Math.Max(context.Settings.LeastVoters, votes.Count(static node => node.Contains(true)));
         string[] names = [context.Identity.Name, .. others.Select(static p => p.Name)];
         // Nodes without a vote count only when nobody is missing: some may have stopped before they could take it.
-        var present = votes.All(node => names.Contains(node.Key))
+        var present = votes.All(node => names.Contains(node.Key, StringComparer.Ordinal))
             ? names.Length
             : names.Count(name => !votes.Contains(name) || votes[name].Contains(true));
         if (present <= voters / 2)
