@@ -6,15 +6,19 @@ public sealed class StopSignalTests
     public async Task The_handler_of_a_closed_console_requests_the_stop_and_returns_only_after_it()
     {
         var patience = TimeSpan.FromSeconds(60);
-        Thread handler;
+        var returned = new TaskCompletionSource();
         using (var stop = new StopSignal(isChild: false))
         {
-            handler = new Thread(stop.StopAndWait) { IsBackground = true };
+            var handler = new Thread(() =>
+            {
+                stop.StopAndWait();
+                returned.SetResult();
+            }) { IsBackground = true };
             handler.Start();
             await stop.Requested.WaitAsync(patience);
             SpinWait.SpinUntil(() => !handler.IsAlive || handler.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
-            handler.IsAlive.ShouldBeTrue();
+            returned.Task.IsCompleted.ShouldBeFalse();
         }
-        handler.Join(patience).ShouldBeTrue();
+        await returned.Task.WaitAsync(patience);
     }
 }
