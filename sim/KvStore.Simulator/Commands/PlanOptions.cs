@@ -1,7 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using KvStore.Simulator.Disk;
-using KvStore.Simulator.Network;
 using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Commands;
@@ -20,7 +18,7 @@ internal sealed class PlanOptions
     private readonly Option<bool> _linearizable =
         new("--linearizable") { Description = "As --quorum, at level linearizable, with conditional commands." };
     private readonly Option<bool> _calm =
-        new("--calm") { Description = "No faults: sound networks, disks and clocks, and no schedule." };
+        new("--calm") { Description = "No faults: sound networks, disks and clocks. No command may fail." };
 
     /// <summary>Gives a command these options.</summary>
     public void AddTo(Command command)
@@ -53,9 +51,7 @@ internal sealed class PlanOptions
         if (parsed.GetValue(_linearizable))
             plan = PlanGenerator.WithBallots(plan);
         if (parsed.GetValue(_calm))
-            plan = plan with { Links = LinkFaults.None, Disks = DiskFaults.None, Schedule = [], Skews = [
-                .. plan.Skews.Select(static _ => TimeSpan.Zero),
-            ] };
+            plan = CalmPlan.Of(plan);
         return plan;
     }
 

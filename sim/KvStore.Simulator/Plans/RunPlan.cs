@@ -43,6 +43,9 @@ internal sealed record RunPlan
 
     /// <summary>What clients do.</summary>
     public required WorkloadPlan Workload { get; init; }
+
+    /// <summary>True when there are no faults and the timeouts are the defaults: no command may fail.</summary>
+    public bool IsCalm { get; init; }
 }
 
 /// <summary>What clients do in a run.</summary>

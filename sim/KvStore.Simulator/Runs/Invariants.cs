@@ -35,6 +35,7 @@ internal sealed class Invariants
             new AcknowledgedWritesSurvive(view),
             new DiscardedDataIsSetAside(view),
             new TruthfulErrors(view),
+            new CalmClustersAnswer(view),
             new NothingOutOfThinAir(view),
             new OneNodeIsLinearizable(view),
             new QuorumIsLinearizable(view),

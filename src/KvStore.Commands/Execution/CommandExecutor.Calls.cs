@@ -35,6 +35,17 @@ public sealed partial class CommandExecutor
     /// <param name="elapsedMs">On a clock that is not set back.</param>
     public void SampleRate(long elapsedMs) => Rate.Sample(Counters.Processed, elapsedMs);
 
+    /// <summary>
+    /// Counts an error that replaces a batch's replies after it was executed, such as TIMEOUT. Called on the store's
+    /// turn.
+    /// </summary>
+    /// <param name="error">The error line, which begins with its code.</param>
+    public void CountLateError(string error)
+    {
+        ArgumentNullException.ThrowIfNull(error);
+        ErrorStatistics.Count(System.Text.Encoding.Latin1.GetBytes(error.Split(' ', 2)[0]));
+    }
+
     /// <summary>All that was counted, as it is now. Called on the store's turn.</summary>
     public ExecutorFigures Figures() => new(
         Counters.Processed,

@@ -25,6 +25,9 @@ internal sealed class ReplyGate
     private readonly List<(VoterWait Voters, long Items, ClientBatch Batch, BatchStatus Status)> _awaitingVoters = [];
     private readonly Queue<Effect> _awaitingWrite = new();
 
+    /// <summary>Called with each error that replaces the replies of a batch.</summary>
+    public Action<string>? Failed { get; set; }
+
     /// <summary>How many batches, or messages to peers, are held for a reason.</summary>
     public int Count(HoldReason reason) => reason switch
     {
@@ -156,7 +159,7 @@ internal sealed class ReplyGate
             batch.HeldFor = null;
             if (voters.Round.Failure is { } failure)
             {
-                batch.Commands.Abandon(failure);
+                Fail(batch, failure);
                 status = BatchStatus.Close;
             }
             else
@@ -194,7 +197,7 @@ internal sealed class ReplyGate
                 GiveBack(held.Batch, held.Status);
                 continue;
             }
-            held.Batch.Commands.Abandon(error);
+            Fail(held.Batch, error);
             GiveBack(held.Batch, BatchStatus.Close);
         }
     }
@@ -209,7 +212,7 @@ internal sealed class ReplyGate
         _awaitingClock.Clear();
         foreach (var batch in others)
         {
-            batch.Commands.Abandon(error);
+            Fail(batch, error);
             GiveBack(batch, BatchStatus.Close);
         }
     }
@@ -236,6 +239,12 @@ internal sealed class ReplyGate
 
     /// <summary>Forgets the messages that wait for the log, which the node can't write before there is space.</summary>
     public void DropEffects() => _awaitingWrite.Clear();
+
+    private void Fail(ClientBatch batch, string error)
+    {
+        batch.Commands.Abandon(error);
+        Failed?.Invoke(error);
+    }
 
     private static void Hold(HoldReason reason, ClientBatch batch)
     {

@@ -132,6 +132,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
             Subscriptions = _messages.Subscriptions,
         };
         _executor = new CommandExecutor(StoreCommands.Table, views, limits);
+        _gate.Failed = _executor.CountLateError;
         _notifier = new(_executor, _messages.Subscriptions, shown) { Events = settings.KeyspaceEvents };
         _ = new MonitorFeed(_executor, _messages.Subscriptions);
         _reporter = new StatusReporter(settings, _executor, views, _replica, clients, _events, _healing);

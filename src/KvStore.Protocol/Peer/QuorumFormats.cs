@@ -23,9 +23,7 @@ internal static class QuorumFormats
                 + (m.Promises.Count * PromiseBytes)),
         new ByteFormat<PeerMessage, QuorumHold>((byte)'H', Write, ReadHold, static m => HeadBytes + m.Records.Length),
         new ByteFormat<PeerMessage, QuorumHeld>(
-            (byte)'L',
-            Write,
-            static (ref from) => new(from.Incarnation(), from.Number()) { IsRefused = from.Flag() }),
+            (byte)'L', Write, ReadHeld, static m => HeadBytes + (m.Refused.Count * sizeof(int))),
     ];
 
     private static void Write(ByteWriter to, QuorumRead message)
@@ -100,6 +98,17 @@ internal static class QuorumFormats
     {
         to.Incarnation(message.Replica);
         to.Int64(message.Round);
-        to.Flag(message.IsRefused);
+        to.Int32(message.Refused.Count);
+        foreach (var position in message.Refused)
+            to.Int32(position);
+    }
+
+    private static QuorumHeld ReadHeld(ref ByteReader from)
+    {
+        var (replica, round) = (from.Incarnation(), from.Number());
+        var refused = new int[from.Count(sizeof(int))];
+        foreach (ref var position in refused.AsSpan())
+            position = from.Int32();
+        return new QuorumHeld(replica, round) { Refused = refused };
     }
 }

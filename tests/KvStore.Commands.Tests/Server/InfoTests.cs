@@ -55,6 +55,13 @@ public sealed class InfoTests
         _store.Send("INFO stats\n").ShouldContain("\ntotal_error_replies:7\n");
     }
 
+    [Fact]
+    public void An_error_that_replaces_the_replies_of_a_batch_is_counted()
+    {
+        _store.Executor.CountLateError("TIMEOUT 2 of 3 voters have to hold this");
+        _store.Send("INFO errorstats\n").ShouldBe("# Errorstats\nerrorstat_TIMEOUT:count=1\n\n");
+    }
+
     // As redis-server 7.0.15 counts them.
     [Theory]
     [InlineData("GET s", 1, 0)]

@@ -194,7 +194,7 @@ internal sealed partial class ScriptStage : IDisposable
         QuorumReport m => m.Promises.Any(static p => p.IsGiven) ? "promises" : "refuses",
         QuorumHold { Round: 0 } => "ends its ballot, under which it has written nothing",
         QuorumHold { Ballot: > 0 } m => $"ends its ballot, and wants its mutations held up to {m.Number}",
-        QuorumHeld m => m.IsRefused ? "does not hold it" : "holds it",
+        QuorumHeld m => m.Refused.Count > 0 ? "does not hold it" : "holds it",
         TransferChunk { Step: TransferStep.List } m => $"a list of {m.Count} entries",
         TransferChunk m => $"{m.Count} entries, part {m.Part}{(m.More || m.Next != 0 ? "" : ", the last")}",
         _ => message.GetType().Name,

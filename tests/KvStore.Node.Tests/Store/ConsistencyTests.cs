@@ -147,6 +147,7 @@ public sealed class ConsistencyTests : NodeSpec
         await using var node = await StartNodeAsync("kv.consistency { voters = 3, timeout = 1s }");
         (await node.TalkAsync("CONSISTENCY quorum\nSET k v\nCONSISTENCY one\nGET k\n")).ShouldBe(
             "OK\nERR NOQUORUM 2 of 3 voters have to answer, and these did: node; not applied\nOK\n(nil)\n");
+        (await node.TalkAsync("INFO errorstats\n")).ShouldContain("errorstat_NOQUORUM:count=1");
     }
 
     [Theory]

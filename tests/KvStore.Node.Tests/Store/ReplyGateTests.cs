@@ -106,7 +106,10 @@ public sealed class ReplyGateTests
         var (write, read) = (Batch("write", "SET k 1\n"), Batch("read", "GET k\n"));
         Hold(write, awaited: 1);
         Hold(read, awaited: 1);
+        var counted = new List<string>();
+        _gate.Failed = counted.Add;
         _gate.Abandon("MISCONF full", keepsReads: true);
+        counted.ShouldBe(["MISCONF full"]);
         _returned.ShouldBe(["write Close", "read Done"]);
         Encoding.ASCII.GetString(write.Commands.Output.Written).ShouldContain("MISCONF full");
         Counts().ShouldBe((0, 0, 0, 0));

@@ -84,7 +84,7 @@ public sealed class PeerCodecTests
         new QuorumHold(new(1), 2, 3, 4, 2, Records(2)),
         new QuorumHold(new(1), 2, 3, 4, 2, Records(2)) { Ballot = 8 },
         new QuorumHeld(new(1), 3),
-        new QuorumHeld(new(1), 3) { IsRefused = true },
+        new QuorumHeld(new(1), 3) { Refused = [0, 2] },
         new RegistryUpdate(
             new(1),
             ReplicaRegistry.Begin(5)

@@ -25,6 +25,7 @@ internal abstract record MutantSearch
                     || Value(l, "Plan") is not null
                     || Value(l, "Quorum") is not null
                     || Value(l, "Linearizable") is not null
+                    || Value(l, "Calm") is not null
                     || Value(l, "Replicas") is not null
                     || Value(l, "Story") is not null);
         if (stated.StartsWith(OutOfSight, StringComparison.Ordinal))
@@ -39,6 +40,8 @@ internal abstract record MutantSearch
             return new Clusters(Number(quorum), "--quorum");
         if (Value(stated, "Linearizable") is { } linearizable)
             return new Clusters(Number(linearizable), "--linearizable");
+        if (Value(stated, "Calm") is { } calm)
+            return new Clusters(Number(calm), "--linearizable", "--calm");
         return Value(stated, "Replicas") is { } replicas
             ? new Replicas(Number(replicas))
             : new Clusters(Number(Value(stated, "Seeds")!));

@@ -134,9 +134,8 @@ internal sealed class Coordinator(
     {
         if (Find(held.Round) is not { IsRead: false } round || electorate.Find(held.Replica) is not { } replica)
             return;
-        if (!held.IsRefused)
-            round.Answer(replica, []);
-        else if (!round.MayGoOnWithout(replica))
+        round.Acknowledge(replica, held.Refused);
+        if (round.IsOutvoted)
             round.Failure = Describe(round);
     }
 

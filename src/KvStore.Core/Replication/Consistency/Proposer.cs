@@ -152,6 +152,8 @@ internal sealed class Proposer(
                 continue;
             }
             isWaiting = true;
+            // Also a key that was only written again: releasing it would let another ballot in before it is held.
+            round.Executed.Add(key);
             round.Hold ??= coordinator.JoinEnd(round);
             round.Hold.AddOnce(key, valueBytes: 0);
             if (StorageKey.IsField(key))

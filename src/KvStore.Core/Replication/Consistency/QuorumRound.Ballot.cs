@@ -10,7 +10,11 @@ namespace KvStore.Core.Replication.Consistency;
 /// </content>
 public sealed partial class QuorumRound
 {
-    private readonly HashSet<ReplicaId> _refusals = [];
+    // For each voter that has refused some of the written keys, their positions.
+    private readonly Dictionary<ReplicaId, IReadOnlyList<int>> _refusals = [];
+
+    // How many voters have refused the key that most have refused.
+    private int _mostRefusals;
 
     /// <summary>
     /// Of a question what the voters are to promise; of what they are to hold the ballot that has ended with it.
@@ -56,14 +60,25 @@ public sealed partial class QuorumRound
             .Max(static p => (ulong?)p.Limit)
             ?? 0;
 
+    /// <summary>Whether so many voters have refused a written key that the others are no majority.</summary>
+    internal bool IsOutvoted => Size - _mostRefusals < Needed(ConsistencyLevel.Quorum);
+
     /// <summary>
-    /// Takes note that a voter does not hold what was written; whether those that are left may be a majority.
+    /// Counts a voter's acknowledgement for all keys but the refused ones. Each key needs a majority of its own, since
+    /// the keys of one ballot may have been promised by different majorities.
     /// </summary>
-    internal bool MayGoOnWithout(RegisteredReplica voter)
+    internal void Acknowledge(RegisteredReplica voter, IReadOnlyList<int> refused)
     {
-        if (!HasAnswered(voter))
-            _refusals.Add(voter.ReplicaId);
-        return Size - _refusals.Count >= Needed(ConsistencyLevel.Quorum);
+        if (HasAnswered(voter))
+            return;
+        Answer(voter, []);
+        if (refused.Count == 0)
+            return;
+        _refusals[voter.ReplicaId] = refused;
+        _mostRefusals = _refusals.Values
+            .SelectMany(static positions => positions.Distinct())
+            .CountBy(static position => position)
+            .Max(static refusals => refusals.Value);
     }
 
     /// <summary>Why it has not come to a command, as a part of an error line.</summary>

@@ -74,7 +74,7 @@ public sealed partial class QuorumRound
         Failure is not null
         || (IsRead && level == ConsistencyLevel.Linearizable
             ? IsSettled
-            : Registry != 0 && _answers.Count >= Needed(level));
+            : Registry != 0 && _answers.Count - _mostRefusals >= Needed(level));
 
     /// <summary>Adds a key under its name in the keyspace.</summary>
     public void Add(byte[] key)
@@ -103,6 +103,8 @@ public sealed partial class QuorumRound
     {
         (Id, Registry, Voters, Size) = (id, registry, voters, size);
         _answers.Clear();
+        _refusals.Clear();
+        _mostRefusals = 0;
     }
 
     internal bool HasAnswered(RegisteredReplica voter) => _answers.ContainsKey(voter.ReplicaId);
@@ -121,7 +123,10 @@ public sealed partial class QuorumRound
     /// <summary>Who has answered, for people.</summary>
     internal string DescribeAnswers()
     {
-        var names = Voters.Where(HasAnswered).Select(static v => v.Name).Order(StringComparer.Ordinal).ToList();
+        var names = Voters.Where(v => HasAnswered(v) && !_refusals.ContainsKey(v.ReplicaId))
+            .Select(static v => v.Name)
+            .Order(StringComparer.Ordinal)
+            .ToList();
         return names.Count == 0 ? "none" : string.Join(", ", names);
     }
 

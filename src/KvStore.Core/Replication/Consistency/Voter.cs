@@ -33,9 +33,9 @@ internal sealed class Voter(
 
     // Held, and to be told when it is on the disk: what was written since the last sync began, what that one syncs, and
     // what a start would not yet miss.
-    private readonly List<QuorumHold> _written = [];
-    private readonly List<QuorumHold> _syncing = [];
-    private readonly List<QuorumHold> _synced = [];
+    private readonly List<Receipt> _written = [];
+    private readonly List<Receipt> _syncing = [];
+    private readonly List<Receipt> _synced = [];
 
     /// <summary>Whether a coordinator waits for what was written to be synced, whatever the policy.</summary>
     public bool AwaitsSync => _written.Count + _syncing.Count + _synced.Count + _unpromised.Count > 0;
@@ -115,6 +115,9 @@ internal sealed class Voter(
         // Nothing was written, and no coordinator waits for an answer.
         if (question.Round == 0)
             return;
+        // The answer is waiting for a slow disk. The keys may have changed hands since, so a second one would refuse.
+        if (question.Ballot != 0 && IsAwaitingSync(question))
+            return;
         _waiting.RemoveAll(q => q.Replica == question.Replica && q.Round == question.Round);
         if (_waiting.Count == MaxWaiting)
             _waiting.RemoveAt(0);
@@ -139,10 +142,8 @@ internal sealed class Voter(
             var isCurrent = question.Registry == electorate.Registry;
             if (isCurrent && origins.AppliedOf(question.Replica) < question.Number)
                 continue;
-            if (isCurrent && (question.Ballot == 0 || promises.End(question)))
-                OnHeld(question);
-            else if (isCurrent)
-                Answer(question, isRefused: true);
+            if (isCurrent)
+                OnHeld(question, refused: question.Ballot == 0 ? [] : promises.End(question));
             _waiting.RemoveAt(i--);
         }
     }
@@ -164,8 +165,8 @@ internal sealed class Voter(
     /// <summary>A start that did not find it would miss it: now others may count on it.</summary>
     public void SyncClaimed()
     {
-        foreach (var question in _synced)
-            Answer(question);
+        foreach (var receipt in _synced)
+            Answer(receipt);
         _synced.Clear();
     }
 
@@ -177,24 +178,31 @@ internal sealed class Voter(
         return answers;
     }
 
-    private void OnHeld(QuorumHold question)
+    private bool IsAwaitingSync(QuorumHold question) =>
+        _written.Concat(_syncing).Concat(_synced).Any(r => r.Replica == question.Replica && r.Round == question.Round);
+
+    private void OnHeld(QuorumHold question, IReadOnlyList<int> refused)
     {
+        var receipt = new Receipt(question.Replica, question.Round, refused);
         if (!context.Settings.Durable)
         {
-            Answer(question);
+            Answer(receipt);
             return;
         }
         // Logged each time, so that there is something to sync, and the sync answers.
         log.Persist(new VoterItem(electorate.VotesUnder));
-        _written.Add(question);
+        _written.Add(receipt);
     }
 
-    private void Answer(QuorumHold question, bool isRefused = false)
+    private void Answer(Receipt receipt)
     {
-        var answer = new QuorumHeld(context.Identity.Incarnation, question.Round) { IsRefused = isRefused };
-        if (question.Replica == context.Identity.Incarnation)
+        var answer = new QuorumHeld(context.Identity.Incarnation, receipt.Round) { Refused = receipt.Refused };
+        if (receipt.Replica == context.Identity.Incarnation)
             _own.Add(answer);
         else
-            context.Outbox.SendAfterWrite(question.Replica, answer);
+            context.Outbox.SendAfterWrite(receipt.Replica, answer);
     }
+
+    /// <summary>The answer that a coordinator gets for one of its rounds once the log is synced.</summary>
+    private readonly record struct Receipt(IncarnationId Replica, long Round, IReadOnlyList<int> Refused);
 }

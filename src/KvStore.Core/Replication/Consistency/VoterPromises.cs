@@ -84,43 +84,40 @@ internal sealed class VoterPromises(
             return new KeyPromise(!promise.HasEnded, limit);
         if (ballot.Clock <= Math.Max(limit, held.Clock))
             return new KeyPromise(IsGiven: false, limit);
+        if (isKnown && IsReserved(promise))
+            return new KeyPromise(IsGiven: false, limit);
         if (!isKnown && _byKey.Count >= MaxKeys)
             MakeRoom(covered);
         // With its next status it tells everyone up to where this ballot may write: who votes after a change of voters
         // promises nothing below, though it knows nothing of the ballot.
         context.Clock.Observe(ballot.Clock);
         var ended = promise.HasEnded ? (promise.Holder, promise.Clock) : promise.Held;
-        _byKey[hash] = new Promise(replica, ballot.Clock, ballot.Limit, limit) { Held = ended };
+        _byKey[hash] = new Promise(replica, ballot.Clock, ballot.Limit, limit, context.ElapsedMs) { Held = ended };
         return new KeyPromise(IsGiven: true, limit);
     }
 
-    /// <summary>
-    /// A ballot has ended, and all that was written under it is held here. False where another was promised a key
-    /// before, or it is not known that none was: then this replica must not stand behind it.
-    /// </summary>
-    public bool End(QuorumHold question)
+    /// <summary>Ends the promises of a ballot whose writes have all been applied here.</summary>
+    /// <returns>
+    /// The positions of the written keys that this voter must not acknowledge: it did not promise them to the ballot,
+    /// or has promised them to another since.
+    /// </returns>
+    public List<int> End(QuorumHold question)
     {
+        var refused = new List<int>();
         var rest = question.Records.Span;
         for (var i = 0; i < question.Count; i++)
         {
             var record = EntryRecord.Read(ref rest, IncarnationId.None);
-            if (record.Version.Clock != 0
-                && !(_byKey.TryGetValue(Hash(record.Key), out var promise)
-                    && (promise.Is(question.Replica, question.Ballot)
-                        || promise.Held == (question.Replica, question.Ballot))))
-                return false;
-        }
-        rest = question.Records.Span;
-        for (var i = 0; i < question.Count; i++)
-        {
-            var record = EntryRecord.Read(ref rest, IncarnationId.None);
-            if (record.Version.Clock != 0
-                && _byKey[Hash(record.Key)] is var promise
-                && promise.Is(question.Replica, question.Ballot))
+            if (record.Version.Clock == 0)
+                continue;
+            var hash = Hash(record.Key);
+            if (_byKey.TryGetValue(hash, out var promise) && promise.Is(question.Replica, question.Ballot))
                 // A key of which only fields were written is not above what earlier ballots may have left.
-                _byKey[Hash(record.Key)] = promise with { Limit = promise.Before, HasEnded = true };
+                _byKey[hash] = promise with { HasEnded = true, Limit = promise.Before };
+            else if (promise.Held != (question.Replica, question.Ballot))
+                refused.Add(i);
         }
-        return true;
+        return refused;
     }
 
     /// <summary>Nothing was written of some keys of a ballot, nor will be: others may have them.</summary>
@@ -157,11 +154,18 @@ internal sealed class VoterPromises(
         _floor += HybridClock.Units(context.Settings.BallotMs);
     }
 
+    /// <summary>
+    /// Whether a promise is too young to be replaced, whatever the clocks say. Its coordinator has one ballot's time to
+    /// execute, and as much again for the write to arrive. Replacing it would be safe, but would fail that write.
+    /// </summary>
+    private bool IsReserved(Promise promise) =>
+        !promise.HasEnded && context.ElapsedMs - promise.GivenMs < 2L * context.Settings.BallotMs;
+
     private void MakeRoom(ulong covered)
     {
         foreach (var (hash, promise) in _byKey)
         {
-            if (promise.Limit <= covered)
+            if (promise.Limit <= covered && !IsReserved(promise))
                 _byKey.Remove(hash);
         }
         if (_byKey.Count <= MaxKeys / 2)
@@ -178,7 +182,8 @@ internal sealed class VoterPromises(
     /// <param name="Clock">The ballot's.</param>
     /// <param name="Limit">Below this something may yet be written that is not held here; 0 for nothing.</param>
     /// <param name="Before">The same of the ballots before it.</param>
-    private readonly record struct Promise(IncarnationId Holder, ulong Clock, ulong Limit, ulong Before)
+    /// <param name="GivenMs">When it was given, in milliseconds of this process.</param>
+    private readonly record struct Promise(IncarnationId Holder, ulong Clock, ulong Limit, ulong Before, long GivenMs)
     {
         public bool HasEnded { get; init; }
 

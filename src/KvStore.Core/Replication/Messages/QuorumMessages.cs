@@ -91,7 +91,8 @@ public sealed record QuorumHold(
 public sealed record QuorumHeld(IncarnationId Replica, long Round) : PeerMessage
 {
     /// <summary>
-    /// The voter does not stand behind it, and never will: it has promised a key of the ballot to another since.
+    /// The positions of the ballot's keys for which this answer does not count: the voter did not promise them to the
+    /// ballot, or has promised them to another since.
     /// </summary>
-    public bool IsRefused { get; init; }
+    public IReadOnlyList<int> Refused { get; init; } = [];
 }

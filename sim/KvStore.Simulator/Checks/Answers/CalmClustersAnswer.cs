@@ -1,0 +1,47 @@
+using KvStore.Core.Replication.Consistency;
+using KvStore.Simulator.Clients;
+using KvStore.Simulator.Cluster;
+
+namespace KvStore.Simulator.Checks.Answers;
+
+/// <summary>
+/// Once a cluster without faults has formed, no command fails because of the cluster, however clients contend for keys.
+/// Errors that the command itself causes, such as WRONGTYPE, are allowed.
+/// </summary>
+internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
+{
+    private static readonly string[] Failures = ["TIMEOUT", "NOQUORUM", "LOADING", "MISCONF", "SESSIONLOST"];
+
+    private TimeSpan _formedAt = TimeSpan.MaxValue;
+
+    public override string Name => "no failure without a fault";
+
+    public override void AtCheckpoint(Machine machine)
+    {
+        if (View.Plan.IsCalm && _formedAt == TimeSpan.MaxValue && HasFormed())
+            _formedAt = View.Now;
+    }
+
+    public override void OnReturned(ClientOperation operation)
+    {
+        if (operation.Call < _formedAt)
+            return;
+        // At level one, clients also send malformed requests, which may close the connection.
+        var hasFailed = operation.Reply is { } reply
+            ? reply.IsError && Array.Exists(Failures, code => reply.ToString().Contains(code, StringComparison.Ordinal))
+            : View.Plan.Workload.Level != ConsistencyLevel.One;
+        if (hasFailed)
+            Fail($"a command failed in a cluster without faults: {operation}");
+    }
+
+    public override void AtEnd()
+    {
+        if (View.Plan.IsCalm && _formedAt > View.Plan.Faulty)
+            Fail("the cluster did not form while its clients ran");
+    }
+
+    private bool HasFormed() =>
+        View.Cluster.Running.Count(
+            m => m.Process!.Replica is { IsVoting: true } replica
+                && replica.Registry.Current.Count(static e => e.Votes) == View.Plan.Nodes) == View.Plan.Nodes;
+}

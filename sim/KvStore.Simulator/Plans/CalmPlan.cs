@@ -1,0 +1,30 @@
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Context;
+using KvStore.Simulator.Disk;
+using KvStore.Simulator.Network;
+
+namespace KvStore.Simulator.Plans;
+
+/// <summary>Removes the faults from a plan, and the short timeouts that provoke failures.</summary>
+internal static class CalmPlan
+{
+    /// <summary>The same cluster and clients without faults. Disks keep their latency, which is no fault.</summary>
+    public static RunPlan Of(RunPlan plan)
+    {
+        var defaults = new ReplicaSettings();
+        // Clients wait for both rounds, so that they see the node's own error.
+        var patience = plan.Workload.Level == ConsistencyLevel.One
+            ? plan.Workload.Patience
+            : TimeSpan.FromMilliseconds(3 * defaults.QuorumTimeoutMs);
+        return plan with
+        {
+            IsCalm = true,
+            Links = LinkFaults.None,
+            Disks = DiskFaults.None with { MinLatency = plan.Disks.MinLatency, MaxLatency = plan.Disks.MaxLatency },
+            Schedule = [],
+            Skews = [.. plan.Skews.Select(static _ => TimeSpan.Zero)],
+            Replica = plan.Replica with { QuorumTimeoutMs = defaults.QuorumTimeoutMs, BallotMs = defaults.BallotMs },
+            Workload = plan.Workload with { Patience = patience },
+        };
+    }
+}

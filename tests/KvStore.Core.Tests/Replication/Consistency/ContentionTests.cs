@@ -1,0 +1,134 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Core.Tests.Replication.Consistency;
+
+/// <summary>Without faults, a write that was executed under a ballot is acknowledged, whoever wants its keys.</summary>
+public sealed class ContentionTests
+{
+    [Fact]
+    public void A_single_node_does_not_take_a_key_from_its_own_open_ballot()
+    {
+        using var cluster = new ReplicaCluster(1, new ReplicaSettings { Durable = true });
+        cluster.Run(3_000);
+        var (node, client) = (cluster.Replicas[0], new BallotClient(cluster));
+        var first = Promise(cluster, node, "k");
+        var second = Promise(cluster, node, "k");
+
+        client.Finish(node, first, static r => BallotClient.AppendHere(r, "a")).ShouldBe("a");
+        node.AdmitToBallot(second, 1, 1).ShouldBeFalse();
+        client.Append(node, "b").ShouldBe("ab");
+    }
+
+    [Fact]
+    public void A_write_at_the_end_of_its_ballot_has_time_to_reach_the_voters()
+    {
+        using var cluster = LinearizableTests.Formed();
+        var (writer, other) = (cluster.Replicas[0], cluster.Replicas[1]);
+        var round = Promise(cluster, writer, "k");
+        cluster.Run(300);
+        cluster.Loses = (from, _, message) => from == writer.Incarnation && message is Mutations or QuorumHold;
+        var hold = Write(cluster, writer, round, "k");
+        cluster.Run(200);
+        var rival = Promise(cluster, other, "k");
+        cluster.Loses = static (_, _, _) => false;
+
+        new BallotClient(cluster).Await(hold, ConsistencyLevel.Quorum);
+        hold.Failure.ShouldBeNull();
+        other.AdmitToBallot(rival, 1, 1).ShouldBeFalse();
+    }
+
+    [Fact]
+    public void The_keys_of_one_ballot_may_be_promised_by_different_majorities()
+    {
+        using var cluster = LinearizableTests.Formed();
+        var (writer, second, third) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
+        // Each of the others has promised one of the keys to itself.
+        cluster.Loses = static (_, _, message) => message is QuorumRead;
+        Ask(cluster, second, "a");
+        Ask(cluster, third, "b");
+        cluster.Loses = static (_, _, _) => false;
+
+        var hold = Write(cluster, writer, Promise(cluster, writer, "a", "b"), "a", "b");
+        new BallotClient(cluster).Await(hold, ConsistencyLevel.Quorum);
+        hold.Failure.ShouldBeNull();
+    }
+
+    [Fact]
+    public void A_ballot_fails_when_one_of_its_keys_was_taken_by_another()
+    {
+        using var cluster = LinearizableTests.Formed();
+        var (late, other, client) = (cluster.Replicas[0], cluster.Replicas[1], new BallotClient(cluster));
+        var round = Promise(cluster, late, "a", "k");
+        cluster.AheadMs[late] = -60_000;
+        cluster.Loses = (from, to, _) => from == late.Incarnation || to == late.Incarnation;
+        client.Append(other, "other").ShouldBe("other");
+        cluster.Loses = static (_, _, _) => false;
+
+        var hold = Write(cluster, late, round, "a", "k");
+        client.Await(hold, ConsistencyLevel.Quorum);
+        hold.Failure.ShouldStartWith("TIMEOUT 2 of 3");
+    }
+
+    [Fact]
+    public void A_write_is_acknowledged_after_a_slow_sync_though_the_key_has_changed_hands_twice()
+    {
+        using var cluster = LinearizableTests.Formed();
+        var writer = cluster.Replicas[0];
+        var round = Promise(cluster, writer, "k");
+        cluster.Syncs = static _ => false;
+        var hold = Write(cluster, writer, round, "k");
+        foreach (var other in cluster.Replicas.Skip(1).Append(cluster.Replicas[1]))
+            Write(cluster, other, Promise(cluster, other, "k"), "k");
+        var repeated = new List<long>();
+        cluster.Loses = (from, _, message) =>
+        {
+            if (from == writer.Incarnation && message is QuorumHold again)
+                repeated.Add(again.Round);
+            return false;
+        };
+        cluster.Run(300);
+        repeated.ShouldNotBeEmpty();
+
+        // Answers may overtake each other, so none of them may be a refusal.
+        cluster.Syncs = static _ => true;
+        cluster.Tick();
+        cluster.UnderWay.Reverse();
+        new BallotClient(cluster).Await(hold, ConsistencyLevel.Quorum);
+        hold.Failure.ShouldBeNull();
+    }
+
+    private static QuorumRound Ask(ReplicaCluster cluster, Replica replica, params string[] keys)
+    {
+        var round = replica.JoinBallot(new Contention { AsksForPromise = true })!;
+        foreach (var key in keys)
+            round.Add(System.Text.Encoding.UTF8.GetBytes(key));
+        round.Raise(ConsistencyLevel.Linearizable);
+        cluster.Turn(replica, static _ => { });
+        return round;
+    }
+
+    private static QuorumRound Promise(ReplicaCluster cluster, Replica replica, params string[] keys)
+    {
+        var round = Ask(cluster, replica, keys);
+        new BallotClient(cluster).Await(round);
+        return round;
+    }
+
+    private static QuorumRound Write(ReplicaCluster cluster, Replica replica, QuorumRound round, params string[] keys)
+    {
+        QuorumRound? hold = null;
+        cluster.Turn(replica, r =>
+        {
+            r.AdmitToBallot(round, 1, keys.Length).ShouldBeTrue();
+            foreach (var key in keys)
+                ReplicaCluster.Set(r, key, "v");
+            hold = r.JoinBallotHold(round, 1, keys.Length);
+        });
+        cluster.DeliverAll();
+        return hold.ShouldNotBeNull();
+    }
+}
