@@ -1,3 +1,5 @@
+using KvStore.Client;
+
 namespace KvStore.Cli;
 
 /// <summary>
@@ -17,6 +19,13 @@ internal sealed class VotersCommand(CommandLine line, Terminal terminal)
             _ => throw new UsageException($"voters takes {DataArguments.Verbs["voters"].Takes}"),
         };
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
-        return KvCommand.Print(await connection.AskAsync(["KVDATA", "VOTERS", .. change]), line, terminal);
+        var reply = await connection.AskAsync(["KVDATA", "VOTERS", .. change]);
+        var exitCode = KvCommand.Print(reply, line, terminal);
+        // On standard error, so that the output stays a list of names.
+        if (change.Length == 0
+            && !reply.IsError
+            && await connection.AskAsync(["KVDATA", "VOTERS", "PENDING"]) is { Kind: ReplyKind.Bulk } pending)
+            terminal.WriteError($"kv: {pending}");
+        return exitCode;
     }
 }

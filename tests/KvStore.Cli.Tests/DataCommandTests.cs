@@ -71,6 +71,15 @@ public sealed class DataCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Voters_says_on_standard_error_what_a_change_waits_for()
+    {
+        _node.Replicas = [new("node-1", new(0xa1), new(9), ReplicaState.Live, 0, 0, AwayMs: 0) { Votes = true }];
+        _node.PendingVoters = "the voters are changing";
+        (await RunAsync("voters")).ShouldBe(ExitCode.Ok);
+        (_kv.Output, _kv.Error).ShouldBe(("node-1\n", "kv: the voters are changing\n"));
+    }
+
+    [Fact]
     public async Task Voters_are_listed_added_removed_and_replaced()
     {
         _node.Replicas = [new("node-1", new(0xa1), new(9), ReplicaState.Live, 0, 0, AwayMs: 0) { Votes = true }, Away];

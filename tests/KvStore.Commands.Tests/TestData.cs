@@ -33,6 +33,8 @@ internal sealed class TestData : IDataAdministration
 
     public string? Keep() => Ask("keep");
 
+    public string? PendingVoters { get; set; }
+
     public string? ChangeVoters(string? added, string? removed) => Ask($"voters +{added} -{removed}");
 
     public void Import(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs) =>

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Peer;
 
 namespace KvStore.MultiNode.Tests;
@@ -21,20 +22,18 @@ public sealed class VersionSpecs : StoreSpec
     }
 }
 
-/// <summary>Understands what nodes of the version before do.</summary>
+/// <summary>Stands in for an older version, which does not know one kind of message.</summary>
 public sealed class OlderPeerSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    private const byte Version = PeerCodec.OldestVersion;
-
     public override int Identifier => 6100;
 
     public override string Manifest(object o) => PeerCodec.Manifest(o);
 
-    public override byte[] ToBinary(object obj) => Understood(PeerCodec.Encode(obj));
+    public override byte[] ToBinary(object obj) => PeerCodec.Encode(Understood(obj));
 
-    public override object FromBinary(byte[] bytes, string manifest) => PeerCodec.Decode(Understood(bytes), manifest);
+    public override object FromBinary(byte[] bytes, string manifest) => Understood(PeerCodec.Decode(bytes, manifest));
 
-    private static byte[] Understood(byte[] bytes) => bytes[0] <= Version
-        ? bytes
-        : throw new FormatException($"A peer speaks version {bytes[0]}; this node speaks {Version}.");
+    private static object Understood(object message) => message is AcknowledgeRequest
+        ? throw new FormatException("A peer speaks a newer version of the replication protocol.")
+        : message;
 }

@@ -66,8 +66,8 @@ internal static class AdministrationTable
         },
         new(Group, "kvdata|voters", -2, ForOperators, NoKey, KvDataCommands.Voters)
         {
-            Syntax = "[ADD name] [REMOVE name]",
-            Summary = "Return the nodes that are asked at the levels above one, or change them",
+            Syntax = "[PENDING] [ADD name] [REMOVE name]",
+            Summary = "Return the nodes that are asked at the levels above one or what they wait for, or change them",
             Since = "0.1.0",
         },
         new(Group, "kvdata|export", 3, OnData | ReadOnly, NoKey, KvExportCommand.Export)

@@ -14,7 +14,7 @@ namespace KvStore.Commands.Administration;
 /// done)
 /// REPLICAS      = array of map: name, store, start, state, lag, since-ms, votes (boolean)
 /// FORGET        = OK, or why not
-/// VOTERS        = array of names; with ADD or REMOVE OK, or why not
+/// VOTERS        = array of names; with ADD or REMOVE OK, or why not; with PENDING a sentence, or null
 /// </code>
 /// In the text format each node, peer and replica is a line instead.
 /// </summary>
@@ -90,6 +90,14 @@ internal static class KvDataCommands
             context.Reply.Array(names.Count);
             foreach (var name in names)
                 context.Reply.Bulk(System.Text.Encoding.UTF8.GetBytes(name));
+            return;
+        }
+        if (context.Count == 3 && context.Is(2, "PENDING"u8))
+        {
+            if (context.Data.PendingVoters is { } pending)
+                context.Reply.Bulk(System.Text.Encoding.UTF8.GetBytes(pending));
+            else
+                context.Reply.Null();
             return;
         }
         string? added = null;

@@ -32,6 +32,9 @@ public interface IDataAdministration
     /// <summary>The replicas that deletions are kept for, and those that were forgotten, ordered by name.</summary>
     IReadOnlyList<RegisteredView> Replicas { get; }
 
+    /// <inheritdoc cref="Core.Replication.Replica.PendingVoters"/>
+    string? PendingVoters { get; }
+
     /// <summary>Compares the data with every peer's, and exchanges what differs.</summary>
     string? StartRepair();
 

@@ -119,6 +119,9 @@ public sealed partial class Replica
     /// <summary>Whether this replica votes on what is read and written above level one.</summary>
     public bool IsVoting => _quorum.Electorate.IsVoting;
 
+    /// <summary>Which running voters cannot vote yet, and for whom they wait; null if all of them can.</summary>
+    public string? PendingVoters => _quorum.Electorate.Pending;
+
     /// <summary>Whether an operator took the vote from this replica.</summary>
     public bool HasLostVote => Registry.Find(ReplicaId) is { VoteChanges: > 0, Votes: false };
 

@@ -48,8 +48,9 @@ internal sealed class ReplicaSnapshot(
             new CoveredItem(origins.Vector()),
             new ClockReservationItem(clock.Greatest),
             new CollectedItem(watermark.Collected, watermark.Clock),
-            new RegistryItem(registrations.Registry.Bytes),
         };
+        claims.AddRange(electorate.UnfinishedChange);
+        claims.Add(new RegistryItem(registrations.Registry.Bytes));
         if (users.Registry != UserRegistry.Empty)
             claims.Add(new UsersItem(users.Registry.Bytes));
         // A folder whose contents were never given up is the store that its identity says.
@@ -62,7 +63,7 @@ internal sealed class ReplicaSnapshot(
             claims.Add(new ReadyItem());
         else if (lifecycle.Source is { } source)
             claims.Add(new LoadingItem(source.Collected, source.Clock));
-        if (electorate.VotesUnder != 0)
+        if (electorate.VotesUnder != 0 || electorate.IsDamaged)
             claims.Add(new VoterItem(electorate.VotesUnder));
         return claims;
     }

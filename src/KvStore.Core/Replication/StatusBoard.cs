@@ -58,6 +58,7 @@ internal sealed class StatusBoard(
             Collected = lifecycle.IsComplete ? watermark.Collected : VersionVector.Empty,
             CollectedClock = lifecycle.IsComplete ? watermark.Clock : 0,
             Registry = registrations.Synced.Hash,
+            Vote = registrations.Vote,
             Users = users.Registry.Hash,
             NowMs = context.NowMs,
             StartedMs = context.StartedMs,

@@ -34,6 +34,8 @@ internal sealed class DataAdministration(
 
     public string? Keep() => replica.KeepGeneration();
 
+    public string? PendingVoters => replica.PendingVoters;
+
     public string? ChangeVoters(string? added, string? removed) => replica.ChangeVoters(added, removed);
 
     private DataNode View(ClusterMemberInfo member)

@@ -18,7 +18,7 @@ public static class PeerCodec
     public const byte Version = 7;
 
     /// <summary>The oldest version that is understood.</summary>
-    public const byte OldestVersion = 5;
+    public const byte OldestVersion = 7;
 
     /// <summary>
     /// What a message takes beside keys, values and names: what a frame must hold on top of the largest record.

@@ -53,6 +53,8 @@ internal static class StatusFormats
         to.Incarnations(status.Open);
         to.UInt64(status.Generation);
         to.UInt64(status.Users);
+        to.UInt64(status.Vote.Epoch);
+        to.Flag(status.Vote.IsDamaged);
         Write(to, status.Limits);
     }
 
@@ -71,6 +73,7 @@ internal static class StatusFormats
             Open = from.Incarnations(),
             Generation = from.UInt64(),
             Users = from.UInt64(),
+            Vote = new VoteState(from.UInt64(), from.Flag()),
             Limits = ReadLimits(ref from),
         };
 

@@ -141,6 +141,9 @@ public sealed class KvDataTests
     {
         Data.Replicas = [.. Data.Replicas.Select(static r => r with { Votes = r.Name == "node-1" })];
         _store.Send("KVDATA VOTERS\n").ShouldBe("node-1\n\n");
+        _store.Send("KVDATA VOTERS PENDING\n").ShouldBe("(nil)\n");
+        Data.PendingVoters = "changing";
+        _store.Send("KVDATA VOTERS PENDING\n").ShouldBe("changing\n");
         _store.Send("KVDATA VOTERS ADD node-2\nKVDATA VOTERS REMOVE node-1 ADD node-2\n").ShouldBe("OK\nOK\n");
         Data.Requests.ShouldBe(["voters +node-2 -", "voters +node-2 -node-1"]);
         _store.Send("KVDATA VOTERS ADD\nKVDATA VOTERS ADD a ADD b\nKVDATA VOTERS DROP a\n")

@@ -51,7 +51,10 @@ internal sealed partial class SyncReceiver(
     {
         donor.DueSync = SyncSessionReason.None;
         var isWhole = !lifecycle.IsServing && contents.Keyspace.Count * WorthComparing <= donor.Entries;
-        _session = new SyncSession(donor.Replica, ++_sessions, reason, isWhole, registrations.Registry.Hash);
+        _session = new SyncSession(donor.Replica, ++_sessions, reason, isWhole, registrations.Registry.Hash)
+        {
+            DonorVote = donor.Vote,
+        };
         context.Counters.SyncSessionsStarted++;
         if (!isWhole)
         {
@@ -101,7 +104,7 @@ internal sealed partial class SyncReceiver(
     {
         if (_session is not { } session)
             return;
-        if (peers.Find(session.Donor) is null)
+        if (peers.Find(session.Donor) is not { } donor)
         {
             GiveUp(session);
             return;
@@ -110,7 +113,9 @@ internal sealed partial class SyncReceiver(
         {
             if (range.UntilMs > context.ElapsedMs)
                 continue;
-            if (!range.IsPausing && ++range.Attempts >= MaxAttempts)
+            // A donor that has also stopped sending statuses must not delay the sessions that a change of voters needs.
+            var isSilent = lifecycle.IsServing && !peers.IsWitness(donor);
+            if (!range.IsPausing && (++range.Attempts >= MaxAttempts || isSilent))
             {
                 GiveUp(session);
                 return;
@@ -122,8 +127,18 @@ internal sealed partial class SyncReceiver(
     /// <summary>The registry is another: a donor that is not registered in it says nothing that counts.</summary>
     public void OnRegistryChanged()
     {
-        if (_session is { } session && !registrations.Registry.IsCurrent(session.Donor))
+        if (_session is not { } session)
+            return;
+        if (!registrations.Registry.IsCurrent(session.Donor))
+        {
             GiveUp(session);
+        }
+        else if (lifecycle.IsServing && session.Vector is null)
+        {
+            // The first answer may be of the old registry, and ignored. Starting again is faster than its timeout.
+            _session = null;
+            peers.Find(session.Donor)?.ScheduleSync(session.Reason);
+        }
     }
 
     /// <summary>What it was to bring is no longer what this replica needs.</summary>

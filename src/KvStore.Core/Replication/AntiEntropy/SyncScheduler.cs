@@ -107,9 +107,12 @@ internal sealed class SyncScheduler(
         var due = peers.Serving()
             .Where(
                 p => p.DueSync != SyncSessionReason.None
+                    && peers.IsWitness(p)
                     && p.RetryMs <= context.ElapsedMs
                     && registrations.IsAgreed(p.Replica))
             .OrderByDescending(static p => p.DueSync)
+            // Peers whose sessions keep failing must not take every turn.
+            .ThenBy(static p => p.RetryMs)
             .ThenBy(static p => p.LastSyncSession)
             .ThenBy(static p => p.Replica)
             .FirstOrDefault();

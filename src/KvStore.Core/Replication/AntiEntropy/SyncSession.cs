@@ -45,6 +45,9 @@ internal sealed class SyncSession(IncarnationId donor, ulong id, SyncSessionReas
     /// </summary>
     public ulong Registry { get; } = registry;
 
+    /// <summary>Where the donor stood as a voter before the session began.</summary>
+    public VoteState DonorVote { get; init; }
+
     /// <summary>No replica waits for it: it may take its time, and leaves the time to clients.</summary>
     public bool IsBackground => Reason < SyncSessionReason.Gap;
 

@@ -218,8 +218,9 @@ internal sealed class Coordinator(
                 round.Origin, round.Registry, round.Id, round.Number, buffer.Count, buffer.Written);
     }
 
-    private static string Describe(QuorumRound round)
+    private string Describe(QuorumRound round)
     {
+        round.PendingVoters = electorate.Pending;
         var needed = $"{round.Needed(round.Level)} of {round.Size} voters";
         return round.IsRead
             ? $"NOQUORUM {needed} have to answer, and these did: {round.DescribeAnswers()}; not applied"

@@ -16,30 +16,34 @@ namespace KvStore.Core.Replication.Consistency;
 /// voted, so that none comes back when the voters are those of before: some of them may have missed what others decided
 /// meanwhile. Questions are answered between replicas that know the same registry only.
 /// <para>
-/// Where the voters become others, a replica does not vote before it has completed a session with each of those that
-/// vote or have voted, which began when both knew the new set. From then on that one answers no question of the old
-/// set; so whatever a majority of the old set held before is held here, however many were added, removed, forgotten or
-/// emptied at once.
+/// After the voters change, a replica must install the new epoch before it votes: it completes sync sessions, begun
+/// when both sides knew that epoch, with enough of the earlier voters (<see cref="VoterChange"/>), or with one replica
+/// that has installed it. Those answer no question of an earlier epoch again, so everything that an earlier majority
+/// acknowledged is then stored here. docs/consistency.md has the argument.
 /// </para>
 /// </summary>
 internal sealed class Electorate(
-    ReplicaContext context, Lifecycle lifecycle, LogQueue log, Registrations registrations, Peers peers)
+    ReplicaContext context,
+    Lifecycle lifecycle,
+    LogQueue log,
+    ClockReservation clock,
+    Registrations registrations,
+    Peers peers)
 {
-    /// <summary>
-    /// So long after the voters have become others this replica sees to it that it may vote again, asked or not: a node
-    /// that is lost later must not be missed. A cluster that forms has come to rest by then.
-    /// </summary>
-    private const long RestMs = 5_000;
-
     private const ulong HashSeed = 0x2545f4914f6cdd1d;
 
-    // Under which epoch the last session with each of the others began that was completed.
-    private readonly Dictionary<ReplicaId, ulong> _gathered = [];
+    // The replicas with which a session was completed in the current epoch, and what each had said before it.
+    private readonly Dictionary<ReplicaId, VoteState> _gathered = [];
     private RegisteredReplica[] _voters = [];
     private RegisteredReplica[] _everVoted = [];
     private ulong _registry;
     private ulong _epoch;
-    private long _changedMs;
+
+    // The registry in which the last epoch was installed.
+    private ReplicaRegistry _installed = ReplicaRegistry.Empty;
+
+    // The identity that lost data. A replica that has been rebuilt since has another, and has acknowledged nothing.
+    private ReplicaId _damaged;
 
     /// <summary>The voters, as this replica knows them.</summary>
     public IReadOnlyList<RegisteredReplica> Voters
@@ -54,7 +58,7 @@ internal sealed class Electorate(
     /// <summary>
     /// The epoch under which this replica votes: it holds all that the others held when it began. 0 for none.
     /// </summary>
-    public ulong VotesUnder { get; private set; }
+    public ulong VotesUnder => registrations.Vote.Epoch;
 
     /// <summary>Equal on two replicas exactly when the voters are that they know.</summary>
     public ulong Epoch
@@ -78,17 +82,44 @@ internal sealed class Electorate(
         : 0;
 
     /// <summary>Whether this replica votes at the moment.</summary>
-    public bool IsVoting => lifecycle.IsServing && VotesUnder == Epoch;
+    public bool IsVoting => lifecycle.IsServing && VotesUnder == Epoch && Self is { Votes: true };
+
+    /// <summary>Whether this replica may lack writes that it has acknowledged.</summary>
+    public bool IsDamaged => _damaged == context.Identity.ReplicaId;
 
     /// <summary>
-    /// Whether this replica may answer one that knows a registry; if not, it sees to it that it soon may.
+    /// What a snapshot must store before the current registry, so that a change of voters can go on after a restart.
     /// </summary>
-    public bool MayVote(ulong registry)
+    public IEnumerable<LogItem> UnfinishedChange => VotesUnder != Epoch && Basis is { } basis
+        ? [new RegistryItem(basis.Bytes), new VoterItem(VotesUnder)]
+        : [];
+
+    /// <summary>Which running voters cannot vote yet, and for whom they wait; null if all of them can.</summary>
+    public string? Pending
     {
-        if (VotesUnder != Epoch)
-            Gather();
-        return registry != 0 && registry == Registry && IsVoting;
+        get
+        {
+            var waiting = Voters.Where(v => StateOf(v) is { } state && state.Epoch != _epoch).ToList();
+            if (waiting.Count == 0)
+                return null;
+            var reason = waiting.TrueForAll(v => StateOf(v) is { IsDamaged: true })
+                ? $"{Names(waiting)} lost data and must sync with all other voters before voting"
+                : $"the voters are changing, and {Names(waiting)} must sync with a majority of the old and new voters "
+                    + "before voting";
+            var absent = Array.FindAll(_everVoted, v => StateOf(v) is null);
+            return absent.Length == 0 ? reason : $"{reason} (not reachable: {Names(absent)})";
+        }
     }
+
+    private RegisteredReplica? Self =>
+        registrations.Registry.Find(context.Identity.ReplicaId) is { Forgotten: false } self ? self : null;
+
+    // An epoch that was installed under an earlier identity says nothing about the present contents.
+    private ReplicaRegistry? Basis =>
+        !IsDamaged && _installed.Find(context.Identity.ReplicaId) is not null ? _installed : null;
+
+    /// <summary>Whether this replica may answer one that knows a registry.</summary>
+    public bool MayVote(ulong registry) => registry != 0 && registry == Registry && IsVoting;
 
     /// <summary>The voter whose present process has this id; null where none has.</summary>
     public RegisteredReplica? Find(IncarnationId replica)
@@ -97,41 +128,43 @@ internal sealed class Electorate(
         return Array.Find(_voters, v => v.Incarnation == replica);
     }
 
-    /// <summary>Time has passed.</summary>
+    /// <summary>
+    /// Installs the current epoch, or schedules the sessions that it needs. A removed voter takes part too: new voters
+    /// may have no other replica to get the epoch from.
+    /// </summary>
     public void Check()
     {
-        if (VotesUnder != Epoch && context.ElapsedMs >= _changedMs + RestMs)
-            Gather();
-    }
-
-    private void Gather()
-    {
-        if (!lifecycle.IsServing || Find(context.Identity.Incarnation)?.ReplicaId != context.Identity.ReplicaId)
+        if (VotesUnder == Epoch || !lifecycle.IsServing || !registrations.IsRegistered || Self!.VoteChanges == 0)
             return;
-        var isComplete = true;
-        foreach (var one in _everVoted)
+        if (HasSyncedWithAll() || HasSyncedWithInstalled() || HasSyncedWithMajorities())
         {
-            if (one.ReplicaId == context.Identity.ReplicaId || _gathered.GetValueOrDefault(one.ReplicaId) == _epoch)
-                continue;
-            isComplete = false;
-            peers.Find(one.Incarnation)?.ScheduleSync(SyncSessionReason.Returned);
-        }
-        if (!isComplete)
+            // The clock has passed the ballots of earlier epochs, and a restart must not set it back.
+            clock.Extend();
+            Record(_epoch);
             return;
-        VotesUnder = _epoch;
-        log.Persist(new VoterItem(_epoch));
+        }
+        foreach (var other in _everVoted)
+        {
+            if (peers.Find(other.Incarnation) is not { } peer)
+                continue;
+            if (!_gathered.ContainsKey(other.ReplicaId) || (peer.Vote.Epoch == _epoch && !IsDamaged))
+                peer.ScheduleSync(SyncSessionReason.Returned);
+        }
     }
 
     /// <summary>What the donor held when the session began is held here.</summary>
     public void OnCompleted(SyncSession session)
     {
-        if (session.IsPartial
+        if (VotesUnder == Epoch
+            || session.IsPartial
             || session.Registry != registrations.Registry.Hash
             || registrations.Registry.FindCurrent(session.Donor) is not { } donor)
             return;
-        _gathered[donor.ReplicaId] = Epoch;
-        if (VotesUnder != Epoch)
-            Gather();
+        _gathered[donor.ReplicaId] = session.DonorVote;
+        // The donor's clock is above every ballot that it has promised, and new promises begin above this one.
+        if (Self is { VoteChanges: > 0 })
+            context.Clock.Observe(session.Vector![session.Donor].Clock);
+        Check();
     }
 
     /// <summary>
@@ -139,12 +172,55 @@ internal sealed class Electorate(
     /// </summary>
     public void Forget()
     {
-        VotesUnder = 0;
-        log.Persist(new VoterItem(0));
+        _gathered.Clear();
+        Record(epoch: 0);
     }
 
-    /// <summary>Takes back under which epoch an earlier process voted, from the same data.</summary>
-    public void Restore(ulong epoch) => VotesUnder = epoch;
+    /// <summary>Takes back under which epoch an earlier process voted, from the same data; 0 if it lost data.</summary>
+    public void Restore(ulong epoch)
+    {
+        _damaged = epoch == 0 ? context.Identity.ReplicaId : ReplicaId.None;
+        registrations.Vote = new VoteState(epoch, IsDamaged);
+        if (epoch == Epoch)
+            _installed = registrations.Registry;
+    }
+
+    private void Record(ulong epoch)
+    {
+        Restore(epoch);
+        log.Persist(new VoterItem(epoch));
+        context.NextStatusMs = 0;
+    }
+
+    // Needs no earlier epoch, and is the only way when a majority was forgotten or this replica is damaged.
+    private bool HasSyncedWithAll()
+    {
+        foreach (var one in _everVoted)
+        {
+            if (one.ReplicaId != context.Identity.ReplicaId && !_gathered.ContainsKey(one.ReplicaId))
+                return false;
+        }
+        return true;
+    }
+
+    // A damaged replica may have lost writes of the current epoch, which a single peer need not have.
+    private bool HasSyncedWithInstalled() => !IsDamaged && _gathered.Values.Any(donor => donor.Epoch == _epoch);
+
+    private bool HasSyncedWithMajorities() =>
+        Basis is { } basis
+        && VoterChange.IsCovered(
+            basis,
+            registrations.Registry,
+            id => id == context.Identity.ReplicaId || (_gathered.TryGetValue(id, out var donor) && !donor.IsDamaged));
+
+    // Null for a replica that has not been heard lately.
+    private VoteState? StateOf(RegisteredReplica replica) =>
+        replica.ReplicaId == context.Identity.ReplicaId ? registrations.Vote
+            : peers.Find(replica.Incarnation) is { } peer && peers.IsWitness(peer) ? peer.Vote
+            : null;
+
+    private static string Names(IEnumerable<RegisteredReplica> replicas) =>
+        string.Join(", ", replicas.Select(static r => r.Name).Order(StringComparer.Ordinal));
 
     private void Refresh()
     {
@@ -163,7 +239,8 @@ internal sealed class Electorate(
         }
         var epoch = Math.Max(1, ByteHash.Of(CollectionsMarshal.AsSpan(names), HashSeed));
         if (epoch != _epoch)
-            (_epoch, _changedMs) = (epoch, context.ElapsedMs);
+            _gathered.Clear();
+        _epoch = epoch;
     }
 
     private static void Add(List<byte> names, ulong value)

@@ -115,6 +115,8 @@ internal sealed class Proposer(
     /// <summary>Takes note that a round does not admit a command, which is to ask again.</summary>
     public void GiveUp(QuorumRound round, Contention contention)
     {
+        if (round.Answers < round.Needed(ConsistencyLevel.Quorum))
+            round.PendingVoters = electorate.Pending;
         if (!round.AsksForPromise)
         {
             contention.AsksForPromise = true;

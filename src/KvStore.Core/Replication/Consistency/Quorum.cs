@@ -30,7 +30,7 @@ internal sealed class Quorum
         ClientWrites writes)
     {
         _context = context;
-        Electorate = new(context, lifecycle, log, registrations, peers);
+        Electorate = new(context, lifecycle, log, clock, registrations, peers);
         var entries = new QuorumEntries(log, contents, stream);
         _promises = new(context, clock, Electorate, registrations, peers, origins);
         _voter = new(context, log, durability, Electorate, entries, origins, _promises);

@@ -61,6 +61,9 @@ public sealed partial class QuorumRound
     /// <summary>Its last mutation that counts.</summary>
     internal long Number { get; set; }
 
+    /// <summary>Why running voters did not answer, for its error; see <see cref="Electorate.Pending"/>.</summary>
+    internal string? PendingVoters { get; set; }
+
     internal long UntilMs { get; set; }
 
     internal long RepeatMs { get; set; }
@@ -127,7 +130,8 @@ public sealed partial class QuorumRound
             .Select(static v => v.Name)
             .Order(StringComparer.Ordinal)
             .ToList();
-        return names.Count == 0 ? "none" : string.Join(", ", names);
+        var answered = names.Count == 0 ? "none" : string.Join(", ", names);
+        return PendingVoters is null ? answered : $"{answered}; {PendingVoters}";
     }
 
     /// <summary>What one voter has said of the keys, in their order.</summary>

@@ -5,8 +5,8 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Core.Replication.Consistency;
 
 /// <summary>
-/// Who is given the vote. When the voters change, each of them has to have a session with each of the others before it
-/// votes again; so they change only while all are there. A replica that has loaded before that is a learner: it has
+/// Who is given the vote. A change needs majorities of the old and the new voters, and a new voter enlarges the
+/// majority; so a change begins only while all are there. A replica that has loaded before that is a learner: it has
 /// all data and accepts every command, and takes the vote by itself as soon as it may.
 /// </summary>
 internal sealed class VoterRoll(ReplicaContext context, Registrations registrations, Peers peers)

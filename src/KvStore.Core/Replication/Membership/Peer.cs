@@ -79,6 +79,9 @@ internal sealed class Peer(IncarnationId replica, string member)
 
     public bool IsDuplicateIdentity { get; set; }
 
+    /// <summary>Where it stands as a voter.</summary>
+    public VoteState Vote { get; private set; }
+
     /// <summary>What it lets its clients write.</summary>
     public WriteLimits Limits { get; private set; }
 
@@ -95,6 +98,6 @@ internal sealed class Peer(IncarnationId replica, string member)
         (Member, Name, Gateway) = (status.Member, status.Name, status.Gateway);
         (Ready, Complete, Entries) = (status.Ready, status.Complete, status.Entries);
         (Vector, ReplicaId, Generation, Limits) = (status.Applied, status.ReplicaId, status.Generation, status.Limits);
-        Synced = status.Synced;
+        (Synced, Vote) = (status.Synced, status.Vote);
     }
 }

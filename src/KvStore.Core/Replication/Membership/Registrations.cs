@@ -35,6 +35,9 @@ internal sealed class Registrations(ReplicaContext context, LogQueue log, Durabi
     /// </summary>
     public ReplicaId Donor { get; set; }
 
+    /// <summary>Where this replica stands as a voter. The electorate writes it, and every status carries it.</summary>
+    public VoteState Vote { get; set; }
+
     /// <summary>When the registry was another last, in milliseconds of this process.</summary>
     public long ChangedMs { get; private set; }
 

@@ -69,6 +69,9 @@ public sealed record ReplicaStatus(
     /// </summary>
     public ulong Registry { get; init; }
 
+    /// <summary>Where it stands as a voter.</summary>
+    public VoteState Vote { get; init; }
+
     /// <summary>A hash of the users that it knows: where it differs, they are sent.</summary>
     public ulong Users { get; init; }
 

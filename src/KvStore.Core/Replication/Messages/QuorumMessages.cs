@@ -96,3 +96,8 @@ public sealed record QuorumHeld(IncarnationId Replica, long Round) : PeerMessage
     /// </summary>
     public IReadOnlyList<int> Refused { get; init; } = [];
 }
+
+/// <summary>Where a replica stands as a voter; part of its status.</summary>
+/// <param name="Epoch">The last set of voters that it has installed, as a hash; 0 for none.</param>
+/// <param name="IsDamaged">It may lack writes that it has acknowledged, so it counts for no majority.</param>
+public readonly record struct VoteState(ulong Epoch, bool IsDamaged);

@@ -1,0 +1,235 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Core.Tests.Replication.Consistency;
+
+/// <summary>A change of voters finishes with majorities of the old and the new voters, and not with fewer.</summary>
+public sealed class VoterChangeTests
+{
+    private static readonly ReplicaSettings ThreeVoters = new() { Durable = true, LeastVoters = 3 };
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void The_quorum_survives_a_death_just_after_a_node_has_joined(int victim)
+    {
+        using var cluster = Formed(3);
+        var (dead, writer) = (cluster.Replicas[victim], cluster.Replicas[(victim + 1) % 3]);
+        var client = new QuorumClient(cluster);
+        client.Set(writer, "k", "1").ShouldBe("OK");
+        JoinUntilItTakesTheVote(cluster);
+        // The cluster has not noticed, so the others still try to sync with it.
+        cluster.Crash(dead);
+
+        foreach (var survivor in cluster.Replicas)
+            client.Get(survivor, "k").ShouldBe("1");
+        new BallotClient(cluster).Increment(cluster.Replicas[^1]).ShouldBe("2");
+        cluster.Run(3_000);
+        writer.PendingVoters.ShouldBeNull();
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(0, 3)]
+    [InlineData(1, 3)]
+    [InlineData(2, 3)]
+    public void A_new_cluster_that_is_partitioned_has_a_quorum_on_its_majority_side(int cutOff, int voters)
+    {
+        using var cluster = new ReplicaCluster(3, ThreeVoters with { LeastVoters = voters });
+        RunUntil(cluster, () => cluster.Replicas.All(static r => r.Ready));
+        cluster.Run(1_000);
+        var (alone, other) = (cluster.Replicas[cutOff], cluster.Replicas[(cutOff + 1) % 3]);
+        Split(cluster, alone);
+
+        new QuorumClient(cluster).Set(other, "k", "1").ShouldBe("OK");
+        new QuorumClient(cluster).Set(alone, "k", "2").ShouldStartWith("NOQUORUM 2 of 3");
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_replacement_finishes_without_any_one_node_and_keeps_what_was_acknowledged(int victim)
+    {
+        using var cluster = Formed(4);
+        var (first, second, third) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
+        Change(cluster, first, null, "n4");
+        cluster.Run(5_000);
+        var client = new QuorumClient(cluster);
+        Split(cluster, first, second);
+        client.Set(first, "k", "1").ShouldBe("OK");
+
+        cluster.Crash(cluster.Replicas[victim]);
+        cluster.Loses = static (_, _, _) => false;
+        Change(cluster, third, "n4", "n1");
+        client.Get(third, "k").ShouldBe("1");
+    }
+
+    [Fact]
+    public void Two_halves_that_change_the_voters_differently_do_not_both_get_a_quorum()
+    {
+        using var cluster = Formed(4);
+        var (first, third) = (cluster.Replicas[0], cluster.Replicas[2]);
+        Split(cluster, first, cluster.Replicas[1]);
+        Change(cluster, first, null, "n3");
+        Change(cluster, third, null, "n1");
+
+        const string pending = "the voters are changing, and n1, n2 must sync with a majority of the old and new "
+            + "voters before voting (not reachable: n3, n4)";
+        new QuorumClient(cluster).Set(first, "k", "1").ShouldBe(
+            $"NOQUORUM 2 of 3 voters have to answer, and these did: none; {pending}; not applied");
+        new QuorumClient(cluster).Set(third, "k", "2").ShouldStartWith("NOQUORUM");
+        first.PendingVoters.ShouldBe(pending);
+        var ballots = new BallotClient(cluster);
+        var contention = new Contention { AsksForPromise = true };
+        var round = ballots.Ask(first, contention)!;
+        ballots.Await(round);
+        cluster.Turn(first, r => r.GiveUpBallot(round, contention));
+        round.DescribeRefusal().ShouldEndWith(pending);
+    }
+
+    [Fact]
+    public void A_voter_that_missed_a_change_needs_more_than_a_majority_of_the_voters_it_knew()
+    {
+        using var cluster = Formed(3);
+        var (first, behind) = (cluster.Replicas[0], cluster.Replicas[2]);
+        cluster.Loses = (_, to, message) => message is DigestReply && to == behind.Incarnation;
+        cluster.Start("n4");
+        cluster.Start("n5");
+        cluster.Run(30_000);
+        cluster.Replicas.Count(static r => r.IsVoting).ShouldBe(4);
+
+        // n2, n4 and n5 are a majority of the five, and may acknowledge writes that n1 and n3 never see.
+        Split(cluster, first, behind);
+        Change(cluster, first, null, "n5");
+        cluster.Run(30_000);
+        (first.IsVoting, behind.IsVoting).ShouldBe((false, false));
+    }
+
+    [Fact]
+    public void A_voter_that_lost_data_neither_votes_nor_counts_until_it_has_synced_with_all()
+    {
+        using var cluster = Formed(3);
+        var (first, damaged, third) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
+        Split(cluster, third);
+        cluster.Turn(damaged, static r => r.ForgetVote());
+        damaged = Restart(cluster, damaged);
+        cluster.Loses = (from, to, message) =>
+            (from == third.Incarnation || to == third.Incarnation) && message is DigestReply;
+        cluster.Run(30_000);
+        damaged.IsVoting.ShouldBeFalse();
+        first.PendingVoters.ShouldBe("n2 lost data and must sync with all other voters before voting");
+
+        Change(cluster, first, null, "n3");
+        cluster.Run(30_000);
+        first.IsVoting.ShouldBeFalse();
+        cluster.Loses = static (_, _, _) => false;
+        cluster.Run(10_000);
+        (first.IsVoting, damaged.IsVoting).ShouldBe((true, true));
+    }
+
+    [Fact]
+    public void A_change_finishes_without_a_dead_voter_after_the_others_have_restarted_from_snapshots()
+    {
+        using var cluster = Formed(3);
+        var (first, second, third) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
+        var fourth = JoinUntilItTakesTheVote(cluster);
+        cluster.Loses = static (_, _, message) => message is DigestReply;
+        cluster.Kill(third);
+        cluster.Run(1_000);
+        first.IsVoting.ShouldBeFalse();
+        Restart(cluster, first);
+        Restart(cluster, second);
+
+        cluster.Loses = static (_, _, _) => false;
+        cluster.Run(10_000);
+        new QuorumClient(cluster).Set(fourth, "k", "1").ShouldBe("OK");
+    }
+
+    [Fact]
+    public void New_voters_promise_nothing_below_an_old_ballot_when_those_that_promised_it_are_gone()
+    {
+        using var cluster = new ReplicaCluster(5, ThreeVoters with { TakesVote = false });
+        cluster.Run(10_000);
+        var nodes = cluster.Replicas;
+        var late = nodes[3];
+        foreach (var name in (string[])["n2", "n3"])
+        {
+            Change(cluster, nodes[0], name, null);
+            cluster.Run(5_000);
+        }
+        var client = new BallotClient(cluster);
+        cluster.AheadMs[late] = 50_000;
+        cluster.Loses = (from, to, message) => from == late.Incarnation
+            && (message is ReplicaStatus || to == nodes[2].Incarnation);
+        var round = client.Ask(late, new Contention { AsksForPromise = true })!;
+        client.Await(round);
+        Split(cluster, late);
+        cluster.AheadMs[late] = -60_000;
+        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late")).ShouldStartWith("TIMEOUT");
+
+        Change(cluster, nodes[0], "n5", "n2");
+        cluster.Run(2_000);
+        cluster.Kill(nodes[0]);
+        cluster.Kill(nodes[1]);
+        Restart(cluster, nodes[2]);
+        var node = Restart(cluster, nodes[4]);
+        client.Append(node, "other").ShouldBe("other");
+        cluster.Loses = static (_, _, _) => false;
+        cluster.Run(5_000);
+        client.Get(node).ShouldBe("other");
+    }
+
+    private static ReplicaCluster Formed(int nodes)
+    {
+        var cluster = new ReplicaCluster(nodes, ThreeVoters);
+        cluster.Run(10_000);
+        cluster.Replicas.ShouldAllBe(static r => r.IsVoting);
+        return cluster;
+    }
+
+    /// <summary>Starts n4, and stops at the message after which it has taken the vote.</summary>
+    private static Replica JoinUntilItTakesTheVote(ReplicaCluster cluster)
+    {
+        var fourth = cluster.Start("n4");
+        RunUntil(cluster, () => fourth.Registry.Find(fourth.ReplicaId) is { Votes: true });
+        return fourth;
+    }
+
+    private static void RunUntil(ReplicaCluster cluster, Func<bool> condition)
+    {
+        for (var steps = 0; !condition(); steps++)
+        {
+            steps.ShouldBeLessThan(100_000);
+            if (cluster.UnderWay.Count > 0)
+                cluster.Deliver(0);
+            else
+                cluster.Tick();
+        }
+    }
+
+    private static void Change(ReplicaCluster cluster, Replica at, string? added, string? removed) =>
+        cluster.Turn(at, r => r.ChangeVoters(added, removed).ShouldBeNull());
+
+    private static void Split(ReplicaCluster cluster, params Replica[] side)
+    {
+        var ids = side.Select(static r => r.Incarnation).ToHashSet();
+        cluster.Loses = (from, to, _) => ids.Contains(from) != ids.Contains(to);
+    }
+
+    /// <summary>Replaces the log by a snapshot, and starts the replica again from that.</summary>
+    private static Replica Restart(ReplicaCluster cluster, Replica replica)
+    {
+        do
+            cluster.StepSnapshot(replica);
+        while (cluster.IsSnapshotting(replica));
+        cluster.Kill(replica);
+        var restarted = cluster.Join(cluster.StartAgain(replica.Incarnation));
+        cluster.Run(2_000);
+        return restarted;
+    }
+}
