@@ -28,7 +28,7 @@ internal static class PackedList
             elements.Add(ReadListpackElement(ref input, code));
             ReadBackLength(ref input, before - input.Remaining + 1);
         }
-        return size == list.Length && IsComplete(in input, count, elements) ? elements : null;
+        return size == list.Length && IsComplete(input, count, elements) ? elements : null;
     }
 
     /// <summary>Reads the elements of a ziplist; null when it is damaged.</summary>
@@ -45,10 +45,10 @@ internal static class PackedList
                 input.Take(4);
             elements.Add(ReadZiplistElement(ref input, input.Byte()));
         }
-        return size == list.Length && IsComplete(in input, count, elements) ? elements : null;
+        return size == list.Length && IsComplete(input, count, elements) ? elements : null;
     }
 
-    private static bool IsComplete(scoped in ByteCursor input, ushort count, List<byte[]> elements) =>
+    private static bool IsComplete(scoped ByteCursor input, ushort count, List<byte[]> elements) =>
         !input.HasFailed && input.Remaining == 0 && (count == UnknownCount || count == elements.Count);
 
     // Seven bits a byte, the highest first. The length does not tell the number of bytes: Redis 7 writes 16,383 and
