@@ -11,7 +11,7 @@ internal static class TextFile
     /// Puts lines in the place of a file: it is there wholly or as it was, whatever happens to the machine. There may
     /// be secrets in it: a new one is its owner's, another stays as readable as it was.
     /// </summary>
-    /// <exception cref="IOException">It can't be written, and is as it was.</exception>
+    /// <exception cref="IOException">It can't be written, or the change may not be on disk.</exception>
     /// <exception cref="UnauthorizedAccessException">As above.</exception>
     public static void Replace(string path, IEnumerable<string> lines)
     {
@@ -23,8 +23,10 @@ internal static class TextFile
         using (var file = new FileStream(temporary, options))
         {
             file.Write(Encoding.UTF8.GetBytes(string.Concat(lines.Select(static line => line + '\n'))));
-            file.Flush(flushToDisk: true);
+            file.Flush();
+            FileSync.SyncFile(file.SafeFileHandle, temporary);
         }
         File.Move(temporary, path, overwrite: true);
+        FileSync.SyncFolderOf(path);
     }
 }

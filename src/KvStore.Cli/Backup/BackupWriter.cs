@@ -13,7 +13,9 @@ internal sealed class BackupWriter : IDisposable
     private readonly FileStream _file;
     private readonly ArrayBufferWriter<byte> _encoded = new();
     private readonly BackupEncoder _encoder;
-    private bool _isComplete;
+
+    // The file to remove on failure; null once the backup is durable.
+    private string? _incomplete;
 
     /// <summary>Begins the file in <paramref name="folder"/>, which is created if need be.</summary>
     /// <exception cref="FailedException">There is a backup already.</exception>
@@ -22,8 +24,12 @@ internal sealed class BackupWriter : IDisposable
         _path = Path.Combine(folder, BackupFormat.FileName);
         if (File.Exists(_path))
             throw Exists();
-        Directory.CreateDirectory(folder);
-        _file = new FileStream(_path + ".tmp", FileMode.Create, FileAccess.Write, FileShare.None);
+        FileSync.CreateFolder(folder);
+        // The file stays open while it is renamed or deleted, so that a second backup cannot truncate it. Windows
+        // allows that only with FileShare.Delete; on Unix only FileShare.None keeps other writers out.
+        var share = OperatingSystem.IsWindows() ? FileShare.Delete : FileShare.None;
+        _incomplete = _path + ".tmp";
+        _file = new FileStream(_incomplete, FileMode.Create, FileAccess.Write, share, bufferSize: 0);
         _encoder = new BackupEncoder(_encoded, createdAtMs);
     }
 
@@ -49,18 +55,20 @@ internal sealed class BackupWriter : IDisposable
     {
         _encoder.Complete();
         Drain();
-        _file.Flush(flushToDisk: true);
+        FileSync.SyncFile(_file.SafeFileHandle, _file.Name);
         if (File.Exists(_path))
             throw Exists();
         File.Move(_file.Name, _path, overwrite: false);
-        _isComplete = true;
+        _incomplete = _path;
+        FileSync.SyncFolderOf(_path);
+        _incomplete = null;
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        if (!_isComplete)
-            File.Delete(_file.Name);
+        if (_incomplete is not null)
+            File.Delete(_incomplete);
         _file.Dispose();
     }
 

@@ -17,7 +17,7 @@ public sealed class FileDisk : IDisk
     private static readonly TimeSpan QuickSync = TimeSpan.FromMicroseconds(300);
 
     private readonly TimeProvider _time;
-    private readonly FileStream _lock;
+    private readonly SafeFileHandle _lock;
     private readonly SafeFileHandle? _folderHandle;
     private readonly Thread _thread;
 
@@ -39,11 +39,11 @@ public sealed class FileDisk : IDisk
         ArgumentException.ThrowIfNullOrEmpty(folder);
         _time = time ?? TimeProvider.System;
         Folder = Path.GetFullPath(folder);
-        Try("created", CreateFolder);
+        Try("created", () => FileSync.CreateFolder(Folder));
         _lock = OpenLock();
         try
         {
-            _folderHandle = SystemCalls.OpenFolder(Folder);
+            _folderHandle = FileSync.OpenFolder(Folder);
         }
         catch (IOException error)
         {
@@ -152,40 +152,38 @@ public sealed class FileDisk : IDisk
         using (var handle = OpenHandle(temporary, FileMode.Create))
         {
             RandomAccess.Write(handle, bytes, 0);
-            RandomAccess.FlushToDisk(handle);
+            FileSync.SyncFile(handle, temporary);
         }
         File.Move(PathOf(temporary), PathOf(name), overwrite: true);
-        SystemCalls.SyncFolder(_folderHandle, Folder);
+        FileSync.SyncFolder(_folderHandle, Folder);
     }
 
     internal string PathOf(string name) => Path.Combine(Folder, name);
 
-    // A folder that was created is itself a name in another one, which must survive the loss of power like those in it.
-    private void CreateFolder()
+    private SafeFileHandle OpenHandle(string name, FileMode mode, long preallocatedBytes = 0) =>
+        File.OpenHandle(
+            PathOf(name),
+            mode,
+            FileAccess.ReadWrite,
+            FileShare.ReadWrite | FileShare.Delete,
+            FileOptions.None,
+            preallocatedBytes);
+
+    private SafeFileHandle OpenLock()
     {
-        var parents = new List<string>();
-        for (var path = Folder; !Directory.Exists(path) && Path.GetDirectoryName(path) is { } parent; path = parent)
-            parents.Add(parent);
-        Directory.CreateDirectory(Folder);
-        foreach (var parent in parents)
+        var path = PathOf(LockName);
+        SafeFileHandle? file = null;
+        Try("written", () => file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+        try
         {
-            using var handle = SystemCalls.OpenFolder(parent);
-            SystemCalls.SyncFolder(handle, parent);
+            Try("locked", () => SystemCalls.Lock(file!, path));
         }
-    }
-
-    private SafeFileHandle OpenHandle(string name, FileMode mode) =>
-        File.OpenHandle(PathOf(name), mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
-
-    private FileStream OpenLock()
-    {
-        FileStream? stream = null;
-        Try(
-            "written",
-            () =>
-                stream = new FileStream(
-                    PathOf(LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0));
-        return stream!;
+        catch
+        {
+            file!.Dispose();
+            throw;
+        }
+        return file!;
     }
 
     private void Try(string what, Action action)
@@ -255,15 +253,15 @@ public sealed class FileDisk : IDisk
                 return Create(create);
             case SyncFile { File: OpenFile file }:
                 var began = _time.GetTimestamp();
-                SystemCalls.SyncData(file.Handle, file.Name);
+                FileSync.SyncData(file.Handle, file.Name);
                 Volatile.Write(ref _lastSyncTicks, _time.GetElapsedTime(began).Ticks);
                 return null;
             case TrimFile { File: OpenFile file, Length: var length }:
                 RandomAccess.SetLength(file.Handle, length);
-                RandomAccess.FlushToDisk(file.Handle);
+                FileSync.SyncFile(file.Handle, file.Name);
                 return null;
             case PublishFile { File: OpenFile file, Name: var name }:
-                RandomAccess.FlushToDisk(file.Handle);
+                FileSync.SyncFile(file.Handle, file.Name);
                 File.Move(PathOf(file.Name), PathOf(name), overwrite: true);
                 file.Name = name;
                 break;
@@ -273,7 +271,7 @@ public sealed class FileDisk : IDisk
             default:
                 throw new NotSupportedException($"{request.GetType().Name} is no request of a disk.");
         }
-        SystemCalls.SyncFolder(_folderHandle, Folder);
+        FileSync.SyncFolder(_folderHandle, Folder);
         return null;
     }
 
@@ -281,14 +279,15 @@ public sealed class FileDisk : IDisk
     {
         // Not truncated but removed: a file whose sync failed is never used again.
         File.Delete(PathOf(create.Name));
-        var handle = OpenHandle(create.Name, FileMode.CreateNew);
+        // Setting the length reserves nothing on macOS. .NET preallocates there (F_PREALLOCATE), but only on creation.
+        var handle = OpenHandle(create.Name, FileMode.CreateNew, OperatingSystem.IsLinux() ? 0 : create.ReserveBytes);
         try
         {
             if (create.ReserveBytes > 0)
                 SystemCalls.Reserve(handle, create.Name, create.ReserveBytes);
             RandomAccess.Write(handle, create.Head.Span, 0);
-            RandomAccess.FlushToDisk(handle);
-            SystemCalls.SyncFolder(_folderHandle, Folder);
+            FileSync.SyncFile(handle, create.Name);
+            FileSync.SyncFolder(_folderHandle, Folder);
             return new OpenFile(create.Name, handle, (create.Head.Length, create.ReserveBytes));
         }
         catch

@@ -93,6 +93,19 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_backup_whose_fsync_fails_is_an_error_and_leaves_no_file()
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        Directory.CreateDirectory(_folder);
+        // The zero device accepts writes and fails every fsync.
+        File.CreateSymbolicLink(FileName + ".tmp", "/dev/zero");
+        (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
+        _kv.Error.ShouldStartWith($"kv: fsync of {FileName}.tmp failed: ");
+        Directory.GetFiles(_folder).ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task A_database_with_keys_is_restored_into_only_if_told_how()
     {
         _node.Replica.Set("a"u8, "backed up"u8, 0);

@@ -117,6 +117,31 @@ public sealed class FileDiskTests : IDisposable
     }
 
     [Fact]
+    public void A_file_whose_fsync_fails_is_not_published()
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        using var disk = new RecordingDisk(_folder);
+        // The null device accepts writes and fails every fsync.
+        File.CreateSymbolicLink(Path.Combine(_folder, "a"), "/dev/null");
+        using var file = disk.Disk.Open("a");
+        disk.Do(new PublishFile(file, "b")).Error.ShouldBeOfType<IOException>()
+            .Message.ShouldStartWith("fsync of a failed: ");
+        disk.Files.ShouldBe(["LOCK", "a"]);
+    }
+
+    [Fact]
+    public void An_identity_whose_fsync_fails_is_not_used()
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        using var disk = new FileDisk(_folder);
+        File.CreateSymbolicLink(Path.Combine(_folder, "identity.tmp"), "/dev/null");
+        Should.Throw<DataFolderException>(() => disk.Identify(new(1))).Message.ShouldContain("fsync of identity.tmp");
+        disk.Files.ShouldNotContain("identity");
+    }
+
+    [Fact]
     public void A_creation_that_fails_leaves_no_file()
     {
         using var disk = new RecordingDisk(_folder);
