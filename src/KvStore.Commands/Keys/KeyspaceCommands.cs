@@ -28,10 +28,8 @@ internal static class KeyspaceCommands
     {
         if (!TryMode(ref context))
             return;
-        if (context.Keyspace.Flush())
-            context.Reply.Ok();
-        else
-            context.Reply.Error("ERR the database has more keys than one command can delete; send FLUSHDB again"u8);
+        context.Keyspace.Flush();
+        context.Reply.Ok();
     }
 
     public static void Select(ref CommandContext context)

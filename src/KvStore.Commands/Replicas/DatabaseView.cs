@@ -109,7 +109,7 @@ internal sealed partial class DatabaseView(Replica replica, int database) : IKey
     public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => replica.SetExpiry(Name(key), expiresAtMs);
 
     /// <inheritdoc/>
-    public bool Flush() => replica.FlushDatabase(database);
+    public void Flush() => replica.FlushDatabase(database);
 
     /// <inheritdoc/>
     public void FlushAll() => replica.FlushAll();

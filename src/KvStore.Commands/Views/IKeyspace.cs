@@ -84,8 +84,8 @@ public interface IKeyspace
     /// </summary>
     bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs);
 
-    /// <summary>Removes all keys of this database; false when some are left for another command.</summary>
-    bool Flush();
+    /// <summary>Removes all keys of this database.</summary>
+    void Flush();
 
     /// <summary>Removes all keys of all databases.</summary>
     void FlushAll();

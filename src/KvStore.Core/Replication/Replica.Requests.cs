@@ -31,11 +31,9 @@ public sealed partial class Replica
     /// </summary>
     public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => _writes.SetExpiry(key, expiresAtMs);
 
-    /// <summary>
-    /// Deletes all keys of a database that clients see, one by one; false when some are left for another turn.
-    /// </summary>
+    /// <summary>Deletes all keys of a database that clients see, one by one.</summary>
     /// <param name="database">From 0 to 15.</param>
-    public bool FlushDatabase(int database) => _writes.FlushDatabase(database);
+    public void FlushDatabase(int database) => _writes.FlushDatabase(database);
 
     /// <summary>Removes everything: raises the flush version above all that this replica has seen.</summary>
     public void FlushAll() => _writes.FlushAll();

@@ -148,10 +148,20 @@ public sealed partial class Replica
     public bool HasUnwritten => _context.Settings.Durable && (_origins.Pending.Length > 0 || _log.HasUnwritten);
 
     /// <summary>
-    /// Whether client writes may be executed now. Where not, <see cref="ExtendClockReservation"/>, and ask again when
-    /// that is synced.
+    /// Whether the clock reservation has room for a batch of writes. Where not, <see cref="ExtendClockReservation"/>
+    /// and wait for the sync, so as not to cause <see cref="HasUnreservedVersions"/>.
     /// </summary>
     public bool MayStamp => _clock.MayStamp;
+
+    /// <summary>
+    /// True while a version is stamped beyond the clock reservation on disk. Until the next sync ends that, the owner
+    /// must release no reply and no effect that is <see cref="Effect.AfterWrite"/>.
+    /// </summary>
+    public bool HasUnreservedVersions => _clock.IsExceeded;
+
+    /// <summary>The memory limit in bytes, 0 for none, and what a write does when it is exceeded.</summary>
+    public (long Bytes, EvictionPolicy Eviction) MemoryLimit =>
+        (_context.Settings.MemoryLimitBytes, _context.Settings.Eviction);
 
     /// <summary>
     /// The greatest clock that was stamped, received or recovered, as milliseconds since 1970 and a counter.

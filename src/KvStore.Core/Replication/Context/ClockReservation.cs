@@ -4,8 +4,9 @@ using KvStore.Core.Versioning;
 namespace KvStore.Core.Replication.Context;
 
 /// <summary>
-/// Stamps versions, and none above a clock that is on disk: a start begins above that one, and so stamps no version a
-/// second time.
+/// Stamps versions, and keeps a clock on disk that is above all versions that have left the node: a start begins above
+/// that one, and so stamps no version a second time. Stamping never fails. A version beyond the reservation extends it,
+/// and the owner holds back replies and mutations until that is synced (<see cref="IsExceeded"/>).
 /// </summary>
 internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
 {
@@ -13,7 +14,7 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
     private const ulong Step = 1_000UL << HybridClock.CounterBits;
 
     /// <summary>
-    /// How much must be left of it for a batch to be executed. It is more than a batch can stamp: a second has 65
+    /// How much must be left of it for a batch to be executed without waiting. Few batches stamp more: a second has 65
     /// million ticks.
     /// </summary>
     private const ulong Margin = Step / 10;
@@ -29,6 +30,9 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
     private ulong _reserved;
     private ulong _asked;
     private ulong _syncing;
+
+    // The last clock that was stamped at or beyond the reservation; 0 for none.
+    private ulong _beyond;
     private long _stampedMs = -IdleMs;
 
     /// <summary>On disk, and a start that did not find it would miss it.</summary>
@@ -38,9 +42,13 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
     public ulong Greatest => Math.Max(_asked, context.Clock.Last);
 
     /// <summary>
-    /// Whether client writes may be executed now. Where not, <see cref="Extend"/>, and ask again when that is synced.
+    /// Whether there is room for a batch of writes. Where not, it is better to <see cref="Extend"/> and wait for the
+    /// sync first, because an exceeded reservation delays all clients.
     /// </summary>
     public bool MayStamp => !context.Settings.Durable || Next + Margin < _reserved;
+
+    /// <summary>True while a version is stamped that the reservation on disk does not cover.</summary>
+    public bool IsExceeded => _beyond != 0 && _beyond >= _reserved;
 
     private ulong Next => Math.Max((ulong)context.NowMs << HybridClock.CounterBits, context.Clock.Last);
 
@@ -48,8 +56,10 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
     {
         var clock = context.Clock.Tick(context.NowMs);
         if (context.Settings.Durable && clock >= _reserved)
-            throw new InvalidOperationException(
-                $"One turn has stamped all versions up to the clock reservation on disk, {_reserved:x}: a later start could stamp the next again.");
+        {
+            _beyond = clock;
+            Extend();
+        }
         _stampedMs = context.ElapsedMs;
         return new VersionStamp(clock, context.Identity.Incarnation);
     }

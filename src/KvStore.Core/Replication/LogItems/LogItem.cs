@@ -38,7 +38,7 @@ public sealed record CoveredItem(VersionVector Vector) : LogItem;
 /// <param name="Clock">The clock of the last one's version.</param>
 public sealed record BeyondItem(IncarnationId Origin, long First, long Last, ulong Clock) : LogItem;
 
-/// <summary>No clock above this has been stamped before a greater clock reservation was synced.</summary>
+/// <summary>No version above this has left the node before a greater clock reservation was synced.</summary>
 public sealed record ClockReservationItem(ulong Clock) : LogItem;
 
 /// <summary>Everything before is void: the replica discarded its state.</summary>

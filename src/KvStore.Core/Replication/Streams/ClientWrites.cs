@@ -81,26 +81,20 @@ internal sealed class ClientWrites(
         return true;
     }
 
-    /// <summary>
-    /// Deletes all keys of a database that clients see, one by one; false when some are left, since one turn can't
-    /// stamp more versions.
-    /// </summary>
+    /// <summary>Deletes all keys of a database that clients see, one by one.</summary>
     /// <param name="database">From 0 to 15.</param>
-    public bool FlushDatabase(int database)
+    public void FlushDatabase(int database)
     {
         var keys = new KeyNames(database);
         var cursor = 0UL;
         do
         {
-            if (!clock.MayStamp)
-                return false;
             cursor = contents.Keyspace.ScanKeys(cursor, KeysPerWalk, database, context.NowMs, ref keys);
             foreach (var key in keys.Names)
                 Delete(key);
             keys.Names.Clear();
         }
         while (cursor != 0);
-        return true;
     }
 
     public void FlushAll()

@@ -64,7 +64,8 @@ internal interface IStoreLog
     void Stop(bool isInOrder);
 
     /// <summary>
-    /// Appends the items and writes them, if the log can be written now. False when something still waits.
+    /// Appends the items and writes them, if the log can be written now. False when something still waits, or when
+    /// the clock reservation on disk does not cover all versions yet: then no message that builds on them may leave.
     /// </summary>
     bool Write(IReadOnlyList<LogItem> items);
 

@@ -81,6 +81,7 @@ internal sealed partial class StoreDisk : IStoreLog
     /// <inheritdoc/>
     /// <remarks>While the folder is being read nothing is promised.</remarks>
     public long Answerable => _writer is not { } writer ? long.MaxValue
+        : _replica.HasUnreservedVersions ? -1
         : _settings.Fsync == FsyncPolicy.Always ? writer.ItemsSynced : writer.ItemsWritten;
 
     /// <inheritdoc/>
@@ -119,6 +120,8 @@ internal sealed partial class StoreDisk : IStoreLog
 
     private bool IsBehind => _writer is null ? _early.Count > 0 : _writer.BufferedBytes > 0;
 
+    private bool MayPublish => !IsBehind && !_replica.HasUnreservedVersions;
+
     /// <summary>
     /// The log of a node on its disk, which tells how much of the folder has been read, from 0 to 1; that of a node
     /// without a disk where there is none.
@@ -148,11 +151,11 @@ internal sealed partial class StoreDisk : IStoreLog
             _isSyncAwaited |= item is ClockReservationItem or RegistryItem;
         }
         if (writer.IsBlocked && _time.GetElapsedTime(_lastAttempt) < RetryInterval)
-            return !IsBehind;
+            return MayPublish;
         _lastAttempt = writer.IsBlocked ? _time.GetTimestamp() : 0;
         if (IsBehind || writer.IsBlocked)
             writer.Write();
-        return !IsBehind;
+        return MayPublish;
     }
 
     /// <inheritdoc/>

@@ -59,8 +59,9 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     public void Reachable(Member member) => log.Info("member reachable again: {0}", member.Address);
 
-    public void ExecutorFailed(string command, Exception error) =>
-        log.Error(error, "executing {0} failed; its client was told so", command);
+    // Without the exception's message, which may quote a client's data (as those of Parse and of dictionaries do).
+    public void ExecutorFailed(string command, Exception error) => log.Error(
+        "executing {0} failed; its client was told so: {1}", command, $"{error.GetType()} {error.StackTrace}");
 
     public void Administered(string address, string user, string command) =>
         log.Info("administered by {0}: {1}", $"{address} as '{Printable(user)}'", Printable(command, command.Length));

@@ -22,14 +22,26 @@ public sealed class ClockReservationTests
     }
 
     [Fact]
-    public void A_stamp_above_it_is_refused()
+    public void A_version_beyond_it_extends_it_and_is_held_back_until_that_is_synced()
     {
-        Should.Throw<InvalidOperationException>(() => _bench.Clock.Stamp());
         Reserve();
         _bench.Pass(999);
         _bench.Clock.Stamp();
+        _bench.Clock.IsExceeded.ShouldBeFalse();
         _bench.Pass(1);
-        Should.Throw<InvalidOperationException>(() => _bench.Clock.Stamp());
+        var version = _bench.Clock.Stamp();
+        Asked()[^1].ShouldBeGreaterThan(version.Clock);
+        _bench.Durability.SyncStarting(VersionVector.Empty, ReplicaRegistry.Empty);
+        _bench.Clock.IsExceeded.ShouldBeTrue();
+
+        // The sync in flight does not cover a version that is beyond the reservation which it writes.
+        _bench.Pass(1_000);
+        _bench.Clock.Stamp();
+        _bench.Durability.SyncDone();
+        _bench.Clock.IsExceeded.ShouldBeTrue();
+        _bench.Durability.SyncStarting(VersionVector.Empty, ReplicaRegistry.Empty);
+        _bench.Durability.SyncDone();
+        _bench.Clock.IsExceeded.ShouldBeFalse();
     }
 
     [Theory]

@@ -60,15 +60,14 @@ public sealed class HashReplicaTests
     }
 
     [Fact]
-    public void A_database_is_flushed_as_far_as_one_turn_may_stamp_versions()
+    public void A_database_is_flushed_completely_when_the_clock_reservation_is_used_up()
     {
         using var cluster = CollectionTests.Started(1, durable: true);
         var replica = cluster.Replicas[0];
         cluster.Turn(replica, static r => r.Set("key"u8, "v"u8));
-        replica.Advance(cluster.NowMs + 950);
-        replica.FlushDatabase(0).ShouldBeFalse("the clock reservation is used up");
-        replica.TryGet("key"u8, out _).ShouldBeTrue();
-        cluster.Turn(replica, static r => r.FlushDatabase(0).ShouldBeTrue());
+        replica.Advance(cluster.NowMs + 5000);
+        replica.FlushDatabase(0);
+        replica.HasUnreservedVersions.ShouldBeTrue();
         replica.TryGet("key"u8, out _).ShouldBeFalse();
     }
 
