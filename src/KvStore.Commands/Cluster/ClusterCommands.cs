@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Cluster;
 
@@ -13,14 +14,19 @@ internal static class ClusterCommands
         info.Field("cluster_enabled", 0);
         info.Field("cluster_state", context.Server.Loading ? "fail" : "ok");
         info.Field("cluster_known_nodes", context.Server.Members.Count);
+        // redis-py fails on a line with a second colon, so there colons become dashes. Before version 5 it speaks only
+        // RESP2 and does not tell its name.
+        var keepsColons = context.Reply.Format != ReplyFormat.Resp2
+            && !context.Session.LibraryName.Contains("-py", StringComparison.Ordinal);
         var index = 0;
         foreach (var member in context.Server.Members)
         {
             var port = member.Address.LastIndexOf(':');
-            var text = $"name={member.Name},host={member.Address[..port]},port={member.Address[(port + 1)..]}"
+            var address = keepsColons ? member.Address : member.Address.Replace(':', '-');
+            var rest = $"host={member.Address[..port]},port={member.Address[(port + 1)..]}"
                 + $",status={member.Status},reachable={(member.IsReachable ? 1 : 0)}";
-            // Client libraries cut each line at its colons, and take two parts: those of IPv6 become dashes.
-            info.Field($"member{index++}", text.Replace(':', '-'));
+            info.Field(
+                $"member{index++}", $"name={member.Name.Replace(':', '-')},address={address},{rest.Replace(':', '-')}");
         }
         context.Reply.Verbatim(Encoding.UTF8.GetBytes(info.ToString()));
     }

@@ -48,7 +48,7 @@ internal static class ClusterTable
         {
             Summary = "Return the members as this node sees them",
             Since = "3.0.0",
-            Difference = "Tells the members, where Redis refuses.",
+            Difference = "Tells the members, where Redis refuses. In RESP2 and for redis-py, address is host-port.",
         },
         // Known to Redis, which answers with the same error when it stands alone.
         NotHere("addslots", -3, Changes, "3.0.0"),

@@ -18,8 +18,10 @@ public interface ILogSink
     /// Takes the next items, one behind the other as they were written, in the order in which they were written. It may
     /// keep the memory.
     /// </summary>
+    /// <param name="items">The bytes.</param>
+    /// <param name="version">The format version of the file that has them.</param>
     /// <exception cref="FormatException">The bytes are not items.</exception>
-    ItemCounts Apply(ReadOnlyMemory<byte> items);
+    ItemCounts Apply(ReadOnlyMemory<byte> items, int version);
 }
 
 /// <summary>What a recovery has taken in, for people.</summary>

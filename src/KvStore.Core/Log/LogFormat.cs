@@ -13,7 +13,8 @@ namespace KvStore.Core.Log;
 public static class LogFormat
 {
     /// <summary>
-    /// A folder that was written under a greater one is refused. Version 2 added an item, of what has expired.
+    /// A folder that was written under a greater one is refused. Version 2 added an item, of what has expired, and its
+    /// entries are named by storage keys instead of the keys that clients gave.
     /// </summary>
     public const int Version = 2;
 

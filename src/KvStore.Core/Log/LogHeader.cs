@@ -47,12 +47,15 @@ public readonly record struct LogHeader(
     private const int CrcAt = Size - sizeof(uint);
     private const int VersionAt = 8;
 
+    /// <summary>The format version of the file.</summary>
+    public int Version { get; init; } = LogFormat.Version;
+
     /// <summary>The header's bytes.</summary>
     public byte[] ToArray()
     {
         var bytes = new byte[Size];
         Magic(Kind).CopyTo(bytes);
-        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(VersionAt), LogFormat.Version);
+        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(VersionAt), Version);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(12), Number);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(20), Replica.Value);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(28), Before.Segment);
@@ -91,7 +94,7 @@ public readonly record struct LogHeader(
             new LogPosition(
                 BinaryPrimitives.ReadInt64LittleEndian(bytes[28..]),
                 BinaryPrimitives.ReadInt64LittleEndian(bytes[36..])),
-            BinaryPrimitives.ReadUInt64LittleEndian(bytes[44..]));
+            BinaryPrimitives.ReadUInt64LittleEndian(bytes[44..])) { Version = version };
         if (header.Replica != replica)
         {
             throw new CorruptLogException(

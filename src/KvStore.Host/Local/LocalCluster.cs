@@ -22,8 +22,11 @@ internal static class LocalCluster
         try
         {
             var set = arguments.Set;
-            var folder = LocalFolder.Choose(ref set, Environment.GetEnvironmentVariables());
+            var folder = LocalFolder.Choose(
+                ref set, Environment.GetEnvironmentVariables(), Environment.CurrentDirectory, out var note);
             ThrowIfPortsAreTaken(arguments);
+            if (note is not null)
+                Print(note);
             Print($"starting {Count(arguments.Nodes)}; data and logs are in {folder}");
             return await RunAsync(arguments with { Set = set }, folder, stop.Token);
         }

@@ -16,17 +16,29 @@ internal static class LocalFolder
     /// <summary>Finds the folder, and checks the settings once for all nodes.</summary>
     /// <param name="set">What the user has set; becomes what each node is told, with the folder's full path.</param>
     /// <param name="environment">The variables of the process.</param>
+    /// <param name="current">The working directory.</param>
+    /// <param name="note">A line for the user about the choice; null for none.</param>
     /// <exception cref="NodeSettingsException">A setting is out of its range.</exception>
-    public static string Choose(ref IReadOnlyList<string> set, IDictionary environment)
+    public static string Choose(
+        ref IReadOnlyList<string> set, IDictionary environment, string current, out string? note)
     {
-        IReadOnlyList<string> all = environment.Contains(Variable) ? set : [Set(Default(environment)), .. set];
+        var own = Default(environment);
+        // Earlier releases kept the data in the working directory. Starting empty would look like losing it.
+        var earlier = Path.Combine(current, "data");
+        var usual = !HasData(own) && HasData(earlier) ? earlier : own;
+        IReadOnlyList<string> all = environment.Contains(Variable) ? set : [Set(usual), .. set];
         var config = ConfigurationFactory.ParseString(
             HostConfiguration.Load(new NodeArguments(null, null, null, null, [], all), environment));
         _ = NodeSettings.From(config);
         var folder = Path.GetFullPath(config.GetString(Setting)!);
         set = [.. set.Where(static one => !one.StartsWith(Setting + "=", StringComparison.Ordinal)), Set(folder)];
+        note = usual == earlier && folder == earlier
+            ? $"using ./data, where an earlier release kept its data; to use it from any directory, move it to {own}"
+            : null;
         return folder;
     }
+
+    private static bool HasData(string folder) => File.Exists(Path.Combine(folder, "n1", "identity"));
 
     private static string Set(string folder) => $"{Setting}=\"{NodeArguments.Escape(folder)}\"";
 

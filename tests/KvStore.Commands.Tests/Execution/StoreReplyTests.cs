@@ -82,14 +82,26 @@ public sealed class StoreReplyTests
         _store.Resp("INFO", "KEYSPACE").ShouldBe("$44\r\n# Keyspace\r\ndb0:keys=2,expires=1,avg_ttl=0\r\n\r\n");
     }
 
+    [Theory]
+    [InlineData("2", "other", "127.0.0.1-4053")]
+    [InlineData("3", "other", "127.0.0.1:4053")]
+    [InlineData("3", "redis-py", "127.0.0.1-4053")]
+    public void CLUSTER_INFO_has_no_second_colon_in_a_line_where_the_client_may_be_redis_py(
+        string protocol, string library, string address)
+    {
+        _store.Resp("HELLO", protocol);
+        _store.Resp("CLIENT", "SETINFO", "LIB-NAME", library);
+        _store.Resp("CLUSTER", "INFO").ShouldContain($"member0:name=node-1,address={address},host=127.0.0.1,");
+    }
+
     [Fact]
     public void TIME_and_CLUSTER_INFO_and_CLIENT_say_what_the_server_knows()
     {
         _store.Resp("TIME").ShouldBe("*2\r\n$10\r\n1795000000\r\n$6\r\n123456\r\n");
         _store.Send("CLUSTER INFO\n").ShouldBe(
             "cluster_enabled:0\ncluster_state:ok\ncluster_known_nodes:2\n"
-            + "member0:name=node-1,host=127.0.0.1,port=4053,status=up,reachable=1\n"
-            + "member1:name=node-2,host=127.0.0.1,port=4054,status=up,reachable=0\n\n",
+            + "member0:name=node-1,address=127.0.0.1:4053,host=127.0.0.1,port=4053,status=up,reachable=1\n"
+            + "member1:name=node-2,address=127.0.0.1:4054,host=127.0.0.1,port=4054,status=up,reachable=0\n\n",
             "redis-py cuts each line at its colons, and takes two parts");
         _store.Resp("CLIENT", "ID").ShouldBe(":3\r\n");
         _store.Resp("CLIENT", "SETINFO", "LIB-NAME", "redis-py").ShouldBe("+OK\r\n");

@@ -77,7 +77,7 @@ public sealed partial class Recovery
     {
         try
         {
-            sink.Apply(payload);
+            sink.Apply(payload, _chain[_index].Header!.Value.Version);
         }
         catch (FormatException error)
         {

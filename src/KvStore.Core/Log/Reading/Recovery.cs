@@ -229,9 +229,9 @@ public sealed partial class Recovery : IDisposable
     /// <summary>Counts what goes by.</summary>
     private sealed class CountingSink(ILogSink sink, RecoveryReport report) : ILogSink
     {
-        public ItemCounts Apply(ReadOnlyMemory<byte> items)
+        public ItemCounts Apply(ReadOnlyMemory<byte> items, int version)
         {
-            var counts = sink.Apply(items);
+            var counts = sink.Apply(items, version);
             report.Items += counts.Items;
             report.Mutations += counts.Mutations;
             report.Entries += counts.Entries;

@@ -6,7 +6,7 @@ namespace KvStore.Core.Log.Reading;
 /// Reads a snapshot: blocks of items, then an end record that counts them, and nothing behind it. It is published only
 /// when it is complete and synced, so that anything else is damage.
 /// </summary>
-internal sealed class SnapshotReader(IDiskFile file, long number)
+internal sealed class SnapshotReader(IDiskFile file, long number, int version)
 {
     private const int EndPayloadBytes = 2 * sizeof(long);
 
@@ -53,7 +53,7 @@ internal sealed class SnapshotReader(IDiskFile file, long number)
     {
         try
         {
-            _items += sink.Apply(payload).Items;
+            _items += sink.Apply(payload, version).Items;
         }
         catch (FormatException error)
         {

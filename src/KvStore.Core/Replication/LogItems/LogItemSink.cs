@@ -9,13 +9,13 @@ public abstract class LogItemSink : ILogSink
     public abstract void Apply(LogItem item);
 
     /// <inheritdoc/>
-    public ItemCounts Apply(ReadOnlyMemory<byte> items)
+    public ItemCounts Apply(ReadOnlyMemory<byte> items, int version)
     {
         var counts = default(ItemCounts);
         foreach (var item in LogItemCodec.ReadAll(items))
         {
             counts += new ItemCounts(1, (item as MutationsItem)?.Message.Count ?? 0, (item as EntriesItem)?.Count ?? 0);
-            Apply(item);
+            Apply(version == FirstFormat.Version ? FirstFormat.Convert(item) : item);
         }
         return counts;
     }
