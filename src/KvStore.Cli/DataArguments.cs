@@ -13,11 +13,12 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["verify"] = new(0, int.MaxValue, "[ENDPOINT ...]"),
         ["repair"] = new(0, 0, ""),
         ["backup"] = new(1, 1, "DIR"),
-        ["restore"] = new(1, 1, "DIR", "--replace", "--merge"),
+        ["restore"] =
+            new(1, 1, "DIR|FILE.kvb", ["--replace", "--merge", "--newer"], ["--plain-keys", "--encoded-keys"]),
         ["replicas"] = new(0, 0, ""),
         ["voters"] = new(0, 3, "[add NODE | remove NODE | replace OLD NEW]"),
-        ["forget"] = new(1, 1, "NODE", "--yes"),
-        ["keep"] = new(0, 0, "", "--yes"),
+        ["forget"] = new(1, 1, "NODE", ["--yes"]),
+        ["keep"] = new(0, 0, "", ["--yes"]),
         ["conflicts"] = new(0, 1, "[COUNT]"),
         ["certs"] = new(2, int.MaxValue, "create DIR HOST ... | show FILE ..."),
     };
@@ -28,7 +29,8 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
     public static bool Begin(ReadOnlySpan<string> words) => Verbs.ContainsKey(words[0]);
 
     /// <summary>True when <paramref name="word"/> is a flag of the verb.</summary>
-    public static bool IsFlag(string verb, string word) => Verbs[verb].Flags.Contains(word, StringComparer.Ordinal);
+    public static bool IsFlag(string verb, string word) =>
+        Verbs[verb].Flags.Any(choices => choices.Contains(word, StringComparer.Ordinal));
 
     /// <summary>Checks what was given to the verb.</summary>
     /// <exception cref="UsageException">It takes more or less.</exception>
@@ -39,11 +41,14 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
             throw new UsageException($"{verb} takes {syntax.Takes}");
         if (words.Count > syntax.Most)
             throw new UsageException($"{verb} does not take '{words[syntax.Most]}'");
-        if (flags.Count > 1)
-            throw new UsageException($"{verb} takes {string.Join(" or ", syntax.Flags)}, not both");
+        foreach (var choices in syntax.Flags)
+        {
+            if (choices.Where(flags.Contains).ToList() is [var first, var second, ..])
+                throw new UsageException($"{verb} takes {first} or {second}, not both");
+        }
         return new DataArguments(verb, words, flags);
     }
 }
 
-/// <summary>How many words a verb takes, how help writes them, and the flags that only it has.</summary>
-internal sealed record VerbSyntax(int Least, int Most, string Takes, params string[] Flags);
+/// <summary>A verb's number of words, their names in help, and its flags in groups that exclude each other.</summary>
+internal sealed record VerbSyntax(int Least, int Most, string Takes, params string[][] Flags);

@@ -41,8 +41,11 @@ internal static class HelpText
           verify [ENDPOINT ...]            compare all nodes, or those given; where they differ, the first slots and keys
           repair                           compare and exchange what differs, now; progress until it is done
           backup DIR                       write all keys with their expiries into DIR/kvstore-backup.kvb
-          restore DIR [--replace|--merge]  write them again, as new writes; into a database with keys only if told: --replace
-                                           removes those first (FLUSHALL), --merge overwrites those that the backup has too
+          restore DIR|FILE.kvb [MODE]      check a backup, then write its keys. A database with keys needs a MODE:
+            --replace                      remove all keys first (FLUSHALL)
+            --merge                        overwrite the keys that the backup has, and keep the others
+            --newer                        as --merge, but skip a key that the database wrote or deleted later
+            --plain-keys, --encoded-keys   how to read an old backup, only when restore asks for it
           replicas                         the replicas that deletions are kept for, and how far behind they are
           voters [add NODE | remove NODE | replace OLD NEW]
                                            the nodes that commands above level one ask

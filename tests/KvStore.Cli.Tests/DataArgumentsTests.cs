@@ -26,6 +26,7 @@ public sealed class DataArgumentsTests
     [InlineData("backup a b", "backup does not take 'b'")]
     [InlineData("backup a --merge", "no option '--merge'")]
     [InlineData("restore a --merge --replace", "restore takes --replace or --merge, not both")]
+    [InlineData("restore a --newer --plain-keys --merge", "restore takes --merge or --newer, not both")]
     [InlineData("forget", "forget takes NODE")]
     [InlineData("repair now", "repair does not take 'now'")]
     [InlineData("verify --at", "--at takes an endpoint")]
@@ -42,7 +43,7 @@ public sealed class DataArgumentsTests
         foreach (var (verb, syntax) in DataArguments.Verbs)
         {
             HelpText.Usage.ShouldContain($"  {verb}{(syntax.Takes.Length > 0 ? " " + syntax.Takes : "")}");
-            foreach (var flag in syntax.Flags)
+            foreach (var flag in syntax.Flags.SelectMany(static group => group))
                 HelpText.Usage.ShouldContain(flag);
         }
     }

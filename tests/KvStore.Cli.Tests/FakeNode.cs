@@ -30,12 +30,13 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     private readonly Lock _turn = new();
     private int _sessions;
 
-    public FakeNode(string name, IncarnationId incarnation)
+    public FakeNode(string name, IncarnationId incarnation, RequestLimits? limits = null)
     {
         NodeName = name;
+        limits ??= RequestLimits.Default;
         Replica = new Replica(new ReplicaSettings(), incarnation, hashSeed: incarnation.Value, member: name);
         Replica.Advance(StartMs);
-        _executor = new CommandExecutor(StoreCommands.Table, Views(new ReplicaViews(Replica)), RequestLimits.Default);
+        _executor = new CommandExecutor(StoreCommands.Table, Views(new ReplicaViews(Replica)), limits);
         _listener.Start();
         Nodes = [new DataNode(name, "127.0.0.1:4053", Gateway, "ready")];
         Completion = AcceptAsync();
@@ -47,6 +48,9 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     public Replica Replica { get; }
 
     public List<string> Requests { get; } = [];
+
+    /// <summary>What a node would write to its log about those who administer it.</summary>
+    public List<string> Logged { get; } = [];
 
     public string Port => $"{((IPEndPoint)_listener.LocalEndpoint).Port}";
 
@@ -129,6 +133,8 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     public void AppendInfo(string section, InfoText info)
     {
     }
+
+    public void OnAdministered(ClientSession session, string command) => Logged.Add(command);
 
     public void OnExecutorFailure(string command, Exception error) => Requests.Add($"{command} failed: {error}");
 

@@ -1,48 +1,71 @@
+using KvStore.Core;
 using KvStore.Core.Backup;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Cli.Backup;
 
-/// <summary>Reads a backup file block by block. Damage ends with an error that names the file and the place.</summary>
+/// <summary>
+/// Reads a backup file record by record, as often as needed. It stays open, so that every pass reads the same file.
+/// Damage ends with an error that names the file and the place.
+/// </summary>
 internal sealed class BackupReader : IDisposable
 {
-    private readonly string _path;
     private readonly FileStream _file;
-    private readonly BackupDecoder _decoder;
+    private BackupDecoder? _decoder;
+    private ReadOnlyMemory<byte> _records;
 
-    /// <summary>Opens the backup in <paramref name="folder"/>.</summary>
-    /// <exception cref="FailedException">There is none, or it is no backup, or one of another version.</exception>
-    public BackupReader(string folder)
+    /// <summary>Opens a backup file, or the backup in a folder.</summary>
+    /// <exception cref="FailedException">There is none.</exception>
+    public BackupReader(string path)
     {
-        _path = Path.Combine(folder, BackupFormat.FileName);
-        if (!File.Exists(_path))
-            throw new FailedException($"there is no {BackupFormat.FileName} in {folder}");
-        _file = new FileStream(_path, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 1 << 16);
+        var isFile = File.Exists(path)
+            || (!Directory.Exists(path) && path.EndsWith(BackupFormat.Extension, StringComparison.Ordinal));
+        FileName = isFile ? path : Path.Combine(path, BackupFormat.FileName);
+        if (!File.Exists(FileName))
+        {
+            throw new FailedException(
+                isFile ? $"there is no file {path}" : $"there is no {BackupFormat.FileName} in {path}");
+        }
+        _file = new FileStream(FileName, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 1 << 16);
+    }
+
+    /// <summary>The path of the file.</summary>
+    public string FileName { get; }
+
+    /// <summary>Starts a pass at the first record, and returns the file's format number.</summary>
+    /// <exception cref="FailedException">It is not a backup, or has an unknown format.</exception>
+    public uint Rewind()
+    {
+        _records = default;
         try
         {
             _decoder = new BackupDecoder(_file.Length, Read);
+            return _decoder.Version;
         }
         catch (FormatException error)
         {
-            _file.Dispose();
             throw Unreadable(error);
         }
     }
 
-    /// <summary>How many entries were read.</summary>
-    public long Entries => _decoder.Entries;
-
-    /// <inheritdoc cref="BackupDecoder.TryRead"/>
+    /// <summary>Reads the next record, which is valid until the next call; false at the verified end.</summary>
     /// <exception cref="FailedException">The file is damaged or cut short.</exception>
-    public bool TryRead(out ReadOnlyMemory<byte> records, out int count)
+    public bool TryRead(out EntryRecord record)
     {
+        record = default;
         try
         {
-            return _decoder.TryRead(out records, out count);
+            if (_records.IsEmpty && !_decoder!.TryRead(out _records, out _))
+                return false;
         }
         catch (FormatException error)
         {
             throw Unreadable(error);
         }
+        var rest = _records.Span;
+        record = EntryRecord.Read(ref rest, IncarnationId.None);
+        _records = _records[^rest.Length..];
+        return true;
     }
 
     /// <inheritdoc/>
@@ -54,5 +77,5 @@ internal sealed class BackupReader : IDisposable
         _file.ReadExactly(destination);
     }
 
-    private FailedException Unreadable(FormatException error) => new($"{_path} {error.Message}");
+    private FailedException Unreadable(FormatException error) => new($"{FileName} {error.Message}");
 }

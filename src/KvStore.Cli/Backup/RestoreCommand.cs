@@ -1,14 +1,13 @@
 using System.Text;
 using KvStore.Client;
-using KvStore.Core.Replication.Messages;
-using KvStore.Protocol.Text;
+using KvStore.Core.Backup;
 
 namespace KvStore.Cli.Backup;
 
 /// <summary>
-/// Runs <c>kv restore</c>: reads the whole file before it changes anything, then has its entries written as a client's
-/// writes are, under new versions, so that they win over what the cluster has, deletions included. What has expired
-/// meanwhile is left out.
+/// Runs <c>kv restore</c>: checks the whole file, and that the node accepts it, before it changes anything. Then it
+/// writes the entries under new versions, as a client does, so that they win over what the cluster has. With
+/// <c>--newer</c> the node skips an entry unless its version in the backup is the latest. Expired entries are left out.
 /// </summary>
 internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
 {
@@ -22,88 +21,100 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
 
     private readonly Progress _progress = new(terminal);
     private readonly List<(byte[] Key, Task<Reply> Reply)> _sent = [];
+    private readonly bool _replaces = line.Data!.Flags.Contains("--replace");
+    private readonly bool _onlyNewer = line.Data.Flags.Contains("--newer");
+    private byte[] _name = [];
     private int _sentBytes;
     private long _restored;
+    private long _skipped;
     private long _expired;
+
+    private string HowToResume => "run it again with " + (_onlyNewer ? "--newer" : _replaces ? "--replace" : "--merge");
 
     /// <summary>Restores the backup and returns the exit code.</summary>
     public async Task<int> RunAsync()
     {
         using var shown = _progress;
-        var folder = line.Data!.Words[0];
-        var total = Verify(folder);
+        using var file = new BackupReader(line.Data!.Words[0]);
+        var plan = RestorePlan.Verify(file, line.Data.Flags, _progress);
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var nowMs = await NodeClock.AskAsync(connection);
-        await PrepareAsync(connection);
-        using var file = new BackupReader(folder);
+        await CheckNodeAsync(connection, plan, nowMs);
         try
         {
-            while (file.TryRead(out var records, out _))
-            {
-                await WriteAsync(connection, records, nowMs);
-                _progress.Show($"{_restored} of {total} keys");
-            }
-            await CompleteAsync();
+            if (_replaces)
+                await connection.AskAsync("FLUSHALL");
+            await WriteAsync(connection, plan, nowMs);
         }
         catch (NoConnectionException error)
         {
             throw new NoConnectionException(
-                $"{error.Message}; {_restored} of {total} keys were restored: run it again with --merge or --replace");
+                $"{error.Message}; {_restored} of {plan.Entries} keys were restored: {HowToResume}");
         }
         _progress.Clear();
-        if (line.Json)
-            terminal.WriteLine($$"""{"restored":{{_restored}},"expired":{{_expired}}}""");
-        else
-            terminal.WriteLine(
-                $"{_restored} {(_restored == 1 ? "key" : "keys")} restored{(_expired > 0 ? $", {_expired} had expired" : "")}");
+        terminal.WriteLine(Summary());
         return ExitCode.Ok;
     }
 
-    private long Verify(string folder)
-    {
-        using var file = new BackupReader(folder);
-        while (file.TryRead(out _, out _))
-            _progress.Show($"checking the file: {file.Entries} keys");
-        return file.Entries;
-    }
+    private static byte[] Ascii(string text) => Encoding.ASCII.GetBytes(text);
 
-    private async Task PrepareAsync(NodeConnection connection)
+    private async Task CheckNodeAsync(NodeConnection connection, RestorePlan plan, long nowMs)
     {
         // Of all databases, as in the backup.
         var keys = (await connection.AskAsync("KVDATA", "DIGEST")).Number("keys");
-        if (line.Data!.Flags.Contains("--replace"))
-            await connection.AskAsync("FLUSHALL");
-        else if (keys > 0 && !line.Data.Flags.Contains("--merge"))
+        if (keys > 0 && !_replaces && !_onlyNewer && !line.Data!.Flags.Contains("--merge"))
+        {
             throw new FailedException(
-                $"the store has {keys} keys: --replace removes them first, --merge writes the backup's keys over them and keeps the rest");
+                $"the store has {keys} keys: --replace removes them first, --merge writes the backup's keys over them "
+                + "and keeps the rest, --newer writes only those that are newer in the backup");
+        }
+        var limits = await connection.SendAsync("KVDATA", "IMPORT", "CHECK");
+        // A node of an earlier release. It has checked nothing, not even the user's permissions.
+        var isOld = limits.IsError && limits.ToString().StartsWith("ERR wrong number", StringComparison.Ordinal);
+        if (isOld && _onlyNewer)
+            throw new FailedException("the node's release does not support --newer");
+        var warning = isOld ? "the node's release does not tell its limits, so the entries are not checked against them"
+            : limits.IsError ? throw new RefusedException(limits)
+            : plan.CheckLimits(limits, nowMs, writesAll: !_onlyNewer);
+        _progress.Clear();
+        if (warning is not null)
+            terminal.WriteError($"kv: warning: {warning}");
     }
 
-    private async Task WriteAsync(NodeConnection connection, ReadOnlyMemory<byte> records, long nowMs)
+    private async Task WriteAsync(NodeConnection connection, RestorePlan plan, long nowMs)
     {
-        for (var at = 0; at < records.Length;)
+        plan.File.Rewind();
+        while (NextCommand(plan, nowMs) is { } command)
         {
-            if (Command(records.Span, ref at, nowMs) is not { } command)
+            _sent.Add((command[2], connection.SendAsync(command)));
+            _sentBytes += command.Sum(static word => word.Length);
+            if (_sent.Count < CommandsAtOnce && _sentBytes < BytesAtOnce)
+                continue;
+            await CompleteAsync();
+            _progress.Show($"{_restored + _skipped + _expired} of {plan.Entries} keys");
+        }
+        await CompleteAsync();
+    }
+
+    // Null at the end of the file.
+    private byte[][]? NextCommand(RestorePlan plan, long nowMs)
+    {
+        while (plan.File.TryRead(out var record))
+        {
+            if (RestorePlan.HasExpired(record, nowMs))
             {
                 _expired++;
                 continue;
             }
-            _sent.Add((command[2], connection.SendAsync(command)));
-            _sentBytes += command.Sum(static word => word.Length);
-            if (_sent.Count == CommandsAtOnce || _sentBytes >= BytesAtOnce)
-                await CompleteAsync();
+            var name = BackupKeys.StorageKeyOf(record.Key, plan.Encoding, ref _name).ToArray();
+            byte[][] command =
+                [Ascii("KVDATA"), Ascii("IMPORT"), name, record.Value.ToArray(), Ascii($"{record.ExpiresAtMs}")];
+            var (clock, incarnation) = record.Version;
+            return _onlyNewer
+                ? [.. command, Ascii("NEWER"), Ascii($"{clock}"), Ascii($"{incarnation.Value}")]
+                : command;
         }
-    }
-
-    // Null for an entry that has expired.
-    private static byte[][]? Command(ReadOnlySpan<byte> records, ref int at, long nowMs)
-    {
-        var rest = records[at..];
-        var record = EntryRecord.Read(ref rest, origin: new(0));
-        at = records.Length - rest.Length;
-        if (record.ExpiresAtMs != 0 && record.ExpiresAtMs <= nowMs)
-            return null;
-        var expiry = Encoding.ASCII.GetBytes($"{record.ExpiresAtMs}");
-        return ["KVDATA"u8.ToArray(), "IMPORT"u8.ToArray(), record.Key.ToArray(), record.Value.ToArray(), expiry];
+        return null;
     }
 
     private async Task CompleteAsync()
@@ -112,17 +123,27 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         {
             var reply = await sent;
             if (reply.IsError)
+            {
                 throw new FailedException(
-                    $"the node refused the key {Shown(key)} after {_restored} were restored: {reply}");
-            _restored++;
+                    $"the node refused the key {RestorePlan.Shown(key)} after {_restored} were restored: {reply}; "
+                    + $"when that is resolved, {HowToResume}");
+            }
+            if (_onlyNewer && reply.Integer == 0)
+                _skipped++;
+            else
+                _restored++;
         }
         _sent.Clear();
         _sentBytes = 0;
     }
 
-    private static string Shown(byte[] key)
+    private string Summary()
     {
-        var text = EntryText.Of(key);
-        return text.Length <= 80 ? text : text[..80] + "…";
+        var skipped = _onlyNewer ? $",\"skipped\":{_skipped}" : "";
+        if (line.Json)
+            return $$"""{"restored":{{_restored}},"expired":{{_expired}}{{skipped}}}""";
+        return $"{_restored} {(_restored == 1 ? "key" : "keys")} restored"
+            + (_onlyNewer ? $", {_skipped} skipped (the database has the same or a later version)" : "")
+            + (_expired > 0 ? $", {_expired} had expired" : "");
     }
 }

@@ -77,10 +77,10 @@ internal static class AdministrationTable
             Since = "0.1.0",
             Complexity = "O(1) for every call. O(N) for a complete iteration.",
         },
-        new(Group, "kvdata|import", 5, OnData | Write | DenyOom, NoKey, KvExportCommand.Import)
+        new(Group, "kvdata|import", -3, OnData | Write, NoKey, KvImportCommand.Import)
         {
-            Syntax = "name value unix-milliseconds",
-            Summary = "Write an entry that EXPORT returned, as a new one",
+            Syntax = "<name value unix-milliseconds [NEWER clock incarnation] | CHECK>",
+            Summary = "Write an entry that EXPORT returned, as a new one, or return the limits for that",
             Since = "0.1.0",
         },
         ContainerCommands.HelpOf(Group, "kvdata", "0.1.0", ForOperators),

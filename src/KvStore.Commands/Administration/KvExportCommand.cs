@@ -9,7 +9,7 @@ using KvStore.Core.Versioning;
 namespace KvStore.Commands.Administration;
 
 /// <summary>
-/// KVDATA EXPORT and IMPORT: the live entries page by page, for <c>kv backup</c>.
+/// KVDATA EXPORT: the live entries page by page, for <c>kv backup</c>.
 /// <code>EXPORT cursor = array: next cursor ("0" at the end), records (as many <see cref="EntryRecord"/>s without
 /// origin), count</code> An entry that is there from the first page to the last is in one of them at least; one that is
 /// written meanwhile may be in two, the later page with the later value. A page may be empty before the end.
@@ -47,18 +47,6 @@ internal static class KvExportCommand
         {
             page.Dispose();
         }
-    }
-
-    /// <summary>
-    /// KVDATA IMPORT name value unix-milliseconds: writes an entry of a backup, whatever it is a part of; 0 is no
-    /// expiry.
-    /// </summary>
-    public static void Import(ref CommandContext context)
-    {
-        if (!context.TryInteger(4, out var expiresAtMs))
-            return;
-        context.Data.Import(context[2], context[3], expiresAtMs);
-        context.Reply.Ok();
     }
 
     private sealed class Page : IEntryVisitor, IDisposable

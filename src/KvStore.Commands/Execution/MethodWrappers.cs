@@ -44,7 +44,7 @@ internal static class Audit
     {
         "acl|deluser", "acl|load", "acl|setuser", "client|kill", "client|pause", "config|rewrite", "config|set",
         "flushall", "flushdb", "kvcluster|down", "kvcluster|heal", "kvcluster|join", "kvcluster|leave", "kvdata|forget",
-        "kvdata|import", "kvdata|repair", "kvdata|voters", "monitor",
+        "kvdata|repair", "kvdata|voters", "monitor",
     }.ToFrozenSet(StringComparer.Ordinal);
 
     /// <summary>The method of a command, with a line for the log behind it where it administers.</summary>

@@ -90,6 +90,12 @@ public sealed class ReplicaViews
     public ConflictJournal Journal => _replica.Conflicts;
 
     /// <inheritdoc/>
+    public (long Bytes, EvictionPolicy Eviction) MemoryLimit => _replica.MemoryLimit;
+
+    /// <inheritdoc/>
+    public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _replica.NewestVersion(name);
+
+    /// <inheritdoc/>
     public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct =>
         _replica.Scan(cursor, budget, ref visitor);

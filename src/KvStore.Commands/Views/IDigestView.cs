@@ -13,6 +13,12 @@ public interface IDigestView
     /// <summary>The version below which nothing is kept, since FLUSHALL removed it.</summary>
     VersionStamp FlushVersion { get; }
 
+    /// <summary>The memory limit in bytes, 0 for none, and what a write does when it is exceeded.</summary>
+    (long Bytes, EvictionPolicy Eviction) MemoryLimit { get; }
+
+    /// <inheritdoc cref="Keyspace.NewestVersion"/>
+    VersionStamp NewestVersion(ReadOnlySpan<byte> name);
+
     /// <summary>What this replica holds of every origin, its own included.</summary>
     VersionVector Vector();
 

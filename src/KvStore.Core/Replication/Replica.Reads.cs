@@ -1,4 +1,5 @@
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication;
 
@@ -33,6 +34,9 @@ public sealed partial class Replica
     /// <param name="usage">What was found.</param>
     public bool TryMeasure(ReadOnlySpan<byte> key, int samples, out KeyUsage usage) =>
         _contents.TryMeasure(key, samples, out usage);
+
+    /// <inheritdoc cref="Keyspace.NewestVersion"/>
+    public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _contents.Keyspace.NewestVersion(name);
 
     /// <summary>When a hash expires, in Unix milliseconds; 0 for never.</summary>
     /// <param name="key">The storage key of the hash.</param>

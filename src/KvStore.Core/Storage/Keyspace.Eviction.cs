@@ -27,7 +27,7 @@ public sealed unsafe partial class Keyspace
     /// <summary>Access times count units of 256 ms: 4 bytes of them tell 17 years apart in either direction.</summary>
     private const int AccessUnitShift = 8;
 
-    private static readonly long DigestBytes = (Partitions + 1) * SlotsPerPartition * (long)sizeof(UInt128);
+    internal static readonly long DigestBytes = (Partitions + 1) * SlotsPerPartition * (long)sizeof(UInt128);
 
     private uint _accessTime;
     private ulong _random;

@@ -59,6 +59,21 @@ public sealed unsafe partial class Keyspace
         return record != null && partition.HasLiveField(record, nowMs);
     }
 
+    /// <summary>
+    /// The latest version that conflicts with an entry of this storage key: its own entry or tombstone, the flush
+    /// version, for a field the entry of its key, and for a key the fields that a write to it would remove.
+    /// </summary>
+    public VersionStamp NewestVersion(ReadOnlySpan<byte> name)
+    {
+        var partition = PartitionOf(Slot.Of(name));
+        var record = partition.FindAny(name, ByteHash.Of(name, _seed));
+        // An entry that is here is later than anything that covers it.
+        var newest = record != null ? partition.NewestVersion(record)
+            : StorageKey.IsField(name) ? partition.CoveringVersion(name)
+            : VersionStamp.None;
+        return newest > FlushVersion ? newest : FlushVersion;
+    }
+
     /// <summary>When a hash expires, in Unix milliseconds; 0 for never.</summary>
     /// <param name="key">The storage key of the hash.</param>
     public long ExpiryOfHash(ReadOnlySpan<byte> key)

@@ -17,6 +17,21 @@ internal sealed unsafe partial class Partition
         return hash == null || hash->IsBare ? VersionStamp.None : Record.Version(hash, incarnations);
     }
 
+    /// <summary>The latest version of a record and of its fields, tombstones included.</summary>
+    public VersionStamp NewestVersion(Record* record)
+    {
+        var newest = record->IsBare ? VersionStamp.None : Record.Version(record, incarnations);
+        var head = record->IsHash ? Record.Links(record).First : null;
+        for (var field = head; field != null;)
+        {
+            if (Record.Version(field, incarnations) is var version && version > newest)
+                newest = version;
+            var next = Record.Links(field).Next;
+            field = next == head ? null : next;
+        }
+        return newest;
+    }
+
     /// <summary>
     /// Removes the fields of a hash up to the version of what its key was given; the newest of them, None when there
     /// were none.

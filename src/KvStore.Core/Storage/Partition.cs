@@ -19,7 +19,8 @@ namespace KvStore.Core.Storage;
 /// <param name="first">The first slot of the range.</param>
 internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incarnations, ulong seed, int first)
 {
-    private const int InitialBuckets = 16;
+    public const int InitialBuckets = 16;
+
     private const ulong AddressMask = (1UL << 48) - 1;
 
     private readonly DatabaseCounts[] _databases = new DatabaseCounts[StorageKey.Databases];

@@ -100,8 +100,8 @@ public sealed record RequestError(RequestErrorKind Kind, string Message)
         RequestErrorKind.Limit,
         $"ERR transaction exceeds the limit of {RequestLimits.MaxCommandsPerTransaction} commands");
 
-    // What came until the limit was passed; how long the whole would have been is not known yet.
-    internal static RequestError RequestTooLong(long bytes, RequestLimits limits) =>
+    /// <summary>What came until the limit was passed; how long the whole would have been is not known yet.</summary>
+    public static RequestError RequestTooLong(long bytes, RequestLimits limits) =>
         new(
             RequestErrorKind.Limit,
             $"ERR request of at least {bytes} bytes exceeds kv.limits.request ({limits.MaxRequestBytes} bytes)");

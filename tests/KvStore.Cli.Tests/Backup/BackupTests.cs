@@ -128,8 +128,7 @@ public sealed class BackupTests : IDisposable
         Fill(_node.Replica, 2000);
         await _kv.RunAsync("backup", _folder, "--at", _node.Port);
         using var other = new FakeNode("node-2", new(8));
-        var batches = 0;
-        other.OnBatch = () => other.WriteRefusal = ++batches > 4 ? "MISCONF the disk is full" : null;
+        other.OnBatch = () => other.WriteRefusal = other.Replica.Count > 0 ? "MISCONF the disk is full" : null;
         (await _kv.RunAsync("restore", _folder, "--at", other.Port)).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldMatch(
             "kv: the node refused the key .* after [1-9][0-9]* were restored: MISCONF the disk is full");
@@ -221,7 +220,8 @@ public sealed class BackupTests : IDisposable
             var value = i switch { 7 => new byte[count > 1000 ? 1_000_000 : 1000], _ when i % 10 == 0 => [], _ => [
                 .. Enumerable.Repeat((byte)i, 100),
             ] };
-            replica.Set(key, value, i % 3 == 0 ? FakeNode.StartMs + 1_000_000 + i : 0);
+            var name = StorageKey.ToArray(StorageKeyKind.Key, 0, key);
+            replica.Set(name, value, i % 3 == 0 ? FakeNode.StartMs + 1_000_000 + i : 0);
         }
     }
 

@@ -29,6 +29,16 @@ public sealed class FolderTests
         await next.ShouldBeIdenticalAsync();
     }
 
+    [Fact]
+    public async Task A_folder_is_locked_when_the_file_locking_of_the_runtime_is_turned_off()
+    {
+        string[] withoutLocking = ["env", "DOTNET_SYSTEM_IO_DISABLEFILELOCKING=1"];
+        await using var first = await NodeUnderTest.StartByAsync(withoutLocking, "n1");
+        await using var second = NodeUnderTest.Launch("n1", dataFolder: first.DataFolder);
+        (await second.WaitForExitAsync()).ShouldBe(DataExitCode);
+        second.Output.ShouldEndWith("is in use by another process.");
+    }
+
     // Root writes where permissions forbid it: /proc is read-only for everybody.
     [Fact]
     public async Task A_folder_that_can_not_be_created_is_one_line()

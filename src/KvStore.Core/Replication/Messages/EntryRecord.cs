@@ -118,7 +118,7 @@ public readonly ref struct EntryRecord
 
     /// <summary>Reads one record off the front of <paramref name="source"/>; the result points into it.</summary>
     /// <exception cref="FormatException">The bytes are not a record.</exception>
-    public static EntryRecord Read(ref ReadOnlySpan<byte> source, IncarnationId origin)
+    public static EntryRecord Read(scoped ref ReadOnlySpan<byte> source, IncarnationId origin)
     {
         if (source.IsEmpty)
             throw Malformed("no record");
@@ -187,7 +187,7 @@ public readonly ref struct EntryRecord
         return value;
     }
 
-    private static ReadOnlySpan<byte> ReadBytes(ref ReadOnlySpan<byte> source)
+    private static ReadOnlySpan<byte> ReadBytes(scoped ref ReadOnlySpan<byte> source)
     {
         ulong length = 0;
         for (var i = 0; ; i++)

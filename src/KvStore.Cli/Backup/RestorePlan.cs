@@ -1,0 +1,96 @@
+using KvStore.Client;
+using KvStore.Commands.Administration;
+using KvStore.Core.Backup;
+using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Resp;
+using KvStore.Protocol.Text;
+
+namespace KvStore.Cli.Backup;
+
+/// <summary>The checks that <c>kv restore</c> makes before it changes anything, and what they found.</summary>
+/// <param name="File">The backup.</param>
+/// <param name="Entries">The number of its records.</param>
+/// <param name="Encoding">How its names are read.</param>
+internal sealed record RestorePlan(BackupReader File, long Entries, KeyEncoding Encoding)
+{
+    private const int MaxShownCharacters = 80;
+    private const int KeysPerUpdate = 4096;
+
+    /// <summary>The key of an entry for an error message.</summary>
+    public static string Shown(ReadOnlySpan<byte> name)
+    {
+        var text = EntryText.Of(name);
+        return text.Length <= MaxShownCharacters ? text : text[..MaxShownCharacters] + "…";
+    }
+
+    /// <summary>Whether an entry has expired by the node's clock.</summary>
+    public static bool HasExpired(in EntryRecord record, long nowMs) =>
+        record.ExpiresAtMs != 0 && record.ExpiresAtMs <= nowMs;
+
+    /// <summary>Verifies the whole file, and finds the encoding of its keys.</summary>
+    /// <exception cref="FailedException">It is damaged, or the encoding is unknown or not the one given.</exception>
+    public static RestorePlan Verify(BackupReader file, IReadOnlySet<string> flags, Progress progress)
+    {
+        var version = file.Rewind();
+        var keys = new BackupKeys(version);
+        var entries = 0L;
+        while (file.TryRead(out var record))
+        {
+            if (record.Kind != RecordKind.Value)
+                throw new FailedException($"{file.FileName} has a record that is not a value ({record.Kind})");
+            keys.Add(record.Key);
+            if (++entries % KeysPerUpdate == 0)
+                progress.Show($"checking the file: {entries} keys");
+        }
+        KeyEncoding? given = flags.Contains("--plain-keys") ? KeyEncoding.Plain
+            : flags.Contains("--encoded-keys") ? KeyEncoding.Encoded
+            : null;
+        var encoding = keys.Encoding ?? given ?? throw new FailedException(
+            $"{file.FileName} has format 1 and names that begin with the byte 0xFF, which can be read in two ways: add "
+            + "--encoded-keys if the database had hashes or used SELECT, or --plain-keys if its release had neither");
+        if (given is not null && given != encoding && (!keys.IsIrrelevant || version > BackupFormat.OldestVersion))
+        {
+            throw new FailedException(
+                $"{file.FileName} has {(encoding == KeyEncoding.Plain ? "plain" : "encoded")} keys: leave out "
+                + (given == KeyEncoding.Plain ? "--plain-keys" : "--encoded-keys"));
+        }
+        return new RestorePlan(file, entries, encoding);
+    }
+
+    /// <summary>Checks every entry against the limits of the node. Returns a warning, or null.</summary>
+    /// <param name="node">The answer to <c>KVDATA IMPORT CHECK</c>.</param>
+    /// <param name="nowMs">The node's time.</param>
+    /// <param name="writesAll">Whether every entry will be written, so that all of them must fit in memory.</param>
+    /// <exception cref="FailedException">The node would refuse an entry.</exception>
+    public string? CheckLimits(Reply node, long nowMs, bool writesAll)
+    {
+        var limits = RequestLimits.Default with
+        {
+            MaxKeyBytes = (int)node.Number("key-limit"),
+            MaxValueBytes = (int)node.Number("value-limit"),
+            MaxRequestBytes = (int)node.Number("request-limit"),
+        };
+        var memory = new MemoryEstimate();
+        // A node checks its memory before a write, so the last entry may exceed the limit.
+        var bytesBeforeLast = 0L;
+        byte[] buffer = [];
+        File.Rewind();
+        while (File.TryRead(out var record))
+        {
+            if (HasExpired(record, nowMs))
+                continue;
+            var name = BackupKeys.StorageKeyOf(record.Key, Encoding, ref buffer);
+            if (KvImportCommand.RefusalOf(name, record.Value.Length, limits) is { } refusal)
+                throw new FailedException($"nothing was changed: the node would refuse {Shown(name)}: {refusal}");
+            bytesBeforeLast = memory.Bytes;
+            memory.Add(name, record.Value.Length, record.ExpiresAtMs != 0);
+        }
+        var limit = node.Number("memory-limit");
+        if (!writesAll || limit == 0 || bytesBeforeLast <= limit)
+            return null;
+        var tooLarge = $"the backup needs {memory.Bytes} bytes of memory, and kv.limits.memory is {limit}";
+        return node.Number("evicts") != 0
+            ? $"{tooLarge}: the node will evict some of the keys"
+            : throw new FailedException($"nothing was changed: {tooLarge}");
+    }
+}

@@ -1,0 +1,70 @@
+using KvStore.Core.Storage;
+
+namespace KvStore.Core.Backup;
+
+/// <summary>How the names in a backup are to be read. The two differ only for names that begin with 0xFF.</summary>
+public enum KeyEncoding
+{
+    /// <summary>Names are <see cref="StorageKey"/>s, with databases and fields of hashes.</summary>
+    Encoded,
+
+    /// <summary>Names are keys of database 0 as clients gave them, from a release without hashes.</summary>
+    Plain,
+}
+
+/// <summary>
+/// Finds the <see cref="KeyEncoding"/> of a backup. Format 1 does not record it, but every backup of that format lists
+/// its entries by ascending partition, and a name's partition depends on the encoding. An encoding under which the
+/// order is broken is ruled out.
+/// </summary>
+/// <param name="version">The format number of the file.</param>
+public sealed class BackupKeys(uint version)
+{
+    // The last partition under each encoding; null once the order is broken.
+    private int? _encodedPartition = 0;
+    private int? _plainPartition = 0;
+    private bool _encodingsDiffer;
+    private byte[] _name = [];
+
+    /// <summary>The encoding of the names added so far; null where the file does not tell.</summary>
+    public KeyEncoding? Encoding =>
+        !_encodingsDiffer ? KeyEncoding.Encoded
+        : (_encodedPartition, _plainPartition) switch
+        {
+            (not null, null) => KeyEncoding.Encoded,
+            (null, not null) => KeyEncoding.Plain,
+            _ => null,
+        };
+
+    /// <summary>Whether both encodings give the same entries, or the format number settles it.</summary>
+    public bool IsIrrelevant => !_encodingsDiffer;
+
+    /// <summary>The storage key for a name in a backup; it may point into <paramref name="buffer"/>.</summary>
+    public static ReadOnlySpan<byte> StorageKeyOf(ReadOnlySpan<byte> name, KeyEncoding encoding, ref byte[] buffer) =>
+        // A name that no encoder produces is a plain key that an earlier upgrade did not convert.
+        encoding == KeyEncoding.Encoded && IsEncoded(name, ref buffer)
+            ? name
+            : StorageKey.In(ref buffer, StorageKeyKind.Key, 0, name);
+
+    /// <summary>Adds the next name of the file.</summary>
+    public void Add(ReadOnlySpan<byte> name)
+    {
+        if (version > BackupFormat.OldestVersion)
+            return;
+        _encodingsDiffer |= !StorageKey.IsPlain(0, name) && IsEncoded(name, ref _name);
+        Follow(ref _encodedPartition, name);
+        Follow(ref _plainPartition, StorageKeyOf(name, KeyEncoding.Plain, ref _name));
+    }
+
+    private static bool IsEncoded(ReadOnlySpan<byte> name, ref byte[] buffer)
+    {
+        var parsed = StorageKey.Parse(name);
+        return StorageKey.In(ref buffer, parsed.Kind, parsed.Database, parsed.Key, parsed.Field).SequenceEqual(name);
+    }
+
+    private static void Follow(ref int? last, ReadOnlySpan<byte> storageKey)
+    {
+        var partition = Slot.Of(storageKey) / Keyspace.SlotsPerPartition;
+        last = partition >= last ? partition : null;
+    }
+}
