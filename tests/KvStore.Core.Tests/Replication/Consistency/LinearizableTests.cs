@@ -160,6 +160,26 @@ public sealed class LinearizableTests
     }
 
     [Fact]
+    public void A_ballot_that_replaces_another_begins_above_its_limit()
+    {
+        using var cluster = Formed();
+        var client = new BallotClient(cluster);
+        var (late, other) = (cluster.Replicas[0], cluster.Replicas[1]);
+        cluster.AheadMs[late] = 10_000;
+        var beginMs = cluster.NowMs + 10_000;
+        var round = client.Promised(late);
+        // The voter's timer runs out, so only the clocks protect the promise.
+        cluster.Run(1_000);
+        client.Append(other, "other").ShouldBe("other");
+
+        // It writes near the end of its ballot.
+        cluster.AheadMs[late] = beginMs + 300 - cluster.NowMs;
+        cluster.Loses = static (_, _, _) => false;
+        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late")).ShouldStartWith("TIMEOUT 2 of 3");
+        client.Get(other).ShouldBe("other");
+    }
+
+    [Fact]
     public void A_change_of_voters_forgets_no_promise_to_a_node_without_a_vote()
     {
         using var cluster = new ReplicaCluster(
