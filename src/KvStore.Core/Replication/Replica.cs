@@ -73,6 +73,7 @@ public sealed partial class Replica : IDisposable
         _context = new(settings, new(settings.Name, incarnation, folder, member), hashSeed);
         _log = new(_context);
         _clock = new(_context, _log);
+        Outbox.HasUnreservedVersions = () => _clock.IsExceeded;
         _durability = new(_context, _clock);
         _registrations = new(_context, _log, _durability);
         _peers = new(_context, _registrations);

@@ -25,8 +25,8 @@ internal sealed class VoterPromises(
     Origins origins)
 {
     /// <summary>
-    /// Keys at a time: what four rounds may name, in 4 MB. Beyond it older promises are no longer told apart, and for
-    /// at most as long as a ballot may take nothing is promised below the greatest of them.
+    /// Keys at a time: what four rounds may name, in 4 MB. Beyond it old promises are merged into one floor, and if
+    /// all are young, new ones are refused until some end.
     /// </summary>
     private const int MaxKeys = 64 * 1024;
 
@@ -34,6 +34,7 @@ internal sealed class VoterPromises(
     private readonly Dictionary<ulong, Promise> _byKey = [];
     private ulong _floor;
     private ulong _epoch;
+    private long _sweptMs = -1;
 
     /// <summary>Keys under a promise whose ballot has not ended.</summary>
     public int Open => _byKey.Values.Count(static p => !p.HasEnded);
@@ -86,8 +87,8 @@ internal sealed class VoterPromises(
             return new KeyPromise(IsGiven: false, limit);
         if (isKnown && IsReserved(promise))
             return new KeyPromise(IsGiven: false, limit);
-        if (!isKnown && _byKey.Count >= MaxKeys)
-            MakeRoom(covered);
+        if (!isKnown && _byKey.Count >= MaxKeys && !MakeRoom(covered))
+            return new KeyPromise(IsGiven: false, limit);
         // With its next status it tells everyone up to where this ballot may write: who votes after a change of voters
         // promises nothing below, though it knows nothing of the ballot.
         context.Clock.Observe(ballot.Clock);
@@ -161,18 +162,23 @@ internal sealed class VoterPromises(
     private bool IsReserved(Promise promise) =>
         !promise.HasEnded && context.ElapsedMs - promise.GivenMs < 2L * context.Settings.BallotMs;
 
-    private void MakeRoom(ulong covered)
+    private bool MakeRoom(ulong covered)
     {
+        // One sweep for all keys of a question.
+        if (_sweptMs == context.ElapsedMs)
+            return false;
+        _sweptMs = context.ElapsedMs;
         foreach (var (hash, promise) in _byKey)
         {
-            if (promise.Limit <= covered && !IsReserved(promise))
-                _byKey.Remove(hash);
+            if (IsReserved(promise))
+                continue;
+            _byKey.Remove(hash);
+            if (promise.Limit <= covered)
+                continue;
+            _floor = Math.Max(_floor, promise.Limit);
+            context.Counters.PromisesDropped += promise.HasEnded ? 0 : 1;
         }
-        if (_byKey.Count <= MaxKeys / 2)
-            return;
-        _floor = Math.Max(_floor, _byKey.Values.Max(static p => p.Limit));
-        context.Counters.PromisesDropped += Open;
-        _byKey.Clear();
+        return _byKey.Count < MaxKeys;
     }
 
     private ulong Hash(ReadOnlySpan<byte> key) => ByteHash.Of(key, context.HashSeed);

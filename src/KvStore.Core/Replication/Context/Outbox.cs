@@ -41,6 +41,9 @@ public sealed class Outbox
     /// <summary>The messages since the last <see cref="Clear"/>.</summary>
     public IReadOnlyList<Effect> Effects => _effects;
 
+    /// <summary>True while the keyspace has versions that must not leave the node yet.</summary>
+    internal Func<bool> HasUnreservedVersions { get; set; } = static () => false;
+
     /// <summary>Forgets them.</summary>
     public void Clear()
     {
@@ -58,9 +61,12 @@ public sealed class Outbox
     internal void PublishAfterWrite(PeerMessage message) =>
         _effects.Add(new Effect(EffectKind.Publish, IncarnationId.None, message, AfterWrite: true));
 
-    /// <summary>Sends what promises nothing that waits to be written.</summary>
+    /// <summary>
+    /// Sends what promises nothing that waits to be written. It waits only for an exceeded clock reservation, because
+    /// messages between voters carry entries.
+    /// </summary>
     internal void SendAtOnce(IncarnationId replica, PeerMessage message) =>
-        _effects.Add(new Effect(EffectKind.Send, replica, message, AfterWrite: false));
+        _effects.Add(new Effect(EffectKind.Send, replica, message, AfterWrite: HasUnreservedVersions()));
 
     /// <summary>Sends what promises the items before it.</summary>
     internal void SendAfterWrite(IncarnationId replica, PeerMessage message) =>

@@ -104,6 +104,7 @@ internal sealed class Rebuild(
         stream.Clear();
         watermark.ForgetCollected();
         durability.Forget();
+        registrations.Vote = default;
     }
 
     public void Clear()

@@ -24,6 +24,36 @@ public sealed class ContentionTests
     }
 
     [Fact]
+    public void A_full_table_of_promises_refuses_new_ballots_and_keeps_the_open_ones()
+    {
+        using var cluster = new ReplicaCluster(1, new ReplicaSettings { Durable = true });
+        cluster.Run(3_000);
+        var (node, client) = (cluster.Replicas[0], new BallotClient(cluster));
+        var first = Promise(cluster, node, "k");
+        for (var ballot = 0; ballot < 5; ballot++)
+            Ask(cluster, node, [.. Enumerable.Range(0, 16_000).Select(i => $"{ballot}:{i}")]);
+
+        node.OpenPromises.ShouldBe(64 * 1024);
+        client.Finish(node, first, static r => BallotClient.AppendHere(r, "a")).ShouldBe("a");
+    }
+
+    [Fact]
+    public void A_voter_reports_no_version_beyond_its_clock_reservation_before_that_is_synced()
+    {
+        using var cluster = LinearizableTests.Formed();
+        var (writer, reader) = (cluster.Replicas[0], cluster.Replicas[1]);
+        cluster.Turn(reader, static r => r.JoinQuorumRead().Add("k"u8.ToArray()));
+        var question = cluster.UnderWay.First(m => m.To == writer.Incarnation && m.Message is QuorumRead).Message;
+
+        writer.Advance(cluster.NowMs + 5_000);
+        ReplicaCluster.Set(writer, "k", "v");
+        writer.Receive(question);
+
+        writer.HasUnreservedVersions.ShouldBeTrue();
+        writer.Outbox.Effects.Single(static e => e.Message is QuorumReport).AfterWrite.ShouldBeTrue();
+    }
+
+    [Fact]
     public void A_write_at_the_end_of_its_ballot_has_time_to_reach_the_voters()
     {
         using var cluster = LinearizableTests.Formed();
