@@ -45,7 +45,7 @@ internal static class HelpText
             --replace                      remove all keys first (FLUSHALL)
             --merge                        overwrite the keys that the backup has, and keep the others
             --newer                        as --merge, but skip a key that the database wrote or deleted later
-            --plain-keys, --encoded-keys   how to read an old backup, only when restore asks for it
+            --plain-keys, --encoded-keys   how to read an old backup, only when restore warns of it
           replicas                         the replicas that deletions are kept for, and how far behind they are
           voters [add NODE | remove NODE | replace OLD NEW]
                                            the nodes that commands above level one ask

@@ -1,3 +1,4 @@
+using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Cli.Backup;
@@ -15,11 +16,12 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
         var nowMs = await NodeClock.AskAsync(connection);
         // The first page before the file: a node that refuses leaves nothing behind.
         var page = await AskAsync(connection, "0");
+        var hasPlainKeys = await HasPlainKeysAsync(connection);
         using var progress = new Progress(terminal);
         using var file = new BackupWriter(line.Data!.Words[0], nowMs);
         while (true)
         {
-            file.Write(page.Records.Span, page.Count);
+            file.Write((hasPlainKeys ? BackupKeys.FromPlain(page.Records.Span) : page.Records).Span, page.Count);
             progress.Show($"{file.Entries} keys");
             if (page.Next == "0")
                 break;
@@ -34,6 +36,11 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
                 $"{file.Entries} {(file.Entries == 1 ? "key" : "keys")}, {file.Length} bytes: {file.FileName}");
         return ExitCode.Ok;
     }
+
+    // Storage keys came with hashes. A node of the release before exports keys as its clients gave them.
+    private static async Task<bool> HasPlainKeysAsync(NodeConnection connection) =>
+        await connection.SendAsync(["HLEN"u8.ToArray(), []]) is { IsError: true } reply
+        && reply.ToString().StartsWith("ERR unknown command", StringComparison.Ordinal);
 
     private static async Task<Page> AskAsync(NodeConnection connection, string cursor)
     {

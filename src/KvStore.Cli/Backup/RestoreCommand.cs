@@ -77,8 +77,8 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             : limits.IsError ? throw new RefusedException(limits)
             : plan.CheckLimits(limits, nowMs, writesAll: !_onlyNewer);
         _progress.Clear();
-        if (warning is not null)
-            terminal.WriteError($"kv: warning: {warning}");
+        foreach (var text in ((string?[])[plan.Warning, warning]).OfType<string>())
+            terminal.WriteError($"kv: warning: {text}");
     }
 
     private async Task WriteAsync(NodeConnection connection, RestorePlan plan, long nowMs)

@@ -16,6 +16,9 @@ internal sealed record RestorePlan(BackupReader File, long Entries, KeyEncoding 
     private const int MaxShownCharacters = 80;
     private const int KeysPerUpdate = 4096;
 
+    /// <summary>Says that the encoding was assumed; null if it is certain.</summary>
+    public string? Warning { get; private init; }
+
     /// <summary>The key of an entry for an error message.</summary>
     public static string Shown(ReadOnlySpan<byte> name)
     {
@@ -28,7 +31,7 @@ internal sealed record RestorePlan(BackupReader File, long Entries, KeyEncoding 
         record.ExpiresAtMs != 0 && record.ExpiresAtMs <= nowMs;
 
     /// <summary>Verifies the whole file, and finds the encoding of its keys.</summary>
-    /// <exception cref="FailedException">It is damaged, or the encoding is unknown or not the one given.</exception>
+    /// <exception cref="FailedException">It is damaged, or the encoding is not the one given.</exception>
     public static RestorePlan Verify(BackupReader file, IReadOnlySet<string> flags, Progress progress)
     {
         var version = file.Rewind();
@@ -45,16 +48,20 @@ internal sealed record RestorePlan(BackupReader File, long Entries, KeyEncoding 
         KeyEncoding? given = flags.Contains("--plain-keys") ? KeyEncoding.Plain
             : flags.Contains("--encoded-keys") ? KeyEncoding.Encoded
             : null;
-        var encoding = keys.Encoding ?? given ?? throw new FailedException(
-            $"{file.FileName} has format 1 and names that begin with the byte 0xFF, which can be read in two ways: add "
-            + "--encoded-keys if the database had hashes or used SELECT, or --plain-keys if its release had neither");
+        var encoding = keys.Encoding ?? given ?? KeyEncoding.Encoded;
         if (given is not null && given != encoding && (!keys.IsIrrelevant || version > BackupFormat.OldestVersion))
         {
             throw new FailedException(
                 $"{file.FileName} has {(encoding == KeyEncoding.Plain ? "plain" : "encoded")} keys: leave out "
                 + (given == KeyEncoding.Plain ? "--plain-keys" : "--encoded-keys"));
         }
-        return new RestorePlan(file, entries, encoding);
+        return new RestorePlan(file, entries, encoding)
+        {
+            Warning = (keys.Encoding ?? given) is null
+                ? $"{file.FileName} has format 1 and names that begin with the byte 0xFF. They are read as hashes and "
+                    + "keys of other databases; if its release had neither, restore it again with --plain-keys"
+                : null,
+        };
     }
 
     /// <summary>Checks every entry against the limits of the node. Returns a warning, or null.</summary>

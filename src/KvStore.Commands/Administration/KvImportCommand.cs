@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
@@ -82,12 +83,26 @@ public static class KvImportCommand
         }
         else
         {
+            if (inBackup is { } older && LaterExpiryOfHash(context.Digests, context[2], older) is > 0 and var later)
+                expiresAtMs = later;
             context.Data.Import(context[2], context[3], expiresAtMs);
             if (inBackup is null)
                 context.Reply.Ok();
             else
                 context.Reply.Integer(1);
         }
+    }
+
+    // A field that came back without the expiry of its hash would keep the hash alive for ever. 0 for none.
+    private static long LaterExpiryOfHash(IDigestView data, ReadOnlySpan<byte> name, VersionStamp inBackup)
+    {
+        var parsed = StorageKey.Parse(name);
+        if (parsed.Kind != StorageKeyKind.Field)
+            return 0;
+        var hash = StorageKey.ToArray(StorageKeyKind.Key, parsed.Database, parsed.Key);
+        return data.ExpiryOfHash(hash) is > 0 and var expiresAtMs && data.NewestVersion(hash) > inBackup
+            ? expiresAtMs
+            : 0;
     }
 
     private static bool TryParse(ReadOnlySpan<byte> text, out ulong number) =>

@@ -96,6 +96,9 @@ public sealed class ReplicaViews
     public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _replica.NewestVersion(name);
 
     /// <inheritdoc/>
+    public long ExpiryOfHash(ReadOnlySpan<byte> key) => _replica.ExpiryOfHash(key);
+
+    /// <inheritdoc/>
     public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct =>
         _replica.Scan(cursor, budget, ref visitor);

@@ -19,6 +19,9 @@ public interface IDigestView
     /// <inheritdoc cref="Keyspace.NewestVersion"/>
     VersionStamp NewestVersion(ReadOnlySpan<byte> name);
 
+    /// <inheritdoc cref="Keyspace.ExpiryOfHash"/>
+    long ExpiryOfHash(ReadOnlySpan<byte> key);
+
     /// <summary>What this replica holds of every origin, its own included.</summary>
     VersionVector Vector();
 

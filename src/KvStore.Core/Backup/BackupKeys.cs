@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Backup;
@@ -45,6 +46,10 @@ public sealed class BackupKeys(uint version)
         encoding == KeyEncoding.Encoded && IsEncoded(name, ref buffer)
             ? name
             : StorageKey.In(ref buffer, StorageKeyKind.Key, 0, name);
+
+    /// <summary>Converts records that a node with plain keys has exported.</summary>
+    public static ReadOnlyMemory<byte> FromPlain(ReadOnlySpan<byte> records) =>
+        FirstFormat.Convert(records, IncarnationId.None);
 
     /// <summary>Adds the next name of the file.</summary>
     public void Add(ReadOnlySpan<byte> name)

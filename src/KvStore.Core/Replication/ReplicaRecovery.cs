@@ -119,6 +119,8 @@ internal sealed class ReplicaRecovery(
             var record = EntryRecord.Read(ref records, IncarnationId.None);
             if (!contents.IsPossible(record.Version.Clock))
                 continue;
+            if (FirstFormat.IsUnconverted(record.Key))
+                record = FirstFormat.Convert(record);
             origins.Of(record.Version.Incarnation).Saw(record.Version.Clock);
             contents.Apply(record, out _);
         }

@@ -152,15 +152,29 @@ public sealed class RestoreTests : IDisposable
         _kv.Output.ShouldStartWith("0 keys restored, 1 skipped");
     }
 
+    [Fact]
+    public async Task Newer_gives_a_missing_field_the_later_expiry_of_its_hash()
+    {
+        Write(2, (FieldOfH, "backup"));
+        Set(FieldOfH + "2");
+        _node.Replica.SetExpiry("h"u8, FakeNode.StartMs + 60_000);
+
+        (await RestoreAsync("--newer")).ShouldBe(ExitCode.Ok, _kv.Error);
+
+        (Get(FieldOfH), _node.Replica.ExpiryOfHash("h"u8)).ShouldBe(("backup", FakeNode.StartMs + 60_000));
+    }
+
     [Theory]
     [InlineData("--plain-keys", "\u00ff\0" + KeyInDatabase1)]
     [InlineData("--encoded-keys", KeyInDatabase1)]
-    public async Task A_format_1_backup_with_two_readings_needs_to_be_told_which(string flag, string stored)
+    public async Task A_format_1_backup_with_two_readings_is_read_with_a_warning_or_as_told(string flag, string stored)
     {
         Write(1, (KeyInDatabase1, "v"));
-        (await RefusedAsync()).ShouldContain("add --encoded-keys if");
+        (await RestoreAsync()).ShouldBe(ExitCode.Ok, _kv.Error);
+        _kv.Error.ShouldContain("restore it again with --plain-keys");
+        Get(KeyInDatabase1).ShouldBe("v");
         (await RestoreAsync("--replace", flag)).ShouldBe(ExitCode.Ok, _kv.Error);
-        (Get(stored), _node.Replica.EntryCount).ShouldBe(("v", 1));
+        (Get(stored), _node.Replica.EntryCount, _kv.Error).ShouldBe(("v", 1, ""));
     }
 
     [Theory]

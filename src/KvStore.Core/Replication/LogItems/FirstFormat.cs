@@ -23,7 +23,26 @@ internal static class FirstFormat
         _ => item,
     };
 
-    private static ReadOnlyMemory<byte> Convert(ReadOnlySpan<byte> records, IncarnationId origin)
+    /// <summary>
+    /// Whether a name is a key of format 1 that the first release of format 2 copied without converting it. Only names
+    /// that are no valid storage key can be recognised.
+    /// </summary>
+    public static bool IsUnconverted(ReadOnlySpan<byte> name) =>
+        !StorageKey.IsPlain(0, name)
+        && StorageKey.Parse(name) is { Kind: StorageKeyKind.Key, Database: 0 } parsed
+        && (parsed.Key.Length == name.Length || StorageKey.IsPlain(0, parsed.Key));
+
+    /// <summary>The record under the storage key of its name.</summary>
+    public static EntryRecord Convert(scoped in EntryRecord old) => new(
+        old.Kind,
+        old.Version,
+        old.Replaced,
+        old.ExpiresAtMs,
+        StorageKey.ToArray(StorageKeyKind.Key, 0, old.Key),
+        old.Value);
+
+    /// <summary>The records with storage keys as names.</summary>
+    public static ReadOnlyMemory<byte> Convert(ReadOnlySpan<byte> records, IncarnationId origin)
     {
         var converted = new ArrayBufferWriter<byte>(records.Length + EntryRecord.MaxSize(0, 0));
         byte[] buffer = [];

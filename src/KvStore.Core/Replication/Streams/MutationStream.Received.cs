@@ -82,6 +82,11 @@ internal sealed partial class MutationStream
                 continue;
             }
             clock = record.Version.Clock;
+            if (FirstFormat.IsUnconverted(record.Key))
+            {
+                record = FirstFormat.Convert(record);
+                isWhole = false;
+            }
             if (!contents.IsCollected(record))
                 contents.Apply(record, out _);
         }

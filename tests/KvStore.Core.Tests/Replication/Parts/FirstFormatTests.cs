@@ -1,0 +1,46 @@
+using System.Text;
+using KvStore.Core.Backup;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Tests.Replication.Parts;
+
+/// <summary>Keys from before storage keys. Each character of a name is one byte.</summary>
+public sealed class FirstFormatTests
+{
+    [Theory]
+    [InlineData("\u00ff", "\u00ff\0\u00ff")]
+    [InlineData("\u00ff\u00feabc", "\u00ff\0\u00ff\u00feabc")]
+    [InlineData("\u00ff\0a", "\u00ff\0\u00ff\0a")]
+    [InlineData("\u00ff\0\u00ffa", "\u00ff\0\u00ffa")]
+    [InlineData("\u00ff\u0001k", "\u00ff\u0001k")]
+    [InlineData("plain", "plain")]
+    public void Recovery_converts_a_name_in_format_2_only_if_it_is_no_storage_key(string written, string expected)
+    {
+        var origin = new IncarnationId(9);
+        foreach (var item in (LogItem[])[
+            new EntriesItem(1, Record(written, IncarnationId.None)),
+            new MutationsItem(new Mutations(origin, 1, 1, Record(written, origin)))])
+        {
+            using var replica = new Replica(new ReplicaSettings(), new(1), hashSeed: 1, "n1");
+            replica.Restore(item);
+            (replica.TryGet(Encoding.Latin1.GetBytes(expected), out _), replica.Count).ShouldBe((true, 1));
+        }
+    }
+
+    [Fact]
+    public void An_export_with_plain_keys_is_converted_for_a_backup() =>
+        BackupKeys.FromPlain(Record("\u00ff\u0001k", IncarnationId.None)).ToArray()
+            .ShouldBe(Record("\u00ff\0\u00ff\u0001k", IncarnationId.None));
+
+    private static byte[] Record(string name, IncarnationId origin)
+    {
+        var record = new EntryRecord(
+            RecordKind.Value, new VersionStamp(5, new(9)), default, 0, Encoding.Latin1.GetBytes(name), "v"u8);
+        var bytes = new byte[EntryRecord.MaxSize(name.Length, 1)];
+        return bytes[..record.Write(bytes, origin)];
+    }
+}
