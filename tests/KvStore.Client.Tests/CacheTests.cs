@@ -86,6 +86,27 @@ public sealed class CacheTests : IAsyncLifetime
         (await Cache.GetStringAsync("key")).ShouldBe("content");
     }
 
+    [Theory]
+    [InlineData("-OOM command not allowed when used memory > 'maxmemory'.\r\n")]
+    [InlineData("-NOPERM this user has no permissions to run the 'set' command\r\n")]
+    public async Task A_renewal_uses_PEXPIRE_when_SET_is_refused(string refusal)
+    {
+        await SetAsync(sliding: 600, absolute: null);
+        (_leftMs, _refusal) = (1, refusal);
+        (await Cache.GetStringAsync("key")).ShouldBe("content");
+        _node.Received[^1].ShouldBe("PEXPIRE cache:key 660000");
+    }
+
+    [Fact]
+    public async Task A_read_does_not_wait_for_a_level_that_the_user_may_not_choose()
+    {
+        await SetAsync(sliding: 600, absolute: null);
+        (_leftMs, _refusal) = (1, "-ERR not supported at level quorum\r\n");
+        (await Cache.GetStringAsync("key")).ShouldBe("content");
+        _node.Received.ShouldContain("CONSISTENCY linearizable");
+        _node.Received.ShouldNotContain("CONSISTENCY Linearizable");
+    }
+
     private ServiceProvider ServicesAt(KvConsistency? level) => new ServiceCollection()
         .AddKvStoreClient($"{_node.Endpoint}", options => (options.Time, options.Consistency) = (_time, level))
         .AddKvStoreCache()
@@ -109,6 +130,7 @@ public sealed class CacheTests : IAsyncLifetime
         return words[0] switch
         {
             "SET" when _refusal is not null => _refusal,
+            "CONSISTENCY" when _refusal is not null => "-NOPERM this user has no permissions\r\n",
             "SET" => "+OK\r\n",
             "GET" => $"${_value.Length}\r\n{_value}\r\n",
             "GETV" => $"*2\r\n${_value.Length}\r\n{_value}\r\n:7\r\n",

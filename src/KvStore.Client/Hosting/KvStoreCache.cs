@@ -8,7 +8,8 @@ namespace KvStore.Client;
 /// <remarks>
 /// A read renews a sliding entry by compare-and-set, so that it never undoes a removal or a newer value. Levels quorum
 /// and all have no conditional writes, and a condition at linearizable holds only against writes at that level. So at
-/// those two levels every write of the cache goes through a second client, at linearizable.
+/// those two levels every write of the cache goes through a second client, at linearizable. If the user lacks a
+/// permission for this, or the node has no memory for a SET, the cache falls back to plain commands.
 /// </remarks>
 [SuppressMessage("Usage", "VSTHRD002", Justification = "The interface blocks. Replies need no thread of the caller.")]
 internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDistributedCache, IDisposable
@@ -17,8 +18,9 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
     private KvClient? _linearizable;
     private bool _isDisposed;
 
-    private KvClient Writer =>
-        client.Options.Consistency is KvConsistency.Quorum or KvConsistency.All ? Linearizable : client;
+    private bool IsQuorumOrAll => client.Options.Consistency is KvConsistency.Quorum or KvConsistency.All;
+
+    private KvClient Writer => IsQuorumOrAll ? Linearizable : client;
 
     private KvClient Linearizable
     {
@@ -58,8 +60,8 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
         ArgumentNullException.ThrowIfNull(options);
         var now = client.Options.Time.GetUtcNow();
         var time = CacheEntry.Create(value, options, now, out var bytes).TimeToLive(now);
-        await Writer.SetAsync(prefix + key, bytes, time, cancellation: token).ConfigureAwait(false);
-        await ReachAllVotersAsync(prefix + key, token).ConfigureAwait(false);
+        await WriteAsync(prefix + key, to => to.SetAsync(prefix + key, bytes, time, cancellation: token), token)
+            .ConfigureAwait(false);
     }
 
     public Task RefreshAsync(string key, CancellationToken token = default) => ReadAsync(key, token);
@@ -67,8 +69,7 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
     public async Task RemoveAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        await Writer.DeleteAsync(prefix + key, token).ConfigureAwait(false);
-        await ReachAllVotersAsync(prefix + key, token).ConfigureAwait(false);
+        await WriteAsync(prefix + key, to => to.DeleteAsync(prefix + key, token), token).ConfigureAwait(false);
     }
 
     public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
@@ -93,9 +94,21 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
         _linearizable?.Dispose();
     }
 
-    // A write at linearizable is on a majority. A read at level all returns once every voter has stored what it found.
-    private Task ReachAllVotersAsync(string key, CancellationToken cancellation) =>
-        client.Options.Consistency == KvConsistency.All ? client.ExistsAsync(key, cancellation) : Task.CompletedTask;
+    private async Task WriteAsync(string key, Func<KvClient, Task> write, CancellationToken cancellation)
+    {
+        await write(Writer).ConfigureAwait(false);
+        if (client.Options.Consistency != KvConsistency.All)
+            return;
+        try
+        {
+            // A write at linearizable is on a majority. A read at all returns once every voter stores what it found.
+            await client.ExistsAsync(key, cancellation).ConfigureAwait(false);
+        }
+        catch (KvErrorException refusal) when (refusal.Code == "NOPERM")
+        {
+            await write(client).ConfigureAwait(false);
+        }
+    }
 
     // Both questions leave together. Most entries are read many times before they are renewed.
     private async Task<CacheEntry?> ReadAsync(string key, CancellationToken cancellation)
@@ -104,37 +117,76 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
         var value = client.GetAsync(prefix + key, cancellation);
         var left = client.GetTimeToLiveAsync(prefix + key, cancellation);
         await Task.WhenAll(value, left).ConfigureAwait(false);
-        if (!CacheEntry.TryRead(await value.ConfigureAwait(false), out var entry))
+        var found = await value.ConfigureAwait(false);
+        if (!CacheEntry.TryRead(found, out var entry))
             return null;
-        if (entry.IsToBeRenewed(await left.ConfigureAwait(false), client.Options.Time.GetUtcNow()))
-            await RenewAsync(prefix + key, cancellation).ConfigureAwait(false);
-        return entry;
-    }
-
-    // Not PEXPIRE: it would give the old entry's lifetime to one that has replaced it since the read.
-    private async Task RenewAsync(string key, CancellationToken cancellation)
-    {
+        var now = client.Options.Time.GetUtcNow();
         try
         {
-            if (await client.GetVersionedAsync(key, cancellation).ConfigureAwait(false) is not { } current
-                || !CacheEntry.TryRead(current.Value, out var entry)
-                || entry.SlidingMs == 0)
-                return;
-            var timeMs = (long)entry.TimeToLive(client.Options.Time.GetUtcNow())!.Value.TotalMilliseconds;
-            KvValue[] renewal = ["SET", key, current.Value, "PX", timeMs, "IFVERSION", current.Version];
-            try
-            {
-                await Writer.ExecuteAsync(renewal, cancellation).ConfigureAwait(false);
-            }
-            catch (KvErrorException refusal) when (refusal.Code == "ERR" && client.Options.Consistency is null)
-            {
-                // The default level of the node or the user is quorum or all.
-                await Linearizable.ExecuteAsync(renewal, cancellation).ConfigureAwait(false);
-            }
+            if (entry.IsToBeRenewed(await left.ConfigureAwait(false), now) && entry.TimeToLive(now) is { } time)
+                await RenewAsync(prefix + key, found, time, cancellation).ConfigureAwait(false);
         }
         catch (KvException)
         {
             // The caller has asked for the entry, and it is there.
         }
+        return entry;
+    }
+
+    // Safest first. PEXPIRE can give the old entry's lifetime to one that has replaced it since the read, and a plain
+    // SET can also undo that replacement or a removal.
+    private async Task RenewAsync(string key, KvValue value, TimeSpan time, CancellationToken cancellation)
+    {
+        try
+        {
+            await RenewByVersionAsync(key, cancellation).ConfigureAwait(false);
+        }
+        catch (KvErrorException refusal) when (refusal.Code is "NOPERM" or "OOM")
+        {
+            try
+            {
+                await WriteConditionallyAsync(["PEXPIRE", key, (long)time.TotalMilliseconds], cancellation)
+                    .ConfigureAwait(false);
+            }
+            catch (KvErrorException second) when (second.Code == "NOPERM" && IsQuorumOrAll)
+            {
+                await client.SetAsync(key, value, time, cancellation: cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task RenewByVersionAsync(string key, CancellationToken cancellation)
+    {
+        if (await client.GetVersionedAsync(key, cancellation).ConfigureAwait(false) is not { } current
+            || !CacheEntry.TryRead(current.Value, out var entry)
+            || entry.SlidingMs == 0)
+            return;
+        var timeMs = (long)entry.TimeToLive(client.Options.Time.GetUtcNow())!.Value.TotalMilliseconds;
+        KvValue[] renewal = ["SET", key, current.Value, "PX", timeMs, "IFVERSION", current.Version];
+        await WriteConditionallyAsync(renewal, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task WriteConditionallyAsync(KvValue[] command, CancellationToken cancellation)
+    {
+        try
+        {
+            await Writer.ExecuteAsync(command, cancellation).ConfigureAwait(false);
+        }
+        catch (KvErrorException refusal) when (refusal.Code == "ERR" && client.Options.Consistency is null)
+        {
+            // The default level of the node or the user is quorum or all.
+            await CheckLevelPermissionAsync(cancellation).ConfigureAwait(false);
+            await Linearizable.ExecuteAsync(command, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    // A client whose level is refused keeps trying, and would hold the read for its whole fail-over time.
+    private async Task CheckLevelPermissionAsync(CancellationToken cancellation)
+    {
+        if (Volatile.Read(ref _linearizable) is not null)
+            return;
+        var connection = await client.OpenConnectionAsync(cancellation: cancellation).ConfigureAwait(false);
+        await using (connection.ConfigureAwait(false))
+            await connection.ExecuteAsync(["CONSISTENCY", "linearizable"], cancellation).ConfigureAwait(false);
     }
 }

@@ -65,6 +65,24 @@ public sealed class CacheRenewalTests(SharedCluster cluster) : IClassFixture<Sha
         await ShouldRenewAsync(reader);
     }
 
+    [Theory]
+    [InlineData(KvConsistency.One, "+pexpire")]
+    [InlineData(KvConsistency.Linearizable, "+pexpire")]
+    [InlineData(KvConsistency.Quorum, "+pexpire")]
+    [InlineData(KvConsistency.Quorum, "")]
+    [InlineData(KvConsistency.All, "")]
+    public async Task A_user_without_GETV_and_EXISTS_sets_renews_and_removes(KvConsistency level, string more)
+    {
+        await using var admin = new KvClient(cluster.Endpoints[0]);
+        var rules = $"on >secret ~cache:* +ping +get +pttl +set +del +consistency {more}".TrimEnd().Split(' ');
+        await admin.ExecuteAsync(["ACL", "SETUSER", _key, .. rules.Select(static rule => (KvValue)rule)]);
+        await using var reader = Application(
+            0, options => (options.User, options.Password, options.Consistency) = (_key, "secret", level));
+        await ShouldRenewAsync(reader);
+        await Cache(reader).RemoveAsync(_key);
+        (await Cache(reader).GetStringAsync(_key)).ShouldBeNull();
+    }
+
     private static IDistributedCache Cache(ServiceProvider services) =>
         services.GetRequiredService<IDistributedCache>();
 
