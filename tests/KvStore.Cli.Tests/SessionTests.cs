@@ -60,6 +60,22 @@ public sealed class SessionTests
     }
 
     [Theory]
+    [InlineData("PUT note a\rDEL x", "PUT note a\rDEL x")]
+    [InlineData("PING\nPUT note a\rDEL x\r", "PING|PUT note a\rDEL x\r")]
+    [InlineData("SET k \"a\\\"\rDEL x\"\rSET k b'\\'\r'\rPING\r", "SET k \"a\\\"\rDEL x\"|SET k b'\\'\r'|PING")]
+    [InlineData("PUT note \"a\rDEL x\"\rPING\r", "PUT note \"a\rDEL x\"|PING")]
+    [InlineData("put a it's\rPUT b 5\"\rPING\r", "put a it's|PUT b 5\"|PING")]
+    [InlineData("SET k \"a\rDEL x\r", "SET k \"a\rDEL x\r")]
+    public async Task CR_ends_lines_only_outside_quotes_in_input_without_LF_that_ends_in_CR(string input, string cut)
+    {
+        var lines = new PipedLines(new MemoryStream(Encoding.ASCII.GetBytes(input)));
+        List<string> read = [];
+        while (await lines.ReadAsync("") is { } line)
+            read.Add(Encoding.ASCII.GetString(line));
+        read.ShouldBe(cut.Split('|'));
+    }
+
+    [Theory]
     [InlineData("SET a hello world\n", "ERR syntax error\nkv: quote a value that has spaces")]
     [InlineData("GET\u00c2\u00a0a\n", "ERR syntax error\nkv: the command contains a no-break space")]
     [InlineData("DEL a\rGET b\nPING\n", "ERR a carriage return (CR) between arguments: that line was not sent\n")]

@@ -3,8 +3,9 @@ using System.Text;
 namespace KvStore.Cli.Lines;
 
 /// <summary>
-/// The lines of a stream, as bytes. They end in LF, and the last one may lack it. Where no LF follows any more, they
-/// end in CR. A stream that begins with the byte order mark of UTF-16, as Windows PowerShell writes, becomes UTF-8.
+/// The lines of a stream, as bytes. They end in LF, and the last one may lack it. In input that has no LF and ends in
+/// CR, they end at each CR outside quotes. A stream that begins with the byte order mark of UTF-16, as Windows
+/// PowerShell writes, becomes UTF-8.
 /// </summary>
 internal sealed class PipedLines(Stream input) : ILineSource
 {
@@ -18,6 +19,7 @@ internal sealed class PipedLines(Stream input) : ILineSource
     private int _end;
     private Stream? _source;
     private bool _hasEnded;
+    private bool _hasLf;
 
     /// <inheritdoc/>
     /// <exception cref="IOException">A line is too long, or the input is not valid UTF-16 after its mark.</exception>
@@ -28,6 +30,7 @@ internal sealed class PipedLines(Stream input) : ILineSource
         while (!_hasEnded)
         {
             var newline = _buffer.AsSpan(_start + searched, _end - _start - searched).IndexOf((byte)'\n');
+            _hasLf |= newline >= 0;
             if (newline >= 0)
                 return Take(searched + newline);
             searched = _end - _start;
@@ -36,9 +39,39 @@ internal sealed class PipedLines(Stream input) : ILineSource
         }
         if (_start == _end)
             return null;
-        var cr = _buffer.AsSpan(_start, _end - _start).IndexOf((byte)'\r');
-        return Take(cr < 0 ? _end - _start : cr);
+        var rest = _buffer.AsSpan(_start, _end - _start);
+        return Take(!_hasLf && rest[^1] == '\r' ? LengthBeforeCr(rest) : rest.Length);
     }
+
+    // Quotes are those of TextTokenizer. The value of PUT is verbatim, so there a quote counts only at the start of a
+    // word: "it's" opens none.
+    private static int LengthBeforeCr(ReadOnlySpan<byte> text)
+    {
+        var (words, isPut, followsBlank) = (0, false, true);
+        byte quote = 0;
+        for (var i = text.StartsWith("\uFEFF"u8) ? "\uFEFF"u8.Length : 0; i < text.Length; i++)
+        {
+            var b = text[i];
+            if (quote != 0)
+            {
+                if (b == '\\' && (quote == '"' || text[(i + 1)..].StartsWith("'"u8)))
+                    i++;
+                else if (b == quote)
+                    quote = 0;
+                continue;
+            }
+            if (b == '\r')
+                return i;
+            if (followsBlank && !IsBlank(b) && ++words == 1 && i + 3 < text.Length)
+                isPut = Ascii.EqualsIgnoreCase(text.Slice(i, 3), "put"u8) && IsBlank(text[i + 3]);
+            if (b is (byte)'"' or (byte)'\'' && (followsBlank || !isPut || words <= 2))
+                quote = b;
+            followsBlank = IsBlank(b);
+        }
+        return text.Length;
+    }
+
+    private static bool IsBlank(byte b) => b is (byte)' ' or (byte)'\t' or (byte)'\v' or (byte)'\f';
 
     private async Task<Stream> OpenAsync()
     {
