@@ -2,13 +2,17 @@ namespace KvStore.Scripting.Tests;
 
 public sealed class ErrorCodeTests
 {
-    [Fact]
-    public void Statistics_keep_only_letters_digits_and_underscores_of_an_error_code()
+    [Theory]
+    [InlineData("RATE-LIMIT", "RATE-LIMIT")]
+    [InlineData("app.v2/busy!", "app.v2/busy!")]
+    [InlineData(@"\27[2J\127\155", "_[2J__")]
+    [InlineData("a:b,c=d", "a_b_c_d")]
+    public void Statistics_replace_only_what_is_unsafe_in_INFO_or_a_terminal(string code, string shown)
     {
         using var scripts = Scripts.Create();
         using var store = Scripts.Store(scripts);
-        store.Resp("EVAL", @"return {err = '\27[2J:\155 x'}", "0").ShouldBe("-\e[2J:\x9b x\r\n");
-        store.Send("INFO errorstats\n").ShouldBe("# Errorstats\nerrorstat___2J__:count=1\n\n");
-        store.Executor.Figures().Errors.ShouldHaveSingleItem().Code.ShouldBe("__2J__");
+        store.Resp("EVAL", $"return {{err = '{code} x'}}", "0").ShouldEndWith(" x\r\n");
+        store.Send("INFO errorstats\n").ShouldBe($"# Errorstats\nerrorstat_{shown}:count=1\n\n");
+        store.Executor.Figures().Errors.ShouldHaveSingleItem().Code.ShouldBe(shown);
     }
 }

@@ -30,7 +30,7 @@ internal sealed class ErrorStatistics
         // A script can make up any code, and INFO and metrics bring it to terminals and parsers.
         Span<byte> code = stackalloc byte[Math.Min(word.Length, MaxCodeBytes)];
         for (var i = 0; i < code.Length; i++)
-            code[i] = char.IsAsciiLetterOrDigit((char)word[i]) ? word[i] : (byte)'_';
+            code[i] = (char)word[i] is < ' ' or > '~' or ':' or ',' or '=' ? (byte)'_' : word[i];
         foreach (var kind in _kinds)
         {
             if (!code.SequenceEqual(kind.Code))
