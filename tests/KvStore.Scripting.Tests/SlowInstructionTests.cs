@@ -41,6 +41,9 @@ public sealed class SlowInstructionTests : IDisposable
     [InlineData("local t = {} for i = 1, 1000 do t[i] = i end", "table.sort(t, rawequal)")]
     [InlineData("local t = setmetatable({}, {__index = rawequal})", "unpack(t, 1, 7000)")]
     [InlineData("local t = setmetatable({}, {__index = type})", "table.sort({t, t}, function() unpack(t, 1, 1e4) end)")]
+    [InlineData("local t = setmetatable({}, {__len = function() for i = 1, 1e6 do end end})", "local n = #t")]
+    [InlineData("local t = setmetatable({}, {__pairs = function() for i = 1, 1e6 do end end})", "pairs(t)")]
+    [InlineData("local t = setmetatable({}, {__lt = function() for i = 1, 1e6 do end end})", "local b = t < 5")]
     public void Slow_work_is_stopped(string setup, string work) =>
         _store.Resp("EVAL", $"{setup} redis.log(redis.LOG_DEBUG, 'go') {work} return 1", "0").ShouldStartWith(Stopped);
 

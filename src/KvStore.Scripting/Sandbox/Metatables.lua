@@ -1,10 +1,10 @@
 -- getmetatable and setmetatable. Lua never sees a script's metatable, because it would follow it without executing an
 -- instruction, and so without checking the time: a __call or __index that refers to itself, C functions as handlers,
 -- __gc, weak keys. A table gets a proxy instead, whose Lua functions look up the script's handler at each use.
--- A proxy has only the events of Lua 5.1.
+-- A proxy has the events of Lua 5.1, and __len and __pairs.
 
 local error, getmetatable, rawget, rawset, setmetatable, type = error, getmetatable, rawget, rawset, setmetatable, type
-local format = string.format
+local format, next, rawlen = string.format, next, rawlen
 
 local function ownOf(value)
   local proxy = getmetatable(value)
@@ -50,6 +50,22 @@ function events.__call(value, ...)
   return handler(value, ...)
 end
 
+function events.__len(value)
+  local handler = handlerOf(value, '__len')
+  if type(handler) == 'function' then
+    return handler(value)
+  end
+  return rawlen(value)
+end
+
+function events.__pairs(value)
+  local handler = handlerOf(value, '__pairs')
+  if type(handler) == 'function' then
+    return handler(value)
+  end
+  return next, value, nil
+end
+
 function events.__tostring(value)
   local handler = handlerOf(value, '__tostring')
   if handler then
@@ -66,10 +82,8 @@ for _, event in ipairs({ '__add', '__sub', '__mul', '__div', '__mod', '__pow', '
   end
 end
 
--- Both operands of a comparison must have the same handler.
-local function sharedHandler(left, right, event)
-  local handler = handlerOf(left, event)
-  return rawequal(handler, handlerOf(right, event)) and handler
+local function eitherHandler(left, right, event)
+  return handlerOf(left, event) or handlerOf(right, event)
 end
 
 local function refuseComparison(left, right)
@@ -77,22 +91,23 @@ local function refuseComparison(left, right)
   error('attempt to compare ' .. kinds, 3)
 end
 
+-- As in Lua 5.1, both operands must have the same handler.
 function events.__eq(left, right)
-  local handler = sharedHandler(left, right, '__eq')
-  return handler and handler(left, right)
+  local handler = handlerOf(left, '__eq')
+  return handler and rawequal(handler, handlerOf(right, '__eq')) and handler(left, right)
 end
 
 function events.__lt(left, right)
-  local handler = sharedHandler(left, right, '__lt') or refuseComparison(left, right)
+  local handler = eitherHandler(left, right, '__lt') or refuseComparison(left, right)
   return handler(left, right)
 end
 
 function events.__le(left, right)
-  local handler = sharedHandler(left, right, '__le')
+  local handler = eitherHandler(left, right, '__le')
   if handler then
     return handler(left, right)
   end
-  handler = sharedHandler(left, right, '__lt') or refuseComparison(left, right)
+  handler = eitherHandler(left, right, '__lt') or refuseComparison(left, right)
   return not handler(right, left)
 end
 

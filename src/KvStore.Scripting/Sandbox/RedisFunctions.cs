@@ -157,6 +157,9 @@ internal sealed class RedisFunctions(Action<int, string> log, LuaMachine machine
             if (stack.TypeAt(i) is not (LuaType.String or LuaType.Number))
                 return false;
             var argument = TextAt(stack, i, digits, LuaNumber.AllDigits);
+            // Commands that take an integer refuse a negative zero, as in INCRBY with -math.floor(0.3).
+            if (argument.SequenceEqual("-0"u8) && stack.TypeAt(i) == LuaType.Number)
+                argument = argument[1..];
             bytes += argument.Length;
             if (bytes > RetainedBytes)
                 machine.CheckMemory(bytes);

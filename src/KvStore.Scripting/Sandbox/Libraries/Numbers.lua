@@ -1,7 +1,7 @@
 -- The library math of Lua 5.1.
 
 local host = ...
-local select, tonumber, type = select, tonumber, type
+local select, tonumber, type, typeofnumber = select, tonumber, type, math.type
 local whole, refuseArgument = host.conversions.whole, host.conversions.refuseArgument
 
 local numbers = { pow = function(base, exponent) return base ^ exponent end }
@@ -10,7 +10,6 @@ for _, name in ipairs({ 'acos', 'asin', 'cos', 'deg', 'exp', 'huge', 'pi', 'rad'
   numbers[name] = math[name]
 end
 
--- Results are floating point numbers: a product of integers would wrap where Lua 5.1 rounds.
 local function float(value, index, name)
   local number = tonumber(value)
   if not number then
@@ -19,15 +18,34 @@ local function float(value, index, name)
   return number * 1.0
 end
 
-function numbers.abs(value) return math.abs(float(value, 1, 'abs')) end
-function numbers.floor(value) return (tonumber(value) or float(value, 1, 'floor')) // 1.0 end
-function numbers.ceil(value) return -(-float(value, 1, 'ceil') // 1) end
-function numbers.fmod(value, divisor) return math.fmod(float(value, 1, 'fmod'), float(divisor, 2, 'fmod')) end
+local function operand(value, index, name)
+  return typeofnumber(value) and value or float(value, index, name)
+end
+
+-- Results are floating point numbers, because a product of integers would wrap where Lua 5.1 rounds. Only an integer
+-- that would lose digits stays one. The addition also turns -0 into 0.
+local MaxExact = 1 << 53
+
+local function result(number)
+  return (number > MaxExact or number < -MaxExact) and number or number + 0.0
+end
+
+function numbers.abs(value) return result(math.abs(operand(value, 1, 'abs'))) end
+function numbers.floor(value) return result(operand(value, 1, 'floor') // 1) end
+function numbers.ceil(value) return result(-(-operand(value, 1, 'ceil') // 1)) end
+
+function numbers.fmod(value, divisor)
+  value, divisor = operand(value, 1, 'fmod'), operand(divisor, 2, 'fmod')
+  -- An integer zero would raise an error.
+  return result(math.fmod(value, divisor == 0 and 0.0 or divisor))
+end
+
 numbers.mod = numbers.fmod
 
 function numbers.modf(value)
-  local integral, fraction = math.modf(float(value, 1, 'modf'))
-  return integral * 1.0, fraction
+  value = operand(value, 1, 'modf')
+  local integral, fraction = math.modf(value)
+  return result(typeofnumber(value) == 'integer' and integral or integral * 1.0), fraction
 end
 
 -- Lua 5.4 compares strings as text here.

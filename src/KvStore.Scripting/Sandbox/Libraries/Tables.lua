@@ -78,6 +78,18 @@ end
 
 function lists.sort(list, isLess)
   refuseProtected(list)
+  if type(list) == 'table' and getmetatable(list) then
+    -- C would take the length from __len, and so sort more than isQuickToSort has seen.
+    local copy, length = {}, rawlen(list)
+    for i = 1, length do
+      copy[i] = list[i]
+    end
+    lists.sort(copy, isLess)
+    for i = 1, length do
+      list[i] = copy[i]
+    end
+    return
+  end
   local compare = isLess
   if isLess == nil and not isQuickToSort(list) then
     compare = ascending
