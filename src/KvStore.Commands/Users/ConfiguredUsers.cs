@@ -44,11 +44,14 @@ public static class ConfiguredUsers
     }
 
     // An unusual space between two rules would silently make the second part of a name, a password or a pattern.
-    // Elsewhere it is a character like any other, as in the files of ACL SAVE.
+    // ACL SAVE writes names and patterns with any such space, so in a line of its form only passwords are checked.
     private static string[] Words(string line)
     {
         var words = line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
-        foreach (var word in words)
+        var mayBeSaved = words is ["user", _, "on" or "off", ..]
+            && words.Any(static word => word is "resetchannels" or "&*")
+            && words.Any(static word => word is "+@all" or "-@all");
+        foreach (var word in mayBeSaved ? words.Skip(3).Where(static word => word[0] is '>' or '<') : words)
         {
             var pieces = word.Split((char[]?)null);
             if (pieces.Length == 1 || (pieces[0] is not ("" or "user") && !pieces.Skip(1).Any(LooksLikeRule)))

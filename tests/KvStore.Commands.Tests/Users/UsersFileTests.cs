@@ -79,6 +79,7 @@ public sealed class UsersFileTests : IDisposable
     [InlineData("user carol (+get", "ERR ACL file: user 'carol': no end of the selector that begins with '(+get'")]
     [InlineData("user\u00A0carol on", "ERR ACL file: user 'carol': the line contains a no-break space (U+00A0)")]
     [InlineData("user carol ~a:*\u00A0+get", "ERR ACL file: user 'carol': the line contains a no-break space")]
+    [InlineData("user carol on >pw\u00A0~* &* +@all", "ERR ACL file: user 'carol': the line contains a no-break")]
     public void Nothing_is_changed_by_a_file_with_a_mistake(string line, string says)
     {
         _store.Send("ACL SETUSER alice on\n").ShouldBe("OK\n");
@@ -87,10 +88,15 @@ public sealed class UsersFileTests : IDisposable
         _store.Send("ACL USERS\n").ShouldBe("alice\ndefault\n\n");
     }
 
-    [Fact]
-    public void A_saved_pattern_with_an_ideographic_space_loads_again()
+    [Theory]
+    [InlineData("carol on ~shop\u3000tokyo:*")]
+    [InlineData("carol on ~a\u00A0")]
+    [InlineData("carol ~a\u3000-b allchannels +@all")]
+    [InlineData("carol &a\u2003on (%R~b\u00A0+get +get)")]
+    [InlineData("\u00A0carol\u00A0on ~*")]
+    public void Saved_names_and_patterns_with_unusual_spaces_load_again(string user)
     {
-        _store.Send("ACL SETUSER carol on ~shop\u3000tokyo:*\nACL SAVE\n").ShouldBe("OK\nOK\n");
+        _store.Send($"ACL SETUSER {User.NameOf(user)}\nACL SAVE\n").ShouldBe("OK\nOK\n");
         var before = _store.Send("ACL LIST\n");
 
         _store.Send("ACL LOAD\n").ShouldBe("OK\n");
