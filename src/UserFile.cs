@@ -4,7 +4,7 @@ namespace KvStore;
 
 /// <summary>
 /// Reads text files that people write: UTF-8, or what a byte order mark says, with any line ends. Bytes that are not
-/// valid in the encoding are an error, since a replacement character would silently change a name or a password.
+/// valid in the encoding are an error, since a replacement character would silently change a name or a setting.
 /// </summary>
 internal static class UserFile
 {
@@ -49,11 +49,16 @@ internal static class UserFile
     /// <inheritdoc cref="ReadText" path="/exception"/>
     public static string[] ReadLines(string path) => Lines(ReadText(path));
 
-    /// <summary>A password: the text without line ends and blank lines after it. Spaces on its line count.</summary>
-    /// <inheritdoc cref="ReadText" path="/exception"/>
+    /// <summary>
+    /// A password: the text without line ends and blank lines after it. Spaces on its line count. Invalid bytes become
+    /// U+FFFD instead of an error, so a node and <c>kv</c> that share a file of any bytes agree on the password.
+    /// </summary>
+    /// <exception cref="IOException">The file can't be read, or is too long.</exception>
+    /// <exception cref="UnauthorizedAccessException">The file may not be read.</exception>
     public static string ReadPassword(string path)
     {
-        var text = ReadText(path);
+        using var reader = new StreamReader(new MemoryStream(ReadBytes(path)));
+        var text = reader.ReadToEnd();
         var end = text.IndexOfAny(['\r', '\n'], text.TrimEnd().Length);
         return end < 0 ? text : text[..end];
     }

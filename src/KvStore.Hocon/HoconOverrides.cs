@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace KvStore.Hocon;
 
@@ -12,7 +13,8 @@ public static partial class HoconOverrides
     /// Reads <c>path=value</c> arguments, a later one over an earlier. A value is taken as typed, unless it begins with
     /// <c>"</c>, <c>[</c> or <c>{</c>, or contains <c>${</c>: then it is HOCON without comments, such as
     /// <c>akka.cluster.roles=[a, b]</c>. Errors name the argument by its path (<c>--set kv.gateway.port=…:1:18: …</c>)
-    /// and leave out the value, which may be a secret. Substitutions see this argument and the environment.
+    /// and leave out the value, which may be a secret. Substitutions see this argument and the environment. An
+    /// argument is also HOCON if a comma or newline in it is followed by <c>kv.path=</c> or <c>akka.path=</c>.
     /// </summary>
     /// <param name="arguments">The arguments.</param>
     /// <param name="options">Where files and environment variables come from.</param>
@@ -33,8 +35,12 @@ public static partial class HoconOverrides
             if (argument[separator - 1] == '+')
                 throw new HoconException(
                     source, 1, separator, "an argument cannot append; write the whole list as path=[…]");
-            var text = QuoteValue(argument, separator, defaults);
-            all = HoconDocument.Read(new HoconSource(source, text) { HasComments = false }, options).WithFallback(all);
+            var hasSeveral = FurtherSetting().IsMatch(argument, separator);
+            var text = hasSeveral ? argument : QuoteValue(argument, separator, defaults);
+            // On a single line a comment would silently swallow the settings after it.
+            var hasComments = hasSeveral && argument.Contains('\n', StringComparison.Ordinal);
+            all = HoconDocument.Read(new HoconSource(source, text) { HasComments = hasComments }, options)
+                .WithFallback(all);
         }
         return all;
     }
@@ -56,6 +62,9 @@ public static partial class HoconOverrides
         HoconRenderer.AppendQuoted(text, value);
         return text.ToString();
     }
+
+    [GeneratedRegex(@"[,\n][ \t]*(?:kv|akka)\.[\w.-]+[ \t]*=", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex FurtherSetting();
 
     private static bool IsListOrObject(string value, HoconNode? example) =>
         value is ['[' or '{', ..] && example is not HoconScalar;

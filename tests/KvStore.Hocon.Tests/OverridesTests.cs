@@ -37,6 +37,28 @@ public sealed class OverridesTests
         HoconOverrides.FromArguments([argument], new HoconOptions { Environment = static _ => "/srv" })
             .ShouldBe(Fixture.Parse(same));
 
+    [Theory]
+    [InlineData("kv.node.name=n1, kv.durability=off", "kv { node.name = n1, durability = off }")]
+    [InlineData("kv.node.name=n1 # first\n akka.loglevel = INFO", "kv.node.name = n1, akka.loglevel = INFO")]
+    [InlineData("kv.node.name=n1, other.x=y, kv.z", "kv.node.name = \"n1, other.x=y, kv.z\"")]
+    public void One_argument_may_have_several_kv_and_akka_settings(string argument, string same) =>
+        HoconOverrides.FromArguments([argument]).ShouldBe(Fixture.Parse(same));
+
+    [Theory]
+    [InlineData("akka.cluster seed-nodes = [a]", "akka.cluster")]
+    [InlineData("akka { actor { deployment x { a = 1 } } }", "akka.actor.deployment")]
+    [InlineData("akka cluster.roles = [a]", "akka")]
+    public void An_unquoted_space_in_a_key_under_akka_is_refused(string text, string before)
+    {
+        var says = $"a space follows {before} in this key";
+        Fixture.Error(() => Fixture.Parse(text)).ShouldContain(says);
+        Fixture.Error(() => HoconOverrides.FromArguments([text])).ShouldContain(says);
+    }
+
+    [Fact]
+    public void A_quoted_key_under_akka_may_have_spaces() =>
+        Fixture.Parse("akka.\"a b\" = 1").GetInt("akka.\"a b\"").ShouldBe(1);
+
     [Fact]
     public void A_number_sign_after_HOCON_is_refused() =>
         Fixture.Error(() => HoconOverrides.FromArguments(["a=\"b\"#c"])).ShouldContain("'#' cannot stand here");

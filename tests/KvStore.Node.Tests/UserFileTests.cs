@@ -26,8 +26,18 @@ public sealed class UserFileTests : IDisposable
     {
         File.WriteAllBytes(_path, Encoding.Latin1.GetBytes(bytes));
         Should.Throw<IOException>(() => new UsersFile(_path).Read()).Message.ShouldBe(message);
+    }
+
+    [Theory]
+    [InlineData("caf\u00e9\n", "caf\uFFFD")]
+    [InlineData("a\0\u0080b\r\n", "a\0\uFFFDb")]
+    [InlineData("\u00ff\u00fep\0w\0\n\0", "pw")]
+    public void A_password_file_may_have_any_bytes(string bytes, string password)
+    {
+        File.WriteAllBytes(_path, Encoding.Latin1.GetBytes(bytes));
+        UserFile.ReadPassword(_path).ShouldBe(password);
         var config = NodeFixture.Configuration($"kv.clients.password-file = \"\"\"{_path}\"\"\"");
-        Should.Throw<NodeSettingsException>(() => ClientAccess.Read(config)).Message.ShouldEndWith(message);
+        Should.NotThrow(() => ClientAccess.Read(config));
     }
 
     [Theory]

@@ -117,6 +117,8 @@ internal sealed partial class HoconParser
         var spaced = _cursor.TakeSpaces();
         if (_cursor.Peek() is not ('=' or ':' or '+' or '{'))
             SkipToBraceOnLaterLine(path, afterKey, spaced, gap);
+        if (gap is not null)
+            RefuseGapUnderAkka([.. at, .. gap.Before], gap.Position);
         var append = _cursor.Matches("+=");
         if (append)
             _cursor.Skip(2);
@@ -128,6 +130,14 @@ internal sealed partial class HoconParser
         if (append)
             value = new ValueSyntax([new PreviousPart(keyPosition), new ArrayPart([value], value.Position)]);
         tree.Set(path, value, keyPosition);
+    }
+
+    // Some sections of Akka.NET take any key, so the check for unknown settings can't find a forgotten dot there.
+    private static void RefuseGapUnderAkka(List<string> before, SourcePosition position)
+    {
+        if (before[0] == "akka")
+            throw new HoconException(
+                position, $"a space follows {HoconPath.Join(before)} in this key; write a dot there, or quote the key");
     }
 
     /// <summary>A separator or an opening brace may stand on a line of its own, below its key.</summary>
