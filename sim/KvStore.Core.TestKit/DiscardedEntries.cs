@@ -10,10 +10,20 @@ namespace KvStore.Core.TestKit;
 internal sealed class DiscardedEntries
 {
     private readonly Dictionary<string, (VersionStamp Version, long ExpiresAtMs)> _owed = new(StringComparer.Ordinal);
+    private readonly ReplicaId _rebuiltAs;
 
     /// <summary>Records the live entries of a replica that has just begun a rebuild.</summary>
-    public DiscardedEntries(Replica replica) =>
+    public DiscardedEntries(Replica replica)
+    {
+        _rebuiltAs = replica.ReplicaId;
         Visit(replica, (key, version, expiresAtMs) => _owed[key] = (version, expiresAtMs));
+    }
+
+    /// <summary>
+    /// Whether a replica that has read its folder is in this rebuild. If not, the rebuild had ended, or it never
+    /// reached the disk, and what was logged shortly before it may not have either.
+    /// </summary>
+    public bool IsResumedBy(Replica recovered) => !recovered.IsComplete && recovered.ReplicaId == _rebuiltAs;
 
     /// <summary>Calls <paramref name="onEntry"/> with the name, version and expiry of every live entry.</summary>
     public static void Visit(Replica replica, Action<string, VersionStamp, long> onEntry)

@@ -19,8 +19,7 @@ internal sealed class SetAsideShelf
     public void OnRecovered(Replica replica)
     {
         _wasComplete = replica.IsComplete;
-        // Either the rebuild never reached the disk, or it had ended.
-        if (replica.IsComplete)
+        if (_discarded?.IsResumedBy(replica) == false)
             _discarded = null;
     }
 

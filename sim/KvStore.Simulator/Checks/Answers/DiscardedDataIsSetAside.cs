@@ -31,8 +31,8 @@ internal sealed class DiscardedDataIsSetAside(RunView view) : Invariant(view)
 
     public override void OnRecovered(Machine machine)
     {
-        // The rebuild never reached the disk, or it had ended.
-        if (machine.Process!.Replica!.IsComplete)
+        if (_discarded.TryGetValue(machine, out var discarded)
+            && !discarded.Entries.IsResumedBy(machine.Process!.Replica!))
             _discarded.Remove(machine);
     }
 
