@@ -148,7 +148,8 @@ internal sealed class Proposer(
         for (var i = first; i < first + count; i++)
         {
             var key = round.Keys[i]!;
-            if (!_keys.IsWritten(round, key))
+            // A key without a promise is that of a refused command; another ballot of this node may have written it.
+            if (!round.IsPromised(i) || !_keys.IsWritten(round, key))
             {
                 round.Executed.Remove(key);
                 continue;

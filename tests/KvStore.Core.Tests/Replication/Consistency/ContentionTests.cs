@@ -24,6 +24,30 @@ public sealed class ContentionTests
     }
 
     [Fact]
+    public void A_ballot_does_not_claim_a_key_that_another_ballot_of_its_node_has_written()
+    {
+        using var cluster = LinearizableTests.Formed();
+        var node = cluster.Replicas[0];
+        var first = Promise(cluster, node, "k");
+        var second = Promise(cluster, node, "a", "k", "b");
+        Write(cluster, node, first, "k");
+
+        // The command on k was refused, between two that were executed.
+        QuorumRound? hold = null;
+        cluster.Turn(node, r =>
+        {
+            (r.AdmitToBallot(second, 1, 1), r.AdmitToBallot(second, 2, 1), r.AdmitToBallot(second, 3, 1))
+                .ShouldBe((true, false, true));
+            ReplicaCluster.Set(r, "a", "v");
+            ReplicaCluster.Set(r, "b", "v");
+            hold = r.JoinBallotHold(second, 1, 3);
+        });
+
+        new BallotClient(cluster).Await(hold!, ConsistencyLevel.Quorum);
+        hold!.Failure.ShouldBeNull();
+    }
+
+    [Fact]
     public void A_full_table_of_promises_refuses_new_ballots_and_keeps_the_open_ones()
     {
         using var cluster = new ReplicaCluster(1, new ReplicaSettings { Durable = true });
