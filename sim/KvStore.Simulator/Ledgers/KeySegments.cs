@@ -34,12 +34,20 @@ internal sealed class KeySegments(string key, IReadOnlyList<KeyCall> calls, long
         for (var from = 0; from < calls.Count;)
         {
             var to = EndOf(from);
-            if (CheckOne([.. unknown, .. calls.Skip(from).Take(Math.Min(to - from, MostCalls))]) is { } violation)
+            if (CheckOne([.. unknown, .. Bounded(from, to)]) is { } violation)
                 return violation;
             unknown.AddRange(calls.Skip(from).Take(to - from).Where(static c => !c.IsKnown));
             from = to;
         }
         return null;
+    }
+
+    // Calls that overlap the first one left out may have seen its effect, so their replies are not judged.
+    private IEnumerable<KeyCall> Bounded(int from, int to)
+    {
+        var cutAt = to - from > MostCalls ? calls[from + MostCalls].Call : TimeSpan.MaxValue;
+        return calls.Skip(from).Take(Math.Min(to - from, MostCalls))
+            .Select(call => call.Return < cutAt ? call : call with { Return = null });
     }
 
     private int EndOf(int from)

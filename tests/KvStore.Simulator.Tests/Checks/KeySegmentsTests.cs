@@ -44,6 +44,19 @@ public sealed class KeySegmentsTests
         new KeySegments("k", calls, 0, earlyMs: 0).Check().ShouldBeNull();
     }
 
+    [Fact]
+    public void A_segment_that_is_cut_short_does_not_judge_a_read_of_a_write_beyond_the_cut()
+    {
+        // No blind write, so there is no place for a segment to end before the limit.
+        var calls = Enumerable.Range(0, Calls - 1)
+            .Select(static i => new KeyCall(1, ["INCR", "k"], At(i), At(i + 0.5), KeyReply.Of(i + 1)))
+            .ToList();
+        calls.Add(new KeyCall(1, ["GET", "k"], At(Calls), At(Calls + 3), KeyReply.Of($"{Calls}")));
+        calls.Add(new KeyCall(2, ["INCR", "k"], At(Calls + 1), At(Calls + 2), KeyReply.Of(Calls)));
+
+        new KeySegments("k", calls, 0, earlyMs: 0).Check().ShouldBeNull();
+    }
+
     // Writes at even places, and reads of them at odd ones.
     private static List<KeyCall> History() => [.. Enumerable.Range(0, Calls).Select(static i => i % 2 == 0
         ? new KeyCall(1, ["SET", "k", $"v{i}"], At(i), At(i + 0.5), KeyReply.Ok)
