@@ -1,6 +1,6 @@
 using KvStore.Actors.Bench;
 
-// Before any socket exists: as the host of a store does, see docs/performance.
+// Before any socket exists: as the host of a store does.
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
 if (args is ["child", var role, .. var rest])
     return await Child.Run(role, rest is [var seed] ? seed : null);

@@ -19,7 +19,7 @@ namespace KvStore.Core.Replication.Consistency;
 /// After the voters change, a replica must install the new epoch before it votes: it completes sync sessions, begun
 /// when both sides knew that epoch, with enough of the earlier voters (<see cref="VoterChange"/>), or with one replica
 /// that has installed it. Those answer no question of an earlier epoch again, so everything that an earlier majority
-/// acknowledged is then stored here. docs/consistency.md has the argument.
+/// acknowledged is then stored here. docs/internals/quorums.md has the argument.
 /// </para>
 /// </summary>
 internal sealed class Electorate(

@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.Consistency;
 /// Asks the voters for commands at level linearizable. A read asks what they hold, and is answered by that where a
 /// majority knows of no write under way. All else asks them to promise the keys as well: it is executed under a ballot,
 /// and the voters are told at its end what to hold. That is CASPaxos (Rystsov 2018) with clocks for ballots, and the
-/// entry of the keyspace for the accepted value; docs/consistency.md has the argument.
+/// entry of the keyspace for the accepted value; docs/internals/quorums.md has the argument.
 /// </summary>
 internal sealed class Proposer(
     ReplicaContext context,

@@ -9,7 +9,7 @@ namespace KvStore.Core.Replication.Consistency;
 
 /// <summary>
 /// What this replica's voter has promised: that it lets a key be written under the clocks of one ballot, until that has
-/// ended or its clocks have passed. docs/consistency.md has the argument.
+/// ended or its clocks have passed. docs/internals/quorums.md has the argument.
 /// <para>
 /// A promise is kept in memory. What must outlive the process is a single clock, below which nothing is promised again:
 /// the reservation of clocks, which is on disk before a promise that it covers is given. So a promise costs no write of
