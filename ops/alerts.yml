@@ -1,4 +1,4 @@
-# Alerts for Prometheus. docs/operations.md#failure-handbook has a line for each: what it means, and what to do.
+# Alerts for Prometheus. docs/operations/monitoring.md#failure-handbook has a line for each: what it means, and what to do.
 # Several of them are seen by every node, and one notification is enough: group by alertname.
 # KvStoreDown needs the scrape job to be named kvstore, as in prometheus.yml and prometheus.kubernetes.yml.
 groups:

@@ -2,7 +2,7 @@ using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Faults;
 
-/// <content>What docs/operations.md has an operator do where nodes can't help themselves; when the faults are
+/// <content>What docs/operations/cluster.md has an operator do where nodes can't help themselves; when the faults are
 /// over.</content>
 internal sealed partial class FaultInjector
 {

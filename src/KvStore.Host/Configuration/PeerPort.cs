@@ -51,7 +51,7 @@ internal static class PeerPort
             throw new HoconException(
                 position!.Value,
                 $"{engine} knows no secret between nodes, and would let everybody in: "
-                    + $"use mutual TLS ({Tcp}.enable-ssl, docs/operations.md)");
+                    + $"use mutual TLS ({Tcp}.enable-ssl, docs/operations/security.md)");
         if (secret.Length < MinSecretCharacters)
             throw new HoconException(
                 position!.Value,
@@ -89,7 +89,7 @@ internal static class PeerPort
             hostname.Position,
             $"any program that reaches {Hostname} = {chosen.GetString(Hostname)} could join the cluster and own its data: "
                 + (hasOwnAuthorities ? $"set {Secret}, mutual TLS with {Authorities}" : "set mutual TLS")
-                + $" (docs/operations.md), or {ProtectedMode} = off");
+                + $" (docs/operations/security.md), or {ProtectedMode} = off");
     }
 
     private static bool AsksForCertificates(HoconObject chosen) =>

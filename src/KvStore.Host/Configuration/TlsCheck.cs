@@ -34,7 +34,7 @@ internal static class TlsCheck
         {
             throw new HoconException(
                 chosen.Find(EnableSsl)!.Position,
-                $"{engine} asks no node that joins for a certificate, so any program that reaches the port would get all data: build on a version that does (docs/operations.md), or say {Mutual} = false to have encryption alone");
+                $"{engine} asks no node that joins for a certificate, so any program that reaches the port would get all data: build on a version that does (docs/operations/security.md), or say {Mutual} = false to have encryption alone");
         }
         // An engine that never asks does what false says.
         if (chosen.Find(Section) is HoconObject section)
@@ -59,7 +59,7 @@ internal static class TlsCheck
             else if (!honours(full))
                 throw new HoconException(
                     section.KeyPosition(key)!.Value,
-                    $"{full} is not a setting of {engine}, which would pass over it in silence; docs/operations.md says what each engine has");
+                    $"{full} is not a setting of {engine}, which would pass over it in silence; docs/operations/security.md says what each engine has");
         }
     }
 

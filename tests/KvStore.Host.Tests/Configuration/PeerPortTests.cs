@@ -36,7 +36,7 @@ public sealed class PeerPortTests : IDisposable
         var message = Should.Throw<HoconException>(() => Settle(Everywhere + text)).Message;
         message.ShouldStartWith("node.conf:1:38: any program that reaches");
         message.ShouldContain("kv.cluster.secret, mutual TLS with akka.remote.dot-netty.tcp.ssl.trusted-");
-        message.ShouldEndWith("(docs/operations.md), or kv.protected-mode = off");
+        message.ShouldEndWith("(docs/operations/security.md), or kv.protected-mode = off");
         message.ShouldNotContain('\n');
     }
 

@@ -27,7 +27,7 @@ public sealed partial class AlertTests
     public void Every_alert_has_a_line_in_the_failure_handbook_and_no_line_is_left_over()
     {
         var alerts = Alerts().Matches(Read("ops/alerts.yml")).Select(static m => m.Value).ToList();
-        var lines = Lines().Matches(Read("docs/operations.md")).Select(static m => m.Value);
+        var lines = Lines().Matches(Read("docs/operations/monitoring.md")).Select(static m => m.Value);
         alerts.ShouldNotBeEmpty();
         lines.ShouldBe(alerts);
     }
