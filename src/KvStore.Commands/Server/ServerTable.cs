@@ -121,7 +121,8 @@ internal static class ServerTable
             Since = "2.0.0",
             Complexity = "O(N) where N is the number of settings",
             Difference = "Changes what can change while the node runs, and until it ends "
-                + "([operations](../operations/running.md#changing-settings)); the rest takes only the value that it has.",
+                + "([operations](../operations/running.md#changing-settings)); "
+                + "the rest takes only the value that it has.",
         },
         new(Group, "config|resetstat", 2, Admin | NoScript | Always, NoKey, ConfigCommands.ResetStat)
         {
