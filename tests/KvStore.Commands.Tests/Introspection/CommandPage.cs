@@ -1,161 +1,177 @@
-using System.Text;
 using KvStore.Commands.Execution;
 
 namespace KvStore.Commands.Tests.Introspection;
 
-/// <summary>
-/// The page <c>docs/commands.md</c>: every command of Redis 7.0, whether it is here, and how it differs.
-/// </summary>
+/// <summary>Generates <c>docs/reference/commands.md</c> from the command table and Redis 7.0's command list.</summary>
 internal static class CommandPage
 {
-    /// <summary>Has the test write the page instead of comparing it.</summary>
-    public const string Variable = "KV_WRITE_PAGES";
+    private const string Later = "Not implemented.";
+    private const string Peers = "Not planned: nodes are peers and have their own replication protocol.";
+    private const string NoModules = "Not planned: there are no modules.";
+    private const string Internal = "Not planned: internal to Redis.";
+    private const string NoClusterMode = "Returns an error, as Redis does with cluster mode off.";
+    private const string NoTracking = "Reports that tracking is off.";
+    private const string NoLatencyMonitor = "There is no latency monitor.";
 
-    /// <summary>What to type for that.</summary>
-    public const string Command =
-        Variable + "=1 dotnet test -c Release tests/KvStore.Commands.Tests --filter CommandPage";
+    private static readonly Dictionary<string, CommandSpec> Specs =
+        StoreCommands.Table.WithSubcommands.ToDictionary(static c => c.Name, StringComparer.Ordinal);
 
-    private const int MaxColumns = 118;
-
-    private const string Introduction =
-        "Every command of Redis 7.0.15, whether it is here, and how it differs; then those that Redis 7.0 lacks. "
-        + "A command that is here has the name, the arguments, the replies and the errors of Redis, but for what its "
-        + "line says and for this:";
-
-    private const string HowToWrite =
-        "A test makes this page from the table of commands (`src/KvStore.Commands`) and compares. To write it anew:";
-
-    private static readonly string[] Generally =
-    [
-        "A command is executed on the node that is asked, and its result goes to the others. INCR, APPEND, SET NX "
-        + "and the like are atomic on that node; where two nodes change a key at the same time, the later version wins "
-        + "everywhere. At [level linearizable](consistency.md) they are atomic on all nodes.",
-        "EXPIRE and PERSIST write the whole entry anew, and so may win over a concurrent value.",
-        "Subcommands have a line where they differ, or are not here.",
-    ];
-
-    // Groups of Redis's documentation, in the order in which people look for them.
+    // The groups of Redis's documentation, the most used first.
     private static readonly (string Group, string Title, string WhyNot)[] Groups =
     [
-        ("string", "Strings", "later"),
-        ("generic", "Keys", "later"),
-        ("hash", "Hashes", "later"),
-        ("bitmap", "Bitmaps", "later"),
-        ("transactions", "Transactions", "later"),
-        ("scripting", "Scripts and functions", "later"),
-        ("pubsub", "Publish and subscribe", "later"),
-        ("connection", "Connections", "later"),
-        ("server", "Server", "later"),
-        ("cluster", "Cluster", "later"),
-        ("list", "Lists", "not planned, since a list is an order of elements: where every node takes writes, two that "
-            + "push or pop at the same time would lose elements or hand one out twice"),
-        ("set", "Sets", "later"),
-        ("sorted-set", "Sorted sets", "later"),
-        ("hyperloglog", "HyperLogLog", "later"),
-        ("geo", "Geospatial indices", "later, with sorted sets"),
-        ("stream", "Streams", "later"),
+        ("string", "Strings", Later),
+        ("generic", "Keys", Later),
+        ("hash", "Hashes", Later),
+        ("bitmap", "Bitmaps", Later),
+        ("transactions", "Transactions", Later),
+        ("scripting", "Scripts and functions", Later),
+        ("pubsub", "Publish and subscribe", Later),
+        ("connection", "Connections", Later),
+        ("server", "Server", Later),
+        ("cluster", "Cluster", Later),
+        ("list", "Lists", "Not planned: every node accepts writes, and list elements are identified by position, so "
+            + "concurrent pushes and pops would lose elements or return one twice."),
+        ("set", "Sets", Later),
+        ("sorted-set", "Sorted sets", Later),
+        ("hyperloglog", "HyperLogLog", Later),
+        ("geo", "Geospatial indices", Later),
+        ("stream", "Streams", Later),
     ];
 
-    // Where the reason is not that of the group.
+    // Missing commands whose reason is not that of their group.
     private static readonly Dictionary<string, string> WhyNot = new(StringComparer.Ordinal)
     {
-        ["acl|deluser"] = OneUser,
-        ["acl|dryrun"] = OneUser,
-        ["acl|genpass"] = OneUser,
-        ["acl|load"] = OneUser,
-        ["acl|save"] = OneUser,
-        ["acl|setuser"] = OneUser,
         ["failover"] = Peers,
-        ["migrate"] = "not planned: all nodes have all keys; `kv backup` and `kv restore` move them between clusters",
+        ["migrate"] = "Not planned: every node has all keys. `kv backup` and `kv restore` move them between clusters.",
         ["module|load"] = NoModules,
         ["module|loadex"] = NoModules,
         ["module|unload"] = NoModules,
-        ["pfdebug"] = Internal,
-        ["pfselftest"] = Internal,
         ["psync"] = Peers,
         ["replconf"] = Peers,
         ["restore-asking"] = Internal,
-        ["shutdown"] = "not planned: who runs the process ends it (SIGTERM)",
+        ["shutdown"] = "Not planned: stop the process with SIGTERM.",
         ["sync"] = Peers,
     };
 
-    private static string OneUser => "later: there is one user";
+    /// <summary>
+    /// Commands that only refuse or do nothing, with a note where their table entry has no <c>Difference</c>.
+    /// </summary>
+    public static IReadOnlyDictionary<string, string> Stubs { get; } =
+        new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["asking"] = NoClusterMode,
+            ["client|caching"] = "",
+            ["client|getredir"] = NoTracking,
+            ["client|tracking"] = "",
+            ["client|trackinginfo"] = NoTracking,
+            ["function"] = "",
+            ["latency|doctor"] = NoLatencyMonitor,
+            ["latency|graph"] = NoLatencyMonitor,
+            ["latency|history"] = NoLatencyMonitor,
+            ["latency|latest"] = NoLatencyMonitor,
+            ["latency|reset"] = NoLatencyMonitor,
+            ["lolwut"] = "",
+            ["memory|malloc-stats"] = "",
+            ["memory|purge"] = "",
+            ["module"] = "",
+            ["object|freq"] = "Returns an error: there is no LFU eviction policy.",
+            ["readonly"] = NoClusterMode,
+            ["readwrite"] = NoClusterMode,
+            ["replicaof"] = "",
+            ["script|debug"] = "Accepts only NO: there is no debugger.",
+            ["script|kill"] = "Always returns NOTBUSY. `kv.scripts.time-limit` ends a long script.",
+            ["slaveof"] = "",
+            ["swapdb"] = "",
+        };
 
-    private static string Peers => "not planned: nodes are peers, and replicate in a way of their own";
-
-    private static string NoModules => "not planned: there are no modules";
-
-    private static string Internal => "not planned: for Redis itself and its tests";
-
-    public static string Write()
+    public static ReferencePage Build()
     {
-        var here = StoreCommands.Table.WithSubcommands.ToDictionary(static c => c.Name, StringComparer.Ordinal);
-        var all = RedisCommand.All.Where(static c => !c.Name.Contains('|', StringComparison.Ordinal)).ToList();
-        var page = new StringBuilder("# Commands\n\n");
-        Wrap(page, Introduction);
-        page.Append('\n');
-        foreach (var rule in Generally)
-            Wrap(page, "* " + rule, indent: "  ");
-        page.Append('\n');
-        Wrap(page, HowToWrite);
-        page.Append($"\n```sh\n{Command}\n```\n");
-        page.Append($"\nOf Redis's {all.Count} commands {all.Count(c => here.ContainsKey(c.Name))} are here.\n");
+        var page = new ReferencePage("commands.md", "Commands", typeof(CommandPageTests));
+        var names = RedisCommand.All.Select(static c => c.Name).Where(static name => !IsSubcommand(name)).ToList();
+        Introduce(page, names);
         foreach (var (group, title, whyNot) in Groups)
         {
-            page.Append($"\n## {title}\n\n");
-            var names = all.Where(c => c.Group == group).Select(static c => c.Name).ToList();
-            if (!names.Exists(here.ContainsKey))
+            page.Heading(title);
+            var members = RedisCommand.All.Where(c => c.Group == group).Select(static c => c.Name).ToList();
+            if (!members.Exists(Specs.ContainsKey))
             {
-                Wrap(page, $"Not here: {whyNot}. {string.Join(' ', names.Select(Title))}");
+                page.Paragraph(whyNot);
+                page.Paragraph(string.Join(' ', members.Where(static name => !IsSubcommand(name)).Select(Title)));
                 continue;
             }
-            page.Append("| command | here | difference |\n|---|---|---|\n");
-            foreach (var command in RedisCommand.All.Where(c => c.Group == group))
-                Append(page, command.Name, whyNot, here);
+            page.Table("Command", "Supported", "Levels", "Difference from Redis");
+            foreach (var name in members.Where(NeedsRow))
+            {
+                var spec = Specs.GetValueOrDefault(name);
+                var note = spec is null ? WhyNot.GetValueOrDefault(name, whyNot)
+                    : spec.Difference.Length > 0 ? spec.Difference
+                    : Stubs.GetValueOrDefault(name, "");
+                page.Row(Title(name), Status(name), spec is null || Stubs.ContainsKey(name) ? "" : Levels(spec), note);
+            }
         }
-        page.Append("\n## Not in Redis 7.0\n\n| command | |\n|---|---|\n");
-        foreach (var spec in here.Values.Where(IsOwn))
-            page.Append($"| {Escape($"{Title(spec.Name)} {spec.Syntax}".TrimEnd())} | {Escape(spec.Summary)} |\n");
-        return page.ToString();
+        page.Heading("Not in Redis 7.0");
+        page.Table("Command", "Levels", "Description");
+        foreach (var spec in StoreCommands.Table.WithSubcommands.Where(IsExtension))
+            page.Row($"{Title(spec.Name)} {spec.Syntax}".TrimEnd(), Levels(spec), spec.Summary);
+        return page;
     }
 
-    private static bool IsOwn(CommandSpec spec) =>
+    private static void Introduce(ReferencePage page, List<string> names)
+    {
+        int Count(string status) => names.Count(name => Status(name) == status);
+        page.Paragraph(
+            $"This page lists the {names.Count} commands of Redis 7.0.15, then the commands that KvStore adds. "
+            + "A subcommand has its own row only if there is something to say about it.");
+        page.Table("Supported", "Commands", "Meaning");
+        page.Row("yes", $"{Count("yes")}", "Same arguments, replies and errors as in Redis, except as its row says.");
+        page.Row("partly", $"{Count("partly")}", "Some of its subcommands are stubs or are missing.");
+        page.Row("stub", $"{Count("stub")}", "Recognized, but it only refuses or does nothing.");
+        page.Row("no", $"{Count("no")}", "An unknown command.");
+        page.Paragraph(
+            "**Levels** are the [consistency levels](../guide/consistency.md) at which a command runs. At other "
+            + "levels it returns an [error](errors.md). A dash means that the level does not affect the command.");
+        page.List(
+            "At level `one` a command runs on the node that receives it, and the result is replicated. INCR, APPEND, "
+            + "SET NX and other read-modify-write commands are atomic on that node only: if two nodes change a key "
+            + "concurrently, the later version wins everywhere. At `linearizable` they are atomic across the cluster.",
+            "At `quorum` and `all`, SET refuses the options that read the old value, such as NX.",
+            "At `linearizable`, a transaction (EXEC) or script may use only one key, which must be a string, and the "
+            + "expiry of a hash cannot be changed.",
+            "EXPIRE and PERSIST rewrite the whole entry, so they can overwrite a concurrent write of the value.");
+    }
+
+    private static string Status(string name) =>
+        !Specs.ContainsKey(name) ? "no"
+            : Stubs.ContainsKey(name) ? "stub"
+            // Every subcommand of CLUSTER except INFO refuses. Its own row says so, in place of a row for each.
+            : name == "cluster" || SubcommandsOf(name).Any(static sub => Status(sub) != "yes") ? "partly"
+            : "yes";
+
+    private static IEnumerable<string> SubcommandsOf(string name) =>
+        RedisCommand.All.Select(static c => c.Name).Where(sub => sub.StartsWith(name + '|', StringComparison.Ordinal));
+
+    private static bool NeedsRow(string name)
+    {
+        if (name.Split('|') is not [var container, _])
+            return true;
+        if (!Specs.TryGetValue(name, out var spec))
+            return Specs.ContainsKey(container);
+        // The subcommands of a stub are stubs too.
+        return !Stubs.ContainsKey(container)
+            && (spec.Difference.Length > 0 || Stubs.ContainsKey(name) || CommandLevels.ApplyTo(spec));
+    }
+
+    private static string Levels(CommandSpec spec) =>
+        spec.Subcommands.Any(CommandLevels.ApplyTo) ? "see subcommands"
+            : CommandLevels.ApplyTo(spec) ? string.Join(", ", CommandLevels.Of(spec))
+            : "-";
+
+    private static bool IsExtension(CommandSpec spec) =>
         RedisCommand.All.All(c => c.Name != spec.Name)
         && spec.Subcommands.Count == 0
         && !spec.Name.EndsWith("|help", StringComparison.Ordinal);
 
-    private static void Append(
-        StringBuilder page, string name, string whyNot, IReadOnlyDictionary<string, CommandSpec> here)
-    {
-        var spec = here.GetValueOrDefault(name);
-        var isSubcommand = name.Contains('|', StringComparison.Ordinal);
-        // Of a container that is not here its own line says enough; so it does of subcommands that are like Redis's.
-        if (isSubcommand && (!here.ContainsKey(name.Split('|')[0]) || spec is { Difference: "" }))
-            return;
-        var note = spec is null ? WhyNot.GetValueOrDefault(name, whyNot) : spec.Difference;
-        page.Append($"| {Title(name)} | {(spec is null ? "no" : "yes")} | {Escape(note)} |\n");
-    }
-
-    private static void Wrap(StringBuilder page, string text, string indent = "")
-    {
-        var line = "";
-        foreach (var word in text.Split(' '))
-        {
-            if (line.Length > 0 && line.Length + word.Length >= MaxColumns)
-            {
-                page.Append(line).Append('\n');
-                line = indent + word;
-            }
-            else
-            {
-                line += (line.Length > 0 ? " " : "") + word;
-            }
-        }
-        page.Append(line).Append('\n');
-    }
+    private static bool IsSubcommand(string name) => name.Contains('|', StringComparison.Ordinal);
 
     private static string Title(string name) => name.Replace('|', ' ').ToUpperInvariant();
-
-    private static string Escape(string text) =>
-        text.Replace("|", "\\|", StringComparison.Ordinal).Replace("<", "&lt;", StringComparison.Ordinal);
 }

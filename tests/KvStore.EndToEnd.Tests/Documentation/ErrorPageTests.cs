@@ -1,0 +1,95 @@
+using System.Text.RegularExpressions;
+using KvStore.EndToEnd.Tests.Solution;
+
+namespace KvStore.EndToEnd.Tests.Documentation;
+
+public sealed partial class ErrorPageTests
+{
+    private const string NotApplied = "Yes";
+    private const string Permanent = "Yes, but it fails again until the cause is fixed";
+
+    private static readonly (string Code, string Meaning, string SafeToRetry)[] Codes =
+    [
+        ("BUSYKEY", "RESTORE found that the key exists, and REPLACE was not given.", Permanent),
+        ("ERR", "Any other error: bad syntax or arguments, an unknown command, an exceeded limit, a command that the "
+            + "consistency level does not support, or a failed script.",
+            "Not in general; see [below](#errors-after-a-write)"),
+        ("EXECABORT", "EXEC discarded the transaction, because one of its commands or EXEC itself was refused. None "
+            + "of it ran. If EXEC was refused, the message gives the reason.", "Yes, from MULTI on"),
+        ("LOADING", "The node is loading its data, waiting for its cluster, or stopping.",
+            NotApplied + ", later or on another node"),
+        ("MISCONF", "The node refuses writes: it cannot write its log, its clock or limits differ from its peers', "
+            + "another node has its name or data folder, or it is not registered as a replica.",
+            NotApplied + ", on another node"),
+        ("NOAUTH", "The connection has not authenticated.", NotApplied + ", after AUTH or HELLO"),
+        ("NOPERM", "The user may not use this command, key or channel.", Permanent),
+        ("NOPROTO", "HELLO asked for a protocol version other than 2 or 3.", Permanent),
+        ("NOQUORUM", "Too few voters answered within `kv.consistency.timeout`, or at level `linearizable` other nodes "
+            + "kept the key busy for that long. The command did not run.", NotApplied + ", later or on another node"),
+        ("NOSCRIPT", "This node has no script with that SHA-1.", NotApplied + ", with EVAL or after SCRIPT LOAD"),
+        ("NOTBUSY", "SCRIPT KILL or FUNCTION KILL found no running script.", "Yes, but the reply is always the same"),
+        ("OOM", "The data has reached `kv.limits.memory`, and the command could make it grow.",
+            NotApplied + ", once memory is free"),
+        ("SESSIONLOST", "SESSION: a write that the token covers was lost with the node that accepted it.",
+            "Yes, but the write is gone: continue without the token"),
+        ("TIMEOUT", "The command ran, but too few voters acknowledged it in time. A write may or may not survive, and "
+            + "the connection closes. From SESSION: this node has not yet received all that the token covers.",
+            "**Only reads, SESSION and idempotent writes**"),
+        ("UNBLOCKED", "CLIENT UNBLOCK with ERROR ended a waiting command such as WAIT. Earlier writes are not undone.",
+            NotApplied),
+        ("WRONGPASS", "The user name or password is wrong, or the user is disabled.", Permanent),
+        ("WRONGTYPE", "The key has a type that the command does not work on.", Permanent),
+    ];
+
+    // Words in capitals that begin a string and are neither an error code nor the name of a command.
+    private static readonly string[] OtherWords = ["JSON", "POST", "RESP", "SBR", "SLEEP"];
+
+    [Fact]
+    public void The_error_reference_is_current()
+    {
+        var page = new ReferencePage("errors.md", "Error codes", typeof(ErrorPageTests));
+        page.Paragraph(
+            "The first word of an error reply is its code. Programs should use the code, because the rest of the "
+            + "message can change. A retry is safe if the failed command changed nothing, so that sending it again "
+            + "cannot apply it twice.");
+        page.Table("Code", "Meaning", "Safe to retry?");
+        foreach (var (code, meaning, safeToRetry) in Codes)
+            page.Row($"`{code}`", meaning, safeToRetry);
+        page.Heading("Errors after a write");
+        page.Paragraph("Most `ERR` replies mean that nothing changed. In these cases a write may have been applied:");
+        page.List(
+            "The message says that it may have been applied. For example, the disk filled up or the node stopped "
+            + "while the reply waited for the log.",
+            "`ERR internal error` and `ERR reply exceeds kv.limits.reply` come after the command has started.",
+            "A script fails, with any code. Its earlier writes are not rolled back. A script can also return codes "
+            + "of its own.",
+            "The error is an element of EXEC's reply. The other commands of the transaction ran.",
+            "The connection closes before the reply arrives. Treat this like `TIMEOUT`.");
+        page.ShouldBeCurrent();
+    }
+
+    [Fact]
+    public void The_reference_lists_exactly_the_error_codes_in_the_source_of_the_server()
+    {
+        var commands = KvStore.Commands.StoreCommands.Table.All.Select(static c => c.Name.ToUpperInvariant());
+        var words =
+            from project in Directory.EnumerateDirectories(Path.Combine(Repository.Root, "src"))
+            where Path.GetFileName(project) is not ("KvStore.Cli" or "KvStore.Client")
+            from file in Repository.SourceFiles(project)
+                .Concat(Directory.EnumerateFiles(project, "*.lua", SearchOption.AllDirectories))
+            from line in File.ReadLines(file)
+            where !NotAReply().IsMatch(line)
+            from Match match in FirstWord().Matches(line)
+            select match.Groups["word"].Value;
+        words.Except(commands.Concat(OtherWords), StringComparer.Ordinal)
+            .ShouldBe(Codes.Select(static entry => entry.Code), ignoreOrder: true);
+    }
+
+    // A string that begins with a word in capitals, as an error reply does.
+    [GeneratedRegex("""(?:"|err = ')-?(?<word>[A-Z]{3,}) """, RegexOptions.None, 1000)]
+    private static partial Regex FirstWord();
+
+    // A comment, or the documentation in a command's table entry.
+    [GeneratedRegex(@"^\s*(?://|(?:Syntax|Summary|Difference) =)", RegexOptions.None, 1000)]
+    private static partial Regex NotAReply();
+}
