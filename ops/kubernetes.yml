@@ -3,7 +3,7 @@
 #   kubectl create secret generic kvstore --from-literal=cluster=$(openssl rand -hex 32) --from-literal=clients=$(openssl rand -hex 32)
 #   kubectl apply -f kubernetes.yml
 # Clients connect to kvstore:6379, from pods of the namespace alone.
-# A rolling update from a build on the embedded engine stalls, because its nodes and those on Akka.NET refuse each other.
+# A rolling update from an earlier build stalls, because the nodes refuse each other (docs/operations/upgrading.md).
 # Run `kubectl scale statefulset kvstore --replicas=0`, wait until the pods are gone, and apply the new image. Volumes stay.
 apiVersion: v1
 kind: Service
