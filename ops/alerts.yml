@@ -9,7 +9,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} gives no metrics; the others serve on."
+          summary: "{{ $labels.instance }} is down or cannot be scraped."
       - alert: KvStoreLoadingForLong
         expr: kvstore_loading == 1
         for: 10m
@@ -21,7 +21,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} refuses the writes of its clients; /health/ready says why."
+          summary: "{{ $labels.instance }} refuses client writes; /health/ready says why."
       - alert: KvStoreMemberUnreachable
         expr: kvstore_members{state="unreachable"} > 0
         for: 2m
@@ -44,7 +44,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.peer }} lacks {{ $value }} writes of {{ $labels.instance }}."
+          summary: "{{ $labels.peer }} is {{ $value }} writes behind {{ $labels.instance }}."
       - alert: KvStoreGaps
         expr: kvstore_origins_with_gaps > 0
         for: 10m
@@ -55,17 +55,17 @@ groups:
         expr: rate(kvstore_conflicts_total[15m]) > 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} sees {{ $value | humanize }} lost writes a second."
+          summary: "{{ $labels.instance }} sees {{ $value | humanize }} writes per second lost to conflicts."
       - alert: KvStoreDiverged
         expr: increase(kvstore_diverged_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} met equal versions with unequal contents: a defect."
+          summary: "{{ $labels.instance }} found entries with the same version but different contents (a bug)."
       - alert: KvStoreMemoryErrors
         expr: increase(kvstore_memory_errors_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "The memory of {{ $labels.instance }} changes by itself."
+          summary: "Memory corruption detected on {{ $labels.instance }}."
       - alert: KvStoreDataSetAside
         expr: kvstore_set_aside_backups > 0
         labels: {severity: critical}
@@ -81,13 +81,13 @@ groups:
         expr: increase(kvstore_internal_errors_total[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} answered commands with an internal error: a defect."
+          summary: "{{ $labels.instance }} answered commands with an internal error (a bug)."
       - alert: KvStoreDataNearLimit
         expr: kvstore_data_size_bytes > 0.9 * kvstore_data_limit_bytes and kvstore_data_limit_bytes > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The data of {{ $labels.instance }} takes more than 90 % of kv.limits.memory."
+          summary: "The data of {{ $labels.instance }} uses more than 90 % of kv.limits.memory."
       - alert: KvStoreClientsNearLimit
         expr: kvstore_clients > 0.9 * kvstore_clients_limit
         for: 5m
@@ -98,13 +98,13 @@ groups:
         expr: increase(kvstore_snapshot_failures_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} could not take a snapshot, and its log grows."
+          summary: "{{ $labels.instance }} could not take a snapshot, so its log keeps growing."
       - alert: KvStoreSlowDisk
         expr: rate(kvstore_log_sync_time_seconds_total[10m]) > 0.1 * rate(kvstore_log_syncs_total[10m])
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "To sync the log takes {{ $labels.instance }} more than 100 ms."
+          summary: "Log fsync on {{ $labels.instance }} takes more than 100 ms on average."
       - alert: KvStoreSlowCommands
         expr: >-
           histogram_quantile(0.99, sum by (instance, command, le)
@@ -112,4 +112,4 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "One of 100 {{ $labels.command }} takes {{ $labels.instance }} more than 100 ms."
+          summary: "The p99 latency of {{ $labels.command }} on {{ $labels.instance }} is above 100 ms."

@@ -54,7 +54,7 @@ internal sealed record AccessOptions
         }
         catch (Exception error) when (error is CryptographicException or IOException or UnauthorizedAccessException)
         {
-            throw new NoConnectionException($"no certificate: {error.Message}");
+            throw new NoConnectionException($"can't load a certificate: {error.Message}");
         }
     }
 

@@ -38,7 +38,7 @@ internal sealed record ClusterArguments(string Verb, string? Address)
         if (words.Count == 0)
             throw new UsageException($"cluster takes a verb: {all}");
         if (!Verbs.TryGetValue(words[0], out var takesAddress))
-            throw new UsageException($"cluster has no verb '{words[0]}'; it has {all}");
+            throw new UsageException($"unknown cluster verb '{words[0]}'; use one of {all}");
         if (takesAddress && words.Count == 1)
         {
             var what = words[0] == "join" ? "address of a node, such as" : "name or address of a node, such as n3 or";

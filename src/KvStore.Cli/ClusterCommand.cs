@@ -102,7 +102,7 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
             var events = reply.Field("events").Items;
             var missed = events.Count > 0 ? Number(events[0]) - _seen.Number - 1 : 0;
             if (missed > 0)
-                terminal.WriteError($"kv: {missed} events were not seen: the node keeps the last ones only");
+                terminal.WriteError($"kv: {missed} events were missed: the node keeps only the most recent ones");
             Print(events);
         }
         return KvCommand.Print(reply, line, terminal);

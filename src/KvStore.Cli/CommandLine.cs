@@ -63,13 +63,13 @@ internal sealed record CommandLine
             return line.ParseData(words[at], words[(at + 1)..]).WithoutLevel();
         if (line.Endpoint is not null)
             throw new UsageException(
-                "--at is an option of 'kv cluster' and the other verbs; elsewhere the endpoint stands by itself");
+                "--at is an option of 'kv cluster' and the other verbs; for a command, omit --at");
         // A slip in a command is likelier than a host with neither a dot nor a port, where more words follow.
         if (words[at..] is [var first, var second, ..]
             && first.All(char.IsAsciiLetter)
             && !IsCommand(first)
             && !second.All(char.IsAsciiDigit))
-            throw new UsageException($"'{first}' is no command, and as a host it names no port");
+            throw new UsageException($"'{first}' is not a command; if it is a host, add a port");
         var taken = 0;
         var endpoint = at == words.Length || IsCommand(words[at])
             ? ClusterArguments.DefaultEndpoint
@@ -187,7 +187,7 @@ internal sealed record CommandLine
             case var other when AccessOption(other, value, ref at) is { } access:
                 return this with { Access = access };
             case var other:
-                throw new UsageException($"there is no option '{other}'; options stand before the endpoint");
+                throw new UsageException($"unknown option '{other}'; options go before the endpoint");
         }
     }
 

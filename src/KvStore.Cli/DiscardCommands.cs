@@ -20,8 +20,8 @@ internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
             ?? throw new FailedException($"there is no replica '{name}'; kv replicas lists them");
         var warning = $"""
             {name} is {ReplicasCommand.Since(replica)}.
-            To forget it means: the cluster stops keeping deletions for it, and writes that only it has leave the
-            database. If it comes back, it sets its data aside in a backup and loads a peer's.
+            If you forget it, the cluster stops keeping tombstones for it, and writes that only it has leave the
+            database. If it comes back, it sets its data aside in a backup and reloads from a peer.
             """;
         return await ConfirmAsync(warning, name, "to forget it")
             ? KvCommand.Print(await connection.AskAsync("KVDATA", "FORGET", name), line, terminal)
@@ -42,7 +42,7 @@ internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
     }
 
     private Task<NodeConnection> OpenAsync(string verb) => terminal.Prompt is null && !IsConfirmed
-        ? throw new UsageException($"{verb} needs --yes where no person can be asked")
+        ? throw new UsageException($"{verb} needs --yes when not run from a terminal")
         : NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
 
     private async Task<bool> ConfirmAsync(string warning, string word, string purpose)

@@ -33,7 +33,7 @@ internal sealed record Endpoint(string Host, int Port)
             return new Endpoint(HostOf(first[..colon], first), PortOf(first[(colon + 1)..]));
         if (words.Length < 2 || words[1].Length == 0 || words[1].AsSpan().ContainsAnyExceptInRange('0', '9'))
             throw new UsageException(
-                $"'{first}' names no port: write {first} 6100, or {(isBareIPv6 ? $"[{first}]" : first)}:6100");
+                $"'{first}' has no port: write {first} 6100, or {(isBareIPv6 ? $"[{first}]" : first)}:6100");
         taken = 2;
         return new Endpoint(HostOf(first, first), PortOf(words[1]));
     }
@@ -42,11 +42,11 @@ internal sealed record Endpoint(string Host, int Port)
     {
         if (host.StartsWith('[') && host.EndsWith(']'))
             host = host[1..^1];
-        return host.Length > 0 ? host : throw new UsageException($"'{whole}' names no host");
+        return host.Length > 0 ? host : throw new UsageException($"'{whole}' has no host");
     }
 
     private static int PortOf(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and <= 65535
             ? port
-            : throw new UsageException($"'{text}' is not a port: one is a number from 1 to 65535");
+            : throw new UsageException($"'{text}' is not a port: use a number from 1 to 65535");
 }

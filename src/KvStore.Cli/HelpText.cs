@@ -8,9 +8,9 @@ namespace KvStore.Cli;
 internal static class HelpText
 {
     public const string Usage = """
-        kv talks to a KvStore node (or a Redis server).
+        kv is the command-line client for KvStore. It also works with Redis.
 
-          kv [options] [COMMAND ...]                 kv SET name Apurv           (of localhost:6100)
+          kv [options] [COMMAND ...]                 kv SET name Apurv           (on localhost:6100)
           kv [options] PORT [COMMAND ...]            kv 6101 GET name
           kv [options] HOST:PORT [COMMAND ...]       kv 10.0.0.5:6100 GET name
           kv [options] HOST PORT [COMMAND ...]       kv localhost 6100 INCRBY visits -1
@@ -18,60 +18,60 @@ internal static class HelpText
           kv cluster VERB [options]                  kv cluster show --at 10.0.0.5:6100
           kv VERB [options]                          kv verify --at 10.0.0.5:6100
 
-        Without a command it reads commands from the terminal, or one a line from standard input. On a terminal Tab
-        completes commands, keys and nodes, Ctrl-R searches the lines of before, and HELP lists the commands.
-        Options stand before the endpoint; what follows it is the command, untouched.
+        Without a command, kv reads commands from the terminal or standard input, one per line. On a terminal, Tab
+        completes commands, keys and nodes, Ctrl-R searches the history, and HELP lists the commands.
+        Options go before the endpoint; everything after it is sent as the command.
 
-        The verbs of kv cluster, which takes its options anywhere:
+        Cluster verbs (options may appear anywhere):
 
-          show               every member: name | address | roles | status | reachability (| app version)
-          status             the membership of the node that is asked
-          members            the addresses of the members
-          leave NODE         ask a member to leave gracefully; its process ends
-          down NODE          remove a member that is dead
-          join ADDR          have the node that is asked join the cluster of ADDR
-          heal               where a split has left two clusters: have the nodes of the lesser join the other
-          tail               joins, ups, leaves, removals, unreachable and reachable members, until Ctrl-C
+          show               list the members: name | address | roles | status | reachability (| app version)
+          status             show the membership status of the node at --at
+          members            list the members' addresses
+          leave NODE         ask a member to leave gracefully; its process exits
+          down NODE          remove a dead member
+          join ADDR          make the node at --at join the cluster of ADDR
+          heal               after a split into two clusters, make the smaller one join the other
+          tail               print membership and reachability events until Ctrl-C
 
-        ADDR is where the other nodes reach a node, 127.0.0.1:4053 or akka.tcp://kvstore@127.0.0.1:4053. NODE is that
-        too, or the node's name.
+        ADDR is a node's cluster address, such as 127.0.0.1:4053 or akka.tcp://kvstore@127.0.0.1:4053.
+        NODE is a cluster address or a node name.
 
-        The verbs for the data, which take their options anywhere too (a host of such a name is verify:6100):
+        Data verbs (options may appear anywhere; to reach a host named like a verb, write verify:6100):
 
-          verify [ENDPOINT ...]            compare all nodes, or those given; where they differ, the first slots and keys
-          repair                           compare and exchange what differs, now; progress until it is done
-          backup DIR                       write all keys with their expiries into DIR/kvstore-backup.kvb
-          restore DIR|FILE.kvb [MODE]      check a backup, then write its keys. A database with keys needs a MODE:
+          verify [ENDPOINT ...]            compare all nodes, or those given; list the first differing slots and keys
+          repair                           run anti-entropy with all peers now, and show its progress
+          backup DIR                       write all keys and their expiry times to DIR/kvstore-backup.kvb
+          restore DIR|FILE.kvb [MODE]      check a backup, then write its keys. A non-empty database needs a MODE:
             --replace                      remove all keys first (FLUSHALL)
-            --merge                        overwrite the keys that the backup has, and keep the others
-            --newer                        as --merge, but skip a key that the database wrote or deleted later
-            --plain-keys, --encoded-keys   how to read an old backup, only when restore warns of it
-          replicas                         the replicas that deletions are kept for, and how far behind they are
+            --merge                        overwrite keys that are in the backup, and keep the others
+            --newer                        like --merge, but skip keys that the database wrote or deleted later
+            --plain-keys, --encoded-keys   the key format of an old backup; use only if restore asks for it
+          replicas                         list the registered replicas and their lag
           voters [add NODE | remove NODE | replace OLD NEW]
-                                           the nodes that commands above level one ask
-          forget NODE [--yes]              keep deletions no longer for a replica that does not come back; asks first
-          keep [--yes]                     of two databases in one cluster, keep that of the node at --at; asks first
-          conflicts [COUNT]                the last writes that lost to another which did not know of them (10)
+                                           list or change the nodes that count towards quorums
+          forget NODE [--yes]              stop keeping tombstones for a replica that is gone for good; asks first
+          keep [--yes]                     if the cluster has two databases, keep the one at --at; asks first
+          conflicts [COUNT]                list the latest writes that lost to a concurrent write (default: 10)
 
         Without a node:
 
           certs create DIR HOST ... | show FILE ...
-                                           certificates for TLS between nodes, by an authority in DIR that is
-                                           made if there is none; or until when they are valid
+                                           create certificates for TLS between nodes, signed by the authority in DIR
+                                           (created if missing), or show when certificates expire
 
-          --at ENDPOINT      kv cluster and the verbs: the node to ask, PORT or HOST:PORT (localhost:6100)
-          --consistency L    execute commands at level one, quorum, all or linearizable (the user's or the node's)
-          --user NAME        log in as this user (default)
-          --password-file F  with the password in this file; or it stands in the variable REDISCLI_AUTH
-          --tls              speak TLS; --cacert FILE trusts its authorities (PEM) and not the system's
-          --cert F --key F   show this certificate (PEM); --insecure takes any certificate of the server
+          --at ENDPOINT      the node for cluster and data verbs: PORT or HOST:PORT (default: localhost:6100)
+          --consistency L    one, quorum, all or linearizable (default: the user's or the node's level)
+          --user NAME        authenticate as this user (default: "default")
+          --password-file F  read the password from this file (default: the variable REDISCLI_AUTH)
+          --tls              use TLS; --cacert FILE trusts the authorities in FILE (PEM) instead of the system's
+          --cert F --key F   present this client certificate (PEM); --insecure skips verifying the server's
           --json             print replies as JSON
-          --timeout SECONDS  for the connection and for each reply (10)
+          --timeout SECONDS  timeout for connecting and for each reply (default: 10)
           --version          print the version
-          --help             print this
+          --help             print this help
 
-        Exit code: 0 ok; 1 the server answered with an error, nodes differ, a file is damaged or there already;
-        2 no connection; 3 a bad command line.
+        Exit code: 0 success; 1 error reply, nodes differ, or a file is corrupt or already exists;
+        2 connection failed; 3 invalid command line.
 
         """;
 

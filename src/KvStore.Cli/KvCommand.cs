@@ -25,7 +25,7 @@ internal static class KvCommand
         }
         catch (UsageException error)
         {
-            terminal.WriteError($"kv: {error.Message} (kv --help says how)");
+            terminal.WriteError($"kv: {error.Message} (see kv --help)");
             return ExitCode.Usage;
         }
         if (line.Help || line.Version)
@@ -118,7 +118,7 @@ internal static class KvCommand
         if (words[0] != "create" || hosts.Length == 0)
             throw new UsageException($"certs takes {DataArguments.Verbs["certs"].Takes}");
         if (Array.Find(hosts, static host => Uri.CheckHostName(host) == UriHostNameType.Unknown) is { } wrong)
-            throw new UsageException($"'{wrong}' is no host name or address");
+            throw new UsageException($"'{wrong}' is not a host name or address");
         terminal.WriteLine(CertificateFiles.Create(words[1], hosts, now));
         return ExitCode.Ok;
     }

@@ -132,7 +132,7 @@ internal sealed class NodeConnection : IDisposable
                 _ => "",
             };
             throw new NoConnectionException(
-                $"{endpoint} does not let '{endpoint.Access.User}' in: {error.Message}{hint}");
+                $"{endpoint} rejected the login of '{endpoint.Access.User}': {error.Message}{hint}");
         }
         catch (Exception error) when (error is KvException or TimeoutException)
         {

@@ -48,7 +48,7 @@ internal sealed class RepairCommand(CommandLine line, Terminal terminal)
     private static string Line(Reply peer)
     {
         if (IsFailed(peer))
-            return $"{peer.Text("peer")}: failed at {peer.Number("percent")}%; it goes on by itself when the peer can be reached";
+            return $"{peer.Text("peer")}: failed at {peer.Number("percent")}%; it resumes automatically when the peer is reachable";
         return peer.Number("slots-differing") == 0
             ? $"{peer.Text("peer")}: identical"
             : $"{peer.Text("peer")}: {peer.Number("slots-differing")} slots differed; received {peer.Number("received")} entries, sent {peer.Number("sent")}";

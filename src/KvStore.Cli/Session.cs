@@ -67,7 +67,7 @@ internal sealed class Session(CommandLine line, Terminal terminal)
             {
                 _connection = await NodeConnection.OpenAsync(line);
                 var level = line.Consistency is null
-                    ? "the node's own level of CONSISTENCY"
+                    ? "the node's default consistency level"
                     : "the level of --consistency";
                 terminal.WriteError(
                     $"kv: connected to {_connection.Address} again" + (_hasChosenConsistency ? $", at {level}" : ""));
@@ -83,7 +83,7 @@ internal sealed class Session(CommandLine line, Terminal terminal)
                 terminal.WriteOutput("(empty)\n"u8);
             var exitCode = KvCommand.Print(reply, command, line, terminal);
             if (reply.IsError && FindShellCommand(command) is { } shellCommand)
-                terminal.WriteError($"kv: in a shell that is '{shellCommand} --at {_connection.Address}'");
+                terminal.WriteError($"kv: run this from a shell: '{shellCommand} --at {_connection.Address}'");
             return exitCode;
         }
         catch (RefusedException error)

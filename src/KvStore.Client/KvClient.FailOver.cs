@@ -32,7 +32,7 @@ public sealed partial class KvClient
             else if (_connection is { } next && next.TrySend(request))
                 return;
             else if (_waiting.Count >= _options.MaxWaiting)
-                request.Fail(new KvConnectionException($"{_waiting.Count} commands wait for a node: await some first"));
+                request.Fail(new KvConnectionException($"{_waiting.Count} commands are queued: await some first"));
             else
                 Wait(request);
         }
@@ -106,5 +106,5 @@ public sealed partial class KvClient
     }
 
     private KvConnectionException NoNode(Endpoints endpoints) => new(
-        $"no node took the command within {_options.FailOverTimeout.TotalSeconds:0.###} s: {endpoints.Problems}");
+        $"no node accepted the command within {_options.FailOverTimeout.TotalSeconds:0.###} s: {endpoints.Problems}");
 }

@@ -124,7 +124,7 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
                 || (command is [{ Length: 6 }, { Length: 5 }, ..] && OfConnections.Contains($"{name} {command[1]}")));
         return isOne
             ? throw new ArgumentException(
-                $"{command[0]} is about its connection: send it over one of OpenConnectionAsync", nameof(command))
+                $"{command[0]} needs a dedicated connection: use OpenConnectionAsync", nameof(command))
             : command;
     }
 }

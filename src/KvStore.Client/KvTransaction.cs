@@ -16,7 +16,7 @@ public sealed class KvTransaction : KvCommands, IAsyncDisposable
     /// <summary>The node that watches: what is read there is what the transaction depends on.</summary>
     /// <exception cref="InvalidOperationException">Nothing is watched yet.</exception>
     public KvCommands Node =>
-        _connection ?? throw new InvalidOperationException("no node watches: call WatchAsync before you read");
+        _connection ?? throw new InvalidOperationException("no keys are watched: call WatchAsync before you read");
 
     private protected override TimeProvider Time => _client.Options.Time;
 
@@ -45,7 +45,7 @@ public sealed class KvTransaction : KvCommands, IAsyncDisposable
         if (_connection is null)
             _client.Submit(transaction);
         else if (!_connection.TrySend(transaction))
-            transaction.Fail(new KvConnectionException($"{_connection.Endpoint}, which watched, was lost"));
+            transaction.Fail(new KvConnectionException($"lost {_connection.Endpoint} after WATCH"));
         return transaction.Task;
     }
 

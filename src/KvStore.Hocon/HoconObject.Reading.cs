@@ -84,7 +84,7 @@ public sealed partial class HoconObject
         FindValue(path) is { } node ? ObjectAt(path, node) : defaultValue;
 
     private const string IntNoun = "a whole number between -2147483648 and 2147483647";
-    private const string LongNoun = "a whole number of 64 bits";
+    private const string LongNoun = "a 64-bit whole number";
     private const string DoubleNoun = "a number";
     private const string BooleanNoun = "true or false";
     private const string DurationNoun = "a duration such as 500ms, 5s or 10 minutes";

@@ -12,10 +12,10 @@ internal static class Commands
     /// </summary>
     public const string ChildOption = "--child";
 
-    private const string ConfigHelp = "A HOCON file of settings; without one the defaults apply.";
+    private const string ConfigHelp = "The HOCON configuration file; without one, the defaults apply.";
 
     public static RootCommand Create() =>
-        new("KvStore, a replicated in-memory key-value database that any Redis client can talk to.")
+        new("KvStore, a replicated in-memory key-value database that works with any Redis client.")
         {
             HelpName = Installation.Current.Name,
             Subcommands = { Node(), Local(), Check() },
@@ -24,12 +24,12 @@ internal static class Commands
     private static Command Node()
     {
         var config = new Option<FileInfo?>("--config") { Description = ConfigHelp, HelpName = "FILE" };
-        var name = new Option<string?>("--name") { Description = "kv.node.name" };
-        var gateway = new Option<int?>("--gateway-port") { Description = "kv.gateway.port: where clients connect; 0 for any free one." };
-        var remoting = new Option<int?>("--remoting-port") { Description = "akka.remote.dot-netty.tcp.port: where the other nodes connect; 0 for any free one." };
+        var name = new Option<string?>("--name") { Description = "The node's name (kv.node.name)." };
+        var gateway = new Option<int?>("--gateway-port") { Description = "The port for clients (kv.gateway.port); 0 picks a free port." };
+        var remoting = new Option<int?>("--remoting-port") { Description = "The port for other nodes (akka.remote.dot-netty.tcp.port); 0 picks a free port." };
         var web = new Option<int?>("--web-port")
         {
-            Description = "kv.web.port: the page, metrics and health checks; 0 for any free one.",
+            Description = "The port for the page, metrics and health checks (kv.web.port); 0 picks a free port.",
         };
         var seeds = new Option<string[]>("--seed") { Description = "HOST:PORT of a node to join through; repeat for several.", HelpName = "HOST:PORT" };
         var set = SetOption();
@@ -50,16 +50,16 @@ internal static class Commands
 
     private static Command Local()
     {
-        var nodes = new Argument<int>("nodes") { Description = "How many.", DefaultValueFactory = static _ => 3 };
-        var gateway = new Option<int>("--gateway-port") { Description = "The first node's; the others follow. 0 for any free ones.", DefaultValueFactory = static _ => 6100 };
-        var remoting = new Option<int>("--remoting-port") { Description = "The first node's; the others follow. 0 for any free ones.", DefaultValueFactory = static _ => 4053 };
+        var nodes = new Argument<int>("nodes") { Description = "Node count.", DefaultValueFactory = static _ => 3 };
+        var gateway = new Option<int>("--gateway-port") { Description = "The first node's client port; the others count up. 0 picks free ports.", DefaultValueFactory = static _ => 6100 };
+        var remoting = new Option<int>("--remoting-port") { Description = "The first node's cluster port; the others count up. 0 picks free ports.", DefaultValueFactory = static _ => 4053 };
         var web = new Option<int>("--web-port")
         {
-            Description = "The first node's; the others follow. 0 for any free ones.",
+            Description = "The first node's web port; the others count up. 0 picks free ports.",
             DefaultValueFactory = static _ => 8080,
         };
         var set = SetOption();
-        var verbose = new Option<bool>("--verbose") { Description = "Shows what the nodes log; files have it too." };
+        var verbose = new Option<bool>("--verbose") { Description = "Also prints the nodes' logs to the console." };
         var command = new Command(
             "local",
             "Starts a cluster of node processes on this machine, and stops them all on Ctrl-C.")
@@ -85,7 +85,7 @@ internal static class Commands
         };
         var set = SetOption();
         var command = new Command(
-            "check", "Prints the settings that a node would start with, each with its origin, or what is wrong.")
+            "check", "Validates the configuration, and prints each effective setting with its source.")
         {
             file, set,
         };

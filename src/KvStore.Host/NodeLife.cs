@@ -45,7 +45,7 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
                 return (null, ExitCodes.Failed);
             return stopRequested.IsCompleted || !node.WasExcluded
                 ? (null, ExitCodes.Ok)
-                : ("the cluster has excluded this node, and it can't start a new membership", ExitCodes.Excluded);
+                : ("the cluster has excluded this node, and it can't rejoin", ExitCodes.Excluded);
         }
         catch when (system is not null)
         {
@@ -95,12 +95,12 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
         {
             var read = HostConfiguration.Load(arguments, Environment.GetEnvironmentVariables());
             node.Apply(SettingsOf(ConfigurationFactory.ParseString(read)));
-            return "the configuration was read again; what can change at run time has";
+            return "configuration reloaded; settings that can change at run time were applied";
         }
         catch (Exception error)
         {
             var why = NodeProcess.Explain(error, arguments)?.Text ?? error.Message;
-            return $"the configuration stays as it was: {why}";
+            return $"configuration not reloaded: {why}";
         }
     }
 

@@ -64,7 +64,7 @@ internal static class NodeProcess
                 case FileNotFoundException or DirectoryNotFoundException or UnauthorizedAccessException:
                     return ($"can't read {arguments?.ConfigFile}: {cause.Message}", ExitCodes.Configuration);
                 case SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } or Microsoft.AspNetCore.Connections.AddressInUseException:
-                    return ($"a port is taken: {error.Message} Choose another with --gateway-port or --remoting-port, or 0 for any free one.", ExitCodes.Bind);
+                    return ($"a port is taken: {error.Message} Choose another with --gateway-port or --remoting-port, or 0 for any free port.", ExitCodes.Bind);
                 case SocketException socket:
                     return ($"can't listen: {socket.Message}", ExitCodes.Bind);
             }

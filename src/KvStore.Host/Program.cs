@@ -9,7 +9,7 @@ Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", "1"
 var command = Commands.Create().Parse(args);
 if (command.Errors.Count > 0)
 {
-    await Console.Error.WriteLineAsync($"kvstore: {command.Errors[0].Message} (--help shows what there is)");
+    await Console.Error.WriteLineAsync($"kvstore: {command.Errors[0].Message} (see --help)");
     return ExitCodes.Configuration;
 }
 

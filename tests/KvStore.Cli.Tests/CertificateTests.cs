@@ -47,7 +47,7 @@ public sealed class CertificateTests : IDisposable
         (await _kv.RunAsync("certs", "show", PathOf("gone.pem"))).ShouldBe(1);
         _kv.Output.ShouldContain("EXPIRED");
         (await _kv.RunAsync("certs", "show", PathOf("new.key"))).ShouldBe(1);
-        _kv.Error.ShouldContain("holds no certificate");
+        _kv.Error.ShouldContain("contains no PEM certificate");
     }
 
     [Theory]

@@ -110,7 +110,7 @@ public sealed class ClusterCommandTests
         lines.Select(static l => l[(l.LastIndexOf(':') + 1)..])
             .ShouldBe([.. Enumerable.Range(3, 12).Select(static n => $"{n}"), "1001", "1002", "1003"]);
         Error.ShouldBe(
-            "kv: 986 events were not seen: the node keeps the last ones only\n"
+            "kv: 986 events were missed: the node keeps only the most recent ones\n"
             + $"kv: lost the connection to localhost:{server.Port}; waiting for it\n"
             + $"kv: connected to 127.0.0.1:{server.Port} again\nERR enough\n");
         server.Received.ShouldEndWith("*3\r\n$9\r\nKVCLUSTER\r\n$6\r\nevents\r\n$1\r\n2\r\n");

@@ -64,7 +64,7 @@ public sealed class CommandLineTests
     }
 
     [Theory]
-    [InlineData("--jso 6100", "no option '--jso'")]
+    [InlineData("--jso 6100", "unknown option '--jso'")]
     [InlineData("--timeout", "takes seconds")]
     [InlineData("--timeout 0 6100", "takes seconds")]
     [InlineData("--timeout -1 6100", "takes seconds")]
@@ -73,10 +73,10 @@ public sealed class CommandLineTests
     [InlineData("99999999999", "not a port")]
     [InlineData("localhost:x", "not a port")]
     [InlineData("localhost:", "not a port")]
-    [InlineData(":6100", "names no host")]
-    [InlineData("localhost", "names no port")]
-    [InlineData("localhost GET a", "names no port")]
-    [InlineData("gte name", "'gte' is no command")]
+    [InlineData(":6100", "has no host")]
+    [InlineData("localhost", "has no port")]
+    [InlineData("localhost GET a", "add a port")]
+    [InlineData("gte name", "'gte' is not a command")]
     [InlineData("::1", "write ::1 6100, or [::1]:6100")]
     public void A_command_line_that_makes_no_sense_says_why(string words, string reason) =>
         Should.Throw<UsageException>(() => CommandLine.Parse(words.Split(' ', StringSplitOptions.RemoveEmptyEntries)))

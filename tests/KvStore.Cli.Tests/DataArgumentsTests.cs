@@ -24,7 +24,7 @@ public sealed class DataArgumentsTests
     [Theory]
     [InlineData("backup", "backup takes DIR")]
     [InlineData("backup a b", "backup does not take 'b'")]
-    [InlineData("backup a --merge", "no option '--merge'")]
+    [InlineData("backup a --merge", "unknown option '--merge'")]
     [InlineData("restore a --merge --replace", "restore takes --replace or --merge, not both")]
     [InlineData("restore a --newer --plain-keys --merge", "restore takes --merge or --newer, not both")]
     [InlineData("forget", "forget takes NODE")]

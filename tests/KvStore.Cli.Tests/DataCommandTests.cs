@@ -97,8 +97,8 @@ public sealed class DataCommandTests : IDisposable
     {
         _kv.Typed = "node-2";
         (await RunAsync("forget node-2")).ShouldBe(ExitCode.Ok);
-        _kv.Output.ShouldStartWith("node-2 is away since 2026-11-18T11:05:40Z.\nTo forget it means: ");
-        _kv.Output.ShouldEndWith("loads a peer's.\nOK\n");
+        _kv.Output.ShouldStartWith("node-2 is away since 2026-11-18T11:05:40Z.\nIf you forget it, ");
+        _kv.Output.ShouldEndWith("reloads from a peer.\nOK\n");
         _node.Requests.ShouldBe(["forget node-2"]);
     }
 
@@ -119,7 +119,7 @@ public sealed class DataCommandTests : IDisposable
         _kv.Error.ShouldBe("kv: nothing was done\n");
         _kv.Typed = null;
         (await RunAsync("forget node-2")).ShouldBe(ExitCode.Usage);
-        _kv.Error.ShouldBe("kv: forget node-2 needs --yes where no person can be asked\n");
+        _kv.Error.ShouldBe("kv: forget node-2 needs --yes when not run from a terminal\n");
         (await RunAsync("forget node-9 --yes")).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldBe("kv: there is no replica 'node-9'; kv replicas lists them\n");
         _node.Requests.ShouldBeEmpty();

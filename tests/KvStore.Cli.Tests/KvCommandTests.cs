@@ -138,7 +138,7 @@ public sealed class KvCommandTests
     {
         using var server = new ScriptedServer(["HTTP/1.1 400 Bad Request\r\n\r\n"]);
         (await RunAsync([server.Port, "PING"])).ShouldBe(ExitCode.NoConnection);
-        Error.ShouldContain("does not speak the protocol");
+        Error.ShouldContain("sent an invalid reply");
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class KvCommandTests
     {
         (await RunAsync(["--nope", "6100"])).ShouldBe(ExitCode.Usage);
         Error.ShouldBe(
-            "kv: there is no option '--nope'; options stand before the endpoint (kv --help says how)\n");
+            "kv: unknown option '--nope'; options go before the endpoint (see kv --help)\n");
     }
 
     [Fact]

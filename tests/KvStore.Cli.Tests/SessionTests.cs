@@ -126,7 +126,7 @@ public sealed class SessionTests
             CommandLine.Parse([server.Port]),
             new Terminal(Stream.Null, _output, _error) { Prompt = _ => new TypedLines(typed) }).RunAsync();
         Error.ShouldBe(
-            told is null ? "ERR no\n" : $"ERR no\nkv: in a shell that is '{told} --at 127.0.0.1:{server.Port}'\n");
+            told is null ? "ERR no\n" : $"ERR no\nkv: run this from a shell: '{told} --at 127.0.0.1:{server.Port}'\n");
     }
 
     [Fact]

@@ -60,7 +60,7 @@ public sealed class FailOverTests
     {
         using var node = new FakeNode(Serving) { Hello = "-WRONGPASS invalid username-password pair\r\n" };
         (await GiveUpAsync(node.Endpoint, TimeSpan.FromSeconds(0.5)))
-            .ShouldEndWith($"{node.Endpoint} refuses: WRONGPASS invalid username-password pair");
+            .ShouldEndWith($"{node.Endpoint} returned an error: WRONGPASS invalid username-password pair");
     }
 
     [Fact]
@@ -120,7 +120,8 @@ public sealed class FailOverTests
         // A port that the system gives to no other test.
         var node = new KvEndpoint("127.0.0.1", 1);
         (await GiveUpAsync(node, TimeSpan.FromSeconds(2))).ShouldBe(
-            $"no node took the command within 2 s: no connection to {node}: connection refused, nothing listens there");
+            $"no node accepted the command within 2 s: "
+            + $"no connection to {node}: connection refused, nothing listens there");
     }
 
     [Fact]

@@ -6,10 +6,10 @@ public sealed class ErrorTests
     [InlineData("a {\n  b = 1\n", "t.conf:3:1: the text ends before the '{' of line 1, column 3 is closed")]
     [InlineData("a = [1,\n 2", "t.conf:2:3: the text ends before the '[' of line 1, column 5 is closed")]
     [InlineData("{ a = 1", "t.conf:1:8: the text ends before the '{' of line 1, column 1 is closed")]
-    [InlineData("a = 1\n}", "t.conf:2:1: this '}' closes nothing")]
-    [InlineData("a = 1 ]", "t.conf:1:7: this ']' closes nothing")]
-    [InlineData("{ a = 1 } b", "t.conf:1:11: expected nothing behind the '}' that closes the configuration, found 'b'")]
-    [InlineData("[1]", "t.conf:1:1: a configuration is an object, this is a list")]
+    [InlineData("a = 1\n}", "t.conf:2:1: unmatched '}'")]
+    [InlineData("a = 1 ]", "t.conf:1:7: unmatched ']'")]
+    [InlineData("{ a = 1 } b", "t.conf:1:11: expected nothing after the '}' that closes the configuration, found 'b'")]
+    [InlineData("[1]", "t.conf:1:1: a configuration must be an object, not a list")]
     [InlineData("a =", "t.conf:1:4: the key a has no value")]
     [InlineData("a =\nb = 2", "t.conf:1:4: the key a has no value")]
     [InlineData("a =\nb.c {\n d = 2\n}", "t.conf:1:4: the key a has no value")]
@@ -19,16 +19,16 @@ public sealed class ErrorTests
     [InlineData("a.b\nc = 1", "t.conf:1:4: expected '=', ':' or '{' after the key a.b, found the end of the line")]
     [InlineData("a = “b”", "t.conf:1:5: curly quotes do not quote a value; use straight ones (\")")]
     [InlineData("a = ['b c']", "t.conf:1:6: single quotes do not quote a value; use double ones (\")")]
-    [InlineData("# b\ra = 1\r}", "t.conf:3:1: this '}' closes nothing")]
+    [InlineData("# b\ra = 1\r}", "t.conf:3:1: unmatched '}'")]
     [InlineData("max size\nb = 1", "t.conf:1:5: expected '=', ':' or '{' after the key max, found 's'")]
     [InlineData("a + 1", "t.conf:1:3: expected '=', ':' or '{' after the key a, found '+'")]
     [InlineData("a..b = 1", "t.conf:1:3: expected a key here, found '.'")]
     [InlineData(".a = 1", "t.conf:1:1: expected a key here, found '.'")]
     [InlineData("a. = 1", "t.conf:1:3: expected a key here, found ' '")]
     [InlineData("= 1", "t.conf:1:1: expected a key here, found '='")]
-    [InlineData("a = 1,, b = 2", "t.conf:1:7: a comma must follow a value, and only one")]
-    [InlineData("a = [1,,2]", "t.conf:1:8: a comma must follow a value, and only one")]
-    [InlineData("a = [,]", "t.conf:1:6: a comma must follow a value, and only one")]
+    [InlineData("a = 1,, b = 2", "t.conf:1:7: unexpected comma; only one may follow a value")]
+    [InlineData("a = [1,,2]", "t.conf:1:8: unexpected comma; only one may follow a value")]
+    [InlineData("a = [,]", "t.conf:1:6: unexpected comma; only one may follow a value")]
     [InlineData(
         "a = \"x\\q\"",
         "t.conf:1:7: unknown escape: 'q' after a backslash (a backslash itself is written \\\\)")]
@@ -43,7 +43,7 @@ public sealed class ErrorTests
     [InlineData("a = \"\t\"", "t.conf:1:6: the character U+0009 must be escaped inside a quoted string")]
     [InlineData(
         "a = akka.tcp://kv@h",
-        "t.conf:1:13: ':' cannot stand here; a value with special characters must be quoted as a whole")]
+        "t.conf:1:13: ':' is not allowed here; a value with special characters must be quoted as a whole")]
     [InlineData("a = 5$", "t.conf:1:6: a substitution is written ${path}; a '$' itself must be quoted")]
     [InlineData("a = ${b", "t.conf:1:8: expected '}' to close the substitution of b, found the end of the text")]
     [InlineData("a = ${}", "t.conf:1:7: expected a key here, found '}'")]
@@ -61,7 +61,7 @@ public sealed class ErrorTests
     {
         var error = Should.Throw<HoconException>(() => Fixture.Parse("a = 1\n  }"));
         (error.Position.Source, error.Line, error.Column, error.Reason)
-            .ShouldBe(("t.conf", 2, 3, "this '}' closes nothing"));
+            .ShouldBe(("t.conf", 2, 3, "unmatched '}'"));
     }
 
     [Theory]

@@ -61,13 +61,13 @@ public sealed class OverridesTests
 
     [Fact]
     public void A_number_sign_after_HOCON_is_refused() =>
-        Fixture.Error(() => HoconOverrides.FromArguments(["a=\"b\"#c"])).ShouldContain("'#' cannot stand here");
+        Fixture.Error(() => HoconOverrides.FromArguments(["a=\"b\"#c"])).ShouldContain("'#' is not allowed here");
 
     [Fact]
     public void A_wrong_argument_is_named_without_its_value()
     {
         Fixture.Error(() => HoconOverrides.FromArguments(["kv.at=[akka.tcp://x]"]))
-            .ShouldStartWith("--set kv.at=…:1:16: ':' cannot stand here");
+            .ShouldStartWith("--set kv.at=…:1:16: ':' is not allowed here");
         Fixture.Error(() => HoconOverrides.FromArguments(["kv.port="]))
             .ShouldBe("--set kv.port=…:1:9: the key kv.port has no value");
         Fixture.Error(() => HoconOverrides.FromArguments(["kv.port"]))

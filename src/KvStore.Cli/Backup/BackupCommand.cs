@@ -52,7 +52,7 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
         }
         catch (FormatException error)
         {
-            throw new NoConnectionException($"the node's answer makes no sense: {error.Message}");
+            throw new NoConnectionException($"invalid reply from the node: {error.Message}");
         }
         return page;
     }
@@ -69,6 +69,6 @@ internal static class NodeClock
         var parts = (await connection.AskAsync("TIME")).Array(2);
         return long.TryParse(parts[0].ToString(), out var seconds) && long.TryParse(parts[1].ToString(), out var micros)
             ? (seconds * 1000) + (micros / 1000)
-            : throw new NoConnectionException("the node's answer to TIME makes no sense");
+            : throw new NoConnectionException("invalid reply to TIME from the node");
     }
 }

@@ -78,5 +78,5 @@ internal sealed class BackupWriter : IDisposable
         _encoded.ResetWrittenCount();
     }
 
-    private FailedException Exists() => new($"{_path} is there already: choose another folder, or remove it");
+    private FailedException Exists() => new($"{_path} already exists: choose another folder, or remove it");
 }

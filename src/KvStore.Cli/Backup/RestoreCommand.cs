@@ -73,7 +73,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         var isOld = limits.IsError && limits.ToString().StartsWith("ERR wrong number", StringComparison.Ordinal);
         if (isOld && _onlyNewer)
             throw new FailedException("the node's release does not support --newer");
-        var warning = isOld ? "the node's release does not tell its limits, so the entries are not checked against them"
+        var warning = isOld ? "the node's release does not report its limits, so entries are not checked against them"
             : limits.IsError ? throw new RefusedException(limits)
             : plan.CheckLimits(limits, nowMs, writesAll: !_onlyNewer);
         _progress.Clear();

@@ -63,6 +63,6 @@ internal static class CertificateFiles
         {
             throw new IOException($"{file} is damaged: {error.Message}", error);
         }
-        return found.Count > 0 ? found : throw new IOException($"{file} holds no certificate in PEM");
+        return found.Count > 0 ? found : throw new IOException($"{file} contains no PEM certificate");
     }
 }

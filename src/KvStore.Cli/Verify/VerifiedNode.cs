@@ -25,7 +25,7 @@ internal sealed class VerifiedNode(string name, string endpoint, AccessOptions a
         try
         {
             if (Endpoint.Length == 0)
-                throw new NoConnectionException("where clients reach it is not known");
+                throw new NoConnectionException("its client address is unknown");
             _connection ??= await NodeConnection.OpenAsync(
                 Cli.Endpoint.Take([Endpoint], out _) with { Access = access }, timeout);
             Digest = await _connection.AskAsync("KVDATA", "DIGEST");

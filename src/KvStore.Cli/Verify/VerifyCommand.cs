@@ -96,7 +96,7 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
                 comparison.Add(await LookAsync(nodes));
                 if (comparison.IsIdentical || comparison.Differing.Count > 0)
                     break;
-                progress.Show($"{comparison.Open} slots differ; looking again");
+                progress.Show($"{comparison.Open} slots differ; checking again");
                 await terminal.Pause(BetweenLooks);
             }
             progress.Clear();
@@ -145,7 +145,7 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
                 d => index < d.Length
                     ? d[index]
                     : throw new NoConnectionException(
-                        "the nodes divide their data differently: are they of one version?")),
+                        "the nodes partition their data differently: do they run the same version?")),
         ];
 
     private static bool IsEqual(string[] digests) => Array.TrueForAll(digests, d => d == digests[0]);

@@ -107,11 +107,11 @@ internal sealed class VerifyReport(IReadOnlyList<VerifiedNode> nodes)
         {
             Verdict.Identical when compared < 2 => "identical: there is one node",
             Verdict.Identical when HasSeveralDigests =>
-                "identical, slot by slot: what was written meanwhile makes the digests above differ",
+                "identical, slot by slot: the digests above differ only because of concurrent writes",
             Verdict.Identical => "identical",
             Verdict.Differs => "differs: " + Differences(),
             Verdict.Unsettled =>
-                "can't tell: the same slots were written for as long as it looked; try again when there are fewer writes",
+                "can't tell: the same slots kept changing during the check; try again when there are fewer writes",
             _ => "can't tell",
         }) + incomplete;
     }

@@ -70,11 +70,11 @@ public abstract partial class KvCommands
     }
 
     private static KvUnexpectedReplyException Unexpected(Reply reply) =>
-        new($"the node answered with something else than this client knows: {reply.Kind}, {reply}");
+        new($"unexpected reply from the node: {reply.Kind}, {reply}");
 
     private static KvValue Milliseconds(TimeSpan time) =>
         time > TimeSpan.Zero
             ? (long)Math.Ceiling(time.TotalMilliseconds)
             : throw new ArgumentOutOfRangeException(
-                nameof(time), time.ToString("c", CultureInfo.InvariantCulture), "a key lives for a positive time");
+                nameof(time), time.ToString("c", CultureInfo.InvariantCulture), "the time to live must be positive");
 }

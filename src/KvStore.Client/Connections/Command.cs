@@ -21,7 +21,7 @@ internal sealed class Command<T> : Request
         : base(failOver, isRead)
     {
         if (Array.FindIndex(words, static word => word.IsNull) is >= 0 and var at)
-            throw new ArgumentNullException(nameof(words), $"word {at} of {words[0]} is null, which no command takes");
+            throw new ArgumentNullException(nameof(words), $"argument {at} of {words[0]} must not be null");
         _words = words;
         _convert = convert;
         if (cancellation.CanBeCanceled)

@@ -25,7 +25,7 @@ internal sealed class Endpoints
     public Endpoints(KvClientOptions options, KvEndpoint? first = null)
     {
         if (options.Endpoints.Count == 0)
-            throw new ArgumentException("a client needs an endpoint at least", nameof(options));
+            throw new ArgumentException("at least one endpoint is required", nameof(options));
         _options = options;
         _nodes = [.. options.Endpoints.OrderBy(node => node != first)];
         _problems = new string?[_nodes.Length];
@@ -93,8 +93,8 @@ internal sealed class Endpoints
             cancellation.ThrowIfCancellationRequested();
             _problems[at] = error switch
             {
-                KvErrorException => $"{endpoint} refuses: {error.Message}",
-                OperationCanceledException => $"{endpoint} accepts connections, and does not answer",
+                KvErrorException => $"{endpoint} returned an error: {error.Message}",
+                OperationCanceledException => $"{endpoint} accepts connections but does not answer",
                 _ => error.Message,
             };
             return null;

@@ -81,7 +81,7 @@ public sealed partial class KvConnection
         }
         catch (ReplyFormatException error)
         {
-            Close(new KvConnectionException($"{Endpoint} does not speak the protocol: {error.Message}", error));
+            Close(new KvConnectionException($"{Endpoint} sent an invalid reply: {error.Message}", error));
         }
         catch (Exception error)
         {

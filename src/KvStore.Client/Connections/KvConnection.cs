@@ -92,7 +92,7 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
     }
 
     /// <summary>Closes the connection at once. Replies that have not come are lost.</summary>
-    public void Dispose() => Close(new KvConnectionException($"the connection to {Endpoint} was closed here"));
+    public void Dispose() => Close(new KvConnectionException($"the connection to {Endpoint} was closed by the client"));
 
     /// <summary>Waits for the replies that are due, and closes the connection.</summary>
     public async ValueTask DisposeAsync()
@@ -123,7 +123,7 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
                 return false;
             if (_queued.Count >= _options.MaxWaiting)
             {
-                request.Fail(new KvConnectionException($"{_queued.Count} commands wait to be sent: await some first"));
+                request.Fail(new KvConnectionException($"{_queued.Count} commands are queued: await some first"));
                 return true;
             }
             _queued.Add(request);

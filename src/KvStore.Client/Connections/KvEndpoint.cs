@@ -25,7 +25,7 @@ public sealed record KvEndpoint(string Host, int Port = KvEndpoint.UsualPort)
         if (host.Length == 0
             || !int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var port)
             || port is < 1 or > 65535)
-            throw new FormatException($"'{text}' is no endpoint: write host:port, such as 10.0.0.1:6100");
+            throw new FormatException($"'{text}' is not an endpoint: write host:port, such as 10.0.0.1:6100");
         return new KvEndpoint(host, port);
     }
 

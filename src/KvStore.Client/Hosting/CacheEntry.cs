@@ -35,7 +35,7 @@ internal readonly record struct CacheEntry(long SlidingMs, long AbsoluteMs, Read
     {
         var absolute = options.AbsoluteExpirationRelativeToNow is { } time ? now + time : options.AbsoluteExpiration;
         if (absolute <= now)
-            throw new ArgumentOutOfRangeException(nameof(options), absolute, "the entry would have expired already");
+            throw new ArgumentOutOfRangeException(nameof(options), absolute, "the expiration must be in the future");
         value = new byte[HeaderBytes + content.Length];
         content.CopyTo(value.AsSpan(HeaderBytes));
         var entry = new CacheEntry(

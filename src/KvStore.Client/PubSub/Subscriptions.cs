@@ -42,7 +42,7 @@ internal sealed class Subscriptions(KvClientOptions options, CancellationToken d
             if (error is not TimeoutException)
                 throw;
             throw new KvConnectionException(
-                $"no node took the subscription within {options.FailOverTimeout.TotalSeconds:0.#} s: "
+                $"no node accepted the subscription within {options.FailOverTimeout.TotalSeconds:0.#} s: "
                     + _endpoints.Problems);
         }
     }

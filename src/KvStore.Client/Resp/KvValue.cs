@@ -84,7 +84,7 @@ public readonly struct KvValue : IEquatable<KvValue>
     public static explicit operator long(KvValue value) =>
         value.IsNull ? 0
             : value.TryGetInteger(out var number) ? number
-            : throw new FormatException($"'{value}' is not an integer of 64 bits");
+            : throw new FormatException($"'{value}' is not a 64-bit integer");
 
     /// <summary>The number; 0 for what is not there.</summary>
     /// <exception cref="FormatException">It is none.</exception>

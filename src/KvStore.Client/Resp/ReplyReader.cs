@@ -135,7 +135,7 @@ public sealed class ReplyReader : IBufferWriter<byte>
             return false;
         var bytes = line.Slice(start, (int)length);
         if (!line.Slice(start + (int)length, 2).SequenceEqual("\r\n"u8))
-            throw new ReplyFormatException("a byte string does not end where it said");
+            throw new ReplyFormatException("a bulk string does not match its declared length");
         var kind = type switch { (byte)'=' => ReplyKind.Verbatim, (byte)'!' => ReplyKind.Error, _ => ReplyKind.Bulk };
         if (kind == ReplyKind.Verbatim && bytes.Length >= 4)
             bytes = bytes[4..];

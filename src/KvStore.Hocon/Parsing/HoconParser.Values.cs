@@ -93,7 +93,7 @@ internal sealed partial class HoconParser
                 return new ArrayPart(items, opened);
             }
             if (_cursor.Peek() == ',')
-                throw _cursor.Error("a comma must follow a value, and only one");
+                throw _cursor.Error("unexpected comma; only one may follow a value");
             if (!AtPart)
                 throw UnexpectedAfterValue();
             items.Add(ParseValue(inside));
@@ -124,11 +124,11 @@ internal sealed partial class HoconParser
 
     private HoconException UnexpectedAfterValue() => _cursor.Peek() switch
     {
-        ']' => _cursor.Error("this ']' closes nothing"),
-        '}' => _cursor.Error("this '}' closes nothing"),
+        ']' => _cursor.Error("unmatched ']'"),
+        '}' => _cursor.Error("unmatched '}'"),
         '$' => _cursor.Error("a substitution is written ${path}; a '$' itself must be quoted"),
         _ =>
             _cursor.Error(
-                $"{_cursor.Describe()} cannot stand here; a value with special characters must be quoted as a whole"),
+                $"{_cursor.Describe()} is not allowed here; a value with special characters must be quoted as a whole"),
     };
 }

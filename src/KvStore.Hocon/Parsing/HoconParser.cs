@@ -52,7 +52,7 @@ internal sealed partial class HoconParser
         var tree = new ObjectTree(_cursor.Position);
         _cursor.SkipBlank();
         if (_cursor.Peek() == '[')
-            throw _cursor.Error("a configuration is an object, this is a list");
+            throw _cursor.Error("a configuration must be an object, not a list");
         if (_cursor.Peek() != '{')
         {
             ParseFields(tree, at, opened: null);
@@ -64,7 +64,7 @@ internal sealed partial class HoconParser
         _cursor.SkipBlank();
         if (!_cursor.AtEnd)
             throw _cursor.Error(
-                $"expected nothing behind the '}}' that closes the configuration, found {_cursor.Describe()}");
+                $"expected nothing after the '}}' that closes the configuration, found {_cursor.Describe()}");
         return tree;
     }
 
@@ -80,7 +80,7 @@ internal sealed partial class HoconParser
             if (AtFieldsEnd(opened))
                 return;
             if (_cursor.Peek() == ',')
-                throw _cursor.Error("a comma must follow a value, and only one");
+                throw _cursor.Error("unexpected comma; only one may follow a value");
             ParseField(tree, at);
             var newLine = _cursor.SkipBlank();
             if (_cursor.Peek() == ',')
@@ -97,7 +97,7 @@ internal sealed partial class HoconParser
         if (_cursor.Peek() != '}')
             return false;
         if (opened is null)
-            throw _cursor.Error("this '}' closes nothing");
+            throw _cursor.Error("unmatched '}'");
         _cursor.Take();
         return true;
     }

@@ -164,7 +164,7 @@ internal sealed partial class Resolver(ObjectTree root, Func<string, string?> en
     private void CheckPath(int length)
     {
         if (length > HoconLimits.MaxResolutionDepth)
-            throw new HoconException(_current, "the substitutions here refer to each other without end");
+            throw new HoconException(_current, "the substitutions here form a cycle");
     }
 
     private void Enter()

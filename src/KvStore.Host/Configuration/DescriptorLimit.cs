@@ -25,7 +25,7 @@ internal static class DescriptorLimit
             return settings;
         var clients = Math.Min(gateway.MaxClients, Math.Max(LeastClients, limit - Reserved));
         output.WriteLine(
-            $"kv.gateway.max-clients is {clients}, since the process may open {limit} files: "
+            $"kv.gateway.max-clients is {clients}, because the open file limit is {limit}: "
                 + $"{gateway.MaxClients} clients need ulimit -Hn {gateway.MaxClients + Reserved}");
         return settings with { Gateway = gateway with { MaxClients = clients } };
     }

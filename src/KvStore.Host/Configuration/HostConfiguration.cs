@@ -144,7 +144,7 @@ internal static partial class HostConfiguration
                 || address.System != NodeArguments.SystemName)
                 throw new HoconException(
                     chosen.Find("akka.cluster.seed-nodes")!.Position,
-                    $"'{seed}' is no seed node; it looks like akka.tcp://{NodeArguments.SystemName}@127.0.0.1:4053");
+                    $"'{seed}' is not a seed address such as akka.tcp://{NodeArguments.SystemName}@127.0.0.1:4053");
         }
     }
 

@@ -13,6 +13,6 @@ internal static class LogFormat
     {
         "text" => false,
         "json" => true,
-        var other => throw new NodeSettingsException($"{Setting} is '{other}'; it may be text or json."),
+        var other => throw new NodeSettingsException($"{Setting} is '{other}'; it must be text or json."),
     };
 }

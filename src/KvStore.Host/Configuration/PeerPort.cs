@@ -50,7 +50,7 @@ internal static class PeerPort
         if (setting is null)
             throw new HoconException(
                 position!.Value,
-                $"{engine} knows no secret between nodes, and would let everybody in: "
+                $"{engine} does not support a cluster secret, and would accept any node: "
                     + $"use mutual TLS ({Tcp}.enable-ssl, docs/operations/security.md)");
         if (secret.Length < MinSecretCharacters)
             throw new HoconException(
@@ -87,7 +87,7 @@ internal static class PeerPort
             return;
         throw new HoconException(
             hostname.Position,
-            $"any program that reaches {Hostname} = {chosen.GetString(Hostname)} could join the cluster and own its data: "
+            $"any program that reaches {Hostname} = {chosen.GetString(Hostname)} could join the cluster and access all data: "
                 + (hasOwnAuthorities ? $"set {Secret}, mutual TLS with {Authorities}" : "set mutual TLS")
                 + $" (docs/operations/security.md), or {ProtectedMode} = off");
     }

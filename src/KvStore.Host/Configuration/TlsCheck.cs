@@ -34,7 +34,7 @@ internal static class TlsCheck
         {
             throw new HoconException(
                 chosen.Find(EnableSsl)!.Position,
-                $"{engine} asks no node that joins for a certificate, so any program that reaches the port would get all data: build on a version that does (docs/operations/security.md), or say {Mutual} = false to have encryption alone");
+                $"{engine} does not require a certificate from joining nodes, so any program that reaches the port could read all data: build with a version that does (docs/operations/security.md), or set {Mutual} = false for encryption only");
         }
         // An engine that never asks does what false says.
         if (chosen.Find(Section) is HoconObject section)
@@ -59,7 +59,7 @@ internal static class TlsCheck
             else if (!honours(full))
                 throw new HoconException(
                     section.KeyPosition(key)!.Value,
-                    $"{full} is not a setting of {engine}, which would pass over it in silence; docs/operations/security.md says what each engine has");
+                    $"{full} is not a setting of {engine}, which would silently ignore it; docs/operations/security.md lists the supported settings");
         }
     }
 
@@ -89,7 +89,7 @@ internal static class TlsCheck
             thumbprint,
             validOnly: !chosen.GetBoolean($"{Section}.suppress-validation", false));
         if (!found.Any(static each => each.HasPrivateKey))
-            throw new CryptographicException("no valid certificate of that thumbprint, with its key, is in the store");
+            throw new CryptographicException("the store has no valid certificate with that thumbprint and a key");
     }
 
     private static void Use(HoconObject chosen, string key, Action<HoconObject, string> check)

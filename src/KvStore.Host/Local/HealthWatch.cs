@@ -72,9 +72,9 @@ internal sealed class HealthWatch(IReadOnlyList<ChildNode> nodes, Action<string>
 
     private static string Describe(ChildNode node, Health? health) => health switch
     {
-        null when node.HasExited => $"has ended with exit code {node.ExitCode}",
+        null when node.HasExited => $"exited with code {node.ExitCode}",
         null => "does not answer",
-        { IsLocked: true } => "answers, and asks for a password",
+        { IsLocked: true } => "is up and requires a password",
         _ => $"{(health.Serves ? "serves" : "is loading")}, sees {health.Reachable} of {health.Members} members",
     };
 

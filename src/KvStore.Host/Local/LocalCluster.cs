@@ -15,7 +15,7 @@ internal static class LocalCluster
     {
         if (arguments.Nodes is < 1 or > LocalArguments.MaxNodes)
             return await NodeProcess.SayAsync(
-                ($"{arguments.Nodes} nodes; it may be 1 to {LocalArguments.MaxNodes}.", ExitCodes.Configuration));
+                ($"{arguments.Nodes} nodes; use 1 to {LocalArguments.MaxNodes}.", ExitCodes.Configuration));
         using var stop = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Stop(signal, stop));
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Stop(signal, stop));

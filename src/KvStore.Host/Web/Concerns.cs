@@ -21,31 +21,31 @@ internal static class Concerns
     {
         var (replication, data, clients) = (status.Replication, status.Data, status.Clients);
         if (replication.Diverged > 0)
-            yield return $"{replication.Diverged} entries had equal versions and unequal contents, which is a defect: "
+            yield return $"{replication.Diverged} entries had the same version but different contents, which is a bug: "
                 + "run kv verify, and report it";
         if (replication.DigestMismatches > 0)
-            yield return "memory has changed by itself: check this machine's memory";
+            yield return "memory corruption detected: check this machine's memory";
         if (status.Rival is { } rival)
             yield return $"{string.Join(", ", rival.Nodes)} in this cluster serve a separately founded database: "
-                + "run kv keep at a node of the one to keep";
+                + "run kv keep on a node of the database that you want to keep";
         if (status.Log.SetAsideFailure is { } error)
             yield return $"this node can't set its data aside, and does not load until it can: {error}";
         foreach (var path in status.Log.SetAsideBackups)
             yield return $"data was set aside: merge it back with kv restore --newer {path}, then delete that file";
         if (status.AwaitedMajority is { } awaited)
-            yield return $"this node does not serve yet: {awaited}";
+            yield return $"this node is not serving yet: {awaited}";
         if (status.ClustersOutside > 0)
-            yield return "a split has left another cluster: kv cluster heal makes one of them";
+            yield return "a network split has left a second cluster: run kv cluster heal to merge them";
         foreach (var member in status.Members.Where(static m => m.State == "unreachable"))
             yield return $"{(member.Name.Length > 0 ? member.Name : member.Address)} can't be reached; "
-                + "the others serve on, and it can be started again as it was";
+                + "the other nodes continue to serve; restart it or check the network";
         foreach (var away in replication.Away.Where(static r => r.Seconds >= LongAwaySeconds))
-            yield return $"{away.Name} has been away for {away.Seconds / 60} minutes, and deletions are kept for it; "
-                + $"if it does not come back: kv forget {away.Name}";
+            yield return $"{away.Name} has been away for {away.Seconds / 60} minutes, and tombstones are kept for it; "
+                + $"if it will not come back, run kv forget {away.Name}";
         if (status.SnapshotFailure is { } failure)
             yield return $"the last snapshot failed, and the log grows until one succeeds: {failure}";
         if (data.LimitBytes > 0 && data.Bytes > data.LimitBytes * Near)
-            yield return $"the data takes {100 * data.Bytes / data.LimitBytes} % of kv.limits.memory";
+            yield return $"the data uses {100 * data.Bytes / data.LimitBytes} % of kv.limits.memory";
         if (clients.Connected > clients.Limit * Near)
             yield return $"{clients.Connected} clients are connected; kv.gateway.max-clients is {clients.Limit}";
     }

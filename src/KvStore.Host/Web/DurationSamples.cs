@@ -26,9 +26,9 @@ internal sealed class DurationSamples : IDisposable
     public DurationSamples(Func<NodeStatus?> status, TimeProvider time)
     {
         _status = status;
-        _commands = _meter.CreateHistogram<double>("kvstore.command.duration", "s", "How long commands took.");
+        _commands = _meter.CreateHistogram<double>("kvstore.command.duration", "s", "Command execution time.");
         _levels = _meter.CreateHistogram<double>(
-            "kvstore.level.duration", "s", "How long commands above level one took.");
+            "kvstore.level.duration", "s", "Latency of commands above consistency level one.");
         _timer = time.CreateTimer(static samples => ((DurationSamples)samples!).Tell(), this, Interval, Interval);
     }
 

@@ -21,7 +21,7 @@ internal static class MetricsExport
         return Uri.TryCreate(text, UriKind.Absolute, out var address) && address.Scheme is "http" or "https"
             ? address
             : throw new NodeSettingsException(
-                $"kv.metrics.otlp is '{text}'; it looks like http://collector:4318/v1/metrics.");
+                $"kv.metrics.otlp is '{text}'; it must be a URL such as http://collector:4318/v1/metrics.");
     }
 
     /// <summary>Begins to send; the last of it goes when the answer is disposed.</summary>

@@ -34,7 +34,7 @@ internal static class NodeHealth
         if (status.AwaitedMajority is { } awaited)
             reasons.Add("the node has not found its cluster: " + awaited);
         else if (status.IsLoading)
-            reasons.Add("the node is loading: its contents are not complete");
+            reasons.Add("the node is loading: its data is incomplete");
         // A load balancer must not spread clients over two databases.
         if (status.Rival is { IsPreferred: true } rival)
             reasons.Add($"another database is served in this cluster, by {string.Join(", ", rival.Nodes)}");
@@ -51,7 +51,7 @@ internal static class NodeHealth
             return reasons;
         if (status.Membership != "up")
             reasons.Add(status.Membership == "removed"
-                ? "the node is in no cluster"
+                ? "the node has not joined a cluster"
                 : $"the node is {status.Membership} in its cluster, and not up");
         if (status.WriteRefusal is { } refusal)
             reasons.Add("writes are refused: " + WithoutCode(refusal));

@@ -44,100 +44,100 @@ internal sealed class NodeInstruments : IDisposable
 
     private void OfNode()
     {
-        Gauges("info", "1, with what the node is in the labels.", static s =>
+        Gauges("info", "Always 1; the labels describe the node.", static s =>
             [new(1, new("name", s.Name), new("version", s.Version), new("engine", s.Engine))]);
         Gauge("start.time", "When the node started, in Unix time.", static s => s.StartedAtMs / 1000, "s");
-        Gauge("loading", "1 while the contents are not complete.", static s => s.IsLoading ? 1 : 0);
-        Gauge("writes.refused", "1 while writes of clients are refused.", static s => s.WriteRefusal is null ? 0 : 1);
+        Gauge("loading", "1 while the node is loading its data.", static s => s.IsLoading ? 1 : 0);
+        Gauge("writes.refused", "1 while client writes are refused.", static s => s.WriteRefusal is null ? 0 : 1);
     }
 
     private void OfCommands()
     {
-        Counter("commands", "Commands, refused ones included.", static s => s.Commands.Processed);
-        Counter("requests.rejected", "Requests that never became a command.", static s => s.Commands.Rejected);
-        Counter("internal.errors", "Commands that threw: defects.", static s => s.Commands.Failed);
-        Counters("errors", "Error replies, by their first word.", static s =>
+        Counter("commands", "Commands processed, including refused ones.", static s => s.Commands.Processed);
+        Counter("requests.rejected", "Requests rejected before dispatch.", static s => s.Commands.Rejected);
+        Counter("internal.errors", "Commands that failed with an internal error.", static s => s.Commands.Failed);
+        Counters("errors", "Error replies, by error code.", static s =>
             s.Commands.Errors.Select(static e => Labelled(e.Count, "error", e.Code)));
-        Counters("command.failures", "Calls of a command that answered an error.", static s =>
+        Counters("command.failures", "Calls that returned an error, by command.", static s =>
             s.Commands.Commands.Where(static c => c.Failed > 0)
                 .Select(static c => Labelled(c.Failed, "command", c.Name)));
-        Counters("lookups", "Lookups of keys, by whether there was one.", static s =>
+        Counters("lookups", "Key lookups, by hit or miss.", static s =>
             [Labelled(s.Commands.Hits, "result", "hit"), Labelled(s.Commands.Misses, "result", "miss")]);
     }
 
     private void OfClients()
     {
-        Gauge("clients", "Connections of clients.", static s => s.Clients.Connected);
-        Gauge("clients.limit", "How many there may be.", static s => s.Clients.Limit);
-        Gauge("clients.blocked", "Clients whose command waits.", static s => s.Clients.Blocked);
-        Gauge("clients.subscribed", "Clients that are subscribers.", static s => s.Clients.Subscribed);
-        Counter("connections", "Connections that were accepted.", static s => s.Clients.Received);
-        Counter("connections.rejected", "Connections beyond the limit.", static s => s.Clients.Rejected);
-        Counters("connections.ended", "Connections that the node has ended, by the reason.", static s =>
+        Gauge("clients", "Open client connections.", static s => s.Clients.Connected);
+        Gauge("clients.limit", "Maximum number of client connections.", static s => s.Clients.Limit);
+        Gauge("clients.blocked", "Clients blocked on a command.", static s => s.Clients.Blocked);
+        Gauge("clients.subscribed", "Clients with subscriptions.", static s => s.Clients.Subscribed);
+        Counter("connections", "Connections accepted.", static s => s.Clients.Received);
+        Counter("connections.rejected", "Connections rejected at the limit.", static s => s.Clients.Rejected);
+        Counters("connections.ended", "Connections closed by the node, by reason.", static s =>
             s.Clients.Ended.Select(static e => Labelled(e.Count, "reason", e.Reason)));
-        Counter("clients.received", "What clients have sent.", static s => s.Clients.ReceivedBytes, "By");
-        Counter("clients.sent", "What clients were sent.", static s => s.Clients.SentBytes, "By");
-        Gauge("input.held", "What clients have sent of incomplete requests.", static s => s.Clients.InputBytes, "By");
-        Gauge("input.limit", "What that may be.", static s => s.Clients.InputLimitBytes, "By");
+        Counter("clients.received", "Bytes received from clients.", static s => s.Clients.ReceivedBytes, "By");
+        Counter("clients.sent", "Bytes sent to clients.", static s => s.Clients.SentBytes, "By");
+        Gauge("input.held", "Bytes buffered for incomplete requests.", static s => s.Clients.InputBytes, "By");
+        Gauge("input.limit", "Limit on bytes of incomplete requests.", static s => s.Clients.InputLimitBytes, "By");
     }
 
     private void OfData()
     {
         Gauge("keys", "Live keys of all databases.", static s => s.Data.Keys);
         Gauge("keys.expiring", "Keys with an expiry.", static s => s.Data.Expiring);
-        Gauge("tombstones", "Deletions that are remembered.", static s => s.Data.Tombstones);
-        Gauge("data.size", "Memory of the records and of what finds them.", static s => s.Data.Bytes, "By");
-        Gauge("data.limit", "What that may be; 0 for no limit.", static s => s.Data.LimitBytes, "By");
-        Gauge("backlog.size", "Mutations kept for backfills.", static s => s.Data.BacklogBytes, "By");
+        Gauge("tombstones", "Tombstones of deleted or expired keys.", static s => s.Data.Tombstones);
+        Gauge("data.size", "Memory used by entries and their hash tables.", static s => s.Data.Bytes, "By");
+        Gauge("data.limit", "Memory limit for data; 0 for no limit.", static s => s.Data.LimitBytes, "By");
+        Gauge("backlog.size", "Size of the backlog kept for backfills.", static s => s.Data.BacklogBytes, "By");
         Counter("keys.expired", "Keys that have expired.", static s => s.Data.Expired);
         Counter("keys.evicted", "Keys that were evicted.", static s => s.Data.Evicted);
     }
 
     private void OfLog()
     {
-        Gauge("log.size", "The files of the log.", static s => s.Log.LogBytes, "By");
-        Gauge("log.buffered", "What waits to be written.", static s => s.Log.BufferedBytes, "By");
+        Gauge("log.size", "Size of the log files.", static s => s.Log.LogBytes, "By");
+        Gauge("log.buffered", "Bytes waiting to be written to the log.", static s => s.Log.BufferedBytes, "By");
         Gauge("log.failed", "1 while the log can't be written.", static s => s.Log.LogFailure is null ? 0 : 1);
-        Counter("log.written", "What was written to the log.", static s => s.Log.WrittenBytes, "By");
+        Counter("log.written", "Bytes written to the log.", static s => s.Log.WrittenBytes, "By");
         Counter("log.write.failures", "Writes to the log that failed.", static s => s.Log.FailedWrites);
-        Counter("log.syncs", "How often the log was synced.", static s => s.Log.Syncs);
+        Counter("log.syncs", "Log fsync calls.", static s => s.Log.Syncs);
         Meter.CreateObservableCounter<double>(
             "kvstore.log.sync.time",
             () => Status is { } s ? [new(s.Log.SyncTime.TotalSeconds)] : [],
             "s",
-            "What these syncs took.");
-        Counter("snapshots", "Snapshots that were published.", static s => s.Log.Snapshots);
+            "Total time spent in log fsync calls.");
+        Counter("snapshots", "Snapshots completed.", static s => s.Log.Snapshots);
         Counter("snapshot.failures", "Snapshots that failed.", static s => s.Log.FailedSnapshots);
-        Gauge("set.aside.backups", "Backups of discarded data in the folder.", static s => s.Log.SetAsideBackups.Count);
+        Gauge("set.aside.backups", "Backups of data set aside by a rebuild.", static s => s.Log.SetAsideBackups.Count);
     }
 
     private void OfReplication()
     {
-        Counter("mutations.published", "Mutations accepted here.", static s => s.Replication.Published);
-        Counter("mutations.received", "Mutations taken in from peers.", static s => s.Replication.Received);
-        Counter("conflicts", "Writes that lost to one which did not know them.", static s => s.Replication.Conflicts);
-        Counter("diverged", "Equal versions with unequal contents: defects.", static s => s.Replication.Diverged);
-        Counter("memory.errors", "Slots that memory has changed.", static s => s.Replication.DigestMismatches);
+        Counter("mutations.published", "Mutations made on this node.", static s => s.Replication.Published);
+        Counter("mutations.received", "Mutations received from peers.", static s => s.Replication.Received);
+        Counter("conflicts", "Writes that lost to a concurrent write.", static s => s.Replication.Conflicts);
+        Counter("diverged", "Equal versions with different contents (a bug).", static s => s.Replication.Diverged);
+        Counter("memory.errors", "Slots found with memory corruption.", static s => s.Replication.DigestMismatches);
         Gauge("origins.with.gaps", "Origins with mutations missing here.", static s => s.Replication.OriginsWithGaps);
-        Counter("backfills.requested", "Gaps asked to be filled.", static s => s.Replication.BackfillsRequested);
-        Counter("backfills.sent", "Messages sent again for peers.", static s => s.Replication.BackfillsSent);
-        Counter("sessions", "Comparisons with a peer.", static s => s.Replication.SessionsStarted);
-        Counter("session.failures", "Comparisons that failed.", static s => s.Replication.SessionsFailed);
-        Counter("entries.repaired", "Entries that they changed here.", static s => s.Replication.EntriesRepaired);
+        Counter("backfills.requested", "Backfills requested from peers.", static s => s.Replication.BackfillsRequested);
+        Counter("backfills.sent", "Backfill messages sent to peers.", static s => s.Replication.BackfillsSent);
+        Counter("sessions", "Sync sessions started.", static s => s.Replication.SessionsStarted);
+        Counter("session.failures", "Sync sessions that failed.", static s => s.Replication.SessionsFailed);
+        Counter("entries.repaired", "Entries repaired by sync sessions.", static s => s.Replication.EntriesRepaired);
         Gauges("peer.lag", "Mutations of this node that a peer has not acknowledged.", static s =>
             MaxByName(
                 "peer", s.Members.Where(static m => m.Lag is not null).Select(static m => (m.Name, m.Lag!.Value))));
-        Gauges("replica.away", "For how long a registered replica has been away.", static s =>
+        Gauges("replica.away", "Time that a registered replica has been away.", static s =>
             MaxByName("replica", s.Replication.Away.Select(static r => (r.Name, r.Seconds))), "s");
     }
 
     private void OfCluster()
     {
-        Gauges("members", "Members of the cluster, by what this node sees of them.", static s =>
+        Gauges("members", "Cluster members, by their state as seen from this node.", static s =>
             ((string[])["ready", "loading", "unreachable", "unknown"]).Select(state =>
                 Labelled(s.Members.Count(m => m.State == state), "state", state)));
-        Counter("members.downed", "Members that were judged dead and removed.", static s => s.MembersDowned);
-        Gauge("clusters.outside", "Other clusters that a split has left.", static s => s.ClustersOutside);
+        Counter("members.downed", "Members downed and removed.", static s => s.MembersDowned);
+        Gauge("clusters.outside", "Other clusters left by a network split.", static s => s.ClustersOutside);
         Gauge("other.database.nodes", "Members that serve another database.", static s => s.Rival?.Nodes.Count ?? 0);
     }
 

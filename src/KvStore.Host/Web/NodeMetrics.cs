@@ -47,10 +47,10 @@ internal sealed class NodeMetrics : IDisposable
             _listener.RecordObservableInstruments();
             var commands = _instruments.Status?.Commands;
             WriteDurations(
-                "command", "How long commands took to execute, by a sample of them.", commands?.Commands ?? []);
+                "command", "Command execution time, sampled.", commands?.Commands ?? []);
             WriteDurations(
                 "level",
-                "How long commands above level one took, from the question to the voters until enough hold the answer.",
+                "Latency of commands above consistency level one, including the read and write phases.",
                 commands?.Levels ?? []);
             return _text.ToString();
         }

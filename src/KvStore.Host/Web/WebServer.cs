@@ -84,7 +84,7 @@ internal sealed class WebServer : IAsyncDisposable
         {
             await server.DisposeAsync();
             await Console.Out.WriteLineAsync(
-                $"no web page, metrics and health checks: {error.Message} kv.web.port chooses another port.");
+                $"no web page, metrics or health checks: {error.Message} Set kv.web.port to another port.");
             return null;
         }
         var port = new Uri(server._application.Urls.First()).Port;
@@ -128,7 +128,7 @@ internal sealed class WebServer : IAsyncDisposable
 
     private void MapHealth(string name, Func<NodeStatus?, TimeSpan, IReadOnlyList<string>> reasons) =>
         Map("/health/" + name, context => WriteHealthAsync(
-            context, name, _node.IsStopping ? ["it was told to stop"] : reasons(_node.Status, Silence)));
+            context, name, _node.IsStopping ? ["the node is stopping"] : reasons(_node.Status, Silence)));
 
     // The answers are for the page itself and for programs: no other site's page may read, frame or keep them.
     private Task GuardAsync(HttpContext context, RequestDelegate next)
@@ -142,7 +142,7 @@ internal sealed class WebServer : IAsyncDisposable
             return next(context);
         context.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
         return WriteAsync(
-            context, "This node answers to its address; kv.web.hosts adds names.\n", "text/plain; charset=utf-8");
+            context, "Host not allowed: use the IP address, or add it to kv.web.hosts.\n", "text/plain; charset=utf-8");
     }
 
     /// <summary>The node says when the process ends, not a signal that this host would catch.</summary>

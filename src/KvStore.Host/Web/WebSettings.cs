@@ -16,12 +16,12 @@ internal sealed record WebSettings(IPEndPoint EndPoint, IReadOnlyList<string> Ho
             return null;
         var port = config.ReadNumber("kv.web.port");
         if (port is < 0 or > ushort.MaxValue)
-            throw new NodeSettingsException($"kv.web.port is {port}; it may be 0 to {ushort.MaxValue}.");
+            throw new NodeSettingsException($"kv.web.port is {port}; it must be 0 to {ushort.MaxValue}.");
         var host = config.GetString("kv.web.host");
         var address = host == "localhost" ? IPAddress.Loopback
             : IPAddress.TryParse(host, out var given) ? given
             : throw new NodeSettingsException(
-                $"kv.web.host is '{host}'; it is an IP address (0.0.0.0 for all) or localhost.");
+                $"kv.web.host is '{host}'; it must be an IP address (0.0.0.0 for all) or localhost.");
         return new WebSettings(new IPEndPoint(address, port), [.. config.GetStringList("kv.web.hosts")]);
     }
 

@@ -69,7 +69,7 @@ public sealed class BackupTests : IDisposable
         var bytes = File.ReadAllBytes(FileName);
         _node.Replica.Set("a"u8, "1"u8, 0);
         (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
-        _kv.Error.ShouldBe($"kv: {FileName} is there already: choose another folder, or remove it\n");
+        _kv.Error.ShouldBe($"kv: {FileName} already exists: choose another folder, or remove it\n");
         File.ReadAllBytes(FileName).ShouldBe(bytes);
     }
 

@@ -45,7 +45,7 @@ public sealed class VerifyTests : IDisposable
         _kv.Output.ShouldContain($"node-1 (localhost:{_first.Port}) | 500 keys");
         _kv.Output.ShouldEndWith("identical\n");
         (await RunAsync("verify nowhere")).ShouldBe(ExitCode.Usage);
-        _kv.Error.ShouldContain("'nowhere' names no port");
+        _kv.Error.ShouldContain("'nowhere' has no port");
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class VerifyTests : IDisposable
         _kv.OnPause = () => _first.Replica.Set("a"u8, Encoding.ASCII.GetBytes($"{++writes}"));
         (await RunAsync(Verify)).ShouldBe(ExitCode.ErrorReply);
         _kv.Output.ShouldEndWith(
-            "can't tell: the same slots were written for as long as it looked; try again when there are fewer writes\n");
+            "can't tell: the same slots kept changing during the check; try again when there are fewer writes\n");
         writes.ShouldBe(10);
     }
 
@@ -137,7 +137,7 @@ public sealed class VerifyTests : IDisposable
         (await RunAsync(Verify)).ShouldBe(ExitCode.ErrorReply);
         _kv.Output.ShouldContain(" | not compared: it is loading\n");
         _kv.Output.ShouldEndWith(
-            "node-3 | not compared: where clients reach it is not known\nnothing was compared; 2 of 3 nodes could not be compared\n");
+            "node-3 | not compared: its client address is unknown\nnothing was compared; 2 of 3 nodes could not be compared\n");
         _second.Loading = false;
         var port = _second.Port;
         _second.Dispose();

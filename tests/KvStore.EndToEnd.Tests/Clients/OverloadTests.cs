@@ -65,7 +65,7 @@ public sealed class OverloadTests
     {
         const int room = 50;
         await using var node = await NodeUnderTest.StartByAsync(["prlimit", $"--nofile={512 + room}"], "n1");
-        node.Output.ShouldContain($"kv.gateway.max-clients is {room}, since the process may open 562 files");
+        node.Output.ShouldContain($"kv.gateway.max-clients is {room}, because the open file limit is 562");
         await node.WaitForLineAsync(static line => line.Contains("ready: serving", StringComparison.Ordinal));
         var clients = Enumerable.Range(0, 12 * room).Select(static _ => new TcpClient()).ToList();
         var answers = new List<string?>();

@@ -31,7 +31,7 @@ public sealed class SettingsTests : IDisposable
         await File.AppendAllTextAsync(_file, "kv.gateway.max-clients = many\n");
         node.HangUp();
         await node.WaitForLineAsync(
-            static l => l.Contains("the configuration stays as it was", StringComparison.Ordinal));
+            static l => l.Contains("configuration not reloaded", StringComparison.Ordinal));
         (await MaxClientsAsync(node)).ShouldBe("70");
     }
 

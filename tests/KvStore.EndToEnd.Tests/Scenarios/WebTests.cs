@@ -51,7 +51,7 @@ public sealed class WebTests
         var taken = first.Web.Split(':')[1];
         await using var second = await NodeUnderTest.StartAsync("n2", more: ["--set", $"kv.web.port={taken}"]);
         second.Web.ShouldBe("none");
-        second.Output.ShouldContain("kv.web.port chooses another port");
+        second.Output.ShouldContain("Set kv.web.port to another port");
         await second.WaitUntilReadyAsync(1);
     }
 }

@@ -66,7 +66,7 @@ public sealed class PeerPortTests : IDisposable
     [Fact]
     public void An_engine_without_secrets_refuses_one_and_names_TLS() =>
         Should.Throw<HoconException>(() => Settle($"kv.cluster.secret = {Secret}", setting: null)).Message
-            .ShouldStartWith("node.conf:1:21: New 1.0 knows no secret between nodes, and would let everybody in: use");
+            .ShouldStartWith("node.conf:1:21: New 1.0 does not support a cluster secret, and would accept");
 
     private static string Settle(string text, string set = "", string? setting = Setting) =>
         PeerPort.Settle(HoconDocument.Parse(text, "node.conf"), HoconDocument.Parse(set, "--set"), setting, "New 1.0");

@@ -20,7 +20,7 @@ public sealed class TlsCheckTests : IDisposable
     {
         var tls = $"akka.remote.dot-netty.tcp {{ enable-ssl = true, ssl.certificate {{ path = \"{_files.Pfx}\", password = secret }} }}";
         var refused = Should.Throw<HoconException>(() => Check(tls, HonoursOld));
-        refused.Message.ShouldStartWith("node.conf:1:42: Old 1.0 asks no node that joins for a certificate");
+        refused.Message.ShouldStartWith("node.conf:1:42: Old 1.0 does not require a certificate");
         refused.Message.ShouldContain($"{Ssl}.require-mutual-authentication = false");
         Should.Throw<HoconException>(() => Check($"{tls}\n{Ssl}.require-mutual-authentication = true", HonoursOld));
         Check($"{tls}\n{Ssl}.require-mutual-authentication = false", HonoursOld);
@@ -43,7 +43,7 @@ public sealed class TlsCheckTests : IDisposable
     [Theory]
     [InlineData(
         "thumbprint = ab",
-        "certificate.thumbprint: 'ab' can't be used: no valid certificate of that thumbprint")]
+        "certificate.thumbprint: 'ab' can't be used: the store has no valid certificate")]
     [InlineData("path = file", "certificate.thumbprint is missing")]
     public void A_certificate_in_the_store_of_the_machine_is_looked_for_there(string certificate, string says) =>
         Should.Throw<HoconException>(() => Check(

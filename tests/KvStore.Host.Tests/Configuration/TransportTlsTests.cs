@@ -41,5 +41,5 @@ public sealed class TransportTlsTests : IDisposable
                 "akka.remote.dot-netty.tcp.ssl.certificate.thumbprint = ab",
                 "node.conf"), Own.HonoursTls, Own.Title))
             .Message.ShouldBe(
-                "node.conf:1:1: akka.remote.dot-netty.tcp.ssl.certificate.thumbprint is not a setting of the kvstore transport, which would pass over it in silence; docs/operations/security.md says what each engine has");
+                "node.conf:1:1: akka.remote.dot-netty.tcp.ssl.certificate.thumbprint is not a setting of the kvstore transport, which would silently ignore it; docs/operations/security.md lists the supported settings");
 }

@@ -15,9 +15,9 @@ public sealed class NodeHealthTests
     public void Each_reason_why_a_node_is_not_ready_is_a_sentence()
     {
         NodeHealth.Unready(status: null, TimeSpan.Zero).ShouldBe(["the node is starting"]);
-        Reasons(Well with { Membership = "removed" }).ShouldBe(["the node is in no cluster"]);
+        Reasons(Well with { Membership = "removed" }).ShouldBe(["the node has not joined a cluster"]);
         Reasons(Well with { Membership = "joining" }).ShouldBe(["the node is joining in its cluster, and not up"]);
-        Reasons(Well with { IsLoading = true }).ShouldBe(["the node is loading: its contents are not complete"]);
+        Reasons(Well with { IsLoading = true }).ShouldBe(["the node is loading: its data is incomplete"]);
         Reasons(Well with { WriteRefusal = "MISCONF the log can't be written: no space." })
             .ShouldBe(["writes are refused: the log can't be written: no space."]);
         Reasons(Well with { IsLoading = true, Membership = "joining" }).Count.ShouldBe(2);
@@ -59,7 +59,7 @@ public sealed class NodeHealthTests
         Concerns.Of(Well with { ClustersOutside = 1 }).ShouldHaveSingleItem().ShouldContain("kv cluster heal");
         Concerns.Of(Well with { Data = Well.Data with { Bytes = 950 } })
             .ShouldHaveSingleItem()
-            .ShouldBe("the data takes 95 % of kv.limits.memory");
+            .ShouldBe("the data uses 95 % of kv.limits.memory");
         Concerns.Of(Well with { Replication = Well.Replication with { Away = [new("n3", 599)] } }).ShouldBeEmpty();
         Concerns.Of(Well with { Replication = Well.Replication with { Away = [new("n3", 600)] } })
             .ShouldHaveSingleItem()

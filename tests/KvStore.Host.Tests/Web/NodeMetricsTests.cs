@@ -14,7 +14,7 @@ public sealed class NodeMetricsTests
         text.ShouldContain(
             """
 
-            # HELP kvstore_errors_total Error replies, by their first word.
+            # HELP kvstore_errors_total Error replies, by error code.
             # TYPE kvstore_errors_total counter
             kvstore_errors_total{error="ERR"} 2
 

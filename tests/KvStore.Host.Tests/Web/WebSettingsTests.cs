@@ -15,8 +15,8 @@ public sealed class WebSettingsTests
     }
 
     [Theory]
-    [InlineData("kv.web.port = 70000", "kv.web.port is 70000; it may be 0 to 65535.")]
-    [InlineData("kv.web.host = n1", "kv.web.host is 'n1'; it is an IP address (0.0.0.0 for all) or localhost.")]
+    [InlineData("kv.web.port = 70000", "kv.web.port is 70000; it must be 0 to 65535.")]
+    [InlineData("kv.web.host = n1", "kv.web.host is 'n1'; it must be an IP address (0.0.0.0 for all) or localhost.")]
     public void A_wrong_setting_is_named(string setting, string message) =>
         Should.Throw<NodeSettingsException>(() => Read(setting)).Message.ShouldBe(message);
 

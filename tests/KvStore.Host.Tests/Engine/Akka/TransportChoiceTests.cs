@@ -24,7 +24,7 @@ public sealed class TransportChoiceTests : IDisposable
     {
         var file = Path.Combine(_folder.FullName, "secret");
         File.WriteAllText(file, new string('s', 32));
-        SetOption.ShouldBeRefused(choice, $"kv.cluster.secret-file={Quote(file)}").ShouldContain("knows no secret");
+        SetOption.ShouldBeRefused(choice, $"kv.cluster.secret-file={Quote(file)}").ShouldContain("cluster secret");
     }
 
     [Theory]
