@@ -24,7 +24,7 @@ internal static class ClientAccess
             if (password.Length > 0)
             {
                 throw new NodeSettingsException(
-                    $"{Password} and {PasswordFile} are both set: only one of them can count.");
+                    $"{Password} and {PasswordFile} are both set; set only one of them.");
             }
             password = ReadSecret(PasswordFile, file);
         }
@@ -54,9 +54,9 @@ internal static class ClientAccess
         if (isLocal || needsPassword || needsCertificate || !config.ReadSwitch("kv.protected-mode"))
             return;
         throw new NodeSettingsException(
-            $"kv.gateway.host is {gateway.Host}, where others would get in without a password: set {Password} or "
-                + $"{PasswordFile}, or have all show a certificate (kv.gateway.tls, without user-by-common-name), or "
-                + "say kv.protected-mode = off.");
+            $"kv.gateway.host is {gateway.Host}, which allows remote access without a password: set {Password} or "
+                + $"{PasswordFile}, or require client certificates (kv.gateway.tls, without user-by-common-name), or "
+                + "set kv.protected-mode = off.");
     }
 
     /// <summary>

@@ -22,7 +22,7 @@ internal static class ConfigurationFile
         {
             var text = File.ReadAllLines(path).ToList();
             if (text.Exists(static l => l.TrimStart().StartsWith('{')))
-                throw new IOException("its settings stand in braces, and nothing can be written behind them");
+                throw new IOException("cannot rewrite a file whose root object is in braces");
             TextFile.Replace(path, Merge(text, settings));
         }
     }

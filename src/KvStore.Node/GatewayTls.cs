@@ -69,8 +69,8 @@ public sealed record GatewayTls
         if (shown != ClientCertificates.None && trusted.Length == 0)
         {
             throw new NodeSettingsException(
-                $"{Section}.client-certificates needs {Section}.trusted-certificates-path: else every certificate that "
-                    + "anybody can buy would count.");
+                $"{Section}.client-certificates needs {Section}.trusted-certificates-path: otherwise any publicly "
+                    + "issued certificate would be accepted.");
         }
         var (keyPath, password) = (Text(config, "key-path"), Text(config, "password"));
         string[] files = [path, keyPath, trusted];

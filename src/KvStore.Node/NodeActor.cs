@@ -69,7 +69,7 @@ internal sealed class NodeActor(
             if (error is DataFolderException)
                 _log.Error("{0}", error.Message);
             else
-                _log.Error(error, "a part of the node has failed: {0}", error.Message);
+                _log.Error(error, "a node component failed: {0}", error.Message);
             return Directive.Stop;
         },
         loggingEnabled: false);
@@ -92,7 +92,7 @@ internal sealed class NodeActor(
                 members.OnMember(change, _cluster.SelfUniqueAddress);
                 break;
             case Terminated stopped:
-                _log.Error("{0} has failed, and a node is not whole without it: stopping", stopped.ActorRef.Path.Name);
+                _log.Error("{0} failed and the node cannot run without it: stopping", stopped.ActorRef.Path.Name);
                 End(_failure);
                 break;
             default:

@@ -85,7 +85,7 @@ public sealed record NodeSettings
         if (frame < needed)
         {
             throw new NodeSettingsException(
-                $"akka.remote.dot-netty.tcp.maximum-frame-size is {frame} bytes, and a write of kv.limits.key and kv.limits.value needs {needed}: raise the one or lower the others.");
+                $"akka.remote.dot-netty.tcp.maximum-frame-size is {frame} bytes, and a write of kv.limits.key and kv.limits.value needs {needed}: raise the frame size or lower those limits.");
         }
         var durability = config.ReadSwitch("kv.durability") ? ReadDurability(config) : null;
         var gateway = ReadGateway(config, limits);
@@ -186,7 +186,7 @@ public sealed record NodeSettings
         name.Length > 0 && name[0] != '.' && name.AsSpan().IndexOfAny(Path.GetInvalidFileNameChars()) < 0
             ? name
             : throw new NodeSettingsException(
-                $"kv.node.name is '{name}', and the data is kept in a folder of that name: it may neither be empty, nor begin with a dot, nor hold a slash.");
+                $"kv.node.name is '{name}', but it names the data folder, so it must not be empty, begin with a dot or contain a slash.");
 
     private static long InputLimit(Config config, RequestLimits limits)
     {
@@ -194,7 +194,7 @@ public sealed record NodeSettings
         return limit >= limits.MaxRequestBytes
             ? limit
             : throw new NodeSettingsException(
-                $"kv.limits.input is {limit}; it must hold kv.limits.request, which is {limits.MaxRequestBytes}.");
+                $"kv.limits.input is {limit}; it must be at least kv.limits.request ({limits.MaxRequestBytes}).");
     }
 
     // An empty keyspace is a third of this.
@@ -204,7 +204,7 @@ public sealed record NodeSettings
         return limit is 0 or >= LeastMemoryBytes
             ? limit
             : throw new NodeSettingsException(
-                $"kv.limits.memory is {limit}; it may be 0, which is no limit, or {LeastMemoryBytes} and more.");
+                $"kv.limits.memory is {limit}; it must be 0 (no limit) or at least {LeastMemoryBytes}.");
     }
 
     private static ConsistencyLevel Level(Config config, string path) =>

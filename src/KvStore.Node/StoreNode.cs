@@ -121,6 +121,6 @@ public sealed class StoreNode
     public Task StopAsync() => CoordinatedShutdown.Get(System).Run(
         _ended.Task.IsCompleted
             ? new NodeActor.NodeFailed(
-                new InvalidOperationException("the node's actors were stopped, and it serves no client"))
+                new InvalidOperationException("the node's actors were stopped, so it cannot serve clients"))
             : CoordinatedShutdown.ClrExitReason.Instance);
 }

@@ -12,6 +12,6 @@ public sealed class NodeEndTests : NodeSpec
         await node.Ended.WaitAsync(NodeFixture.Patience);
         await node.StopAsync().WaitAsync(NodeFixture.Patience);
         node.HasFailed.ShouldBeTrue();
-        node.Failure!.Message.ShouldContain("it serves no client");
+        node.Failure!.Message.ShouldContain("it cannot serve clients");
     }
 }

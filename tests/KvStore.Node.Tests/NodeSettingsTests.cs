@@ -27,7 +27,7 @@ public sealed class NodeSettingsTests
     [InlineData("kv.gateway.host = 0.0.0.0, kv.clients.users = [bob on]", "kv.protected-mode = off")]
     [InlineData("kv.clients.users = [\"bob on +nothing\"]", "kv.clients.users: user 'bob', rule '+nothing'")]
     [InlineData("kv.clients.password-file = /none", "kv.clients.password-file: '/none' can't be read")]
-    [InlineData("kv.clients { password = a, password-file = /none }", "only one of them can count")]
+    [InlineData("kv.clients { password = a, password-file = /none }", "set only one of them")]
     [InlineData("kv.gateway.tls.client-certificates = required", "kv.gateway.tls.certificate-path is missing")]
     [InlineData("kv.gateway.tls.client-certificates = all", "none, optional or required")]
     [InlineData("kv.gateway.tls.certificate-path = /none", "'/none' can't be used: there is no such file")]

@@ -70,7 +70,7 @@ public sealed class LimitTests : IDisposable
         var store = Store(TimeSpan.FromMilliseconds(50), out _);
         _time.StandsStill = true;
         store.Resp("EVAL", "redis.call('set', 'k', 'v') redis.log(redis.LOG_WARNING, 'go') while true do end", "0")
-            .ShouldContain("what it had written stays");
+            .ShouldContain("its writes were kept");
         store.Resp("GET", "k").ShouldBe("$1\r\nv\r\n");
     }
 

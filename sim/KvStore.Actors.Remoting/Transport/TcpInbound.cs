@@ -113,7 +113,7 @@ internal sealed class TcpInbound
         catch (MalformedFrameException e)
         {
             _transport.Counters.AddMalformed();
-            Report(_reader.BeginsLikeTls ? "the peer speaks TLS, and this node has enable-ssl off" : e.Message);
+            Report(_reader.BeginsLikeTls ? "the peer uses TLS, but this node has enable-ssl off" : e.Message);
             return null;
         }
         catch (ProtocolVersionException e)

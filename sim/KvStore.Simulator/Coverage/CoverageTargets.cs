@@ -162,7 +162,7 @@ internal static class CoverageTargets
             "The log could not be written, and clients were told.",
             "MISCONF the log can't be written"),
         new("writes taken again", "The log could be written again.", "the log can be written again"),
-        new("receives what was missed", "A replica that served received a keyspace.", "receiving what was missed"),
+        new("receives what was missed", "A replica that served received a keyspace.", "receiving missed writes"),
         new("loads from a peer", "A replica loaded before it served.", "loading: receiving the data set"),
         new("left behind", "A replica found that the others had gone on without it.", "this node was left behind"),
     ];
@@ -175,7 +175,7 @@ internal static class CoverageTargets
         new(
             "lesser cluster joins the greater",
             "A split had left two clusters, and one gave way.",
-            "the lesser of two: joining the other"),
+            "the smaller of two clusters: joining the other"),
     ];
 
     /// <summary>Of the membership, as a store saw it, and what it is called there.</summary>

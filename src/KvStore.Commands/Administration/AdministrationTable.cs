@@ -16,13 +16,13 @@ internal static class AdministrationTable
         new(Group, "conflicts", -1, ForOperators, NoKey, ConflictCommands.Conflicts)
         {
             Syntax = "[count]",
-            Summary = "Return the last writes that were lost to concurrent ones, newest first",
+            Summary = "Return recent writes that were overwritten by concurrent writes, newest first",
             Since = "0.1.0",
             Complexity = "O(N) where N is the number of conflicts that are kept",
         },
         new(Group, "kvdata", -2, Extension, NoKey, ContainerCommands.Container)
         {
-            Summary = "A container for commands on the data as a whole",
+            Summary = "A container for data administration commands",
             Since = "0.1.0",
             Subcommands = KvDataSubcommands(),
         },
@@ -33,41 +33,41 @@ internal static class AdministrationTable
         new(Group, "kvdata|digest", -2, ForOperators, NoKey, KvDigestCommands.Digest)
         {
             Syntax = "[PARTITIONS | SLOTS partition | KEYS slot [cursor]]",
-            Summary = "Return what the data comes to, as a whole or part by part",
+            Summary = "Return a digest of the data set, or of its partitions, slots or keys",
             Since = "0.1.0",
             Complexity = "O(1), and O(N) for the keys of a partition",
         },
         new(Group, "kvdata|nodes", 2, ForOperators, NoKey, KvDataCommands.Nodes)
         {
-            Summary = "Return every member with the addresses of its node",
+            Summary = "Return every member and its addresses",
             Since = "0.1.0",
         },
         new(Group, "kvdata|repair", -2, ForOperators, NoKey, KvDataCommands.Repair)
         {
             Syntax = "[STATUS]",
-            Summary = "Compare the data with every peer's and exchange what differs, or tell how far that is",
+            Summary = "Start an anti-entropy repair with every peer, or report its progress",
             Since = "0.1.0",
         },
         new(Group, "kvdata|replicas", 2, ForOperators, NoKey, KvDataCommands.Replicas)
         {
-            Summary = "Return the replicas that deletions are kept for",
+            Summary = "Return the registered replicas",
             Since = "0.1.0",
         },
         new(Group, "kvdata|forget", 3, ForOperators, NoKey, KvDataCommands.Forget)
         {
             Syntax = "name",
-            Summary = "Keep deletions no longer for a replica that does not come back",
+            Summary = "Permanently remove a dead replica, so that tombstones can be collected",
             Since = "0.1.0",
         },
         new(Group, "kvdata|keep", 2, ForOperators, NoKey, KvDataCommands.Keep)
         {
-            Summary = "Of two databases in one cluster, keep this node's and have the other set aside",
+            Summary = "If a cluster has two databases, keep this node's and set the other aside",
             Since = "0.1.0",
         },
         new(Group, "kvdata|voters", -2, ForOperators, NoKey, KvDataCommands.Voters)
         {
             Syntax = "[PENDING] [ADD name] [REMOVE name]",
-            Summary = "Return the nodes that are asked at the levels above one or what they wait for, or change them",
+            Summary = "List the voters or the pending voter changes, or add or remove a voter",
             Since = "0.1.0",
         },
         new(Group, "kvdata|export", 3, OnData | ReadOnly, NoKey, KvExportCommand.Export)
@@ -80,7 +80,7 @@ internal static class AdministrationTable
         new(Group, "kvdata|import", -3, OnData | Write, NoKey, KvImportCommand.Import)
         {
             Syntax = "<name value unix-milliseconds [NEWER clock incarnation] | CHECK>",
-            Summary = "Write an entry that EXPORT returned, as a new one, or return the limits for that",
+            Summary = "Import an entry returned by EXPORT as a new write, or return the import limits",
             Since = "0.1.0",
         },
         ContainerCommands.HelpOf(Group, "kvdata", "0.1.0", ForOperators),

@@ -149,7 +149,7 @@ internal static class KvDigestCommands
             return false;
         if (value < 0 || value >= end)
         {
-            context.Reply.Error($"ERR there is no {what} {value}: they are 0 to {end - 1}");
+            context.Reply.Error($"ERR there is no {what} {value}: the valid range is 0 to {end - 1}");
             return false;
         }
         number = (int)value;

@@ -21,7 +21,7 @@ internal static class ClusterTable
             Summary = "A container for cluster commands",
             Since = "3.0.0",
             Complexity = "Depends on subcommand.",
-            Difference = "As a Redis that has its cluster mode off, but for CLUSTER INFO.",
+            Difference = "Behaves like Redis with cluster mode disabled, except for CLUSTER INFO.",
             Subcommands = ClusterSubcommands(),
         },
         Mode("readonly", Always | Fast),
@@ -38,7 +38,7 @@ internal static class ClusterTable
     private static CommandSpec Mode(string name, CommandFlags flags) =>
         new(Group, name, 1, flags, NoKey, ClusterCommands.NotHere)
         {
-            Summary = "For clients of a Redis cluster: an error, as where it is off",
+            Summary = "Return an error, as Redis does with cluster mode disabled",
             Since = "3.0.0",
         };
 
@@ -48,7 +48,7 @@ internal static class ClusterTable
         {
             Summary = "Return the members as this node sees them",
             Since = "3.0.0",
-            Difference = "Tells the members, where Redis refuses. In RESP2 and for redis-py, address is host-port.",
+            Difference = "Lists the members; Redis returns an error. In RESP2 and for redis-py, address is host-port.",
         },
         // Known to Redis, which answers with the same error when it stands alone.
         NotHere("addslots", -3, Changes, "3.0.0"),
@@ -108,24 +108,24 @@ internal static class ClusterTable
         new(Group, "kvcluster|down", 3, ForOperators, NoKey, KvClusterCommands.Down)
         {
             Syntax = "node",
-            Summary = "Remove a member, by its name or address, that is dead",
+            Summary = "Remove a dead member by name or address",
             Since = "0.1.0",
         },
         new(Group, "kvcluster|join", 3, ForOperators, NoKey, KvClusterCommands.Join)
         {
             Syntax = "address",
-            Summary = "Have this node, in no cluster yet, join that of another",
+            Summary = "Join another node's cluster, if this node is not yet in one",
             Since = "0.1.0",
         },
         new(Group, "kvcluster|heal", 2, ForOperators, NoKey, KvClusterCommands.Heal)
         {
-            Summary = "Have the nodes of the lesser of two clusters join the other",
+            Summary = "Merge a split cluster by moving the nodes of the smaller side",
             Since = "0.1.0",
         },
         new(Group, "kvcluster|events", -2, ForOperators, NoKey, KvClusterCommands.Events)
         {
             Syntax = "[since]",
-            Summary = "Return the last membership events, or those numbered above since",
+            Summary = "Return recent membership events, or those after a given event number",
             Since = "0.1.0",
         },
         ContainerCommands.HelpOf(Group, "kvcluster", "0.1.0", ForOperators),

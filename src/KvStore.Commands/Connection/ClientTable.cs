@@ -47,7 +47,7 @@ internal static class ClientTable
         new(Group, "client|setinfo", 4, OnSelf, NoKey, ClientCommands.SetInfo)
         {
             Syntax = "<LIB-NAME libname | LIB-VER libver>",
-            Summary = "Tell which client library connects",
+            Summary = "Set the client library name or version",
             Since = "7.2.0",
         },
         new(Group, "client|reply", 3, OnSelf, NoKey, ClientCommands.Reply)
@@ -61,7 +61,7 @@ internal static class ClientTable
             Syntax = "<ON | OFF>",
             Summary = "Set client eviction mode for the current connection",
             Since = "7.0.0",
-            Difference = "The connection stays until all clients hold twice kv.limits.input.",
+            Difference = "The connection is not evicted until total client input reaches twice kv.limits.input.",
         },
     ];
 
@@ -88,7 +88,7 @@ internal static class ClientTable
             Syntax = "milliseconds [WRITE | ALL]",
             Summary = "Stop processing commands from clients for some time",
             Since = "2.9.50",
-            Difference = "Pauses the clients of this node; what others accept arrives. CLIENT UNPAUSE is answered.",
+            Difference = "Pauses only this node's clients; replication continues. CLIENT UNPAUSE is never paused.",
         },
         new(Group, "client|unpause", 2, OnOthers, NoKey, ClientCommands.Unpause)
         {
@@ -101,7 +101,7 @@ internal static class ClientTable
             Syntax = "client-id [TIMEOUT | ERROR]",
             Summary = "Unblock a client blocked in a blocking command from a different connection",
             Since = "5.0.0",
-            Difference = "Ends WAIT, the only command here that blocks.",
+            Difference = "Unblocks WAIT, the only blocking command.",
         },
     ];
 
@@ -130,9 +130,9 @@ internal static class ClientTable
             Syntax = "<YES | NO>",
             Summary = "Instruct the server about tracking or not keys in the next request",
             Since = "6.0.0",
-            Difference = "An error, as without tracking.",
+            Difference = "Returns an error, as Redis does with tracking off.",
         },
     ];
 
-    private static string NotMeasured => "What is not measured is 0: the sizes of buffers.";
+    private static string NotMeasured => "Buffer sizes that are not measured are reported as 0.";
 }

@@ -60,12 +60,12 @@ internal static class ConnectionTable
             ConsistencyCommand.Consistency)
         {
             Syntax = "[level] [READ level] [WRITE level] [CONDITIONAL level]",
-            Summary = "How many nodes stand behind what a connection reads and writes: one, quorum, all, linearizable",
+            Summary = "Get or set the connection's consistency level: one, quorum, all, linearizable",
         },
         new(Group, "session", -1, NoScript | NoMulti | Extension, NoKey, SessionCommand.Session)
         {
             Syntax = "[token [milliseconds]]",
-            Summary = "A token of what a connection has seen, or wait until this node has what another has shown",
+            Summary = "Return a causal session token, or wait until this node has caught up with one",
         },
         new(Group, "client", -2, None, NoKey, ContainerCommands.Container)
         {

@@ -16,7 +16,7 @@ internal static class Login
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMilliseconds(300);
 
     private static ReadOnlySpan<byte> NotInTransactions =>
-        "ERR this node has not seen the password yet, and can't check it in a transaction: send AUTH before"u8;
+        "ERR this node can't verify a password for the first time inside a transaction: send AUTH before MULTI"u8;
 
     /// <summary>
     /// Makes the connection a user's; false where the command is to return, having answered why not, or been suspended.

@@ -23,7 +23,7 @@ internal static class SessionCommand
         }
         if (SessionToken.Parse(context[1]) is not { } token)
         {
-            context.Reply.Error("ERR that is no session token; SESSION without arguments gives one");
+            context.Reply.Error("ERR invalid session token; call SESSION without arguments to get one");
             return;
         }
         var timeoutMs = DefaultTimeoutMs;
@@ -39,10 +39,10 @@ internal static class SessionCommand
                 break;
             case SessionStanding.Lost:
                 context.Reply.Error(
-                    "SESSIONLOST some of what this session has seen was lost with the node that had accepted it"u8);
+                    "SESSIONLOST some writes seen by this session were lost with the node that accepted them"u8);
                 break;
             default:
-                context.Reply.Error("TIMEOUT this node does not have all yet that this session has seen"u8);
+                context.Reply.Error("TIMEOUT this node has not yet received all writes seen by this session"u8);
                 break;
         }
     }

@@ -23,7 +23,7 @@ internal static class DiagnosticsTable
         new(Group, "monitor", 1, ForOperators, NoKey, MonitorCommand.Monitor)
         {
             Summary = "Listen for all requests received by the server in real time",
-            Difference = "Shows what this node executes for its clients; one that reads too slowly is disconnected.",
+            Difference = "Shows only commands from this node's clients; a slow monitor is disconnected.",
         },
         new(Group, "slowlog", -2, None, NoKey, ContainerCommands.Container)
         {
@@ -37,7 +37,7 @@ internal static class DiagnosticsTable
             Summary = "A container for latency diagnostics commands",
             Since = "2.8.13",
             Complexity = "Depends on subcommand.",
-            Difference = "HISTOGRAM is kept; there is no latency monitor, and the rest answers as Redis with it off.",
+            Difference = "Supports HISTOGRAM; other subcommands reply as Redis does with the latency monitor off.",
             Subcommands = LatencySubcommands(),
         },
         new(Group, "memory", -2, None, NoKey, ContainerCommands.Container)
@@ -54,10 +54,10 @@ internal static class DiagnosticsTable
         new(Group, "slowlog|get", -2, Admin | Always, NoKey, SlowLogCommands.Get)
         {
             Syntax = "[count]",
-            Summary = "Return the last commands that took long, newest first",
+            Summary = "Return recent slow commands, newest first",
             Since = "2.2.12",
             Complexity = "O(N) where N is the number of entries returned",
-            Difference = "A threshold of a millisecond and more finds only commands whose time depends on their input.",
+            Difference = "A threshold of 1 ms or more logs only commands whose run time depends on their input.",
         },
         new(Group, "slowlog|len", 2, Admin | Always, NoKey, SlowLogCommands.Length)
         {
@@ -125,25 +125,25 @@ internal static class DiagnosticsTable
         {
             Summary = "Show memory usage details",
             Since = "4.0.0",
-            Difference = "Eight of the fields: those of Redis's allocator have no counterpart.",
+            Difference = "Returns eight fields; those specific to Redis's allocator are omitted.",
         },
         new(Group, "memory|doctor", 2, None, NoKey, MemoryCommands.Doctor)
         {
             Summary = "Outputs memory problems report",
             Since = "4.0.0",
-            Difference = "Says how near the limit is.",
+            Difference = "Reports memory usage relative to the limit.",
         },
         new(Group, "memory|malloc-stats", 2, None, NoKey, MemoryCommands.MallocStats)
         {
             Summary = "Show allocator internal stats",
             Since = "4.0.0",
-            Difference = "Answers as Redis does with another allocator than jemalloc.",
+            Difference = "Replies as Redis does with an allocator other than jemalloc.",
         },
         new(Group, "memory|purge", 2, None, NoKey, ContainerCommands.Ok)
         {
             Summary = "Ask the allocator to release memory",
             Since = "4.0.0",
-            Difference = "Does nothing, as in Redis with another allocator than jemalloc.",
+            Difference = "Does nothing, as in Redis with an allocator other than jemalloc.",
         },
         ContainerCommands.HelpOf(Group, "memory", "4.0.0"),
     ];

@@ -39,7 +39,7 @@ internal static class LatencyCommands
         context.Reply.Error($"ERR No samples available for event '{context.Text(2)}'");
 
     public static void Doctor(ref CommandContext context) => context.Reply.Verbatim(
-        "There is no latency monitor. LATENCY HISTOGRAM shows what commands take, SLOWLOG GET which took long.\n"u8);
+        "There is no latency monitor. Use LATENCY HISTOGRAM for latencies and SLOWLOG GET for slow commands.\n"u8);
 
     // Cumulative, and without the steps that add nothing.
     private static void Write(ref CommandContext context, CommandStatistics command)

@@ -37,7 +37,7 @@ internal static class MemoryCommands
         var limit = long.Parse(context.Settings["maxmemory"]);
         var size = $"The data takes {MemorySize.Human(data)} in {context.Keyspace.Count} keys";
         var advice = limit == 0
-            ? $"{size}. There is no limit (maxmemory), so it may grow until the machine has no more."
+            ? $"{size}. There is no limit (maxmemory), so it may grow until the machine runs out of memory."
             : $"{size}, of at most {MemorySize.Human(limit)} (maxmemory). "
                 + (data < limit * NearLimit ? "There is room." : $"Beyond it {Consequence(context.Settings)}.");
         context.Reply.Verbatim(Encoding.UTF8.GetBytes(advice + "\n"));
@@ -49,5 +49,5 @@ internal static class MemoryCommands
 
     private static string Consequence(SettingTable settings) => settings["maxmemory-policy"] == "noeviction"
         ? "writes are refused"
-        : "keys that were not used for long are deleted";
+        : "the least recently used keys are evicted";
 }

@@ -15,14 +15,14 @@ internal static class Errors
     /// <summary>
     /// With the code by which clients know that another node is to be asked, and that nothing was done.
     /// </summary>
-    public const string Stopping = "LOADING this node stops: ask another one";
+    public const string Stopping = "LOADING this node is shutting down: use another node";
 
     public const string OutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
     public const string NotInTransaction = "ERR Command not allowed inside a transaction";
 
     public const string NoRoomInTransaction =
-        "ERR the transaction would write more than one message between the nodes holds; see maximum-frame-size";
+        "ERR the transaction's writes do not fit in one message between nodes; see maximum-frame-size";
 
     public static ReadOnlySpan<byte> Syntax => "ERR syntax error"u8;
 
@@ -59,40 +59,40 @@ internal static class Errors
     }
 
     public static string NotAtThisLevel(CommandSpec spec) =>
-        $"ERR '{spec.Name}' is not offered at this consistency level: it would promise more than it keeps. "
-        + (BallotGate.IsOffered(spec) ? "CONSISTENCY linearizable offers it, and one "
-            : "CONSISTENCY one allows it, ")
-        + "with what a single node can promise";
+        $"ERR '{spec.Name}' is not supported at this consistency level; "
+        + (BallotGate.IsOffered(spec) ? "use CONSISTENCY linearizable, or one "
+            : "use CONSISTENCY one ")
+        + "for single-node guarantees";
 
     public static string TooManyKeysForVoters(CommandSpec spec) =>
-        $"ERR '{spec.Name}' names more than {QuorumRound.MaxKeys} keys, which is the most at level linearizable";
+        $"ERR '{spec.Name}' names more than {QuorumRound.MaxKeys} keys, the maximum at level linearizable";
 
     public static string SeveralKeysInTransaction =>
-        "ERR a transaction at level linearizable is about one key, and this one names or watches others; "
-        + "CONSISTENCY one allows it, with what a single node can promise";
+        "ERR a transaction at level linearizable can use only one key, but this one names or watches others; "
+        + "CONSISTENCY one allows it, with single-node guarantees";
 
     public static string FieldsInTransaction(CommandSpec spec) =>
-        $"ERR a transaction at level linearizable is about one string; send '{spec.Name}' outside of it";
+        $"ERR a transaction at level linearizable can use only one string key; send '{spec.Name}' outside it";
 
     public static string TooManyInBallot =>
-        $"ERR a transaction or script at level linearizable has at most {EnclosedKey.MaxCommands} commands";
+        $"ERR a transaction or script at level linearizable is limited to {EnclosedKey.MaxCommands} commands";
 
     public static string OtherKeyInScript =>
-        "ERR a script at level linearizable uses one key, which it is given, and strings alone; "
-        + "CONSISTENCY one allows it, with what a single node can promise";
+        "ERR a script at level linearizable can use only one string key, passed in KEYS; "
+        + "CONSISTENCY one allows it, with single-node guarantees";
 
     public static string NoHashAtThisLevel(CommandSpec spec) =>
-        $"ERR '{spec.Name}' of a hash is not offered at level linearizable; CONSISTENCY one allows it, "
-        + "with what a single node can promise";
+        $"ERR '{spec.Name}' on a hash is not supported at level linearizable; use CONSISTENCY one "
+        + "for single-node guarantees";
 
     public static string OnlyLinearizable(CommandSpec spec) =>
-        $"ERR '{spec.Name}' is offered at level linearizable alone: send CONSISTENCY WRITE linearizable before it";
+        $"ERR '{spec.Name}' requires level linearizable: send CONSISTENCY WRITE linearizable first";
 
     public static string NoQuorum(string? reason) =>
         $"NOQUORUM {reason ?? "the voters have not answered"}; not applied";
 
     public static string PatternTooLong(int length) =>
-        $"ERR a pattern has at most {GlobPattern.MaxBytes} bytes, and this one {length}";
+        $"ERR pattern of {length} bytes exceeds the limit of {GlobPattern.MaxBytes} bytes";
 
     /// <summary>For a subcommand whose arity the table can't tell.</summary>
     public static string WrongArguments(ref readonly CommandContext context)

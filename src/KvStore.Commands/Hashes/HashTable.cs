@@ -136,7 +136,7 @@ internal static class HashTable
         },
         new(Group, "hscan", -3, ReadOnly, OneKey, HashWalkCommands.Scan)
         {
-            Difference = "At least 512 fields in a call.",
+            Difference = "COUNT is treated as at least 512.",
             Syntax = "key cursor [MATCH pattern] [COUNT count]",
             Summary = "Incrementally iterate hash fields and associated values",
             Since = "2.8.0",

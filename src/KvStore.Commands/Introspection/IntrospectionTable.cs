@@ -16,7 +16,7 @@ internal static class IntrospectionTable
             Summary = "Get array of command details",
             Since = "2.8.13",
             Complexity = "O(N) where N is the total number of commands",
-            Difference = "Lists what is here, with the store's own commands, and without tips.",
+            Difference = "Lists the supported commands, including KvStore's own, without command tips.",
             Subcommands = Subcommands(),
         },
         new("connection", "help", -1, Always | NoScript | Extension, NoKey, HelpCommand.Help)
@@ -40,7 +40,7 @@ internal static class IntrospectionTable
             Summary = "Return documentation of commands",
             Since = "7.0.0",
             Complexity = "O(N) where N is the number of commands to look up",
-            Difference = "Without the history of a command.",
+            Difference = "Omits command history.",
         },
         new(Group, "command|getkeys", -4, Always, NoKey, IntrospectionCommands.GetKeys)
         {
@@ -52,7 +52,7 @@ internal static class IntrospectionTable
         new(Group, "command|getkeysandflags", -4, Always, NoKey, IntrospectionCommands.GetKeysAndFlags)
         {
             Syntax = "command [arg [arg ...]]",
-            Summary = "Return the keys of a full command, and what it does with each",
+            Summary = "Return the keys of a full command and their access flags",
             Since = "7.0.0",
             Complexity = "O(N) where N is the number of arguments to the command",
         },

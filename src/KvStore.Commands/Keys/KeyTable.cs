@@ -52,7 +52,7 @@ internal static class KeyTable
             Syntax = "pattern",
             Summary = "Find all keys matching the given pattern",
             Complexity = "O(N) with N being the number of keys in the database",
-            Difference = "Serves others while it walks: a key that is set or deleted meanwhile may be in the reply.",
+            Difference = "Does not block other clients; keys set or deleted during the scan may be in the reply.",
         },
         new(Group, "scan", -2, ReadOnly, NoKey, WalkCommands.Scan)
         {
@@ -60,7 +60,7 @@ internal static class KeyTable
             Summary = "Incrementally iterate the keys space",
             Since = "2.8.0",
             Complexity = "O(1) for every call. O(N) for a complete iteration.",
-            Difference = "Serves others during a call with a large COUNT.",
+            Difference = "A large COUNT does not block other clients.",
         },
     ];
 
@@ -84,9 +84,9 @@ internal static class KeyTable
         },
         new(WholeGroup, "swapdb", 3, Write | Fast | Dangerous, NoKey, KeyspaceCommands.SwapDatabases)
         {
-            Difference = "Refused: other nodes accept writes of both databases meanwhile.",
+            Difference = "Not supported: other nodes could write to both databases during the swap.",
             Syntax = "index1 index2",
-            Summary = "Refused: swaps two databases in Redis",
+            Summary = "Swap two databases (not supported)",
             Since = "4.0.0",
         },
         new(Group, "move", 3, Write | Fast, OneKey, KeyspaceCommands.Move)

@@ -16,7 +16,7 @@ internal static class PubSubTable
     [
         new(Group, "publish", 3, Publishes, NoKey, MessageCommands.Publish)
         {
-            Difference = "Reaches all nodes, and answers how many receivers this one has.",
+            Difference = "Delivers to all nodes; the reply counts only this node's receivers.",
             Syntax = "channel message",
             Summary = "Post a message to a channel, on all nodes",
             Since = "2.0.0",
@@ -73,7 +73,7 @@ internal static class PubSubTable
             "Stop listening on shard channels"),
         new(Group, "pubsub", -2, None, NoKey, ContainerCommands.Container)
         {
-            Summary = "A container for commands that tell of subscriptions",
+            Summary = "A container for Pub/Sub introspection commands",
             Since = "2.8.0",
             Subcommands = PubSubSubcommands(),
         },

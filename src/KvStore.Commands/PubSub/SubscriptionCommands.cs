@@ -37,7 +37,7 @@ internal static class SubscriptionCommands
             if (context.Subscriptions.Subscribe(context.Session, kind, context[i]))
                 PushReplies.Confirm(context.Reply, what, context[i], CountOf(context.Session, kind));
             else
-                context.Reply.Error($"ERR the names of one connection may take {Subscriptions.MaxNameBytes} bytes");
+                context.Reply.Error($"ERR subscription names are limited to {Subscriptions.MaxNameBytes} bytes");
         }
         KeepFromSilence(ref context);
     }

@@ -44,7 +44,7 @@ internal static class ServerCommands
         if (context.Is(1, "NO"u8) && context.Is(2, "ONE"u8))
             context.Reply.Ok();
         else
-            context.Reply.Error("ERR nodes are peers, and all take writes; KVCLUSTER JOIN has one join another"u8);
+            context.Reply.Error("ERR all nodes are peers and accept writes; use KVCLUSTER JOIN to join a cluster"u8);
     }
 
     public static void Modules(ref CommandContext context) => context.Reply.Array(0);

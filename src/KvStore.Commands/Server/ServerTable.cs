@@ -8,7 +8,7 @@ namespace KvStore.Commands.Server;
 internal static class ServerTable
 {
     private const string Group = "server";
-    private const string Peers = "NO ONE is answered with OK; else an error, since nodes are peers.";
+    private const string Peers = "NO ONE returns OK; anything else is an error, because nodes are peers.";
 
     public static CommandSpec[] Commands { get; } =
     [
@@ -16,7 +16,7 @@ internal static class ServerTable
         {
             Syntax = "[section [section ...]]",
             Summary = "Get information about the server",
-            Difference = "Fields that speak of forks, of a replication backlog or of an allocator are not there.",
+            Difference = "Omits the fields for forks, the replication backlog and the allocator.",
         },
         .. Snapshots(),
         .. Replication(),
@@ -58,18 +58,18 @@ internal static class ServerTable
     [
         new(Group, "save", 1, Admin | NoScript | NoAsyncLoading | NoMulti, NoKey, SnapshotCommands.Save)
         {
-            Summary = "Write a snapshot, and answer when it is on disk",
+            Summary = "Write a snapshot and reply when it is on disk",
             Complexity = "O(N) where N is the total number of keys",
         },
         new(Group, "bgsave", -1, Admin | NoScript | NoAsyncLoading, NoKey, SnapshotCommands.BackgroundSave)
         {
             Syntax = "[SCHEDULE]",
-            Summary = "Begin to write a snapshot",
+            Summary = "Write a snapshot in the background",
         },
         new(Group, "bgrewriteaof", 1, Admin | NoScript | NoAsyncLoading, NoKey, SnapshotCommands.RewriteLog)
         {
-            Summary = "Begin to shorten the log, which is to write a snapshot",
-            Difference = "The same as BGSAVE: behind a snapshot the log before it is deleted.",
+            Summary = "Compact the log by writing a snapshot in the background",
+            Difference = "Same as BGSAVE: older log segments are deleted after a snapshot.",
         },
         new(Group, "lastsave", 1, Always | Fast | Dangerous, NoKey, SnapshotCommands.LastSave)
         {
@@ -112,17 +112,17 @@ internal static class ServerTable
             Summary = "Return settings and their values",
             Since = "2.0.0",
             Complexity = "O(N) where N is the number of settings",
-            Difference = "The settings of Redis that mean something here.",
+            Difference = "Returns only the Redis settings that apply to KvStore.",
         },
         new(Group, "config|set", -4, Admin | NoScript | Always, NoKey, ConfigCommands.Set)
         {
             Syntax = "setting value [setting value ...]",
-            Summary = "Change settings until the node ends",
+            Summary = "Change settings until the node restarts",
             Since = "2.0.0",
             Complexity = "O(N) where N is the number of settings",
-            Difference = "Changes what can change while the node runs, and until it ends "
+            Difference = "Changes runtime settings until the node restarts "
                 + "([operations](../operations/running.md#changing-settings)); "
-                + "the rest takes only the value that it has.",
+                + "other settings accept only their current value.",
         },
         new(Group, "config|resetstat", 2, Admin | NoScript | Always, NoKey, ConfigCommands.ResetStat)
         {
@@ -131,9 +131,9 @@ internal static class ServerTable
         },
         new(Group, "config|rewrite", 2, Admin | NoScript | Always | NoMulti, NoKey, ConfigRewrite.Rewrite)
         {
-            Summary = "Keep in the configuration file what CONFIG SET has changed",
+            Summary = "Save CONFIG SET changes to the configuration file",
             Since = "2.8.0",
-            Difference = "Writes what was changed to the end of the file, and leaves the rest of it.",
+            Difference = "Appends the changed settings to the file and leaves the rest unchanged.",
         },
         ContainerCommands.HelpOf(Group, "config", "5.0.0"),
     ];

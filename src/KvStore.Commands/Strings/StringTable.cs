@@ -25,7 +25,7 @@ internal static class StringTable
             Syntax = "key [key ...]",
             Summary = "Get the values of all the given keys",
             Complexity = "O(N) where N is the number of keys to retrieve.",
-            Difference = "Of more than 256 keys at level one the values may be of several moments.",
+            Difference = "At level one, reading more than 256 keys is not atomic.",
         },
         new(Group, "getdel", 2, Write | Fast | Linearizable, OneKey, GetCommands.GetDel)
         {
@@ -74,8 +74,8 @@ internal static class StringTable
             Syntax = "key value [NX | XX | IFVERSION version] [GET | VERSION] "
                 + "[EX seconds | PX milliseconds | EXAT unix-seconds | PXAT unix-milliseconds | KEEPTTL]",
             Summary = "Set the string value of a key",
-            Difference = "also takes `IFVERSION`, with a version that GETV has given, or 0 for an absent key; "
-                + "with `VERSION` it answers the version that it has written",
+            Difference = "also takes `IFVERSION`, with a version from GETV, or 0 for an absent key; "
+                + "with `VERSION` it returns the new version",
             IsConditional = SetCommand.IsConditional,
         },
         new(Group, "put", 3, Write | DenyOom | Extension | Quorum, OneKey, SetCommand.Put)
@@ -175,17 +175,17 @@ internal static class StringTable
         new(Group, "cas", 4, Write | DenyOom | Extension | Linearizable, OneKey, VersionCommands.CompareAndSet)
         {
             Syntax = "key expected value",
-            Summary = "Set a key, only if it has the expected value; its time to live stays",
+            Summary = "Set a key only if it has the expected value, keeping its time to live",
         },
         new(Group, "lock", -3, Write | DenyOom | Fast | Extension | Linearizable, OneKey, LockCommands.Lock)
         {
             Syntax = "key milliseconds [token]",
-            Summary = "Take or keep a lock for a time; its token grows with each holder. Only at level linearizable",
+            Summary = "Acquire or renew a lock and return its fencing token; requires level linearizable",
         },
         new(Group, "unlock", 3, Write | Fast | Extension | Linearizable, OneKey, LockCommands.Unlock)
         {
             Syntax = "key token",
-            Summary = "Give back a lock, if it is still that of the token; only at level linearizable",
+            Summary = "Release a lock if the token still holds it; requires level linearizable",
         },
     ];
 }

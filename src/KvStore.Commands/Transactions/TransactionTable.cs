@@ -35,7 +35,7 @@ internal static class TransactionTable
         },
         new(Group, "watch", -2, NoScript | Always | Fast | AllowBusy, AllKeys, WatchCommands.Watch)
         {
-            Difference = "Watches what this node has.",
+            Difference = "Detects only changes that have reached this node.",
             Syntax = "key [key ...]",
             Summary = "Watch the given keys to determine execution of the MULTI/EXEC block",
             Since = "2.2.0",
@@ -50,14 +50,14 @@ internal static class TransactionTable
         new("generic", "wait", 3, NoScript, NoKey, WaitCommand.Wait)
         {
             Syntax = "numreplicas timeout",
-            Summary = "Wait until so many peers have all that this connection has written",
+            Summary = "Wait until the given number of peers have received this connection's writes",
             Since = "3.0.0",
         },
         new("generic", "waitaof", 4, NoScript, NoKey, WaitCommand.WaitForDisks)
         {
             Syntax = "numlocal numreplicas timeout",
-            Difference = "Peers say twice a second what is on their disks.",
-            Summary = "Wait until this node and so many peers have on their disks what this connection has written",
+            Difference = "Peers report their fsync progress twice a second.",
+            Summary = "Wait until this connection's writes are on disk here and on the given number of peers",
             Since = "7.2.0",
         },
     ];

@@ -42,8 +42,8 @@ internal static class AclFileCommands
         if (context.Server.UsersFile is { } file)
             return file;
         context.Reply.Error(
-            "ERR There is no ACL file (kv.clients.acl-file), and none is needed: what ACL SETUSER does is kept and "u8
-                + "replicated at once"u8);
+            "ERR There is no ACL file (kv.clients.acl-file), and none is needed: ACL SETUSER changes are saved and "u8
+                + "replicated immediately"u8);
         return null;
     }
 

@@ -76,7 +76,7 @@ public static class ConfiguredUsers
     {
         modifiers = [.. RuleBuilder.Join([.. modifiers.Select(User.NameOf)], out var unmatched)];
         if (unmatched is not null)
-            throw new FormatException($"user '{name}': no end of the selector that begins with '{unmatched}'");
+            throw new FormatException($"user '{name}': unterminated selector starting at '{unmatched}'");
         var passwords = new Passwords(modifiers, []);
         passwords.Run();
         var builder = new RuleBuilder(table, UserRules.None);

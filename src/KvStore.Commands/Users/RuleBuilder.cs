@@ -23,7 +23,7 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
     /// <summary>What stands between rules, and between the lines of a file, can't be in a name or a pattern.</summary>
     public static SearchValues<char> Blanks { get; } = SearchValues.Create(" \t\n\v\f\r\0");
 
-    private static string TooLong => $"A pattern has at most {GlobPattern.MaxBytes} bytes";
+    private static string TooLong => $"A pattern must not exceed {GlobPattern.MaxBytes} bytes";
 
     /// <summary>The rules so far.</summary>
     public UserRules Rules { get; private set; } = rules;
@@ -158,7 +158,7 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
     private string? ApplyLevel(string name)
     {
         if (LevelNames.Find(name) is not { } level)
-            return "The consistency levels are one, quorum, all and linearizable";
+            return "The consistency level must be one, quorum, all or linearizable";
         Rules = Rules with { Level = level };
         return null;
     }

@@ -17,7 +17,7 @@ internal static class UserTable
             Summary = "A container for Access List Control commands",
             Since = "6.0.0",
             Complexity = "Depends on subcommand.",
-            Difference = "Users are replicated, and kept. There are no rules on first arguments.",
+            Difference = "Users are replicated and persisted. First-argument rules are not supported.",
             Subcommands = [.. OfUsers(), .. OfAccess(), ContainerCommands.HelpOf(Group, "acl", "6.0.0")],
         },
     ];
@@ -44,13 +44,13 @@ internal static class UserTable
         new(Group, "acl|load", 2, ForOperators | NoMulti, NoKey, AclFileCommands.Load)
         {
             Summary = "Reload the ACLs from the configured ACL file",
-            Difference = "On all nodes. Users of the configuration, and 'default' where the file has none, stay.",
+            Difference = "Applies to all nodes. Keeps configured users, and 'default' if the file omits it.",
             Since = "6.0.0",
         },
         new(Group, "acl|save", 2, ForOperators | NoMulti, NoKey, AclFileCommands.Save)
         {
             Summary = "Save the current ACL rules in the configured ACL file",
-            Difference = "Without those of the configuration. Users are kept without a file.",
+            Difference = "Omits users set in the configuration. Users persist even without an ACL file.",
             Since = "6.0.0",
         },
         new(Group, "acl|setuser", -3, ForOperators, NoKey, AclChangeCommands.SetUser)

@@ -97,7 +97,7 @@ public ref struct ByteReader(ReadOnlyMemory<byte> source, string what)
     public readonly void End()
     {
         if (!IsEmpty)
-            throw Malformed("bytes behind its end");
+            throw Malformed("trailing bytes");
     }
 
     /// <summary>What is thrown where the bytes are not what they should be.</summary>

@@ -82,8 +82,8 @@ public readonly record struct LogHeader(
             throw new CorruptLogException(
                 file.Name,
                 VersionAt,
-                $"it has format version {version}, and this program knows versions up to {LogFormat.Version}",
-                "Start the later version of the program that wrote it; there is no way back to this one with this folder.");
+                $"it has format version {version}, but this release supports versions up to {LogFormat.Version}",
+                "Use the newer release that wrote it; this data folder cannot be downgraded.");
         }
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes[CrcAt..]) != Crc(bytes) || version < 1)
             return false;
@@ -101,14 +101,14 @@ public readonly record struct LogHeader(
                 file.Name,
                 20,
                 $"it was written by replica {header.Replica:x}, and this folder belongs to replica {replica:x}",
-                "Files of two data folders were mixed: put back those that belong together.");
+                "Files from two data folders were mixed: restore the original files.");
         }
         if (header.Number != number)
             throw new CorruptLogException(
                 file.Name,
                 12,
                 $"its header says number {header.Number}",
-                "It was renamed: give it the name that it had.");
+                "The file was renamed: restore its original name.");
         return true;
     }
 

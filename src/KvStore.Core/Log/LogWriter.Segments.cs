@@ -131,7 +131,7 @@ public sealed partial class LogWriter
             // Of a log of one segment a snapshot would give nothing back.
             if (room < smallest && (HasSnapshot || _segments.Count > 1))
             {
-                _roomError = $"of {free} free bytes the next snapshot needs {SnapshotBytes}";
+                _roomError = $"{free} bytes are free, and the next snapshot needs {SnapshotBytes}";
                 return;
             }
             _spareSize = Math.Max(smallest, room);

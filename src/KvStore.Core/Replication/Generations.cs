@@ -89,7 +89,7 @@ internal sealed class Generations(
         if (FindRival() is not { } theirs)
             return "This node sees no second database, so there is nothing to choose.";
         if (!lifecycle.IsServing)
-            return "This node is still loading; try again when it serves.";
+            return "This node is still loading; try again when it is ready.";
         _choice = (registrations.Registry.Generation, theirs.Generation);
         return null;
     }

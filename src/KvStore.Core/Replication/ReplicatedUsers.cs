@@ -25,14 +25,14 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
         foreach (var (name, rules) in changes)
         {
             if (name.Length == 0 || Encoding.UTF8.GetByteCount(name) > UserRegistry.MaxNameBytes)
-                return $"ERR the name of a user has 1 to {UserRegistry.MaxNameBytes} bytes";
+                return $"ERR a user name must be 1 to {UserRegistry.MaxNameBytes} bytes";
             if (Encoding.UTF8.GetByteCount(rules) > UserRegistry.MaxRulesBytes)
-                return $"ERR the rules of a user have at most {UserRegistry.MaxRulesBytes} bytes";
+                return $"ERR a user's rules must not exceed {UserRegistry.MaxRulesBytes} bytes";
             next = next.With(name, rules, context.NowMs);
         }
         if (changes.Any(static change => change.Rules.Length > 0)
             && next.Bytes.Length > Math.Min(UserRegistry.MaxBytes, context.Settings.LongestMessageBytes))
-            return "ERR there is no room for more users: all of them have to fit into one message between nodes";
+            return "ERR too many users: all users and their rules must fit in one message between nodes";
         Set(next);
         if (peers.HasMembers)
             context.Outbox.BroadcastAtOnce(new UsersUpdate(context.Identity.Incarnation, Registry));

@@ -25,7 +25,7 @@ internal sealed unsafe partial class Partition
         var hash = HashOf(Record.Key(field));
         return hash != null && hash->IsHash
             ? hash
-            : throw new CorruptStateException("A field has no key that it hangs on: memory has changed by itself.");
+            : throw new CorruptStateException("Memory corruption detected: a hash field has no parent key.");
     }
 
     private ReadOnlySpan<byte> NameOfHash(ReadOnlySpan<byte> field)

@@ -138,7 +138,7 @@ internal sealed class RejoiningRuntime : INodeRuntime
         ResolveCache.Release(ended.Membership.System);
         var plan = PlanAfter(ended);
         if (ended.HasJoined)
-            _log.Warning("this node is out of its cluster; it keeps serving, and asks to be let in again");
+            _log.Warning("this node is out of its cluster; it keeps serving and is trying to rejoin");
         // A membership that ended without joining may end again at once.
         for (var failures = ended.HasJoined ? 0 : 1; failures <= MaxFailedStarts; failures++)
         {

@@ -105,7 +105,7 @@ internal sealed class PeerListener : IDisposable
         }
         socket.Dispose();
         _context.Counters.AddRefused();
-        _context.WarnOfCaller("a caller", $"there are {max} connections already");
+        _context.WarnOfCaller("a caller", $"the limit of {max} connections is reached");
     }
 
     private void OnConnectionEnded()
@@ -152,7 +152,7 @@ internal sealed class PeerListener : IDisposable
         {
             _context.CountFailure(error);
             _context.WarnOfCaller(
-                caller, reader.BeginsLikeTls ? "it speaks TLS, and this node has enable-ssl off" : error.Message);
+                caller, reader.BeginsLikeTls ? "it uses TLS, but this node has enable-ssl off" : error.Message);
         }
         catch (Exception error)
             when (error is IOException or SocketException or ObjectDisposedException or OperationCanceledException)

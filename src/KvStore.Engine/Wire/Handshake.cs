@@ -114,13 +114,13 @@ internal static class Handshake
         var version = reader.Byte();
         if (version != Frames.ProtocolVersion)
             throw new ProtocolVersionException(
-                $"the peer speaks the protocol version {version}, this node {Frames.ProtocolVersion}");
+                $"the peer uses protocol version {version}, but this node uses {Frames.ProtocolVersion}");
     }
 
     private static void ExpectMagic(ref WireReader reader)
     {
         if (!reader.Take(Frames.Magic.Length).SequenceEqual(Frames.Magic))
-            WireReader.Throw("The connection does not begin as one of this protocol does.");
+            WireReader.Throw("The connection does not use the KvStore peer protocol.");
     }
 
     private static byte[] Frame(FrameKind kind, Action<WireWriter> body)

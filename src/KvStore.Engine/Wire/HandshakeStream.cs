@@ -29,7 +29,7 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
         var answer = await HearAsync(cancellation);
         var isAsked = answer[0] == (byte)FrameKind.Challenge;
         if (isAsked && secret is null)
-            throw new AuthenticationException("the node there asks for the cluster's secret, and this one has none");
+            throw new AuthenticationException("the peer requires a cluster secret, but this node has none");
         if (isAsked)
         {
             Handshake.ReadChallenge(answer);
@@ -41,7 +41,7 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
         if (secret is null || reply.Accepted is null)
             return reply;
         if (!isAsked)
-            throw new AuthenticationException("the node there does not ask for the cluster's secret, so it has none");
+            throw new AuthenticationException("this node has a cluster secret, but the peer has none");
         await CheckAsync(HandshakeEnd.Listener, cancellation);
         return reply;
     }
@@ -89,7 +89,7 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
         var said = _said.ToArray();
         var proof = Handshake.ReadProof(await HearAsync(cancellation));
         if (!secret!.IsProof(end, said, proof))
-            throw new AuthenticationException($"the {end.ToString().ToLowerInvariant()} has another secret");
+            throw new AuthenticationException($"the {end.ToString().ToLowerInvariant()} has a different secret");
     }
 
     // A listener says nothing to a caller whose proof is wrong.
@@ -102,7 +102,7 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
         catch (IOException e)
         {
             throw new AuthenticationException(
-                "the node there ended the connection, which is how it refuses another secret", e);
+                "the peer closed the connection, probably because the cluster secrets differ", e);
         }
     }
 

@@ -28,11 +28,11 @@ internal sealed record PeerCall(Socket Socket, Stream Stream, FrameReader Reader
         {
             await stream.DisposeAsync();
             if (e is MalformedFrameException && reader.BeginsLikeTls)
-                throw new TlsFailedException("the peer speaks TLS, and this node has enable-ssl off", e);
+                throw new TlsFailedException("the peer uses TLS, but this node has enable-ssl off", e);
             // With TLS 1.3 the peer judges this node's certificate after the client's end of the handshake is over.
             if (e is IOException and not TlsFailedException && settings.Tls is not null)
                 throw new TlsFailedException(
-                    "TLS: the peer ended the connection, which is how it refuses a certificate: "
+                    "TLS: the peer closed the connection, probably rejecting the certificate: "
                         + (e.InnerException?.Message ?? e.Message),
                     e);
             throw;

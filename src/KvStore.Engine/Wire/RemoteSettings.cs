@@ -20,13 +20,13 @@ internal static class RemoteSettings
         var frame = config.GetByteSize($"{Section}.maximum-frame-size", defaults.MaxFrameBytes)!.Value;
         if (frame is < Frames.MinMaxFrameBytes or > MaxFrameBytes)
             throw new ConfigurationException(
-                $"{Section}.maximum-frame-size is {frame}; it is {Frames.MinMaxFrameBytes} to {MaxFrameBytes} bytes.");
+                $"{Section}.maximum-frame-size is {frame}; use {Frames.MinMaxFrameBytes} to {MaxFrameBytes} bytes.");
         var message = config.GetByteSize(
             $"{Section}.maximum-message-size",
             Math.Min(TransportSettings.DefaultFramesPerMessage * frame, MaxFrameBytes))!.Value;
         if (message < frame || message > MaxFrameBytes)
             throw new ConfigurationException(
-                $"{Section}.maximum-message-size is {message}; it is maximum-frame-size ({frame}) to {MaxFrameBytes} bytes.");
+                $"{Section}.maximum-message-size is {message}; it must be maximum-frame-size ({frame}) to {MaxFrameBytes} bytes.");
         return defaults with
         {
             Protocol = tls is null ? defaults.Protocol : TransportSettings.TlsProtocol,
@@ -55,6 +55,6 @@ internal static class RemoteSettings
         var port = config.GetInt($"{Section}.{key}");
         return port is >= 0 and <= ushort.MaxValue
             ? port
-            : throw new ConfigurationException($"{Section}.{key} is {port}; it is 0 to {ushort.MaxValue}.");
+            : throw new ConfigurationException($"{Section}.{key} is {port}; it must be 0 to {ushort.MaxValue}.");
     }
 }

@@ -22,9 +22,9 @@ internal sealed class TlsVerdict
         TlsSettings settings, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, bool mustHaveOne)
     {
         if (certificate is null)
-            return mustHaveOne ? "the peer showed no certificate" : null;
+            return mustHaveOne ? "the peer presented no certificate" : null;
         if (settings.ValidatesHostname && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
-            return $"the certificate '{certificate.Subject}' is not made out to the host that was dialled";
+            return $"the certificate '{certificate.Subject}' does not match the peer's host name";
         if (settings.SuppressesValidation || !errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
             return null;
         var found = chain is null

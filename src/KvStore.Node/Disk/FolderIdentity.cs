@@ -41,7 +41,7 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
             if (disk.Files.FirstOrDefault(
                 static f => LogFormat.TrySegment(f, out _) || LogFormat.TrySnapshot(f, out _)) is { } file)
                 throw new DataFolderException(
-                    $"The data folder {disk.Folder} has {file} but no file 'identity', which says whose it is: restore it from a copy.");
+                    $"The data folder {disk.Folder} has {file} but no file 'identity': restore that file from a copy.");
             disk.WriteAtomically(Name, Format(fresh));
             return new FolderIdentity(fresh, IsNew: true);
         }
@@ -65,7 +65,7 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
         if (version > Version)
         {
             throw new DataFolderException(
-                $"The data folder {folder} has layout version {version}, and this program knows versions up to {Version}: start the later version of the program that wrote it.");
+                $"The data folder {folder} has layout version {version}, but this release supports versions up to {Version}: use the newer release that wrote it.");
         }
         if (!TryValue(lines[2], "replica ", out var id)
             || !ulong.TryParse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var replica)
@@ -91,5 +91,5 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
 
     private static DataFolderException Damaged(string folder) =>
         new(
-            $"The file 'identity' of the data folder {folder} is damaged: restore it from a copy, or remove the folder, and the node joins anew from its peers.");
+            $"The file 'identity' of the data folder {folder} is damaged: restore it from a copy, or remove the folder to resync the node from its peers.");
 }

@@ -43,7 +43,7 @@ internal sealed class ClientConnection(
     private static readonly byte[] NotLoggedIn = "-NOAUTH Authentication required.\r\n"u8.ToArray();
 
     private static readonly byte[] TooMuchInput =
-        "-ERR this node holds too many bytes of requests that are not complete; see kv.limits.input\r\n"u8.ToArray();
+        "-ERR too much memory is used by incomplete requests on this node; see kv.limits.input\r\n"u8.ToArray();
 
     private readonly RequestParser _parser = new(limits, StoreCommands.Table);
 
@@ -170,9 +170,9 @@ internal sealed class ClientConnection(
         var waited = time.GetElapsedTime(waiting >> PhaseBits);
         var idle = clients.IdleTimeout;
         if (phase == Phase.Output && waited > settings.WriteTimeout)
-            Abort(EndReason.Write, "The client did not take its replies within kv.gateway.write-timeout.");
+            Abort(EndReason.Write, "The client did not read its replies within kv.gateway.write-timeout.");
         else if (IsBehindForLong(settings))
-            Abort(EndReason.Messages, "More than kv.limits.subscriber-soft waited for the client for too long.");
+            Abort(EndReason.Messages, "Pending messages exceeded kv.limits.subscriber-soft for too long.");
         else if (phase == Phase.Input && idle > TimeSpan.Zero && waited > idle && !Session.IsListener)
             EndIdle();
     }

@@ -23,7 +23,7 @@ internal sealed class ConnectionPushes(ConnectionContext transport, int maxBytes
     void IThreadPoolWorkItem.Execute()
     {
         if (_isCutOff)
-            transport.Abort(new ConnectionAbortedException("More than kv.limits.subscriber waited for the client."));
+            transport.Abort(new ConnectionAbortedException("Pending messages exceeded kv.limits.subscriber."));
         else
             transport.Transport.Input.CancelPendingRead();
     }

@@ -121,7 +121,7 @@ internal sealed class GatewayServer
         {
             GatewayEncryption.Prepare(options);
             tls.Certificates.Failed = e =>
-                _log.Warning("a renewed certificate is not used, and the old one is: {0}", e.Message);
+                _log.Warning("cannot load the renewed certificate; keeping the old one: {0}", e.Message);
         }
         options.Listen(endPoint, listen =>
         {
@@ -195,7 +195,7 @@ internal sealed class GatewayServer
         return IPAddress.TryParse(settings.Host, out var address)
             ? new IPEndPoint(address, settings.Port)
             : throw new ArgumentException(
-                $"kv.gateway.host is '{settings.Host}'; it is an IP address (0.0.0.0 for all) or localhost.",
+                $"kv.gateway.host is '{settings.Host}'; it must be an IP address (0.0.0.0 for all) or localhost.",
                 nameof(settings));
     }
 
@@ -235,7 +235,7 @@ internal sealed class GatewayServer
         }
         catch (Exception error)
         {
-            _log.Error(error, "the connection of {0} failed and is closed", session.Address);
+            _log.Error(error, "closed the connection from {0} after an error", session.Address);
         }
         finally
         {
@@ -263,7 +263,7 @@ internal sealed class GatewayServer
             || Interlocked.CompareExchange(ref _warnedOfHttp, now, last) != last)
             return;
         _log.Warning(
-            "the connection of {0} was closed, for it spoke HTTP: a web page may have had a browser send commands here",
+            "closed the connection from {0}: it sent an HTTP request, possibly a cross-protocol attack",
             session.Address);
     }
 

@@ -28,7 +28,7 @@ internal sealed class SplitHealing(
     /// </summary>
     private const int MaxProbes = 8;
 
-    private const string NotOfThisDatabase = "it is another database, as far as is known here, or was forgotten, and the nodes of one of the two give up their data when they meet";
+    private const string NotOfThisDatabase = "it is a different database or was forgotten, so merging the clusters discards one side's data";
 
     private readonly SplitWatch _watch = new();
     private long _lookAtMs;
@@ -91,10 +91,10 @@ internal sealed class SplitHealing(
                 "heal needs kv.cluster.transport = kvstore; restart the nodes of the smaller cluster instead");
         var mine = Picture();
         if (mine.Members.Count == 0)
-            return AdministrationAnswer.Refused("this node is in no cluster, and asks to be let in by itself");
+            return AdministrationAnswer.Refused("this node is not in a cluster; it is already trying to join one");
         if (_watch.Others.Count == 0)
             return AdministrationAnswer.Refused(
-                $"no other cluster is seen from here; while a replica is away or forgotten, one is seen within {SplitWatch.ProbeIntervalMs / 1000} seconds");
+                $"no other cluster was found; while a replica is away or forgotten, this node probes for one every {SplitWatch.ProbeIntervalMs / 1000} seconds");
         ClusterPicture[] all = [mine, .. _watch.Others.Select(static o => o.Picture)];
         var greatest = Sides.Greatest(all);
         ClusterPicture[] lesser = [.. all.Where(side => side != greatest)];
@@ -193,7 +193,7 @@ internal sealed class SplitHealing(
         if (to.Count == 0)
             return;
         log.Warning(
-            "{0} says that this node's cluster is the lesser of two: joining the other, at {1}",
+            "{0} reports that this node is in the smaller of two clusters: joining the other at {1}",
             from,
             string.Join(", ", to));
         line.JoinInstead(to);
@@ -227,7 +227,7 @@ internal sealed class SplitHealing(
         if (!lesser.Members.Any(m => m.Address == self))
             return;
         log.Warning(
-            "this node's cluster is the lesser of two: joining the other, of {0} members, at {1}",
+            "this node is in the smaller of two clusters: joining the other ({0} members) at {1}",
             greater.Members.Count,
             Places(greater));
         line.JoinInstead(AddressesOf(to));
@@ -260,7 +260,7 @@ internal sealed class SplitHealing(
         if (_watch.Others.Count == 0)
         {
             if (_isAnnounced)
-                log.Info("no other cluster is seen any more");
+                log.Info("the other cluster is no longer detected");
             _isAnnounced = false;
             return;
         }
@@ -271,12 +271,12 @@ internal sealed class SplitHealing(
         var known = Registered(theirs);
         var gateway = endpoints.Gateway?.ToString() ?? "a node's gateway";
         log.Warning(
-            "{0} members at {1} live outside of this cluster of {2}, {3}",
+            "{0} members at {1} are running outside this cluster of {2}, {3}",
             theirs.Members.Count,
             Places(theirs),
             mine.Members.Count,
             known.Count == 0
-                ? $"and none of their replicas is registered here: {NotOfThisDatabase}. To make one of the two all the same: kv cluster heal --at {gateway}"
-                : $"with the replicas {string.Join(", ", known.Select(static r => r.Name))}: the cluster has split in two. Where they do not become one within a minute: kv cluster heal --at {gateway}");
+                ? $"and none of their replicas is registered here: {NotOfThisDatabase}. To merge them anyway: kv cluster heal --at {gateway}"
+                : $"with the replicas {string.Join(", ", known.Select(static r => r.Name))}: the cluster has split in two. If they do not merge within a minute: kv cluster heal --at {gateway}");
     }
 }

@@ -60,7 +60,7 @@ internal sealed class ClusterAdministration(
         if (current().IsTerminated)
             return "this node's membership has just ended; unless it was told to leave, try again in a moment";
         if (current().SelfMember.Status != MemberStatus.Removed)
-            return $"this node is a member already ({Name(current().SelfMember.Status)}), and a node joins once; one that is to wait for JOIN starts without seeds and with kv.cluster.start-alone = false";
+            return $"this node is already a member ({Name(current().SelfMember.Status)}); to make a node wait for JOIN, start it without seeds and with kv.cluster.start-alone = false";
         var self = current().SelfAddress;
         var whole = address.Contains("://", StringComparison.Ordinal)
             ? address
@@ -69,9 +69,9 @@ internal sealed class ClusterAdministration(
             || target.Port is not (> 0 and <= 65535)
             || target.Host is null
             || Uri.CheckHostName(target.Host.Trim('[', ']')) == UriHostNameType.Unknown)
-            return $"'{address}' is no address; it looks like 127.0.0.1:4053 or {self.Protocol}://{self.System}@127.0.0.1:4053";
+            return $"'{address}' is not a valid address; expected a form such as 127.0.0.1:4053 or {self.Protocol}://{self.System}@127.0.0.1:4053";
         if (target.Protocol != self.Protocol || target.System != self.System)
-            return $"'{address}' is of another system than this node, which is {self}";
+            return $"'{address}' belongs to a different actor system; this node is {self}";
         current().Join(target);
         return null;
     }
@@ -98,7 +98,7 @@ internal sealed class ClusterAdministration(
         switch (found.Count)
         {
             case 0:
-                return $"'{node}' is no member of the cluster; KVCLUSTER SHOW lists them";
+                return $"'{node}' is not a member of the cluster; KVCLUSTER SHOW lists them";
             case 1:
                 request(found[0].Address);
                 return null;

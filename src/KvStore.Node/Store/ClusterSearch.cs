@@ -29,8 +29,8 @@ internal sealed class ClusterSearch(
         _nextMs = elapsedMs + RepeatMs;
         var self = current().SelfAddress;
         log.Warning(
-            "in no cluster after {0} s: no seed node has let this one in, and only the first of them, {1}:{2}, founds "
-            + "a cluster. Start that node. Or, if it can't be started and no other node runs, have this one found the "
+            "not in a cluster after {0} s: no seed node has accepted it, and only the first seed, {1}:{2}, founds "
+            + "a cluster. Start that node. Or, if it can't be started and no other node runs, make this node found the "
             + "cluster: kv cluster join {3}:{4}{5}",
             [
                 elapsedMs / 1000,

@@ -25,7 +25,7 @@ internal sealed class DataAdministration(
     public IReadOnlyList<RegisteredView> Replicas => replica.Replicas;
 
     public string? StartRepair() =>
-        replica.Repair() > 0 ? null : "there is no other node that serves and can be reached";
+        replica.Repair() > 0 ? null : "no other node is ready and reachable";
 
     public void Import(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs) =>
         replica.Set(name, value, expiresAtMs);

@@ -29,8 +29,8 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
     /// <summary>The topic to which mutations are published.</summary>
     public const string MutationsTopic = "kv.mutations";
 
-    private const string Unsettled = "ERR what was sent last may or may not have been applied: ";
-    private const string Ended = "ERR this node has stopped; what was sent last may or may not have been applied";
+    private const string Unsettled = "ERR the last request may or may not have been applied: ";
+    private const string Ended = "ERR this node has stopped; the last request may or may not have been applied";
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 

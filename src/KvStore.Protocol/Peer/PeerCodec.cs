@@ -61,7 +61,7 @@ public static class PeerCodec
         var version = from.Byte();
         if (version is < OldestVersion or > Version)
             throw new FormatException(
-                $"A peer speaks version {version} of the replication protocol; this node speaks {Version}.");
+                $"A peer uses version {version} of the replication protocol; this node uses {Version}.");
         var format = manifest is [< (char)128 and var letter] ? Formats.Find((byte)letter) : null;
         var message = (format ?? throw from.Malformed($"unknown kind '{manifest}'")).Read(ref from);
         from.End();

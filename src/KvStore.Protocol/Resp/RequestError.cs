@@ -91,7 +91,7 @@ public sealed record RequestError(RequestErrorKind Kind, string Message)
     public static RequestError WatchTooLong(long bytes, RequestLimits limits) => new(
         RequestErrorKind.Limit,
         $"ERR watched keys of {bytes} bytes exceed the limit of {limits.MaxTransactionBytes} bytes; "
-            + "none is watched now");
+            + "no keys are watched now");
 
     /// <summary>
     /// The commands behind MULTI would be more than <see cref="RequestLimits.MaxCommandsPerTransaction"/>.

@@ -170,7 +170,7 @@ internal sealed class LuaSandbox : IDisposable
 
     private string Stopped(IScriptCaller caller) =>
         $"Script stopped after {_settings.TimeLimit.TotalMilliseconds:0} ms (kv.scripts.time-limit), "
-        + (caller.HasWritten ? "what it had written stays" : "it had written nothing");
+        + (caller.HasWritten ? "its writes were kept" : "it had written nothing");
 
     // The table that Sandbox.lua gets.
     private void PushHost(ulong seed)

@@ -24,8 +24,8 @@ public sealed class SecretTests : TcpTransportFixture
         var (a, calls) = Start(static s => s with { Secret = Theirs });
         var (b, refusals) = Start(static s => s with { Secret = Ours });
         Say(a, b);
-        (await refusals.NextEventAsync("failed in")).ShouldContain("the caller has another secret (127.0.0.1:");
-        (await calls.NextEventAsync("failed out")).ShouldContain("which is how it refuses another secret");
+        (await refusals.NextEventAsync("failed in")).ShouldContain("the caller has a different secret (127.0.0.1:");
+        (await calls.NextEventAsync("failed out")).ShouldContain("the cluster secrets differ");
         b.Counters.FramesIn.ShouldBe(0);
         b.Counters.Refused.ShouldBeGreaterThan(0);
     }
@@ -36,7 +36,7 @@ public sealed class SecretTests : TcpTransportFixture
         var (a, calls) = Start();
         var (b, refusals) = Start(static s => s with { Secret = Ours });
         Say(a, b);
-        (await calls.NextEventAsync("failed out")).ShouldContain("asks for the cluster's secret");
+        (await calls.NextEventAsync("failed out")).ShouldContain("requires a cluster secret");
         (await refusals.NextEventAsync("failed in")).ShouldContain("does not know the cluster's secret");
     }
 
@@ -46,7 +46,7 @@ public sealed class SecretTests : TcpTransportFixture
         var (a, calls) = Start(static s => s with { Secret = Ours });
         var (b, heard) = Start();
         Say(a, b);
-        (await calls.NextEventAsync("failed out")).ShouldContain("does not ask for the cluster's secret");
+        (await calls.NextEventAsync("failed out")).ShouldContain("has a cluster secret, but the peer has none");
         a.Counters.FramesOut.ShouldBe(0);
         heard.Peers.ShouldAllBe(peer => peer == a.Self);
     }
@@ -68,7 +68,7 @@ public sealed class SecretTests : TcpTransportFixture
         await thief.SendAsync(hello);
         await ReceiveFrameAsync(thief);
         await thief.SendAsync(overheard);
-        await refusals.NextEventAsync("the caller has another secret");
+        await refusals.NextEventAsync("the caller has a different secret");
         (await ClosedAsync(thief)).ShouldBeTrue();
     }
 
@@ -89,7 +89,7 @@ public sealed class SecretTests : TcpTransportFixture
         var proof = await NextFrameAsync(caller, reader, FrameKind.Proof);
         await caller.SendAsync(Handshake.WriteAccept(new PeerIdentity(address, 1)));
         await caller.SendAsync(Handshake.WriteProof(Handshake.ReadProof(proof)));
-        (await calls.NextEventAsync("failed out")).ShouldContain("the listener has another secret");
+        (await calls.NextEventAsync("failed out")).ShouldContain("the listener has a different secret");
         a.Counters.FramesOut.ShouldBe(0);
     }
 

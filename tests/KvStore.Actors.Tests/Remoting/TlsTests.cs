@@ -62,7 +62,7 @@ public sealed class TlsTests : IAsyncLifetime
         var (b, heard) = Start(_ours.Settings());
         Send(a, b);
         (await heard.NextEventAsync("failed in")).ShouldContain("the certificate 'CN=node' is not trusted");
-        (await events.NextEventAsync("failed out")).ShouldContain("refuses a certificate");
+        (await events.NextEventAsync("failed out")).ShouldContain("rejecting the certificate");
         b.Counters.TlsFailures.ShouldBeGreaterThanOrEqualTo(1);
         await StillWorksAsync(b, _ours);
     }
@@ -73,7 +73,7 @@ public sealed class TlsTests : IAsyncLifetime
         var (a, events) = Start(_ours.Settings(hostname: true));
         var (b, heard) = Start(_ours.Settings("elsewhere.example"));
         Send(a, b);
-        (await events.NextEventAsync("failed out")).ShouldContain("is not made out to the host that was dialled");
+        (await events.NextEventAsync("failed out")).ShouldContain("does not match the peer's host name");
         var (c, _) = Start(_ours.Settings(hostname: false));
         Send(c, b);
         await heard.NextFrameAsync();
@@ -100,7 +100,7 @@ public sealed class TlsTests : IAsyncLifetime
             // The refusal may come at either step.
         }
         if (mutual)
-            (await heard.NextEventAsync("failed in")).ShouldContain("the peer showed no certificate");
+            (await heard.NextEventAsync("failed in")).ShouldContain("the peer presented no certificate");
         else
             await heard.NextEventAsync("connected Data in uid 9");
         b.Counters.TlsFailures.ShouldBe(mutual ? 1 : 0);
@@ -118,7 +118,7 @@ public sealed class TlsTests : IAsyncLifetime
         encrypted.Counters.TlsFailures.ShouldBeGreaterThanOrEqualTo(1);
         Send(encrypted, plain);
         (await plainEvents.NextEventAsync("failed in"))
-            .ShouldContain("the peer speaks TLS, and this node has enable-ssl off");
+            .ShouldContain("the peer uses TLS, but this node has enable-ssl off");
         (await encryptedEvents.NextEventAsync("failed out")).ShouldContain("TLS: ");
         plain.Counters.Malformed.ShouldBeGreaterThanOrEqualTo(1);
         await StillWorksAsync(encrypted, _ours);

@@ -4,11 +4,11 @@ namespace KvStore.Commands.Tests.Connection;
 
 public sealed class ConsistencyTests
 {
-    private const string Levels = "one, quorum, all and linearizable";
+    private const string Levels = "one, quorum, all or linearizable";
 
     private const string Refusal =
-        "is not offered at this consistency level: it would promise more than it keeps. "
-        + "CONSISTENCY one allows it, with what a single node can promise";
+        "is not supported at this consistency level; "
+        + "use CONSISTENCY one for single-node guarantees";
 
     [Fact]
     public void A_connection_says_how_many_nodes_stand_behind_what_it_reads_and_writes()
@@ -22,8 +22,8 @@ public sealed class ConsistencyTests
     }
 
     [Theory]
-    [InlineData("CONSISTENCY two", "ERR 'two' is no consistency level; there are " + Levels)]
-    [InlineData("CONSISTENCY READ quorum WRITE", "ERR 'READ' is no consistency level; there are " + Levels)]
+    [InlineData("CONSISTENCY two", "ERR 'two' is not a consistency level; use " + Levels)]
+    [InlineData("CONSISTENCY READ quorum WRITE", "ERR 'READ' is not a consistency level; use " + Levels)]
     [InlineData("CONSISTENCY LIST one", "ERR syntax error")]
     public void What_it_can_not_mean_changes_nothing(string line, string error)
     {
@@ -51,7 +51,7 @@ public sealed class ConsistencyTests
         using var store = new TestStore();
         store.Send("CONSISTENCY quorum\n").ShouldBe("OK\n");
         store.Send(line + "\n").ShouldEndWith(
-            "CONSISTENCY linearizable offers it, and one with what a single node can promise\n");
+            "use CONSISTENCY linearizable, or one for single-node guarantees\n");
         store.Replica.EntryCount.ShouldBe(0);
     }
 
@@ -62,7 +62,7 @@ public sealed class ConsistencyTests
         store.Send("CONSISTENCY linearizable\n").ShouldBe("OK\n");
         var keys = string.Join(' ', Enumerable.Repeat("k", 17_000));
         store.Send($"DEL {keys}\n").ShouldBe(
-            "ERR 'del' names more than 16384 keys, which is the most at level linearizable\n");
+            "ERR 'del' names more than 16384 keys, the maximum at level linearizable\n");
     }
 
     [Fact]
@@ -75,10 +75,10 @@ public sealed class ConsistencyTests
     }
 
     [Theory]
-    [InlineData("MULTI\nINCR a\nINCR b\nEXEC\n", "a transaction at level linearizable is about one key")]
-    [InlineData("WATCH b\nMULTI\nINCR a\nEXEC\n", "a transaction at level linearizable is about one key")]
-    [InlineData("MULTI\nINCR a\nHSET a f v\nEXEC\n", "send 'hset' outside of it")]
-    [InlineData("EVAL script 2 a b\n", "a script at level linearizable uses one key")]
+    [InlineData("MULTI\nINCR a\nINCR b\nEXEC\n", "a transaction at level linearizable can use only one key")]
+    [InlineData("WATCH b\nMULTI\nINCR a\nEXEC\n", "a transaction at level linearizable can use only one key")]
+    [InlineData("MULTI\nINCR a\nHSET a f v\nEXEC\n", "send 'hset' outside it")]
+    [InlineData("EVAL script 2 a b\n", "a script at level linearizable can use only one string key")]
     public void Transactions_and_scripts_of_several_keys_are_refused_at_linearizable(string lines, string why)
     {
         using var store = new TestStore();
@@ -113,7 +113,7 @@ public sealed class ConsistencyTests
         store.Resume().ShouldBeEmpty();
         store.Replica.Advance(TestStore.StartMs + 2_000);
         store.Replica.Tick();
-        const string error = "ERR NOQUORUM 1 of 1 voters have to answer, and these did: none; not applied\n";
+        const string error = "ERR NOQUORUM needed replies from 1 of 1 voters, got: none; not applied\n";
         store.Resume().ShouldBe(error + error + error + "PONG\n");
         store.Replica.EntryCount.ShouldBe(0);
     }
@@ -150,7 +150,7 @@ public sealed class ConsistencyTests
         store.Send("MULTI\nAUTH bank any\nEXEC\nCONSISTENCY\n").ShouldEndWith(Shown("all", "all"));
         store.Send("ACL SETUSER bank resetconsistency\n");
         store.Send("CONSISTENCY\n").ShouldBe(Shown("one", "one"));
-        store.Send("ACL SETUSER bank consistency=two\n").ShouldEndWith($"levels are {Levels}\n");
+        store.Send("ACL SETUSER bank consistency=two\n").ShouldEndWith($"level must be {Levels}\n");
     }
 
     private static string Shown(string read, string write, string? conditional = null) =>

@@ -83,7 +83,7 @@ public sealed class GlobPatternTests
     {
         using var store = new TestStore();
         store.Send(string.Format(null, command, new string('a', 1025)) + "\n")
-            .ShouldBe("ERR a pattern has at most 1024 bytes, and this one 1025\n");
+            .ShouldBe("ERR pattern of 1025 bytes exceeds the limit of 1024 bytes\n");
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class GlobPatternTests
     {
         using var store = new TestStore();
         var pattern = new string('a', 1025);
-        store.Send($"ACL SETUSER ann ~{pattern}\n").ShouldEndWith("A pattern has at most 1024 bytes\n");
-        store.Send($"ACL SETUSER ann &{pattern}\n").ShouldEndWith("A pattern has at most 1024 bytes\n");
+        store.Send($"ACL SETUSER ann ~{pattern}\n").ShouldEndWith("A pattern must not exceed 1024 bytes\n");
+        store.Send($"ACL SETUSER ann &{pattern}\n").ShouldEndWith("A pattern must not exceed 1024 bytes\n");
     }
 }

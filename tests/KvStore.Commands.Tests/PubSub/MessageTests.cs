@@ -156,7 +156,7 @@ public sealed class MessageTests : IDisposable
         for (; name[0] < 15; name[0]++)
             subscriptions.Subscribe(_store.Session, (SubscriptionKind)(name[0] % 3), name).ShouldBeTrue();
         _store.Resp("SUBSCRIBE", new string('c', name.Length)).ShouldBe(
-            "-ERR the names of one connection may take 67108864 bytes\r\n");
+            "-ERR subscription names are limited to 67108864 bytes\r\n");
         _store.Send("RESET\nSUBSCRIBE a\n").ShouldBe("RESET\nsubscribe a 1\n");
     }
 

@@ -58,7 +58,7 @@ public sealed class InfoTests
     [Fact]
     public void An_error_that_replaces_the_replies_of_a_batch_is_counted()
     {
-        _store.Executor.CountLateError("TIMEOUT 2 of 3 voters have to hold this");
+        _store.Executor.CountLateError("TIMEOUT needed acknowledgements from 2 of 3 voters");
         _store.Send("INFO errorstats\n").ShouldBe("# Errorstats\nerrorstat_TIMEOUT:count=1\n\n");
     }
 

@@ -49,7 +49,7 @@ public sealed class VersionTests
     public void A_lock_is_offered_where_it_is_one()
     {
         using var store = new TestStore();
-        const string error = "is offered at level linearizable alone: send CONSISTENCY WRITE linearizable before it\n";
+        const string error = "requires level linearizable: send CONSISTENCY WRITE linearizable first\n";
         store.Send("LOCK l 1000\nUNLOCK l 1\n").ShouldBe($"ERR 'lock' {error}ERR 'unlock' {error}");
         store.Replica.EntryCount.ShouldBe(0);
     }

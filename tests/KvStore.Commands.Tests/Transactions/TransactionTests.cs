@@ -190,7 +190,7 @@ public sealed class TransactionTests
         store.Replica.Outbox.Clear();
         var set = $"SET d {new string('w', 3_000)}\n";
         store.Send($"MULTI\nAPPEND a 1\nAPPEND b 1\nAPPEND c 1\n{set}MSET e 1 f 2\nEXEC\n").ShouldEndWith(
-            "3001\n3001\nERR the transaction would write more than one message between the nodes holds; "
+            "3001\n3001\nERR the transaction's writes do not fit in one message between nodes; "
                 + "see maximum-frame-size\nOK\nOK\n\n");
         store.Send("STRLEN c\nSTRLEN d\n").ShouldBe("3000\n3000\n");
         store.Replica.Flush();

@@ -148,7 +148,7 @@ public sealed class WatchTests : IDisposable
         using var store = new TestStore(new() { MaxTransactionBytes = 1_000 });
         store.Send("WATCH a b c d e f g\n").ShouldBe("OK\n");
         store.Send("WATCH h\n").ShouldBe(
-            "ERR watched keys of 1032 bytes exceed the limit of 1000 bytes; none is watched now\n");
+            "ERR watched keys of 1032 bytes exceed the limit of 1000 bytes; no keys are watched now\n");
         store.Session.IsRemembered.ShouldBeFalse();
     }
 

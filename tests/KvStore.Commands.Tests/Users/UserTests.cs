@@ -80,7 +80,7 @@ public sealed class UserTests : IDisposable
     public void In_a_transaction_nothing_is_hashed()
     {
         _store.Replica.PutUser("alice", $"on #{Credential.Of("secret"u8).Text} +@all").ShouldBeNull();
-        _store.Send("MULTI\nAUTH alice secret\nEXEC\n").ShouldContain("can't check it in a transaction");
+        _store.Send("MULTI\nAUTH alice secret\nEXEC\n").ShouldContain("for the first time inside a transaction");
         _store.IsClosed.ShouldBeTrue();
     }
 

@@ -76,7 +76,7 @@ public sealed class UsersFileTests : IDisposable
     [Theory]
     [InlineData("user carol db=0,1", "ERR ACL file: user 'carol', rule 'db=0,1': Users can't be limited to some")]
     [InlineData("user carol +nothing", "ERR ACL file: user 'carol', rule '+nothing': Unknown command")]
-    [InlineData("user carol (+get", "ERR ACL file: user 'carol': no end of the selector that begins with '(+get'")]
+    [InlineData("user carol (+get", "ERR ACL file: user 'carol': unterminated selector starting at '(+get'")]
     [InlineData("user\u00A0carol on", "ERR ACL file: user 'carol': the line contains a no-break space (U+00A0)")]
     [InlineData("user carol ~a:*\u00A0+get", "ERR ACL file: user 'carol': the line contains a no-break space")]
     [InlineData("user carol on >pw\u00A0~* &* +@all", "ERR ACL file: user 'carol': the line contains a no-break")]
@@ -108,7 +108,7 @@ public sealed class UsersFileTests : IDisposable
     public void Nothing_is_changed_where_one_user_has_too_many_rules()
     {
         _file.Lines = ["user bob on", "user carol " + string.Concat(Enumerable.Range(0, 4000).Select(i => $"~{i} "))];
-        _store.Send("ACL LOAD\n").ShouldStartWith("ERR the rules of a user have at most");
+        _store.Send("ACL LOAD\n").ShouldStartWith("ERR a user's rules must not exceed");
         _store.Send("ACL USERS\n").ShouldBe("default\n\n");
     }
 

@@ -67,7 +67,7 @@ public sealed class UserTests : IDisposable
         await File.WriteAllTextAsync(_files.Pfx, "nonsense");
         var renewed = await ShownAsync(node);
         await node.WaitForLineAsync(
-            static l => l.Contains("renewed certificate is not used", StringComparison.Ordinal));
+            static l => l.Contains("cannot load the renewed certificate", StringComparison.Ordinal));
         (await ShownAsync(node)).ShouldBe(renewed);
     }
 

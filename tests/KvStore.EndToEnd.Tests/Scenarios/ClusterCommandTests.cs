@@ -61,7 +61,7 @@ public sealed class ClusterCommandTests
 
         var (exitCode, output) = await KvAsync(asked, "down", dying.Remoting);
         exitCode.ShouldBe(1);
-        output.ShouldBe($"ERR '{dying.Remoting}' is no member of the cluster; KVCLUSTER SHOW lists them");
+        output.ShouldBe($"ERR '{dying.Remoting}' is not a member of the cluster; KVCLUSTER SHOW lists them");
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class ClusterCommandTests
                 && lines[..^1].All(static l => l.Contains(" | up | reachable", StringComparison.Ordinal)));
         (await late.AskAsync("GET before")).ShouldBe("joining");
         (await KvAsync(late, "join", cluster.Nodes[1].Remoting)).Output.ShouldContain(
-            "this node is a member already (up)");
+            "this node is already a member (up)");
     }
 
     [Fact]
@@ -100,8 +100,8 @@ public sealed class ClusterCommandTests
         await using var third =
             await NodeUnderTest.StartAsync("n3", n3.GatewayPort, n3.Remoting, seeds, n3.DataFolder);
         var line = await second.WaitForLineAsync(
-            static l => l.Contains("in no cluster after", StringComparison.Ordinal));
-        line.ShouldContain($"only the first of them, {seeds[0]}, founds a cluster");
+            static l => l.Contains("not in a cluster after", StringComparison.Ordinal));
+        line.ShouldContain($"only the first seed, {seeds[0]}, founds a cluster");
         line.ShouldEndWith($"kv cluster join {second.Remoting} --at 127.0.0.1:{second.GatewayPort}");
 
         (await KvAsync(second, "join", second.Remoting)).ShouldBe((0, "OK"));

@@ -22,9 +22,9 @@ public sealed class HandshakeTests
     }
 
     [Theory]
-    [InlineData(Theirs, Ours, "how it refuses another secret")]
-    [InlineData("", Ours, "asks for the cluster's secret, and this one has none")]
-    [InlineData(Ours, "", "does not ask for the cluster's secret")]
+    [InlineData(Theirs, Ours, "the cluster secrets differ")]
+    [InlineData("", Ours, "requires a cluster secret, but this node has none")]
+    [InlineData(Ours, "", "has a cluster secret, but the peer has none")]
     public async Task Nodes_with_different_secrets_do_not_connect(string ofCaller, string ofListener, string reason)
     {
         await using var caller = new TestNode(ofCaller);
@@ -48,7 +48,7 @@ public sealed class HandshakeTests
             .. RawFrames.Message(AkkaPdus.Associate(TestNode.SystemName, "127.0.0.1", 1)),
         ]);
         RawFrames.Split(heard).ShouldHaveSingleItem()[0].ShouldBe((byte)FrameKind.Challenge);
-        (await node.FirstWarningAsync()).ShouldContain("the caller has another secret");
+        (await node.FirstWarningAsync()).ShouldContain("the caller has a different secret");
         node.Counters.FramesIn.ShouldBe(0);
     }
 
@@ -58,7 +58,7 @@ public sealed class HandshakeTests
     public async Task A_caller_of_the_embedded_engine_is_refused_with_both_versions(string secret, int replies)
     {
         const string reason =
-            "the peer speaks the protocol version 3, this node 4: stop all nodes, then start the same build on all";
+            "the peer uses protocol version 3, but this node uses 4: stop all nodes, then start the same build on all";
         await using var node = new TestNode(secret);
         var hello = Handshake.Write(new Hello(Channel.Control, new(node.Address.WithPort(1), 1), node.Address));
         hello[Frames.LengthBytes + 1 + Frames.Magic.Length] = 3;

@@ -69,7 +69,7 @@ public sealed class TlsTests : IDisposable
         await using var encrypted = new TestNode(Pem("a", _ours));
         await using var plain = new TestNode();
         (await encrypted.RefusalByAsync(plain)).ShouldStartWith("TLS: ");
-        (await plain.FirstWarningAsync()).ShouldEndWith("it speaks TLS, and this node has enable-ssl off");
+        (await plain.FirstWarningAsync()).ShouldEndWith("it uses TLS, but this node has enable-ssl off");
         await plain.RefusalByAsync(encrypted);
         await TestNode.UntilAsync(() => encrypted.Counters.TlsFailures == 2);
     }
@@ -81,7 +81,7 @@ public sealed class TlsTests : IDisposable
         await using var a = await TestNode.StartAsync(settings + Pem("a", _ours, "::1"));
         await using var b = await TestNode.StartAsync(settings + Pem("b", _ours, "::1"));
         await using var misnamed = new TestNode(settings + Pem("c", _ours));
-        (await a.RefusalByAsync(misnamed)).ShouldContain("is not made out to the host that was dialled");
+        (await a.RefusalByAsync(misnamed)).ShouldContain("does not match the peer's host name");
         a.Send(b, "named");
         (await b.ReceiveAsync()).ShouldBe("named");
     }

@@ -232,7 +232,7 @@ public sealed class FileDiskTests : IDisposable
         var path = Path.Combine(_folder, "identity");
         File.WriteAllText(path, File.ReadAllText(path).Replace("version 1", "version 2", StringComparison.Ordinal));
         Should.Throw<DataFolderException>(() => disk.Identify(new(2))).Message.ShouldContain(
-            "has layout version 2, and this program knows versions up to 1");
+            "has layout version 2, but this release supports versions up to 1");
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class GatewayTests : NodeSpec
             (await fixture.TalkAsync(headers + "SET a broken\r\n")).ShouldBeEmpty();
         }
         (await fixture.TalkAsync("DBSIZE\n")).ShouldBe("0\n");
-        $"{(await warnings.ExpectMsgAsync<Warning>()).Message}".ShouldContain("the connection of 127.0.0.1:");
+        $"{(await warnings.ExpectMsgAsync<Warning>()).Message}".ShouldContain("the connection from 127.0.0.1:");
         warnings.HasMessages.ShouldBeFalse();
     }
 

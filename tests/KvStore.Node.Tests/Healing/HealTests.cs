@@ -15,7 +15,7 @@ public sealed class HealTests : NodeSpec
         await using var fixture = await StartNodeAsync();
         (await fixture.TalkAsync("KVCLUSTER HEAL\nPING\n"))
             .ShouldBe(
-                "ERR no other cluster is seen from here; while a replica is away or forgotten, one is seen within 5 seconds\nPONG\n");
+                "ERR no other cluster was found; while a replica is away or forgotten, this node probes for one every 5 seconds\nPONG\n");
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class HealTests : NodeSpec
             var administration =
                 new ClusterAdministration(() => cluster, new ClusterEventLog(), healing, static _ => "");
             var answer = administration.Heal();
-            answer.Text.ShouldBe("this node is in no cluster, and asks to be let in by itself");
+            answer.Text.ShouldBe("this node is not in a cluster; it is already trying to join one");
         }
         finally
         {

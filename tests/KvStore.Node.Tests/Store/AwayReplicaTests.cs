@@ -24,7 +24,7 @@ public sealed class AwayReplicaTests : NodeSpec
         await ForwardAsync(node, clock, minutes: 2, expired: 2);
         var warning = $"{(await warnings.ExpectMsgAsync<Warning>()).Message}";
         warning.ShouldContain("replica gone (store 1235) has been away for 11 minutes, and ");
-        warning.ShouldContain($" kv forget gone --at {node.Node.Endpoints.Gateway}; writes that");
+        warning.ShouldContain($" kv forget gone --at {node.Node.Endpoints.Gateway}; writes stored");
 
         await ForwardAsync(node, clock, minutes: 58, expired: 3);
         warnings.HasMessages.ShouldBeFalse();

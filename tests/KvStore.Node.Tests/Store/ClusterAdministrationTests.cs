@@ -27,14 +27,14 @@ public sealed class ClusterAdministrationTests : NodeSpec
     [Theory]
     [InlineData(
         "KVCLUSTER LEAVE 127.0.0.1:1",
-        "ERR '127.0.0.1:1' is no member of the cluster; KVCLUSTER SHOW lists them\n")]
+        "ERR '127.0.0.1:1' is not a member of the cluster; KVCLUSTER SHOW lists them\n")]
     [InlineData(
         "KVCLUSTER DOWN nonsense",
-        "ERR 'nonsense' is no member of the cluster; KVCLUSTER SHOW lists them\n")]
-    [InlineData("KVCLUSTER DOWN \"\"", "ERR '' is no member of the cluster; KVCLUSTER SHOW lists them\n")]
+        "ERR 'nonsense' is not a member of the cluster; KVCLUSTER SHOW lists them\n")]
+    [InlineData("KVCLUSTER DOWN \"\"", "ERR '' is not a member of the cluster; KVCLUSTER SHOW lists them\n")]
     [InlineData(
         "KVCLUSTER JOIN 127.0.0.1:1",
-        "ERR this node is a member already (up), and a node joins once; one that is to wait for JOIN starts without seeds and with kv.cluster.start-alone = false\n")]
+        "ERR this node is already a member (up); to make a node wait for JOIN, start it without seeds and with kv.cluster.start-alone = false\n")]
     public async Task A_request_that_cannot_be_is_one_line_and_the_connection_goes_on(string line, string error)
     {
         await using var fixture = await StartNodeAsync();
@@ -61,10 +61,10 @@ public sealed class ClusterAdministrationTests : NodeSpec
             foreach (var wrong in (string[])["", "host", "host:", ":1", "host:0", "host:70000", "host:x", "a b:1", "akka.tcp://kvstore", "://"])
                 administration.Join(wrong)
                     .ShouldNotBeNull()
-                    .ShouldStartWith($"'{wrong}' is no address; it looks like 127.0.0.1:4053 or ");
+                    .ShouldStartWith($"'{wrong}' is not a valid address; expected a form such as 127.0.0.1:4053 or ");
             administration.Join("akka.tcp://other@127.0.0.1:4053")
                 .ShouldNotBeNull()
-                .ShouldContain("is of another system than this node");
+                .ShouldContain("belongs to a different actor system");
             administration.Leave(cluster.SelfAddress.ToString()).ShouldNotBeNull();
 
             var joined = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -117,7 +117,7 @@ public sealed class ConsistencyTests : NodeSpec
         await watcher.GetStream().WriteAsync("MULTI\nSET k mine\nEXEC\nQUIT\n"u8.ToArray());
         (await NodeFixture.ReadToEndAsync(watcher)).ShouldBe("OK\nQUEUED\n(nil)\nOK\n");
         (await other.TalkAsync("EVAL \"return redis.call('INCR', 'l')\" 1 k\nEXISTS l\n"))
-            .ShouldMatch("^ERR a script at level linearizable uses one key.*\n0\n$");
+            .ShouldMatch("^ERR a script at level linearizable can use only one string key.*\n0\n$");
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class ConsistencyTests : NodeSpec
     {
         await using var node = await StartNodeAsync("kv.consistency { voters = 3, timeout = 1s }");
         (await node.TalkAsync("CONSISTENCY quorum\nSET k v\nCONSISTENCY one\nGET k\n")).ShouldBe(
-            "OK\nERR NOQUORUM 2 of 3 voters have to answer, and these did: node; not applied\nOK\n(nil)\n");
+            "OK\nERR NOQUORUM needed replies from 2 of 3 voters, got: node; not applied\nOK\n(nil)\n");
         (await node.TalkAsync("INFO errorstats\n")).ShouldContain("errorstat_NOQUORUM:count=1");
     }
 

@@ -39,7 +39,7 @@ public sealed class FailedSyncTests : NodeSpec
             await failing.Node.System.WhenTerminated.WaitAsync(NodeFixture.Patience);
             // An error, or nothing but the end of the connection.
             (await ReadToEndAsync(client))
-                .ShouldBeOneOf("", "ERR this node has stopped; what was sent last may or may not have been applied\n");
+                .ShouldBeOneOf("", "ERR this node has stopped; the last request may or may not have been applied\n");
             failing.Node.HasFailed.ShouldBeTrue();
             failing.Node.Failure.ShouldBeOfType<DiskFailedException>().Message.ShouldContain(
                 $"Syncing the log in {Path.Combine(_folder, "node")} failed: fdatasync failed: Input/output error");

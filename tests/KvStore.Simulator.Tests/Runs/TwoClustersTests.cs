@@ -83,7 +83,7 @@ public sealed class TwoClustersTests : IDisposable
             Tell(asked, "KVCLUSTER HEAL\n");
             Run(TimeSpan.FromSeconds(7));
             ShouldBeOne();
-            _log.Count(static line => line.StartsWith("this node's cluster is the lesser", StringComparison.Ordinal))
+            _log.Count(static line => line.StartsWith("this node is in the smaller", StringComparison.Ordinal))
                 .ShouldBe(asked == 4 ? 1 : 0);
             _log.Clear();
         }

@@ -14,8 +14,8 @@ namespace KvStore.Core.Log.Reading;
 public sealed partial class Recovery : IDisposable
 {
     internal const string Advice =
-        "Remove the folder, and the node joins anew from its peers; or start once with kv.log.accept-damage = on: with a "
-        + "copy of the folder in its place, or to keep what is before the damage and drop everything behind it.";
+        "Remove the folder to resync the node from its peers. Or start once with kv.log.accept-damage = on, either on a "
+        + "restored copy of the folder, or to keep the data before the damage and drop everything after it.";
 
     private readonly IDisk _disk;
     private readonly ReplicaId _replica;

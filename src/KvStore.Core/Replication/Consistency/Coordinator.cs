@@ -84,8 +84,8 @@ internal sealed class Coordinator(
         {
             if (!round.IsRead && round.Bytes > context.Settings.LongestMessageBytes)
             {
-                round.Failure = $"ERR {round.Bytes} bytes were read that too few voters hold, more than one message "
-                    + "tells them: read them in smaller pieces; a write may or may not have been applied";
+                round.Failure = $"ERR read repair of {round.Bytes} bytes exceeds the message size: "
+                    + "read less data at a time; a write may or may not have been applied";
                 continue;
             }
             round.Origin = context.Identity.Incarnation;
@@ -223,8 +223,8 @@ internal sealed class Coordinator(
         round.PendingVoters = electorate.Pending;
         var needed = $"{round.Needed(round.Level)} of {round.Size} voters";
         return round.IsRead
-            ? $"NOQUORUM {needed} have to answer, and these did: {round.DescribeAnswers()}; not applied"
-            : $"TIMEOUT {needed} have to hold this, and these said so: {round.DescribeAnswers()}; "
+            ? $"NOQUORUM needed replies from {needed}, got: {round.DescribeAnswers()}; not applied"
+            : $"TIMEOUT needed acknowledgements from {needed}, got: {round.DescribeAnswers()}; "
                 + "it may or may not have been applied";
     }
 }

@@ -86,8 +86,8 @@ public sealed partial class QuorumRound
     {
         var needed = Needed(ConsistencyLevel.Quorum);
         return _answers.Count < needed
-            ? $"{needed} of {Size} voters have to answer, and these did: {DescribeAnswers()}"
-            : $"{needed} of {Size} voters have to promise the keys, and other nodes have kept them busy";
+            ? $"needed replies from {needed} of {Size} voters, got: {DescribeAnswers()}"
+            : $"needed promises from {needed} of {Size} voters, but other nodes are contending for the keys";
     }
 
     /// <summary>Whether a majority has promised a key.</summary>

@@ -42,19 +42,19 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
             var named = Registry.Current.Where(e => e.Name == name).ToList();
             if (named.Find(e => e.Complete && e.Votes != votes) is not { } entry)
                 return named.Count == 0 ? $"No replica is registered as '{name}'."
-                    : votes ? $"'{name}' votes already, or has not loaded yet."
-                    : $"'{name}' does not vote.";
+                    : votes ? $"'{name}' is already a voter, or is still loading."
+                    : $"'{name}' is not a voter.";
             changed = changed.With(entry with { VoteChanges = entry.VoteChanges + 1 });
         }
         if (FindAbsent(changed) is { } absent)
-            return $"The voters change while all of them are there, and '{absent.Name}' is not: "
+            return $"Changing the voters requires all of them to be reachable, and '{absent.Name}' is not: "
                 + $"'kv forget {absent.Name}' if it is gone for good.";
         var left = changed.Current.Count(static e => e.Votes);
         var size = Math.Max(left, context.Settings.LeastVoters);
         // Where most were forgotten, those that come step by step are not a majority yet.
         return left > size / 2 || left >= Registry.Current.Count(static e => e.Votes)
             ? null
-            : $"{left} would be left, no majority of {size} (kv.consistency.voters).";
+            : $"Only {left} would remain, which is not a majority of {size} (kv.consistency.voters).";
     }
 
     /// <summary>

@@ -26,13 +26,13 @@ internal sealed class StartQuorum(
             ? names.Length
             : names.Count(name => !votes.Contains(name) || votes[name].Contains(true));
         if (present <= voters / 2)
-            return $"it waits for a majority of {voters} voters and sees {present} (kv.cluster.wait-for-majority)";
+            return $"it is waiting for a majority of {voters} voters and sees {present} (kv.cluster.wait-for-majority)";
         // Incomplete contents show that a database exists, and an absent node may have a complete copy of it.
         var wouldFoundOnLeftovers = !lifecycle.IsComplete
             && !others.Exists(static p => p.Complete)
             && (entries > 0 || others.Exists(static p => p.Entries > 0));
         return wouldFoundOnLeftovers && present < voters
-            ? $"it waits for all {voters} voters, because the {present} that it sees have only incomplete data"
+            ? $"it is waiting for all {voters} voters, because the {present} that it sees have only incomplete data"
             : null;
     }
 }

@@ -79,7 +79,7 @@ internal sealed class TombstoneCollector(
             return null;
         if (!origins.Vector().CoversCollected(status.Collected))
             return status.Ready
-                ? $"it has lost what it had synced, and '{status.Name}' has collected deletions by that"
+                ? $"it lost synced data, and '{status.Name}' has already collected tombstones based on that data"
                 : null;
         watermark.Adopt(status.Collected, status.CollectedClock);
         return null;

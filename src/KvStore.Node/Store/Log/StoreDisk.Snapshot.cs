@@ -76,7 +76,7 @@ internal sealed partial class StoreDisk
         if (_writer is null)
             return "the data folder is still being read";
         if (IsSnapshotting)
-            return "a snapshot is being taken already";
+            return "a snapshot is already in progress";
         _isWanted = true;
         return null;
     }

@@ -245,7 +245,7 @@ internal sealed partial class StoreDisk : IStoreLog
         {
             throw new DiskFailedException(
                 $"Syncing the log in {_settings.Folder} failed: {failure.Message.TrimEnd('.')}. "
-                + "What was not synced before may be lost, so nothing more is acknowledged.",
+                + "Unsynced writes may be lost, so no further writes are acknowledged.",
                 failure);
         }
         CompleteSync(writer);

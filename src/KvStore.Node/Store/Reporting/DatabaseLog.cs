@@ -32,7 +32,7 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
             return;
         _waitingWarningAtMs = replica.ElapsedMs + RepeatMs;
         log.Warning(
-            "this node does not serve yet: {0}. Start the others; if they are lost, restart this one with "
+            "this node is not serving yet: {0}. Start the others; if they are lost, restart this one with "
                 + "kv.cluster.wait-for-majority = off",
             reason);
     }
@@ -48,7 +48,7 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
             return;
         _rivalErrorAtMs = replica.ElapsedMs + RepeatMs;
         log.Error(
-            "this cluster has two separately founded databases, and writes do not pass between them: this node's, and "
+            "this cluster has two separately founded databases that do not replicate to each other: this node's, and "
                 + "that of {0}. Run 'kv keep --at NODE' with a node of the one to keep; the other is set aside",
             string.Join(", ", rival.Nodes));
     }

@@ -55,19 +55,19 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     public void Removed(Member member) => log.Info("member removed: {0}", member.Address);
 
     public void Unreachable(Member member) =>
-        log.Warning("member unreachable: {0}; the others serve on", member.Address);
+        log.Warning("member unreachable: {0}; the other nodes keep serving", member.Address);
 
     public void Reachable(Member member) => log.Info("member reachable again: {0}", member.Address);
 
     // Without the exception's message, which may quote a client's data (as those of Parse and of dictionaries do).
     public void ExecutorFailed(string command, Exception error) => log.Error(
-        "executing {0} failed; its client was told so: {1}", command, $"{error.GetType()} {error.StackTrace}");
+        "executing {0} failed; the client received an error: {1}", command, $"{error.GetType()} {error.StackTrace}");
 
     public void Administered(string address, string user, string command) =>
         log.Info("administered by {0}: {1}", $"{address} as '{Printable(user)}'", Printable(command, command.Length));
 
     public void SubscriberCutOff(string address, long bytes) => log.Warning(
-        "the listener {0} is disconnected: {1} bytes of messages wait for it, more than kv.limits.subscriber",
+        "disconnected subscriber {0}: {1} bytes of pending messages exceed kv.limits.subscriber",
         address,
         bytes);
 
@@ -107,10 +107,10 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     public void Recovered(RecoveryReport report, TimeSpan took, string folder)
     {
         foreach (var cut in report.Cuts)
-            log.Warning("cut: {0}", cut);
+            log.Warning("log truncated: {0}", cut);
         if (replica.Counters.ImpossibleClocks > 0)
             log.Warning(
-                "repaired: {0} times that no clock has were in the data, taken from a peer once, and are left out",
+                "repaired: ignored {0} invalid timestamps in the data, originally received from a peer",
                 replica.Counters.ImpossibleClocks);
         if (report.WasEmpty)
         {
@@ -129,18 +129,18 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                 report.Bytes,
                 (long)took.TotalMilliseconds,
                 replica.ClockReading,
-                report.StoppedCleanly ? "stopped cleanly before" : "not stopped cleanly before",
+                report.StoppedCleanly ? "last shutdown was clean" : "last shutdown was not clean",
             ]);
     }
 
     public void SnapshotPublished(long bytes, TimeSpan took) =>
         log.Info(
-            "snapshot published: {0} bytes in {1} ms; the log before it is deleted",
+            "snapshot published: {0} bytes in {1} ms; older log segments are deleted",
             bytes,
             (long)took.TotalMilliseconds);
 
     public void SnapshotFailed(string why) =>
-        log.Error("the snapshot failed: {0}; the log stays as long as it is until one succeeds", why);
+        log.Error("the snapshot failed: {0}; the log cannot be compacted until a snapshot succeeds", why);
 
     /// <summary>Says so when the log can't be written, and when it can again.</summary>
     public void Blocked(string? refusal)
@@ -160,7 +160,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
             _startedMs = replica.NowMs;
             log.Info(
                 replica.Ready
-                    ? "receiving what was missed from a peer"
+                    ? "catching up: receiving missed writes from a peer"
                     : "loading: receiving the data set from a peer");
         }
         _wasTransferring = replica.IsTransferring;
@@ -185,14 +185,14 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         {
             _diverged = replica.Counters.Diverged;
             log.Error(
-                "{0} entries had equal versions and unequal contents, which must never be: please report it",
+                "{0} entries had the same version but different contents; this is a bug, please report it",
                 _diverged);
         }
         if (replica.Counters.DigestMismatches > _mismatches)
         {
             _mismatches = replica.Counters.DigestMismatches;
             log.Error(
-                "memory has changed by itself in {0} slots, the last of them {1}: check this machine's memory",
+                "memory corruption detected in {0} slots, most recently slot {1}: check this machine's memory",
                 _mismatches,
                 replica.LastMismatchedSlot);
         }
@@ -217,7 +217,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                 _saidAway.Remove(old);
             _saidAway[away.ReplicaId] = time.GetTimestamp();
             log.Warning(
-                "replica {0} (store {1:x}) has been away for {2} minutes, and {3} deleted keys must be remembered until it is back; if it is gone for good: kv forget {0}{4}; writes that only it has then leave the database: if it returns, it sets its data aside and loads a peer's",
+                "replica {0} (store {1:x}) has been away for {2} minutes, and {3} tombstones are kept until it returns; if it is gone for good: kv forget {0}{4}; writes stored only on that replica are then dropped: if it returns, it sets its data aside and loads a peer's",
                 [
                     away.Name,
                     away.ReplicaId,
@@ -235,7 +235,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         {
             _repaired = counters.SuspectSlotsRepaired;
             log.Warning(
-                "{0} slots that memory had changed have been compared with a peer's and are sound again, {1} entries were put right or removed; {2} are left",
+                "repaired {0} corrupt slots from a peer, correcting or removing {1} entries; {2} suspect slots remain",
                 _repaired,
                 counters.RottenEntries,
                 replica.SuspectSlots.Count);
@@ -243,7 +243,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         var isShared = replica.SuspectSlots.Count > 0 && counters.SuspectSlotsShared > _shared;
         if (isShared && !_isShared)
             log.Error(
-                "slots that memory has changed are suspect on a peer too, and can't be repaired from there; {0} are left, the first of them {1}",
+                "cannot repair corrupt slots from a peer where they are also suspect; {0} remain, starting with slot {1}",
                 replica.SuspectSlots.Count,
                 replica.SuspectSlots[0]);
         _isShared |= isShared;

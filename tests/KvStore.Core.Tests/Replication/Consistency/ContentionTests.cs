@@ -124,7 +124,7 @@ public sealed class ContentionTests
 
         var hold = Write(cluster, late, round, "a", "k");
         client.Await(hold, ConsistencyLevel.Quorum);
-        hold.Failure.ShouldStartWith("TIMEOUT 2 of 3");
+        hold.Failure.ShouldStartWith("TIMEOUT needed acknowledgements from 2 of 3");
     }
 
     [Fact]

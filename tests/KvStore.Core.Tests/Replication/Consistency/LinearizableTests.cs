@@ -49,7 +49,8 @@ public sealed class LinearizableTests
         var round = client.Promised(late);
         client.Append(other, "other").ShouldBe("other");
         cluster.Loses = static (_, _, _) => false;
-        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late")).ShouldStartWith("TIMEOUT 2 of 3");
+        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late"))
+            .ShouldStartWith("TIMEOUT needed acknowledgements from 2 of 3");
         client.Get(other).ShouldBe("other");
         client.Append(late, "!").ShouldBe("other!");
     }
@@ -131,7 +132,8 @@ public sealed class LinearizableTests
         client.Get(reader).ShouldBe("first");
 
         cluster.Loses = static (_, _, _) => false;
-        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late")).ShouldStartWith("TIMEOUT 2 of 3");
+        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late"))
+            .ShouldStartWith("TIMEOUT needed acknowledgements from 2 of 3");
         cluster.Run(5_000);
         client.Get(reader).ShouldBe("first");
     }
@@ -155,7 +157,8 @@ public sealed class LinearizableTests
         client.Append(other, "other").ShouldBe("other");
 
         cluster.Loses = static (_, _, _) => false;
-        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late")).ShouldStartWith("TIMEOUT 2 of 3");
+        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late"))
+            .ShouldStartWith("TIMEOUT needed acknowledgements from 2 of 3");
         client.Get(other).ShouldBe("other");
     }
 
@@ -175,7 +178,8 @@ public sealed class LinearizableTests
         // It writes near the end of its ballot.
         cluster.AheadMs[late] = beginMs + 300 - cluster.NowMs;
         cluster.Loses = static (_, _, _) => false;
-        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late")).ShouldStartWith("TIMEOUT 2 of 3");
+        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late"))
+            .ShouldStartWith("TIMEOUT needed acknowledgements from 2 of 3");
         client.Get(other).ShouldBe("other");
     }
 
@@ -195,7 +199,8 @@ public sealed class LinearizableTests
         client.Await(round);
         cluster.Loses = (from, to, _) => from == late.Incarnation || to == late.Incarnation;
         cluster.AheadMs[late] = -60_000;
-        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late")).ShouldStartWith("TIMEOUT 2 of 3");
+        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late"))
+            .ShouldStartWith("TIMEOUT needed acknowledgements from 2 of 3");
         Change("n5", "n3");
         client.Append(node, "other").ShouldBe("other");
 

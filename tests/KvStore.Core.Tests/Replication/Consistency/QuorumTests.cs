@@ -122,12 +122,12 @@ public sealed class QuorumTests
         foreach (var other in cluster.Replicas.Skip(1).ToList())
             cluster.Turn(alone, r => r.MemberUnreachable(other.Member));
         client.Set(alone, "k", "1").ShouldBe(
-            "NOQUORUM 2 of 3 voters have to answer, and these did: n1; not applied");
+            "NOQUORUM needed replies from 2 of 3 voters, got: n1; not applied");
         ReplicaCluster.Get(alone, "k").ShouldBeNull();
         client.Set(cluster.Replicas[1], "k", "2").ShouldBe("OK");
         new QuorumClient(cluster, ConsistencyLevel.All)
             .Get(cluster.Replicas[1], "k")
-            .ShouldStartWith("NOQUORUM 3 of 3");
+            .ShouldStartWith("NOQUORUM needed replies from 3 of 3");
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public sealed class QuorumTests
         var client = new QuorumClient(cluster);
         cluster.Loses = static (_, _, message) => message is QuorumHold;
         client.Set(cluster.Replicas[0], "k", "1").ShouldBe(
-            "TIMEOUT 2 of 3 voters have to hold this, and these said so: n1; it may or may not have been applied");
+            "TIMEOUT needed acknowledgements from 2 of 3 voters, got: n1; it may or may not have been applied");
     }
 
     [Fact]
@@ -212,7 +212,8 @@ public sealed class QuorumTests
         cluster.Turn(behind, static r => r.Forget("n2").ShouldBeNull());
         cluster.Run(30_000);
         another.Ready.ShouldBeTrue();
-        client.Get(behind, "k").ShouldStartWith(hearsAll ? "NOQUORUM 2 of 3" : "NOQUORUM 2 of 2");
+        client.Get(behind, "k").ShouldStartWith(
+            hearsAll ? "NOQUORUM needed replies from 2 of 3" : "NOQUORUM needed replies from 2 of 2");
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
@@ -247,7 +248,7 @@ public sealed class QuorumTests
         client.Await(hold);
 
         hold.Failure.ShouldNotBeNull()
-            .ShouldStartWith("TIMEOUT 3 of 5 voters have to hold this, and these said so: n1, n3;");
+            .ShouldStartWith("TIMEOUT needed acknowledgements from 3 of 5 voters, got: n1, n3;");
     }
 
     [Fact]
@@ -302,7 +303,7 @@ public sealed class QuorumTests
         cluster.DeliverAll();
         cluster.Loses = (from, to, _) => from == writer.Incarnation || to == writer.Incarnation;
         Hold("k", "k", "k").ShouldBeNull();
-        Hold("k", "l").ShouldNotBeNull().ShouldStartWith("ERR 12002 bytes were read that too few voters hold");
+        Hold("k", "l").ShouldNotBeNull().ShouldStartWith("ERR read repair of 12002 bytes exceeds the message size");
 
         string? Hold(params string[] keys)
         {

@@ -46,7 +46,7 @@ public sealed class VoterChangeTests
         Split(cluster, alone);
 
         new QuorumClient(cluster).Set(other, "k", "1").ShouldBe("OK");
-        new QuorumClient(cluster).Set(alone, "k", "2").ShouldStartWith("NOQUORUM 2 of 3");
+        new QuorumClient(cluster).Set(alone, "k", "2").ShouldStartWith("NOQUORUM needed replies from 2 of 3");
     }
 
     [Theory]
@@ -81,7 +81,7 @@ public sealed class VoterChangeTests
         const string pending = "the voters are changing, and n1, n2 must sync with a majority of the old and new "
             + "voters before voting (not reachable: n3, n4)";
         new QuorumClient(cluster).Set(first, "k", "1").ShouldBe(
-            $"NOQUORUM 2 of 3 voters have to answer, and these did: none; {pending}; not applied");
+            $"NOQUORUM needed replies from 2 of 3 voters, got: none; {pending}; not applied");
         new QuorumClient(cluster).Set(third, "k", "2").ShouldStartWith("NOQUORUM");
         first.PendingVoters.ShouldBe(pending);
         var ballots = new BallotClient(cluster);

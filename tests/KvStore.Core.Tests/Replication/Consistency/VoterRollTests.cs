@@ -99,14 +99,16 @@ public sealed class VoterRollTests : IDisposable
     {
         var one = _cluster.Replicas[0];
         one.ChangeVoters("n9", null).ShouldBe("No replica is registered as 'n9'.");
-        one.ChangeVoters("n2", null).ShouldBe("'n2' votes already, or has not loaded yet.");
+        one.ChangeVoters("n2", null).ShouldBe("'n2' is already a voter, or is still loading.");
         Change(one, null, "n2");
-        one.ChangeVoters(null, "n2").ShouldBe("'n2' does not vote.");
+        one.ChangeVoters(null, "n2").ShouldBe("'n2' is not a voter.");
         _cluster.Run(5_000);
-        one.ChangeVoters(null, "n3").ShouldBe("1 would be left, no majority of 3 (kv.consistency.voters).");
+        one.ChangeVoters(null, "n3").ShouldBe(
+            "Only 1 would remain, which is not a majority of 3 (kv.consistency.voters).");
         Isolate(_cluster.Replicas[2]);
         one.ChangeVoters("n2", null).ShouldBe(
-            "The voters change while all of them are there, and 'n3' is not: 'kv forget n3' if it is gone for good.");
+            "Changing the voters requires all of them to be reachable, and 'n3' is not: "
+            + "'kv forget n3' if it is gone for good.");
     }
 
     [Fact]
