@@ -29,8 +29,7 @@ internal static class CommandPage
         ("connection", "Connections", Later),
         ("server", "Server", Later),
         ("cluster", "Cluster", Later),
-        ("list", "Lists", "Not planned: every node accepts writes, and list elements are identified by position, so "
-            + "concurrent pushes and pops would lose elements or return one twice."),
+        ("list", "Lists", Later),
         ("set", "Sets", Later),
         ("sorted-set", "Sorted sets", Later),
         ("hyperloglog", "HyperLogLog", Later),
