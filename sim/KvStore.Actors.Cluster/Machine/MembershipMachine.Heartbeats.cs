@@ -6,6 +6,36 @@ internal sealed partial class MembershipMachine
     private long _reapAtMs;
     private long _sequenceNr;
 
+    /// <summary>Far longer than gossip takes to announce a new member.</summary>
+    private const long StrangerPatienceMs = 60_000;
+
+    /// <summary>More nodes than monitor one member.</summary>
+    private const int MaxStrangers = 64;
+
+    // When each node that is not a member here sent its first heartbeat.
+    private readonly Dictionary<UniqueAddress, long> _strangers = [];
+
+    // Another cluster may have admitted this node after it had joined this one. Only silence makes that cluster remove
+    // it again.
+    private void OnHeartbeat(Heartbeat heartbeat, long nowMs)
+    {
+        if (_phase != Phase.Member || _gossip.HasMember(heartbeat.From))
+        {
+            _strangers.Remove(heartbeat.From);
+        }
+        else if (!_strangers.TryGetValue(heartbeat.From, out var sinceMs))
+        {
+            if (_strangers.Count == MaxStrangers)
+                _strangers.Clear();
+            _strangers[heartbeat.From] = nowMs;
+        }
+        else if (nowMs - sinceMs > StrangerPatienceMs)
+        {
+            return;
+        }
+        Send(heartbeat.From.Address, new HeartbeatResponse(Self, heartbeat.SequenceNr));
+    }
+
     private void TickHeartbeats(long nowMs)
     {
         _monitor.Tick(nowMs);

@@ -99,7 +99,7 @@ internal sealed partial class MembershipMachine
         switch (message)
         {
             case Heartbeat heartbeat:
-                Send(heartbeat.From.Address, new HeartbeatResponse(Self, heartbeat.SequenceNr));
+                OnHeartbeat(heartbeat, nowMs);
                 return;
             case HeartbeatResponse response:
                 _monitor.OnResponse(response.From);

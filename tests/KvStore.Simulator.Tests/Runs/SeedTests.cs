@@ -39,6 +39,7 @@ public sealed class SeedTests
     /// </summary>
     [Theory]
     [InlineData(215)]
+    [InlineData(1371)]
     [InlineData(7000106)]
     [InlineData(40002242)]
     [InlineData(40002625)]
