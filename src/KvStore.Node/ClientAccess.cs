@@ -1,7 +1,7 @@
 using System.Net;
 using KvStore.Commands;
 using KvStore.Commands.Access;
-using KvStore.Commands.Users;
+using KvStore.Commands.Accounts;
 
 namespace KvStore.Node;
 

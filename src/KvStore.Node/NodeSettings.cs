@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using KvStore.Commands.Access;
-using KvStore.Commands.PubSub;
+using KvStore.Commands.Accounts;
+using KvStore.Commands.Messaging;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Users;
 using KvStore.Core;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;

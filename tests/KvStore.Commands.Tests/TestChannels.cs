@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Commands.PubSub;
+using KvStore.Commands.Messaging;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 

@@ -1,11 +1,11 @@
 using System.Text;
 using KvStore.Commands.Access;
+using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
-using KvStore.Commands.PubSub;
+using KvStore.Commands.Messaging;
 using KvStore.Commands.Replicas;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
-using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;

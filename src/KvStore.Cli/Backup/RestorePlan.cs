@@ -1,5 +1,5 @@
 using KvStore.Client;
-using KvStore.Commands.Administration;
+using KvStore.Commands.Families.Administration;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;

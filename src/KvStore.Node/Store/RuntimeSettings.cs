@@ -1,4 +1,4 @@
-using KvStore.Commands.PubSub;
+using KvStore.Commands.Messaging;
 using KvStore.Commands.Settings;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;

@@ -1,9 +1,9 @@
 using KvStore.Commands;
+using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
-using KvStore.Commands.PubSub;
+using KvStore.Commands.Messaging;
 using KvStore.Commands.Replicas;
 using KvStore.Commands.Slices;
-using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;

@@ -1,4 +1,4 @@
-using KvStore.Commands.PubSub;
+using KvStore.Commands.Messaging;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;

@@ -1,7 +1,7 @@
 using KvStore.Commands.Access;
+using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 

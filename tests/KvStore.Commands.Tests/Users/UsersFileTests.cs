@@ -1,5 +1,5 @@
 using KvStore.Commands.Access;
-using KvStore.Commands.Users;
+using KvStore.Commands.Accounts;
 
 namespace KvStore.Commands.Tests.Users;
 

@@ -1,0 +1,88 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Administration;
+
+/// <summary>The commands for those who look after the data. Not in Redis.</summary>
+internal static class AdministrationTable
+{
+    private const string Group = "server";
+    private const CommandFlags OnData = Admin | NoScript | Extension;
+    private const CommandFlags ForOperators = OnData | Always;
+
+    public static CommandSpec[] Commands { get; } =
+    [
+        new(Group, "conflicts", -1, ForOperators, NoKey, ConflictCommands.Conflicts)
+        {
+            Syntax = "[count]",
+            Summary = "Return recent writes that were overwritten by concurrent writes, newest first",
+            Since = "0.1.0",
+            Complexity = "O(N) where N is the number of conflicts that are kept",
+        },
+        new(Group, "kvdata", -2, Extension, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for data administration commands",
+            Since = "0.1.0",
+            Subcommands = KvDataSubcommands(),
+        },
+    ];
+
+    private static CommandSpec[] KvDataSubcommands() =>
+    [
+        new(Group, "kvdata|digest", -2, ForOperators, NoKey, KvDigestCommands.Digest)
+        {
+            Syntax = "[PARTITIONS | SLOTS partition | KEYS slot [cursor]]",
+            Summary = "Return a digest of the data set, or of its partitions, slots or keys",
+            Since = "0.1.0",
+            Complexity = "O(1), and O(N) for the keys of a partition",
+        },
+        new(Group, "kvdata|nodes", 2, ForOperators, NoKey, KvDataCommands.Nodes)
+        {
+            Summary = "Return every member and its addresses",
+            Since = "0.1.0",
+        },
+        new(Group, "kvdata|repair", -2, ForOperators, NoKey, KvDataCommands.Repair)
+        {
+            Syntax = "[STATUS]",
+            Summary = "Start an anti-entropy repair with every peer, or report its progress",
+            Since = "0.1.0",
+        },
+        new(Group, "kvdata|replicas", 2, ForOperators, NoKey, KvDataCommands.Replicas)
+        {
+            Summary = "Return the registered replicas",
+            Since = "0.1.0",
+        },
+        new(Group, "kvdata|forget", 3, ForOperators, NoKey, KvDataCommands.Forget)
+        {
+            Syntax = "name",
+            Summary = "Permanently remove a dead replica, so that tombstones can be collected",
+            Since = "0.1.0",
+        },
+        new(Group, "kvdata|keep", 2, ForOperators, NoKey, KvDataCommands.Keep)
+        {
+            Summary = "If a cluster has two databases, keep this node's and set the other aside",
+            Since = "0.1.0",
+        },
+        new(Group, "kvdata|voters", -2, ForOperators, NoKey, KvDataCommands.Voters)
+        {
+            Syntax = "[PENDING] [ADD name] [REMOVE name]",
+            Summary = "List the voters or the pending voter changes, or add or remove a voter",
+            Since = "0.1.0",
+        },
+        new(Group, "kvdata|export", 3, OnData | ReadOnly, NoKey, KvExportCommand.Export)
+        {
+            Syntax = "cursor",
+            Summary = "Return a page of live entries with value and expiry",
+            Since = "0.1.0",
+            Complexity = "O(1) for every call. O(N) for a complete iteration.",
+        },
+        new(Group, "kvdata|import", -3, OnData | Write, NoKey, KvImportCommand.Import)
+        {
+            Syntax = "<name value unix-milliseconds [NEWER clock incarnation] | CHECK>",
+            Summary = "Import an entry returned by EXPORT as a new write, or return the import limits",
+            Since = "0.1.0",
+        },
+        ContainerCommands.HelpOf(Group, "kvdata", "0.1.0", ForOperators),
+    ];
+}

@@ -1,0 +1,87 @@
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+using KvStore.Protocol.Resp;
+using KvStore.Protocol.Text;
+
+namespace KvStore.Commands.Families.Administration;
+
+/// <summary>
+/// CONFLICTS: what last writer wins has thrown away, as this node has seen it, newest first.
+/// <code>
+/// CONFLICTS [n] = array of map: key, field (of a hash, or null), database, cut (boolean), winner, winner-version,
+/// loser, loser-version, at-ms, possible (boolean) text = a line each: time, "conflict" or "possible", winner, "over",
+/// loser, key version = Unix milliseconds "." counter "@" incarnation id
+/// </code>
+/// A winner or loser is the name of the node that accepted it, or its incarnation id where no replica is registered
+/// with that any more.
+/// </summary>
+internal static class ConflictCommands
+{
+    private const int DefaultCount = 10;
+
+    public static void Conflicts(ref CommandContext context)
+    {
+        long count = DefaultCount;
+        if (context.Count > 2)
+        {
+            context.Reply.Error(Errors.WrongArity(context.Spec));
+            return;
+        }
+        if (context.Count == 2 && !context.TryInteger(1, out count))
+            return;
+        if (count < 0)
+        {
+            context.Reply.Error("ERR value is out of range, must be positive"u8);
+            return;
+        }
+        var conflicts = context.Conflicts.Journal.Last((int)Math.Min(count, int.MaxValue));
+        context.Reply.Array(conflicts.Count);
+        foreach (var conflict in conflicts)
+        {
+            if (context.Reply.Format == ReplyFormat.Text)
+                WriteLine(in context, conflict);
+            else
+                WriteMap(in context, conflict);
+        }
+    }
+
+    private static void WriteMap(ref readonly CommandContext context, Conflict conflict)
+    {
+        var reply = context.Reply;
+        var entry = StorageKey.Parse(conflict.Key.Span);
+        reply.Map(10);
+        reply.Bulk("key"u8);
+        reply.Bulk(entry.Key);
+        reply.Bulk("field"u8);
+        if (entry.Kind == StorageKeyKind.Field)
+            reply.Bulk(entry.Field);
+        else
+            reply.Null();
+        reply.Field("database", entry.Database);
+        reply.Field("cut", conflict.IsCut);
+        WriteVersion(in context, "winner", conflict.Winner);
+        WriteVersion(in context, "loser", conflict.Loser);
+        reply.Field("at-ms", conflict.AtMs);
+        reply.Field("possible", conflict.IsPossible);
+    }
+
+    private static void WriteVersion(ref readonly CommandContext context, string field, VersionStamp version)
+    {
+        context.Reply.Field(field, context.Conflicts.NameOf(version.Incarnation));
+        context.Reply.Field(field + "-version", version.ToString());
+    }
+
+    private static void WriteLine(ref readonly CommandContext context, Conflict conflict)
+    {
+        var winner = context.Conflicts.NameOf(conflict.Winner.Incarnation);
+        var loser = context.Conflicts.NameOf(conflict.Loser.Incarnation);
+        var kind = conflict.IsPossible ? "possible" : "conflict";
+        var line = Encoding.UTF8.GetBytes(
+            $"{DateTimeOffset.FromUnixTimeMilliseconds(conflict.AtMs):yyyy-MM-ddTHH:mm:ss.fffZ} {kind} {winner} over {loser} ");
+        context.Reply.Simple(
+            [.. line, .. Encoding.UTF8.GetBytes(EntryText.Of(conflict.Key.Span)), .. conflict.IsCut ? "..."u8 : ""u8]);
+    }
+}

@@ -1,0 +1,110 @@
+using System.Globalization;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Administration;
+
+/// <summary>
+/// KVDATA IMPORT, for <c>kv restore</c>. A name is a <see cref="StorageKey"/>, and an expiry of 0 is none.
+/// <code>
+/// IMPORT name value ms                          = OK
+/// IMPORT name value ms NEWER clock incarnation  = 1 if written, 0 if the node has that version or a later one
+/// IMPORT CHECK                                  = map of the node's limits
+/// </code>
+/// CHECK is a form of IMPORT so that it is refused whenever an import would be: by permissions, level or a full disk.
+/// </summary>
+public static class KvImportCommand
+{
+    /// <summary>An upper bound of the bytes of a request besides its name and value.</summary>
+    private const int FramingBytes = 192;
+
+    /// <summary>The error for an entry that exceeds a limit; null if it fits.</summary>
+    public static string? RefusalOf(ReadOnlySpan<byte> name, int valueLength, RequestLimits limits)
+    {
+        ArgumentNullException.ThrowIfNull(limits);
+        var parsed = StorageKey.Parse(name);
+        var withField = (long)parsed.Field.Length + valueLength;
+        var request = (long)name.Length + valueLength + FramingBytes;
+        var error = parsed.Key.Length > limits.MaxKeyBytes ? RequestError.KeyTooLong(parsed.Key.Length, limits)
+            : RequestError.OfArgument(command: null, 0, 0, Math.Max(name.Length, valueLength), limits)
+            ?? (withField > limits.MaxValueBytes ? RequestError.FieldTooLong(withField, limits)
+                : request > limits.MaxRequestBytes ? RequestError.RequestTooLong(request, limits)
+                : null);
+        return error?.Message;
+    }
+
+    internal static void Import(ref CommandContext context)
+    {
+        if (context.Count == 3 && context.Is(2, "CHECK"u8))
+            Check(ref context);
+        else if (context.Count == 5)
+            Write(ref context, inBackup: null);
+        else if (context.Count != 8)
+            context.Reply.Error(Errors.WrongArity(context.Spec));
+        else if (context.Is(5, "NEWER"u8) && TryParse(context[6], out var clock) && TryParse(context[7], out var id))
+            Write(ref context, new VersionStamp(clock, new(id)));
+        else
+            context.Reply.Error(Errors.Syntax);
+    }
+
+    private static void Check(ref CommandContext context)
+    {
+        // One line for a whole restore. Entries are never logged.
+        context.Server.OnAdministered(context.Session, "KVDATA IMPORT CHECK");
+        var (memoryBytes, eviction) = context.Digests.MemoryLimit;
+        context.Reply.Map(5);
+        context.Reply.Field("key-limit", context.Limits.MaxKeyBytes);
+        context.Reply.Field("value-limit", context.Limits.MaxValueBytes);
+        context.Reply.Field("request-limit", context.Limits.MaxRequestBytes);
+        context.Reply.Field("memory-limit", memoryBytes);
+        context.Reply.Field("evicts", eviction == EvictionPolicy.AllKeysLru);
+    }
+
+    private static void Write(ref CommandContext context, VersionStamp? inBackup)
+    {
+        if (!context.TryInteger(4, out var expiresAtMs))
+            return;
+        if (RefusalOf(context[2], context[3].Length, context.Limits) is { } refusal)
+        {
+            context.Reply.Error(refusal);
+        }
+        else if (inBackup is { } version && context.Digests.NewestVersion(context[2]) >= version)
+        {
+            context.Reply.Integer(0);
+        }
+        // Not by the flag DenyOom: a full node must still answer CHECK, and a skipped entry must evict nothing.
+        else if (!context.Keyspace.MakeRoom())
+        {
+            context.Reply.Error(Errors.OutOfMemory);
+        }
+        else
+        {
+            if (inBackup is { } older && LaterExpiryOfHash(context.Digests, context[2], older) is > 0 and var later)
+                expiresAtMs = later;
+            context.Data.Import(context[2], context[3], expiresAtMs);
+            if (inBackup is null)
+                context.Reply.Ok();
+            else
+                context.Reply.Integer(1);
+        }
+    }
+
+    // A field that came back without the expiry of its hash would keep the hash alive for ever. 0 for none.
+    private static long LaterExpiryOfHash(IDigestView data, ReadOnlySpan<byte> name, VersionStamp inBackup)
+    {
+        var parsed = StorageKey.Parse(name);
+        if (parsed.Kind != StorageKeyKind.Field)
+            return 0;
+        var hash = StorageKey.ToArray(StorageKeyKind.Key, parsed.Database, parsed.Key);
+        return data.ExpiryOfHash(hash) is > 0 and var expiresAtMs && data.NewestVersion(hash) > inBackup
+            ? expiresAtMs
+            : 0;
+    }
+
+    private static bool TryParse(ReadOnlySpan<byte> text, out ulong number) =>
+        ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+}

@@ -1,0 +1,99 @@
+using System.Numerics;
+using System.Runtime.InteropServices;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Families.Strings;
+
+namespace KvStore.Commands.Families.Bits;
+
+/// <summary>
+/// <c>BITOP AND | OR | XOR | NOT destkey key [key …]</c>. The result is as long as the longest value; the others are
+/// taken for followed by zeros.
+/// </summary>
+internal static class BitOperationCommand
+{
+    private const int FirstSource = 3;
+
+    private enum Operation
+    {
+        And,
+        Or,
+        Xor,
+        Not,
+    }
+
+    public static void Combine(ref CommandContext context)
+    {
+        if (!TryOperation(ref context, out var operation))
+            return;
+        // A value of the wrong type is found before anything is done.
+        var length = 0;
+        for (var i = FirstSource; i < context.Count; i++)
+        {
+            if (context.Keyspace.TryGet(context[i], out var entry))
+                length = Math.Max(length, entry.Value.Length);
+        }
+        if (length == 0)
+        {
+            context.Keyspace.Delete(context[2]);
+            context.Reply.Integer(0);
+            return;
+        }
+        using var result = new ValueCopy(Read(ref context, FirstSource), length);
+        if (operation == Operation.Not)
+            Invert(result.Bytes);
+        for (var i = FirstSource + 1; i < context.Count; i++)
+            Combine(result.Bytes, Read(ref context, i), operation);
+        context.Keyspace.Set(context[2], result.Bytes);
+        context.Reply.Integer(length);
+    }
+
+    private static bool TryOperation(ref CommandContext context, out Operation operation)
+    {
+        operation = context.Is(1, "OR"u8) ? Operation.Or
+            : context.Is(1, "XOR"u8) ? Operation.Xor
+            : context.Is(1, "NOT"u8) ? Operation.Not
+            : Operation.And;
+        if (operation == Operation.And && !context.Is(1, "AND"u8))
+            context.Reply.Error(Errors.Syntax);
+        else if (operation == Operation.Not && context.Count != FirstSource + 1)
+            context.Reply.Error("ERR BITOP NOT must be called with a single source key."u8);
+        else
+            return true;
+        return false;
+    }
+
+    private static ReadOnlySpan<byte> Read(ref CommandContext context, int index) =>
+        context.Keyspace.TryGet(context[index], out var entry) ? entry.Value : [];
+
+    private static void Combine(Span<byte> result, ReadOnlySpan<byte> value, Operation operation)
+    {
+        if (operation == Operation.And)
+            result[value.Length..].Clear();
+        var mine = MemoryMarshal.Cast<byte, Vector<byte>>(result[..value.Length]);
+        var theirs = MemoryMarshal.Cast<byte, Vector<byte>>(value);
+        for (var i = 0; i < mine.Length; i++)
+        {
+            mine[i] = operation switch
+            {
+                Operation.And => mine[i] & theirs[i],
+                Operation.Or => mine[i] | theirs[i],
+                _ => mine[i] ^ theirs[i],
+            };
+        }
+        for (var i = mine.Length * Vector<byte>.Count; i < value.Length; i++)
+        {
+            result[i] = operation switch
+            {
+                Operation.And => (byte)(result[i] & value[i]),
+                Operation.Or => (byte)(result[i] | value[i]),
+                _ => (byte)(result[i] ^ value[i]),
+            };
+        }
+    }
+
+    private static void Invert(Span<byte> result)
+    {
+        foreach (ref var value in result)
+            value = (byte)~value;
+    }
+}

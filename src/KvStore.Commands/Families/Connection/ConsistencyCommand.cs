@@ -1,0 +1,61 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Consistency;
+
+namespace KvStore.Commands.Families.Connection;
+
+/// <summary>
+/// <c>CONSISTENCY [level] [READ level] [WRITE level] [CONDITIONAL level]</c>: how many voters stand behind what the
+/// connection reads and writes from here on; without arguments, how many do.
+/// </summary>
+internal static class ConsistencyCommand
+{
+    public static void Consistency(ref CommandContext context)
+    {
+        if (context.Count == 1)
+        {
+            var levels = context.Session.Levels;
+            context.Reply.Map(3);
+            context.Reply.Field("read", LevelNames.Of(levels.Read));
+            context.Reply.Field("write", LevelNames.Of(levels.Write));
+            context.Reply.Field("conditional", LevelNames.Of(levels.OfConditionals));
+            return;
+        }
+        var chosen = context.Session.Chosen;
+        var at = 1;
+        if (context.Count % 2 == 0)
+        {
+            if (!TryLevel(ref context, at++, out var both))
+                return;
+            chosen = new ChosenLevels(both, both, Conditional: ConsistencyLevel.One);
+        }
+        for (; at < context.Count; at += 2)
+        {
+            var (isRead, isWrite) = (context.Is(at, "READ"u8), context.Is(at, "WRITE"u8));
+            if (!isRead && !isWrite && !context.Is(at, "CONDITIONAL"u8))
+            {
+                context.Reply.Error(Errors.Syntax);
+                return;
+            }
+            if (!TryLevel(ref context, at + 1, out var level))
+                return;
+            chosen = isRead ? chosen with { Read = level }
+                : isWrite ? chosen with { Write = level }
+                : chosen with { Conditional = level };
+        }
+        context.Session.Chosen = chosen;
+        context.Session.UpdateLevels();
+        context.Reply.Ok();
+    }
+
+    private static bool TryLevel(ref CommandContext context, int index, out ConsistencyLevel level)
+    {
+        var found = LevelNames.Find(context.Text(index));
+        level = found.GetValueOrDefault();
+        if (found is not null)
+            return true;
+        context.Reply.Error(
+            $"ERR '{context.Text(index)}' is not a consistency level; use one, quorum, all or linearizable");
+        return false;
+    }
+}

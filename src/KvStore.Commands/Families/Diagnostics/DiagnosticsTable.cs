@@ -1,0 +1,150 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Families.Keys;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Diagnostics;
+
+/// <summary>The commands by which an operator finds out what takes time and memory.</summary>
+internal static class DiagnosticsTable
+{
+    private const string Group = "server";
+    private const CommandFlags ForOperators = Admin | NoScript | Always;
+
+    public static CommandSpec[] Commands { get; } =
+    [
+        new(Group, "debug", -2, ForOperators, NoKey, DebugCommand.Debug)
+        {
+            Syntax = "<DIGEST | RELOAD | SLEEP seconds | SET-ACTIVE-EXPIRE yes-or-no | HELP>",
+            Summary = "A container for debugging commands",
+            Difference = "DIGEST, RELOAD (writes a snapshot and reads nothing back), SET-ACTIVE-EXPIRE, SLEEP (only "
+                + "its own connection waits, 60 s at most) and HELP; allowed without a setting.",
+        },
+        new(Group, "monitor", 1, ForOperators, NoKey, MonitorCommand.Monitor)
+        {
+            Summary = "Listen for all requests received by the server in real time",
+            Difference = "Shows only commands from this node's clients; a slow monitor is disconnected.",
+        },
+        new(Group, "slowlog", -2, None, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for slow log commands",
+            Since = "2.2.12",
+            Complexity = "Depends on subcommand.",
+            Subcommands = SlowLogSubcommands(),
+        },
+        new(Group, "latency", -2, None, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for latency diagnostics commands",
+            Since = "2.8.13",
+            Complexity = "Depends on subcommand.",
+            Difference = "Supports HISTOGRAM; other subcommands reply as Redis does with the latency monitor off.",
+            Subcommands = LatencySubcommands(),
+        },
+        new(Group, "memory", -2, None, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for memory diagnostics commands",
+            Since = "4.0.0",
+            Complexity = "Depends on subcommand.",
+            Subcommands = MemorySubcommands(),
+        },
+    ];
+
+    private static CommandSpec[] SlowLogSubcommands() =>
+    [
+        new(Group, "slowlog|get", -2, Admin | Always, NoKey, SlowLogCommands.Get)
+        {
+            Syntax = "[count]",
+            Summary = "Return recent slow commands, newest first",
+            Since = "2.2.12",
+            Complexity = "O(N) where N is the number of entries returned",
+            Difference = "A threshold of 1 ms or more logs only commands whose run time depends on their input.",
+        },
+        new(Group, "slowlog|len", 2, Admin | Always, NoKey, SlowLogCommands.Length)
+        {
+            Summary = "Return the number of entries in the slow log",
+            Since = "2.2.12",
+        },
+        new(Group, "slowlog|reset", 2, Admin | Always, NoKey, SlowLogCommands.Reset)
+        {
+            Summary = "Clear all entries from the slow log",
+            Since = "2.2.12",
+            Complexity = "O(N) where N is the number of entries in the slowlog",
+        },
+        ContainerCommands.HelpOf(Group, "slowlog", "6.2.0"),
+    ];
+
+    private static CommandSpec[] LatencySubcommands() =>
+    [
+        new(Group, "latency|latest", 2, ForOperators, NoKey, LatencyCommands.Nothing)
+        {
+            Summary = "Return the latest latency samples for all events",
+            Since = "2.8.13",
+        },
+        new(Group, "latency|history", 3, ForOperators, NoKey, LatencyCommands.Nothing)
+        {
+            Syntax = "event",
+            Summary = "Return timestamp-latency samples for an event",
+            Since = "2.8.13",
+        },
+        new(Group, "latency|reset", -2, ForOperators, NoKey, LatencyCommands.Reset)
+        {
+            Syntax = "[event [event ...]]",
+            Summary = "Reset latency data for one or more events",
+            Since = "2.8.13",
+        },
+        new(Group, "latency|graph", 3, ForOperators, NoKey, LatencyCommands.Graph)
+        {
+            Syntax = "event",
+            Summary = "Return a latency graph for the event",
+            Since = "2.8.13",
+        },
+        new(Group, "latency|histogram", -2, ForOperators, NoKey, LatencyCommands.Histogram)
+        {
+            Syntax = "[command [command ...]]",
+            Summary = "Return the cumulative distribution of latencies of a subset of commands or all",
+            Since = "7.0.0",
+        },
+        new(Group, "latency|doctor", 2, ForOperators, NoKey, LatencyCommands.Doctor)
+        {
+            Summary = "Return a human readable latency analysis report",
+            Since = "2.8.13",
+        },
+        ContainerCommands.HelpOf(Group, "latency", "2.8.13"),
+    ];
+
+    private static CommandSpec[] MemorySubcommands() =>
+    [
+        new(Group, "memory|usage", -3, ReadOnly, new KeyPositions(2, 2, 1), ObjectCommands.MemoryUsage)
+        {
+            Syntax = "key [SAMPLES count]",
+            Summary = "Estimate the memory usage of a key",
+            Since = "4.0.0",
+            Complexity = "O(N) where N is the number of samples.",
+        },
+        new(Group, "memory|stats", 2, None, NoKey, MemoryCommands.Stats)
+        {
+            Summary = "Show memory usage details",
+            Since = "4.0.0",
+            Difference = "Returns eight fields; those specific to Redis's allocator are omitted.",
+        },
+        new(Group, "memory|doctor", 2, None, NoKey, MemoryCommands.Doctor)
+        {
+            Summary = "Outputs memory problems report",
+            Since = "4.0.0",
+            Difference = "Reports memory usage relative to the limit.",
+        },
+        new(Group, "memory|malloc-stats", 2, None, NoKey, MemoryCommands.MallocStats)
+        {
+            Summary = "Show allocator internal stats",
+            Since = "4.0.0",
+            Difference = "Replies as Redis does with an allocator other than jemalloc.",
+        },
+        new(Group, "memory|purge", 2, None, NoKey, ContainerCommands.Ok)
+        {
+            Summary = "Ask the allocator to release memory",
+            Since = "4.0.0",
+            Difference = "Does nothing, as in Redis with an allocator other than jemalloc.",
+        },
+        ContainerCommands.HelpOf(Group, "memory", "4.0.0"),
+    ];
+}

@@ -1,0 +1,67 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Expiry;
+
+/// <summary>The commands on the time to live of keys.</summary>
+internal static class ExpiryTable
+{
+    private const string Group = "generic";
+
+    public static CommandSpec[] Commands { get; } =
+    [
+        new(Group, "expire", -3, Write | Fast | Linearizable, OneKey, ExpiryCommands.Expire)
+        {
+            Syntax = "key seconds [NX | XX | GT | LT]",
+            Summary = "Set a key's time to live in seconds",
+        },
+        new(Group, "pexpire", -3, Write | Fast | Linearizable, OneKey, ExpiryCommands.PExpire)
+        {
+            Syntax = "key milliseconds [NX | XX | GT | LT]",
+            Summary = "Set a key's time to live in milliseconds",
+            Since = "2.6.0",
+        },
+        new(Group, "expireat", -3, Write | Fast | Linearizable, OneKey, ExpiryCommands.ExpireAt)
+        {
+            Syntax = "key unix-seconds [NX | XX | GT | LT]",
+            Summary = "Set the expiration for a key as a UNIX timestamp",
+            Since = "1.2.0",
+        },
+        new(Group, "pexpireat", -3, Write | Fast | Linearizable, OneKey, ExpiryCommands.PExpireAt)
+        {
+            Syntax = "key unix-milliseconds [NX | XX | GT | LT]",
+            Summary = "Set the expiration for a key as a UNIX timestamp specified in milliseconds",
+            Since = "2.6.0",
+        },
+        new(Group, "ttl", 2, ReadOnly | Fast | Quorum, OneKey, ExpiryCommands.Ttl)
+        {
+            Syntax = "key",
+            Summary = "Get the time to live for a key in seconds",
+        },
+        new(Group, "pttl", 2, ReadOnly | Fast | Quorum, OneKey, ExpiryCommands.PTtl)
+        {
+            Syntax = "key",
+            Summary = "Get the time to live for a key in milliseconds",
+            Since = "2.6.0",
+        },
+        new(Group, "expiretime", 2, ReadOnly | Fast | Quorum, OneKey, ExpiryCommands.ExpireTime)
+        {
+            Syntax = "key",
+            Summary = "Get the expiration Unix timestamp for a key",
+            Since = "7.0.0",
+        },
+        new(Group, "pexpiretime", 2, ReadOnly | Fast | Quorum, OneKey, ExpiryCommands.PExpireTime)
+        {
+            Syntax = "key",
+            Summary = "Get the expiration Unix timestamp for a key in milliseconds",
+            Since = "7.0.0",
+        },
+        new(Group, "persist", 2, Write | Fast | Linearizable, OneKey, ExpiryCommands.Persist)
+        {
+            Syntax = "key",
+            Summary = "Remove the expiration from a key",
+            Since = "2.2.0",
+        },
+    ];
+}

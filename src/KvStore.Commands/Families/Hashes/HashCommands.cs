@@ -1,0 +1,177 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Numbers;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Hashes;
+
+/// <summary>The commands on single fields of hashes.</summary>
+internal static class HashCommands
+{
+    public static void Set(ref CommandContext context)
+    {
+        if (TrySet(ref context, out var added))
+            context.Reply.Integer(added);
+    }
+
+    public static void MultiSet(ref CommandContext context)
+    {
+        if (TrySet(ref context, out _))
+            context.Reply.Ok();
+    }
+
+    public static void SetIfAbsent(ref CommandContext context)
+    {
+        if (!Fit(ref context))
+            return;
+        var isSet = !context.Keyspace.Hashes.TryGet(context[1], context[2], out _);
+        if (isSet)
+            context.Keyspace.Hashes.Set(context[1], context[2], context[3]);
+        context.Reply.Integer(isSet ? 1 : 0);
+    }
+
+    public static void Get(ref CommandContext context)
+    {
+        if (context.Keyspace.Hashes.TryGet(context[1], context[2], out var entry))
+        {
+            context.Counters.Hits++;
+            context.Reply.Bulk(entry.Value);
+        }
+        else
+        {
+            KeyCounting.Count(ref context);
+            context.Reply.Null();
+        }
+    }
+
+    public static void MultiGet(ref CommandContext context)
+    {
+        var meter = default(ReplyMeter);
+        do
+        {
+            context.Reply.Array(context.Count - 2);
+            for (var i = 2; i < context.Count; i++)
+            {
+                if (context.Keyspace.Hashes.TryGet(context[1], context[i], out var entry))
+                    meter.Bulk(context.Reply, entry.Value);
+                else
+                    context.Reply.Null();
+            }
+        }
+        while (meter.Restart(context.Reply));
+    }
+
+    public static void Delete(ref CommandContext context)
+    {
+        var deleted = 0;
+        for (var i = 2; i < context.Count; i++)
+        {
+            if (!context.Keyspace.Hashes.Delete(context[1], context[i]))
+                continue;
+            deleted++;
+            if (context.Keyspace.TypeOf(context[1]) != KeyType.String)
+                continue;
+            // A string that had lost to the hash is not to come back with the last field. At level linearizable it is a
+            // write that takes effect late, and its deletion could take fields along that only the voters have.
+            if (context.Session.Levels.Write != ConsistencyLevel.Linearizable)
+                context.Keyspace.Delete(context[1]);
+            break;
+        }
+        context.Reply.Integer(deleted);
+    }
+
+    public static void Exists(ref CommandContext context) =>
+        context.Reply.Integer(context.Keyspace.Hashes.TryGet(context[1], context[2], out _) ? 1 : 0);
+
+    public static void StringLength(ref CommandContext context) =>
+        context.Reply.Integer(
+            context.Keyspace.Hashes.TryGet(context[1], context[2], out var entry) ? entry.Value.Length : 0);
+
+    public static void Length(ref CommandContext context) =>
+        context.Reply.Integer(context.Keyspace.Hashes.Count(context[1]));
+
+    public static void IncrementBy(ref CommandContext context)
+    {
+        if (!context.TryInteger(3, out var delta))
+            return;
+        var value = 0L;
+        if (context.Keyspace.Hashes.TryGet(context[1], context[2], out var entry)
+            && !AsciiInteger.TryParse(entry.Value, out value))
+        {
+            context.Reply.Error("ERR hash value is not an integer"u8);
+            return;
+        }
+        var sum = unchecked(value + delta);
+        // Overflow: both operands have one sign, and the sum the other.
+        if (((value ^ sum) & (delta ^ sum)) < 0)
+        {
+            context.Reply.Error(Errors.Overflow);
+            return;
+        }
+        Span<byte> digits = stackalloc byte[AsciiInteger.MaxLength];
+        context.Keyspace.Hashes.Set(context[1], context[2], digits[..AsciiInteger.Write(digits, sum)]);
+        context.Reply.Integer(sum);
+    }
+
+    public static void IncrementByFloat(ref CommandContext context)
+    {
+        if (!ExtendedFloat.TryParse(context[3], out var delta))
+        {
+            context.Reply.Error(Errors.NotAFloat);
+            return;
+        }
+        if (!delta.IsFinite)
+        {
+            context.Reply.Error("ERR value is NaN or Infinity"u8);
+            return;
+        }
+        var value = default(ExtendedFloat);
+        if (context.Keyspace.Hashes.TryGet(context[1], context[2], out var entry)
+            && !ExtendedFloat.TryParse(entry.Value, out value))
+        {
+            context.Reply.Error("ERR hash value is not a float"u8);
+            return;
+        }
+        if (!ExtendedFloat.TryAdd(value, delta, out var sum))
+        {
+            context.Reply.Error("ERR increment would produce NaN or Infinity"u8);
+            return;
+        }
+        var printed = sum.Print();
+        context.Keyspace.Hashes.Set(context[1], context[2], printed);
+        context.Reply.Bulk(printed);
+    }
+
+    private static bool TrySet(ref CommandContext context, out int added)
+    {
+        added = 0;
+        if (context.Count % 2 != 0)
+        {
+            context.Reply.Error(Errors.WrongArity(context.Spec));
+            return false;
+        }
+        if (!Fit(ref context))
+            return false;
+        for (var i = 2; i < context.Count; i += 2)
+        {
+            if (context.Keyspace.Hashes.Set(context[1], context[i], context[i + 1]))
+                added++;
+        }
+        return true;
+    }
+
+    // The parser has bounded each by itself, and two of that length are too much for one message between the nodes.
+    private static bool Fit(ref CommandContext context)
+    {
+        for (var i = 2; i < context.Count; i += 2)
+        {
+            var bytes = (long)context[i].Length + context[i + 1].Length;
+            if (bytes <= context.Limits.MaxValueBytes)
+                continue;
+            context.Reply.Error(RequestError.FieldTooLong(bytes, context.Limits).Message);
+            return false;
+        }
+        return true;
+    }
+}

@@ -1,0 +1,146 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Hashes;
+
+/// <summary>The commands on hashes.</summary>
+internal static class HashTable
+{
+    private const string Group = "hash";
+    private const string Since2 = "2.0.0";
+
+    private static readonly KeyPositions OneField = new(2, 2, 1);
+    private static readonly KeyPositions AllFields = new(2, -1, 1);
+    private static readonly KeyPositions FieldsAndValues = new(2, -1, 2);
+
+    public static CommandSpec[] Commands { get; } = [.. OnFields(), .. OnNumbers(), .. OnWholes()];
+
+    private static CommandSpec[] OnFields() =>
+    [
+        new(Group, "hset", -4, Write | DenyOom | Fast | Quorum, OneKey, HashCommands.Set)
+        {
+            Fields = FieldsAndValues,
+            Syntax = "key field value [field value ...]",
+            Summary = "Set the string value of a hash field",
+            Since = Since2,
+            Complexity = "O(1) for each field/value pair added",
+        },
+        new(Group, "hmset", -4, Write | DenyOom | Fast | Quorum, OneKey, HashCommands.MultiSet)
+        {
+            Fields = FieldsAndValues,
+            Syntax = "key field value [field value ...]",
+            Summary = "Set multiple hash fields to multiple values",
+            Since = Since2,
+            Complexity = "O(N) where N is the number of fields being set.",
+        },
+        new(Group, "hsetnx", 4, Write | DenyOom | Fast | Linearizable, OneKey, HashCommands.SetIfAbsent)
+        {
+            Fields = OneField,
+            Syntax = "key field value",
+            Summary = "Set the value of a hash field, only if the field does not exist",
+            Since = Since2,
+        },
+        new(Group, "hget", 3, ReadOnly | Fast | CountsKeys | Quorum, OneKey, HashCommands.Get)
+        {
+            Fields = OneField,
+            Syntax = "key field",
+            Summary = "Get the value of a hash field",
+            Since = Since2,
+        },
+        new(Group, "hmget", -3, ReadOnly | Fast | Quorum, OneKey, HashCommands.MultiGet)
+        {
+            Fields = AllFields,
+            Syntax = "key field [field ...]",
+            Summary = "Get the values of all the given hash fields",
+            Since = Since2,
+            Complexity = "O(N) where N is the number of fields being requested.",
+        },
+        new(Group, "hexists", 3, ReadOnly | Fast | Quorum, OneKey, HashCommands.Exists)
+        {
+            Fields = OneField,
+            Syntax = "key field",
+            Summary = "Determine if a hash field exists",
+            Since = Since2,
+        },
+        new(Group, "hdel", -3, Write | Fast | Quorum, OneKey, HashCommands.Delete)
+        {
+            Fields = AllFields,
+            Syntax = "key field [field ...]",
+            Summary = "Delete one or more hash fields",
+            Since = Since2,
+            Complexity = "O(N) where N is the number of fields to be removed.",
+        },
+        new(Group, "hstrlen", 3, ReadOnly | Fast | Quorum, OneKey, HashCommands.StringLength)
+        {
+            Fields = OneField,
+            Syntax = "key field",
+            Summary = "Get the length of the value of a hash field",
+            Since = "3.2.0",
+        },
+    ];
+
+    private static CommandSpec[] OnNumbers() =>
+    [
+        new(Group, "hincrby", 4, Write | DenyOom | Fast | Linearizable, OneKey, HashCommands.IncrementBy)
+        {
+            Fields = OneField,
+            Syntax = "key field increment",
+            Summary = "Increment the integer value of a hash field by the given number",
+            Since = Since2,
+        },
+        new(Group, "hincrbyfloat", 4, Write | DenyOom | Fast | Linearizable, OneKey, HashCommands.IncrementByFloat)
+        {
+            Fields = OneField,
+            Syntax = "key field increment",
+            Summary = "Increment the float value of a hash field by the given amount",
+            Since = "2.6.0",
+        },
+    ];
+
+    private static CommandSpec[] OnWholes() =>
+    [
+        new(Group, "hgetall", 2, ReadOnly, OneKey, HashWalkCommands.GetAll)
+        {
+            Syntax = "key",
+            Summary = "Get all the fields and values in a hash",
+            Since = Since2,
+            Complexity = "O(N) where N is the size of the hash.",
+        },
+        new(Group, "hkeys", 2, ReadOnly, OneKey, HashWalkCommands.Keys)
+        {
+            Syntax = "key",
+            Summary = "Get all the fields in a hash",
+            Since = Since2,
+            Complexity = "O(N) where N is the size of the hash.",
+        },
+        new(Group, "hvals", 2, ReadOnly, OneKey, HashWalkCommands.Values)
+        {
+            Syntax = "key",
+            Summary = "Get all the values in a hash",
+            Since = Since2,
+            Complexity = "O(N) where N is the size of the hash.",
+        },
+        new(Group, "hlen", 2, ReadOnly | Fast, OneKey, HashCommands.Length)
+        {
+            Syntax = "key",
+            Summary = "Get the number of fields in a hash",
+            Since = Since2,
+        },
+        new(Group, "hrandfield", -2, ReadOnly, OneKey, HashWalkCommands.RandomField)
+        {
+            Syntax = "key [count [WITHVALUES]]",
+            Summary = "Get one or multiple random fields from a hash",
+            Since = "6.2.0",
+            Complexity = "O(N) where N is the size of the hash.",
+        },
+        new(Group, "hscan", -3, ReadOnly, OneKey, HashWalkCommands.Scan)
+        {
+            Difference = "COUNT is treated as at least 512.",
+            Syntax = "key cursor [MATCH pattern] [COUNT count]",
+            Summary = "Incrementally iterate hash fields and associated values",
+            Since = "2.8.0",
+            Complexity = "O(N) for every call, where N is the size of the hash.",
+        },
+    ];
+}

@@ -1,0 +1,41 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+
+namespace KvStore.Commands.Families.Keys;
+
+/// <summary>Commands about keys as such.</summary>
+internal static class KeyCommands
+{
+    public static void Delete(ref CommandContext context)
+    {
+        var deleted = 0;
+        for (var i = 1; i < context.Count; i++)
+        {
+            if (context.Keyspace.Delete(context[i]))
+                deleted++;
+        }
+        context.Reply.Integer(deleted);
+    }
+
+    /// <summary>EXISTS and TOUCH: to look for a key is to use it.</summary>
+    public static void Exists(ref CommandContext context)
+    {
+        var found = 0;
+        for (var i = 1; i < context.Count; i++)
+        {
+            if (context.Keyspace.TypeOf(context[i]) != KeyType.None)
+                found++;
+        }
+        context.Counters.Hits += found;
+        context.Counters.Misses += context.Count - 1 - found;
+        context.Reply.Integer(found);
+    }
+
+    public static void Type(ref CommandContext context) =>
+        context.Reply.Simple(context.Keyspace.TypeOf(context[1]) switch
+        {
+            KeyType.String => "string"u8,
+            KeyType.Hash => "hash"u8,
+            _ => "none"u8,
+        });
+}

@@ -1,0 +1,102 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Keys;
+
+/// <summary>The commands on keys as such, and on all of them.</summary>
+internal static class KeyTable
+{
+    private const string Group = "generic";
+    private const string WholeGroup = "server";
+
+    public static CommandSpec[] Commands { get; } = [.. OnKeys(), .. OnDatabases()];
+
+    private static CommandSpec[] OnKeys() =>
+    [
+        new(Group, "del", -2, Write | Quorum, AllKeys, KeyCommands.Delete)
+        {
+            DeletesKeys = true,
+            Syntax = "key [key ...]",
+            Summary = "Delete a key",
+            Complexity = "O(N) where N is the number of keys that will be removed.",
+        },
+        new(Group, "unlink", -2, Write | Fast | Quorum, AllKeys, KeyCommands.Delete)
+        {
+            DeletesKeys = true,
+            Syntax = "key [key ...]",
+            Summary = "Delete a key; here the same as DEL",
+            Since = "4.0.0",
+            Complexity = "O(N) where N is the number of keys that will be removed.",
+        },
+        new(Group, "exists", -2, ReadOnly | Fast | CountsKeys | Quorum, AllKeys, KeyCommands.Exists)
+        {
+            Syntax = "key [key ...]",
+            Summary = "Determine if a key exists",
+            Complexity = "O(N) where N is the number of keys to check.",
+        },
+        new(Group, "touch", -2, ReadOnly | Fast | CountsKeys, AllKeys, KeyCommands.Exists)
+        {
+            Syntax = "key [key ...]",
+            Summary = "Alters the last access time of a key(s). Returns the number of existing keys specified.",
+            Since = "3.2.1",
+            Complexity = "O(N) where N is the number of keys that will be touched.",
+        },
+        new(Group, "type", 2, ReadOnly | Fast, OneKey, KeyCommands.Type)
+        {
+            Syntax = "key",
+            Summary = "Determine the type stored at key",
+        },
+        new(Group, "keys", 2, ReadOnly | Dangerous, NoKey, WalkCommands.Keys)
+        {
+            Syntax = "pattern",
+            Summary = "Find all keys matching the given pattern",
+            Complexity = "O(N) with N being the number of keys in the database",
+            Difference = "Does not block other clients; keys set or deleted during the scan may be in the reply.",
+        },
+        new(Group, "scan", -2, ReadOnly, NoKey, WalkCommands.Scan)
+        {
+            Syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
+            Summary = "Incrementally iterate the keys space",
+            Since = "2.8.0",
+            Complexity = "O(1) for every call. O(N) for a complete iteration.",
+            Difference = "A large COUNT does not block other clients.",
+        },
+    ];
+
+    private static CommandSpec[] OnDatabases() =>
+    [
+        new(WholeGroup, "dbsize", 1, ReadOnly | Fast, NoKey, KeyspaceCommands.DbSize)
+        {
+            Summary = "Return the number of keys",
+        },
+        new(WholeGroup, "flushall", -1, Write | Dangerous | Quorum, NoKey, KeyspaceCommands.FlushAll)
+        {
+            Syntax = "[ASYNC | SYNC]",
+            Summary = "Remove all keys",
+            Complexity = "O(N) where N is the total number of keys",
+        },
+        new(WholeGroup, "flushdb", -1, Write | Dangerous, NoKey, KeyspaceCommands.FlushDatabase)
+        {
+            Syntax = "[ASYNC | SYNC]",
+            Summary = "Remove all keys from the current database",
+            Complexity = "O(N) where N is the number of keys in all databases",
+        },
+        new(WholeGroup, "swapdb", 3, Write | Fast | Dangerous, NoKey, KeyspaceCommands.SwapDatabases)
+        {
+            Difference = "Not supported: other nodes could write to both databases during the swap.",
+            Syntax = "index1 index2",
+            Summary = "Swap two databases (not supported)",
+            Since = "4.0.0",
+        },
+        new(Group, "move", 3, Write | Fast, OneKey, KeyspaceCommands.Move)
+        {
+            Syntax = "key db",
+            Summary = "Move a key to another database",
+        },
+        new(Group, "randomkey", 1, ReadOnly, NoKey, KeyspaceCommands.RandomKey)
+        {
+            Summary = "Return a random key from the keyspace",
+        },
+    ];
+}

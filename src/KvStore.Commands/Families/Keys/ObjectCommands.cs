@@ -1,0 +1,108 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Keys;
+
+/// <summary>
+/// OBJECT and MEMORY USAGE: what is known of a key beside its value. Encodings and references are those that Redis
+/// would have; this store keeps bytes.
+/// </summary>
+internal static class ObjectCommands
+{
+    // Redis keeps strings up to here beside their header, and hashes up to here as listpacks.
+    private const int MaxEmbeddedBytes = 44;
+    private const int MaxListpackFields = 512;
+    private const int MaxListpackBytes = 64;
+
+    // Redis shares the integers below this one between all keys that have them.
+    private const int SharedIntegers = 10_000;
+
+    private const int DefaultSamples = 5;
+
+    public static void Encoding(ref CommandContext context)
+    {
+        if (context.Keyspace.TryGet(context[2], out var entry, out var type))
+            context.Reply.Bulk(EncodingOf(entry.Value));
+        else if (type == KeyType.None)
+            context.Reply.Null();
+        else
+            context.Reply.Bulk(EncodingOfHash(ref context));
+    }
+
+    public static void References(ref CommandContext context)
+    {
+        var isString = context.Keyspace.TryGet(context[2], out var entry, out var type);
+        if (type == KeyType.None)
+            context.Reply.Null();
+        else if (isString && AsciiInteger.TryParse(entry.Value, out var number) && number is >= 0 and < SharedIntegers)
+            context.Reply.Integer(int.MaxValue);
+        else
+            context.Reply.Integer(1);
+    }
+
+    public static void IdleTime(ref CommandContext context)
+    {
+        if (context.Keyspace.TryMeasure(context[2], samples: int.MaxValue, out var usage))
+            context.Reply.Integer(usage.IdleMs / 1000);
+        else
+            context.Reply.Null();
+    }
+
+    public static void Frequency(ref CommandContext context)
+    {
+        if (!context.Keyspace.TryMeasure(context[2], samples: 1, out _))
+        {
+            context.Reply.Null();
+            return;
+        }
+        context.Reply.Error(
+            "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when "u8
+            + "switching between policies at runtime LRU and LFU data will take some time to adjust."u8);
+    }
+
+    /// <summary><c>MEMORY USAGE key [SAMPLES count]</c>: bytes as this store spends them.</summary>
+    public static void MemoryUsage(ref CommandContext context)
+    {
+        var samples = (long)DefaultSamples;
+        for (var i = 3; i < context.Count; i += 2)
+        {
+            var isSamples = context.Is(i, "SAMPLES"u8) && i + 1 < context.Count;
+            if (isSamples && !context.TryInteger(i + 1, out samples))
+                return;
+            if (!isSamples || samples < 0)
+            {
+                context.Reply.Error(Errors.Syntax);
+                return;
+            }
+        }
+        var looked = samples == 0 ? int.MaxValue : (int)Math.Min(samples, int.MaxValue);
+        if (context.Keyspace.TryMeasure(context[2], looked, out var usage))
+            context.Reply.Integer(usage.Bytes);
+        else
+            context.Reply.Null();
+    }
+
+    private static ReadOnlySpan<byte> EncodingOf(ReadOnlySpan<byte> value) =>
+        AsciiInteger.TryParse(value, out _) ? "int"u8
+        : value.Length <= MaxEmbeddedBytes ? "embstr"u8
+        : "raw"u8;
+
+    private static ReadOnlySpan<byte> EncodingOfHash(ref CommandContext context)
+    {
+        if (context.Keyspace.Hashes.Count(context[2]) > MaxListpackFields)
+            return "hashtable"u8;
+        var longest = new LongestPart();
+        context.Keyspace.Hashes.Visit(context[2], ref longest);
+        return longest.Bytes > MaxListpackBytes ? "hashtable"u8 : "listpack"u8;
+    }
+
+    private struct LongestPart : IEntryVisitor
+    {
+        public int Bytes { get; private set; }
+
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
+            Bytes = Math.Max(Bytes, Math.Max(key.Length, entry.Value.Length));
+    }
+}

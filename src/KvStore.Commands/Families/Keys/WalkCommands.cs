@@ -1,0 +1,112 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Patterns;
+using KvStore.Commands.Slices;
+using KvStore.Commands.Views;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Keys;
+
+/// <summary>
+/// KEYS and SCAN, which walk over all keys, or many: in slices, between which other clients are served.
+/// </summary>
+internal static class WalkCommands
+{
+    // Between two looks at the clock: the longest keys and the worst pattern take a millisecond each.
+    private const int KeysPerStep = 16;
+
+    public static void Keys(ref CommandContext context)
+    {
+        if (!context.IsPattern(1))
+            return;
+        var mark = context.Reply.BeginDeferred();
+        if (Walk(ref context, mark, context[1], type: null, cursor: 0, budget: long.MaxValue) is var (_, count))
+            context.Reply.EndDeferredArray(mark, count);
+    }
+
+    public static void Scan(ref CommandContext context)
+    {
+        if (!ScanCursor.TryRead(ref context, 1, out var cursor))
+            return;
+        if (!ScanOptions.TryRead(ref context, 2, hasType: true, out var options))
+            return;
+        var mark = context.Reply.BeginDeferred();
+        if (Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count) is var (next, count))
+            context.Reply.EndDeferredScan(mark, next, count);
+    }
+
+    /// <summary>
+    /// Walks on from where the command was suspended, or from <paramref name="cursor"/>. Returns where the walk ended
+    /// and how many keys the reply has; null where the command is suspended.
+    /// </summary>
+    private static (ulong Next, int Count)? Walk(
+        ref CommandContext context,
+        int mark,
+        scoped ReadOnlySpan<byte> pattern,
+        KeyType? type,
+        ulong cursor,
+        long budget)
+    {
+        var start = (cursor, budget);
+        var earlier = context.Session.Waiting as SlicedReply;
+        var keys = new KeyCollector(context.Reply, pattern, type, earlier?.Meter ?? default);
+        if (earlier is not null)
+            (cursor, budget) = (earlier.Next, earlier.Left);
+        var slice = new TurnSlice(in context);
+        while (true)
+        {
+            var before = keys.Visited;
+            cursor = context.Keyspace.Scan(cursor, (int)Math.Min(budget, KeysPerStep), ref keys);
+            // Where nothing is found, a step costs as if there were.
+            budget -= Math.Max(keys.Visited - before, KeysPerStep);
+            if (cursor == 0 || budget <= 0)
+            {
+                if (!keys.Restart())
+                    return (cursor, keys.Count + (earlier?.Complete(ref context, mark) ?? 0));
+                earlier?.Clear();
+                mark = context.Reply.BeginDeferred();
+                (cursor, budget) = start;
+            }
+            if (!slice.IsOver())
+                continue;
+            earlier ??= new SlicedReply();
+            earlier.Meter = keys.Meter;
+            earlier.Suspend(ref context, mark, keys.Count, slice.Taken, cursor, budget);
+            return null;
+        }
+    }
+
+    /// <summary>Writes the keys that match as they are visited.</summary>
+    private ref struct KeyCollector(ReplyWriter reply, ReadOnlySpan<byte> pattern, KeyType? type, ReplyMeter meter)
+        : IKeyVisitor
+    {
+        private readonly ReadOnlySpan<byte> _pattern = pattern;
+        private readonly bool _takesAll = pattern is [(byte)'*'];
+        private ReplyMeter _meter = meter;
+
+        public readonly ReplyMeter Meter => _meter;
+
+        public int Visited { get; private set; }
+
+        public int Count { get; private set; }
+
+        public bool Restart()
+        {
+            if (!_meter.Restart(reply))
+                return false;
+            Count = 0;
+            return true;
+        }
+
+        public void Visit(ReadOnlySpan<byte> key, bool isHash)
+        {
+            Visited++;
+            if (type is { } only && only != (isHash ? KeyType.Hash : KeyType.String))
+                return;
+            if (!_takesAll && !GlobPattern.IsMatch(_pattern, key))
+                return;
+            _meter.Bulk(reply, key);
+            Count++;
+        }
+    }
+}

@@ -1,0 +1,65 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Messaging;
+using KvStore.Commands.Patterns;
+using KvStore.Commands.Views;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.PubSub;
+
+/// <summary>PUBLISH and SPUBLISH, and PUBSUB, which says who would hear it on this node.</summary>
+internal static class MessageCommands
+{
+    public static void Publish(ref CommandContext context) => Publish(ref context, isSharded: false);
+
+    public static void PublishSharded(ref CommandContext context) => Publish(ref context, isSharded: true);
+
+    public static void Channels(ref CommandContext context) => Names(ref context, SubscriptionKind.Channel);
+
+    public static void ShardChannels(ref CommandContext context) => Names(ref context, SubscriptionKind.ShardChannel);
+
+    public static void CountSubscribers(ref CommandContext context) => Counts(ref context, SubscriptionKind.Channel);
+
+    public static void CountShardSubscribers(ref CommandContext context) =>
+        Counts(ref context, SubscriptionKind.ShardChannel);
+
+    public static void CountPatterns(ref CommandContext context) =>
+        context.Reply.Integer(context.Subscriptions.Names(SubscriptionKind.Pattern).Count);
+
+    private static void Publish(ref CommandContext context, bool isSharded)
+    {
+        if (context[1].Length > context.Limits.MaxKeyBytes)
+            context.Reply.Error(RequestError.KeyTooLong(context[1].Length, context.Limits).Message);
+        else
+            context.Reply.Integer(context.Subscriptions.Publish(isSharded, context[1], context[2]));
+    }
+
+    private static void Names(ref CommandContext context, SubscriptionKind kind)
+    {
+        if (context.Count > 3)
+        {
+            context.Reply.Error(Errors.WrongArguments(in context));
+            return;
+        }
+        if (context.Count == 3 && !context.IsPattern(2))
+            return;
+        var names = new List<byte[]>();
+        foreach (var name in context.Subscriptions.Names(kind))
+        {
+            if (context.Count == 2 || GlobPattern.IsMatch(context[2], name))
+                names.Add(name);
+        }
+        context.Reply.Array(names.Count);
+        foreach (var name in names)
+            context.Reply.Bulk(name);
+    }
+
+    private static void Counts(ref CommandContext context, SubscriptionKind kind)
+    {
+        context.Reply.Array(2 * (context.Count - 2));
+        for (var i = 2; i < context.Count; i++)
+        {
+            context.Reply.Bulk(context[i]);
+            context.Reply.Integer(context.Subscriptions.CountSubscribers(kind, context[i]));
+        }
+    }
+}

@@ -1,0 +1,120 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Scripts;
+
+/// <summary>EVAL, EVALSHA and their read-only forms.</summary>
+internal static class EvalCommands
+{
+    private const int FirstKey = 3;
+
+    public static void Eval(ref CommandContext context) => Eval(ref context, isReadOnly: false);
+
+    public static void EvalReadOnly(ref CommandContext context) => Eval(ref context, isReadOnly: true);
+
+    public static void EvalSha(ref CommandContext context) => EvalSha(ref context, isReadOnly: false);
+
+    public static void EvalShaReadOnly(ref CommandContext context) => EvalSha(ref context, isReadOnly: true);
+
+    /// <summary>The key that a script is given.</summary>
+    public static EnclosedKey FindKey(ref readonly CommandContext context) =>
+        !AsciiInteger.TryParse(context[2], out var keys) || keys <= 0 || context.Count <= FirstKey
+            ? default
+            : keys > 1 ? EnclosedKey.Refused(Errors.OtherKeyInScript)
+            : context[FirstKey].Length > context.Limits.MaxKeyBytes
+                ? EnclosedKey.Refused(RequestError.KeyTooLong(context[FirstKey].Length, context.Limits).Message)
+            : new EnclosedKey(
+                StorageKey.ToArray(StorageKeyKind.Key, context.Session.Database, context[FirstKey]),
+                context.Spec.MayWrite,
+                Refusal: null);
+
+    private static void Eval(ref CommandContext context, bool isReadOnly)
+    {
+        if (!TryKeyCount(ref context, out var keys))
+            return;
+        if (context.Scripts.Load(context[1], out var error) is { } script)
+            Run(ref context, script, keys, isReadOnly);
+        else
+            context.Reply.Error(error);
+    }
+
+    private static void EvalSha(ref CommandContext context, bool isReadOnly)
+    {
+        var keys = 0;
+        // Redis looks at the length of the digest first, and at the rest after the number of keys.
+        if (context[1].Length == 40 && !TryKeyCount(ref context, out keys))
+            return;
+        if (context.Scripts.Find(context[1]) is { } script)
+            Run(ref context, script, keys, isReadOnly);
+        else
+            context.Reply.Error("NOSCRIPT No matching script. Please use EVAL."u8);
+    }
+
+    private static bool TryKeyCount(ref CommandContext context, out int count)
+    {
+        count = 0;
+        if (!context.TryInteger(2, out var keys))
+            return false;
+        if (keys > context.Count - FirstKey)
+        {
+            context.Reply.Error("ERR Number of keys can't be greater than number of args"u8);
+            return false;
+        }
+        if (keys < 0)
+        {
+            context.Reply.Error("ERR Number of keys can't be negative"u8);
+            return false;
+        }
+        count = (int)keys;
+        return true;
+    }
+
+    private static void Run(ref CommandContext context, IScript script, int keys, bool isReadOnly)
+    {
+        if (RefusalOf(in context, script.Flags, isReadOnly) is { } refusal)
+        {
+            context.Reply.Error(refusal);
+            return;
+        }
+        var caller = context.Executor.ScriptCaller;
+        caller.Begin(
+            context.Session,
+            isReadOnly || script.Flags.HasFlag(ScriptFlags.NoWrites),
+            script.Flags.HasFlag(ScriptFlags.AllowOom));
+        if (VoterGate.LevelOf(context.Spec, context.Arguments, context.Session.Levels) != ConsistencyLevel.One)
+            caller.KeepTo(keys == 0 ? null : context[FirstKey].ToArray());
+        var call = new ScriptCall(context.Arguments, FirstKey, keys, caller);
+        if (context.IsNested)
+        {
+            // What it writes belongs to the transaction around it.
+            context.Scripts.Run(script, in call, context.Reply);
+            return;
+        }
+        context.Transactions.Begin();
+        try
+        {
+            context.Scripts.Run(script, in call, context.Reply);
+        }
+        finally
+        {
+            context.Transactions.End();
+        }
+    }
+
+    // A script that says what it is like is refused before it runs; another one at the first command that may not be.
+    private static string? RefusalOf(ref readonly CommandContext context, ScriptFlags flags, bool isReadOnly)
+    {
+        if (!flags.HasFlag(ScriptFlags.Declared) || flags.HasFlag(ScriptFlags.NoWrites))
+            return null;
+        if (context.Server.WriteRefusal is { } refusal)
+            return refusal;
+        if (isReadOnly)
+            return "ERR Can not execute a script with write flag using *_ro command.";
+        return flags.HasFlag(ScriptFlags.AllowOom) || context.Keyspace.MakeRoom()
+            ? null
+            : "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'";
+    }
+}

@@ -1,0 +1,49 @@
+using KvStore.Commands.Execution;
+
+namespace KvStore.Commands.Families.Scripts;
+
+/// <summary>SCRIPT: the node's cache of scripts.</summary>
+internal static class ScriptCommands
+{
+    public static void Load(ref CommandContext context)
+    {
+        if (context.Scripts.Load(context[2], out var error) is { } script)
+            context.Reply.Bulk(script.Digest);
+        else
+            context.Reply.Error(error);
+    }
+
+    public static void Exists(ref CommandContext context)
+    {
+        context.Reply.Array(context.Count - 2);
+        for (var i = 2; i < context.Count; i++)
+            context.Reply.Integer(context.Scripts.Find(context[i]) is null ? 0 : 1);
+    }
+
+    /// <summary><c>SCRIPT FLUSH [ASYNC|SYNC]</c>, which is the same here.</summary>
+    public static void Flush(ref CommandContext context)
+    {
+        if (context.Count > 3 || (context.Count == 3 && !context.Is(2, "ASYNC"u8) && !context.Is(2, "SYNC"u8)))
+        {
+            context.Reply.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option"u8);
+            return;
+        }
+        context.Scripts.Flush();
+        context.Reply.Ok();
+    }
+
+    /// <summary>Never finds one: while a script runs the store does nothing else, and it ends by itself.</summary>
+    public static void Kill(ref CommandContext context) =>
+        context.Reply.Error("NOTBUSY No scripts in execution right now."u8);
+
+    /// <summary><c>SCRIPT DEBUG YES|SYNC|NO</c>: there is no debugger, and so nothing to switch off either.</summary>
+    public static void Debug(ref CommandContext context)
+    {
+        if (context.Is(2, "NO"u8))
+            context.Reply.Ok();
+        else if (context.Is(2, "YES"u8) || context.Is(2, "SYNC"u8))
+            context.Reply.Error("ERR KvStore has no debugger for scripts"u8);
+        else
+            context.Reply.Error("ERR Use SCRIPT DEBUG YES/SYNC/NO"u8);
+    }
+}

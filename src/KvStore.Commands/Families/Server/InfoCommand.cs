@@ -1,0 +1,79 @@
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+
+namespace KvStore.Commands.Families.Server;
+
+/// <summary>INFO: fields under the names that Redis's monitoring reads, and the store's own beside them.</summary>
+internal static class InfoCommand
+{
+    private static readonly InfoSection[] Sections =
+    [
+        new("Server", ServerSections.Server),
+        new("Clients", ServerSections.Clients),
+        new("Memory", ServerSections.Memory),
+        new("Persistence", ServerSections.Persistence),
+        new("Stats", StatisticsSections.Stats),
+        new(ReplicationSection.Title, ReplicationSection.Write),
+        new("CPU", InfoSection.OfTheNode),
+        new("Modules", InfoSection.OfTheNode),
+        new("Commandstats", StatisticsSections.Commands) { IsDetail = true },
+        new("Errorstats", StatisticsSections.Errors),
+        new("Latencystats", InfoSection.OfTheNode) { IsDetail = true },
+        new("Cluster", ServerSections.Cluster),
+        new("Keyspace", ServerSections.Keyspace),
+    ];
+
+    /// <summary>
+    /// <c>INFO [section …]</c>; <c>default</c> is what comes without a section, <c>all</c> and <c>everything</c> are
+    /// all.
+    /// </summary>
+    public static void Info(ref CommandContext context)
+    {
+        var info = new InfoText();
+        foreach (var section in Sections)
+        {
+            if (!IsWanted(in context, section))
+                continue;
+            info.Section(section.Title);
+            section.Write(in context, info);
+            if (section.Title != ReplicationSection.Title)
+                context.Server.AppendInfo(section.Title.ToLowerInvariant(), info);
+        }
+        context.Reply.Verbatim(Encoding.UTF8.GetBytes(info.ToString()));
+    }
+
+    private static bool IsWanted(ref readonly CommandContext context, InfoSection section)
+    {
+        if (context.Count == 1)
+            return !section.IsDetail;
+        Span<byte> name = stackalloc byte[section.Title.Length];
+        Encoding.ASCII.GetBytes(section.Title, name);
+        for (var i = 1; i < context.Count; i++)
+        {
+            if (context.Is(i, name)
+                || context.Is(i, "all"u8)
+                || context.Is(i, "everything"u8)
+                || (context.Is(i, "default"u8) && !section.IsDetail))
+                return true;
+        }
+        return false;
+    }
+}
+
+/// <summary>Writes the fields of one section.</summary>
+internal delegate void InfoSectionMethod(ref readonly CommandContext context, InfoText info);
+
+/// <summary>One section of INFO.</summary>
+/// <param name="Title">As it is printed; clients ask for it in any case.</param>
+/// <param name="Write">Writes its fields, to which the node adds its own.</param>
+internal sealed record InfoSection(string Title, InfoSectionMethod Write)
+{
+    /// <summary>It comes only to those who ask for it, or for all.</summary>
+    public bool IsDetail { get; init; }
+
+    /// <summary>For a section that has no fields but the node's.</summary>
+    public static void OfTheNode(ref readonly CommandContext context, InfoText info)
+    {
+    }
+}

@@ -1,0 +1,51 @@
+using System.Text;
+using KvStore.Commands.Execution;
+
+namespace KvStore.Commands.Families.Server;
+
+/// <summary>TIME, ROLE, LOLWUT and REPLICAOF.</summary>
+internal static class ServerCommands
+{
+    /// <summary>The version whose replies this store gives.</summary>
+    public const string RedisVersion = "7.0.15";
+
+    public static void Time(ref CommandContext context)
+    {
+        var (seconds, micros) = Math.DivRem(context.Server.NowMicroseconds, 1_000_000);
+        context.Reply.Array(2);
+        context.Reply.Bulk($"{seconds}");
+        context.Reply.Bulk($"{micros}");
+    }
+
+    // Every node takes writes, and none has another for its replica.
+    public static void Role(ref CommandContext context)
+    {
+        context.Reply.Array(3);
+        context.Reply.Bulk("master"u8);
+        context.Reply.Integer(context.Replication.LastNumber);
+        context.Reply.Array(0);
+    }
+
+    /// <summary>
+    /// <c>LOLWUT [VERSION version]</c>: Redis draws; here it is a line, as of the versions of Redis that have no
+    /// drawing.
+    /// </summary>
+    public static void Lolwut(ref CommandContext context)
+    {
+        if (context.Count > 2 && context.Is(1, "VERSION"u8) && !context.TryInteger(2, out _))
+            return;
+        context.Reply.Verbatim(Encoding.ASCII.GetBytes(
+            $"KvStore {context.Server.Version}, with the commands of Redis ver. {RedisVersion}\n"));
+    }
+
+    /// <summary><c>REPLICAOF NO ONE</c>, which every node is, always.</summary>
+    public static void ReplicaOf(ref CommandContext context)
+    {
+        if (context.Is(1, "NO"u8) && context.Is(2, "ONE"u8))
+            context.Reply.Ok();
+        else
+            context.Reply.Error("ERR all nodes are peers and accept writes; use KVCLUSTER JOIN to join a cluster"u8);
+    }
+
+    public static void Modules(ref CommandContext context) => context.Reply.Array(0);
+}

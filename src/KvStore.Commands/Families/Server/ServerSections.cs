@@ -1,0 +1,104 @@
+using System.Runtime.InteropServices;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Settings;
+using KvStore.Commands.Views;
+
+namespace KvStore.Commands.Families.Server;
+
+/// <summary>The sections of INFO that tell what the process is and has.</summary>
+internal static class ServerSections
+{
+    public static void Server(ref readonly CommandContext context, InfoText info)
+    {
+        var server = context.Server;
+        var uptimeSeconds = (server.NowMicroseconds - (server.StartedAtMs * 1000)) / 1_000_000;
+        info.Field("redis_version", ServerCommands.RedisVersion);
+        info.Field("kvstore_version", server.Version);
+        info.Field("redis_mode", "standalone");
+        info.Field("os", RuntimeInformation.OSDescription);
+        info.Field("arch_bits", 64);
+        info.Field("process_id", server.ProcessId);
+        info.Field("run_id", server.RunId);
+        info.Field("node_name", server.NodeName);
+        info.Field("tcp_port", server.TcpPort);
+        info.Field("server_time_usec", server.NowMicroseconds);
+        info.Field("uptime_in_seconds", uptimeSeconds);
+        info.Field("uptime_in_days", uptimeSeconds / 86400);
+        info.Field("hz", context.Settings["hz"]);
+        info.Field("configured_hz", context.Settings["hz"]);
+        info.Field("config_file", "");
+    }
+
+    public static void Clients(ref readonly CommandContext context, InfoText info)
+    {
+        info.Field("connected_clients", context.Server.Clients.Count);
+        info.Field("maxclients", context.Settings["maxclients"]);
+        info.Field("blocked_clients", context.Server.Clients.Count(static c => c.Waiting is not null));
+        info.Field("tracking_clients", 0);
+    }
+
+    public static void Memory(ref readonly CommandContext context, InfoText info)
+    {
+        var used = context.Server.UsedMemoryBytes;
+        var peak = Math.Max(used, context.Server.PeakMemoryBytes);
+        var data = context.Keyspace.MemoryBytes;
+        var limit = context.Settings["maxmemory"];
+        info.Field("used_memory", used);
+        info.Field("used_memory_human", MemorySize.Human(used));
+        info.Field("used_memory_peak", peak);
+        info.Field("used_memory_peak_human", MemorySize.Human(peak));
+        info.Field("used_memory_peak_perc", Percent(used, peak));
+        info.Field("used_memory_dataset", data);
+        info.Field("used_memory_dataset_perc", Percent(data, used));
+        info.Field("maxmemory", limit);
+        info.Field("maxmemory_human", MemorySize.Human(MemorySize.TryParse(limit, out var bytes) ? bytes : 0));
+        info.Field("maxmemory_policy", context.Settings["maxmemory-policy"]);
+    }
+
+    // Redis's names: its rdb is the snapshot, its aof the log, which a snapshot shortens.
+    public static void Persistence(ref readonly CommandContext context, InfoText info)
+    {
+        var snapshots = context.Snapshots;
+        var persistence = snapshots.Persistence;
+        var status = snapshots.Failure is null ? "ok" : "err";
+        info.Field("loading", context.Server.Loading ? 1 : 0);
+        info.Field("async_loading", 0);
+        info.Field("rdb_changes_since_last_save", persistence.ChangesSinceSnapshot);
+        info.Field("rdb_bgsave_in_progress", snapshots.IsRunning ? 1 : 0);
+        info.Field("rdb_last_save_time", snapshots.LastSavedAtMs / 1000);
+        info.Field("rdb_last_bgsave_status", status);
+        info.Field("rdb_last_bgsave_time_sec", Seconds(persistence.LastSnapshotMs));
+        info.Field("rdb_current_bgsave_time_sec", Seconds(persistence.RunningSnapshotMs));
+        info.Field("rdb_saves", snapshots.Completed);
+        info.Field("aof_enabled", persistence.HasLog ? 1 : 0);
+        info.Field("aof_rewrite_in_progress", snapshots.IsRunning ? 1 : 0);
+        info.Field("aof_rewrite_scheduled", 0);
+        info.Field("aof_last_bgrewrite_status", status);
+        info.Field("aof_last_write_status", persistence.LogFailure is null ? "ok" : "err");
+        if (persistence.HasLog)
+            info.Field("aof_current_size", persistence.LogBytes);
+    }
+
+    public static void Cluster(ref readonly CommandContext context, InfoText info)
+    {
+        info.Field("cluster_enabled", 0);
+        info.Field("kvstore_members", context.Server.Members.Count);
+        info.Field("kvstore_members_reachable", context.Server.Members.Count(static m => m.IsReachable));
+    }
+
+    public static void Keyspace(ref readonly CommandContext context, InfoText info)
+    {
+        // By number; those without keys are left out.
+        for (var i = 0; i < context.DatabaseCount; i++)
+        {
+            var keys = context.Database(i);
+            if (keys.Count > 0)
+                info.Field($"db{i}", $"keys={keys.Count},expires={keys.ExpiringCount},avg_ttl=0");
+        }
+    }
+
+    private static string Percent(long part, long whole) =>
+        $"{(whole == 0 ? 0 : part * 100.0 / whole):F2}%";
+
+    private static long Seconds(long? ms) => ms is { } known ? known / 1000 : -1;
+}

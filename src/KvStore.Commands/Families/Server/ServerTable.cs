@@ -1,0 +1,140 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Server;
+
+/// <summary>The commands about the process: what it reports, its settings, its snapshots and its commands.</summary>
+internal static class ServerTable
+{
+    private const string Group = "server";
+    private const string Peers = "NO ONE returns OK; anything else is an error, because nodes are peers.";
+
+    public static CommandSpec[] Commands { get; } =
+    [
+        new(Group, "info", -1, Always | Dangerous, NoKey, InfoCommand.Info)
+        {
+            Syntax = "[section [section ...]]",
+            Summary = "Get information about the server",
+            Difference = "Omits the fields for forks, the replication backlog and the allocator.",
+        },
+        .. Snapshots(),
+        .. Replication(),
+        new(Group, "time", 1, Always | Fast, NoKey, ServerCommands.Time)
+        {
+            Summary = "Return the current server time",
+            Since = "2.6.0",
+        },
+        new(Group, "role", 1, NoScript | Always | Fast, NoKey, ServerCommands.Role)
+        {
+            Summary = "Return the role of the instance in the context of replication",
+            Since = "2.8.12",
+            Difference = "Every node is a master without replicas; the offset counts the mutations that it accepted.",
+        },
+        new(Group, "lolwut", -1, ReadOnly | Fast, NoKey, ServerCommands.Lolwut)
+        {
+            Syntax = "[VERSION version]",
+            Summary = "Display the version",
+            Since = "5.0.0",
+            Difference = "Draws nothing.",
+        },
+        new(Group, "module", -2, None, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for module commands",
+            Since = "4.0.0",
+            Complexity = "Depends on subcommand.",
+            Difference = "There are no modules, and none can be loaded.",
+            Subcommands = ModuleSubcommands(),
+        },
+        new(Group, "config", -2, None, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for server configuration commands",
+            Since = "2.0.0",
+            Subcommands = ConfigSubcommands(),
+        },
+    ];
+
+    private static CommandSpec[] Snapshots() =>
+    [
+        new(Group, "save", 1, Admin | NoScript | NoAsyncLoading | NoMulti, NoKey, SnapshotCommands.Save)
+        {
+            Summary = "Write a snapshot and reply when it is on disk",
+            Complexity = "O(N) where N is the total number of keys",
+        },
+        new(Group, "bgsave", -1, Admin | NoScript | NoAsyncLoading, NoKey, SnapshotCommands.BackgroundSave)
+        {
+            Syntax = "[SCHEDULE]",
+            Summary = "Write a snapshot in the background",
+        },
+        new(Group, "bgrewriteaof", 1, Admin | NoScript | NoAsyncLoading, NoKey, SnapshotCommands.RewriteLog)
+        {
+            Summary = "Compact the log by writing a snapshot in the background",
+            Difference = "Same as BGSAVE: older log segments are deleted after a snapshot.",
+        },
+        new(Group, "lastsave", 1, Always | Fast | Dangerous, NoKey, SnapshotCommands.LastSave)
+        {
+            Summary = "Get the UNIX time stamp of the last snapshot that was written",
+        },
+    ];
+
+    private static CommandSpec[] Replication() =>
+    [
+        new(Group, "replicaof", 3, Admin | NoScript | Stale | NoAsyncLoading, NoKey, ServerCommands.ReplicaOf)
+        {
+            Syntax = "<NO ONE | host port>",
+            Summary = "Make the server a replica of another instance, or promote it as master",
+            Since = "5.0.0",
+            Difference = Peers,
+        },
+        new(Group, "slaveof", 3, Admin | NoScript | Stale | NoAsyncLoading, NoKey, ServerCommands.ReplicaOf)
+        {
+            Syntax = "<NO ONE | host port>",
+            Summary = "The old name of REPLICAOF",
+            Difference = Peers,
+        },
+    ];
+
+    private static CommandSpec[] ModuleSubcommands() =>
+    [
+        new(Group, "module|list", 2, Admin | NoScript, NoKey, ServerCommands.Modules)
+        {
+            Summary = "List all modules loaded by the server",
+            Since = "4.0.0",
+        },
+        ContainerCommands.HelpOf(Group, "module", "5.0.0"),
+    ];
+
+    private static CommandSpec[] ConfigSubcommands() =>
+    [
+        new(Group, "config|get", -3, Admin | NoScript | Always, NoKey, ConfigCommands.Get)
+        {
+            Syntax = "pattern [pattern ...]",
+            Summary = "Return settings and their values",
+            Since = "2.0.0",
+            Complexity = "O(N) where N is the number of settings",
+            Difference = "Returns only the Redis settings that apply to KvStore.",
+        },
+        new(Group, "config|set", -4, Admin | NoScript | Always, NoKey, ConfigCommands.Set)
+        {
+            Syntax = "setting value [setting value ...]",
+            Summary = "Change settings until the node restarts",
+            Since = "2.0.0",
+            Complexity = "O(N) where N is the number of settings",
+            Difference = "Changes runtime settings until the node restarts "
+                + "([operations](../operations/running.md#changing-settings)); "
+                + "other settings accept only their current value.",
+        },
+        new(Group, "config|resetstat", 2, Admin | NoScript | Always, NoKey, ConfigCommands.ResetStat)
+        {
+            Summary = "Reset statistics reported by INFO",
+            Since = "2.0.0",
+        },
+        new(Group, "config|rewrite", 2, Admin | NoScript | Always | NoMulti, NoKey, ConfigRewrite.Rewrite)
+        {
+            Summary = "Save CONFIG SET changes to the configuration file",
+            Since = "2.8.0",
+            Difference = "Appends the changed settings to the file and leaves the rest unchanged.",
+        },
+        ContainerCommands.HelpOf(Group, "config", "5.0.0"),
+    ];
+}

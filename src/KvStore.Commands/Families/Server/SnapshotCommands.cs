@@ -1,0 +1,75 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+
+namespace KvStore.Commands.Families.Server;
+
+/// <summary>
+/// SAVE, BGSAVE and LASTSAVE. A snapshot is written slice by slice between batches: SAVE makes only its own client
+/// wait.
+/// </summary>
+internal static class SnapshotCommands
+{
+    private static ReadOnlySpan<byte> InProgress => "ERR Background save already in progress"u8;
+
+    /// <summary>
+    /// Answers when the snapshot that it began is published, or with why it is not; within a transaction at once.
+    /// </summary>
+    public static void Save(ref CommandContext context)
+    {
+        var snapshots = context.Snapshots;
+        if (context.Session.Waiting is not SnapshotWait wait)
+        {
+            wait = new SnapshotWait(snapshots, snapshots.Completed + 1);
+            if (!TryStart(ref context))
+                return;
+        }
+        if (!wait.IsOver && !context.IsNested)
+            context.Suspend(wait);
+        else if (wait.IsOver && snapshots.Failure is { } failure)
+            context.Reply.Error("ERR " + failure);
+        else
+            context.Reply.Ok();
+    }
+
+    /// <summary><c>BGSAVE [SCHEDULE]</c>. There is nothing to schedule behind, so the word changes nothing.</summary>
+    public static void BackgroundSave(ref CommandContext context)
+    {
+        if (context.Count > 2 || (context.Count == 2 && !context.Is(1, "SCHEDULE"u8)))
+            context.Reply.Error(Errors.Syntax);
+        else if (TryStart(ref context))
+            context.Reply.Simple("Background saving started"u8);
+    }
+
+    /// <summary>What Redis calls to rewrite its log; here a snapshot shortens the log.</summary>
+    public static void RewriteLog(ref CommandContext context)
+    {
+        if (context.Snapshots.IsRunning)
+            context.Reply.Error("ERR Background append only file rewriting already in progress"u8);
+        else if (TryStart(ref context))
+            context.Reply.Simple("Background append only file rewriting started"u8);
+    }
+
+    public static void LastSave(ref CommandContext context) =>
+        context.Reply.Integer(context.Snapshots.LastSavedAtMs / 1000);
+
+    private static bool TryStart(ref CommandContext context)
+    {
+        var snapshots = context.Snapshots;
+        if (snapshots.IsRunning)
+        {
+            context.Reply.Error(InProgress);
+            return false;
+        }
+        if (snapshots.Start() is not { } refusal)
+            return true;
+        context.Reply.Error("ERR " + refusal);
+        return false;
+    }
+
+    /// <summary>SAVE waits until this many snapshots have ended.</summary>
+    private sealed record SnapshotWait(ISnapshots Snapshots, long Completed) : ISuspension
+    {
+        public bool IsOver => Snapshots.Completed >= Completed;
+    }
+}

@@ -1,0 +1,62 @@
+using KvStore.Commands.Access;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Statistics;
+using KvStore.Commands.Views;
+
+namespace KvStore.Commands.Families.Server;
+
+/// <summary>The sections of INFO that tell what was counted since the start, or since CONFIG RESETSTAT.</summary>
+internal static class StatisticsSections
+{
+    public static void Stats(ref readonly CommandContext context, InfoText info)
+    {
+        var counters = context.Counters;
+        info.Field("total_connections_received", context.Server.ConnectionsReceived);
+        info.Field("total_commands_processed", counters.Processed);
+        info.Field("instantaneous_ops_per_sec", context.Executor.Rate.PerSecond);
+        info.Field("keyspace_hits", counters.Hits);
+        info.Field("keyspace_misses", counters.Misses);
+        info.Field("quorum_commands", counters.AtQuorum);
+        info.Field("linearizable_commands", counters.Linearizable);
+        info.Field("evicted_keys", context.Replication.Counters.Evicted);
+        info.Field("evicted_clients", 0);
+        info.Field("pubsub_channels", context.Subscriptions.Names(SubscriptionKind.Channel).Count);
+        info.Field("pubsub_patterns", context.Subscriptions.Names(SubscriptionKind.Pattern).Count);
+        info.Field("pubsubshard_channels", context.Subscriptions.Names(SubscriptionKind.ShardChannel).Count);
+        info.Field("client_output_buffer_limit_disconnections", context.Subscriptions.CutOff);
+        info.Field("total_error_replies", context.Executor.ErrorStatistics.Total);
+        info.Field("rejected_commands", counters.Rejected);
+        info.Field("internal_errors", counters.Failed);
+        info.Field("acl_access_denied_auth", context.Users.CountRefusals(RefusalKind.Login));
+        info.Field("acl_access_denied_cmd", context.Users.CountRefusals(RefusalKind.Command));
+        info.Field("acl_access_denied_key", context.Users.CountRefusals(RefusalKind.Key));
+        info.Field("acl_access_denied_channel", context.Users.CountRefusals(RefusalKind.Channel));
+    }
+
+    public static void Commands(ref readonly CommandContext context, InfoText info)
+    {
+        Describe("cmdstat_", context.Executor.Statistics, info);
+        Describe("levelstat_", context.Executor.LevelStatistics, info);
+    }
+
+    private static void Describe(string prefix, IEnumerable<CommandStatistics> all, InfoText info)
+    {
+        foreach (var command in all)
+        {
+            if (command.Calls == 0 && command.Rejected == 0)
+                continue;
+            var total = command.Microseconds;
+            var each = command.Calls == 0 ? 0 : total / command.Calls;
+            info.Field(
+                prefix + command.Name,
+                $"calls={command.Calls},usec={total:F0},usec_per_call={each:F2}"
+                + $",rejected_calls={command.Rejected},failed_calls={command.Failed}");
+        }
+    }
+
+    public static void Errors(ref readonly CommandContext context, InfoText info)
+    {
+        foreach (var (code, count) in context.Executor.ErrorStatistics.Kinds)
+            info.Field("errorstat_" + code, $"count={count}");
+    }
+}

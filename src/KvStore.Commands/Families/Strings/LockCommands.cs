@@ -1,0 +1,71 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Families.Expiry;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Strings;
+
+/// <summary>
+/// Locks over all nodes, at level linearizable alone. A lock is a key whose value is its token: a number that is
+/// greater for every later holder, so that what the lock guards can refuse one whose time was up before it noticed (a
+/// <i>fencing token</i>; Kleppmann, "How to do distributed locking", 2016).
+/// </summary>
+internal static class LockCommands
+{
+    /// <summary>
+    /// <c>LOCK key milliseconds [token]</c>: the token; null where another has the lock. With the token of the present
+    /// holder the time begins anew, and the token stays.
+    /// </summary>
+    public static void Lock(ref CommandContext context)
+    {
+        if (context.Count > 4)
+        {
+            context.Reply.Error(Errors.WrongArity(context.Spec));
+            return;
+        }
+        if (!IsAtItsLevel(ref context) || !ExpiryArgument.Milliseconds(2).TryResolve(in context, out var expiresAtMs))
+            return;
+        if (context.Keyspace.TypeOf(context[1]) != KeyType.None)
+        {
+            if (context.Count == 4 && IsHeld(ref context, context[3]))
+            {
+                context.Keyspace.Set(context[1], context[3], expiresAtMs);
+                context.Reply.Bulk(context[3]);
+            }
+            else
+                context.Reply.Null();
+            return;
+        }
+        // The token is the version of a first write, which no later one is below. The second keeps it, since a version
+        // alone does not last: a read may write the key again.
+        context.Keyspace.Set(context[1], [], expiresAtMs);
+        context.Keyspace.TryGet(context[1], out var entry);
+        Span<byte> digits = stackalloc byte[AsciiInteger.MaxLength];
+        var token = digits[..AsciiInteger.Write(digits, (long)entry.Version.Clock)];
+        context.Keyspace.Set(context[1], token, expiresAtMs);
+        context.Reply.Bulk(token);
+    }
+
+    /// <summary><c>UNLOCK key token</c>: 1 where the lock was still that of the token; else 0.</summary>
+    public static void Unlock(ref CommandContext context)
+    {
+        if (!IsAtItsLevel(ref context))
+            return;
+        var isHeld = IsHeld(ref context, context[2]);
+        if (isHeld)
+            context.Keyspace.Delete(context[1]);
+        context.Reply.Integer(isHeld ? 1 : 0);
+    }
+
+    private static bool IsHeld(ref CommandContext context, ReadOnlySpan<byte> token) =>
+        context.Keyspace.TryGet(context[1], out var entry) && entry.Value.SequenceEqual(token);
+
+    private static bool IsAtItsLevel(ref CommandContext context)
+    {
+        if (context.Session.Levels.OfConditionals == ConsistencyLevel.Linearizable)
+            return true;
+        context.Reply.Error(Errors.OnlyLinearizable(context.Spec));
+        return false;
+    }
+}

@@ -1,0 +1,64 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Transactions;
+
+/// <summary>Transactions, and WAIT, which says how far a write has come.</summary>
+internal static class TransactionTable
+{
+    private const string Group = "transactions";
+
+    public static CommandSpec[] Commands { get; } =
+    [
+        new(Group, "multi", 1, NoScript | Always | Fast | AllowBusy, NoKey, TransactionCommands.Multi)
+        {
+            Summary = "Mark the start of a transaction block",
+            Since = "1.2.0",
+            Role = TransactionRole.Begins,
+        },
+        new(Group, "exec", 1, NoScript | Always, NoKey, TransactionCommands.Exec)
+        {
+            Summary = "Execute all commands issued after MULTI",
+            Since = "1.2.0",
+            Complexity = "Depends on commands in the transaction",
+            Role = TransactionRole.Executes,
+            ExecutesOthers = true,
+            FindsKey = TransactionCommands.FindKey,
+        },
+        new(Group, "discard", 1, NoScript | Always | Fast | AllowBusy, NoKey, TransactionCommands.Discard)
+        {
+            Summary = "Discard all commands issued after MULTI",
+            Since = "2.0.0",
+            Complexity = "O(N), when N is the number of queued commands",
+            Role = TransactionRole.Immediate,
+        },
+        new(Group, "watch", -2, NoScript | Always | Fast | AllowBusy, AllKeys, WatchCommands.Watch)
+        {
+            Difference = "Detects only changes that have reached this node.",
+            Syntax = "key [key ...]",
+            Summary = "Watch the given keys to determine execution of the MULTI/EXEC block",
+            Since = "2.2.0",
+            Complexity = "O(1) for every key",
+            Role = TransactionRole.Immediate,
+        },
+        new(Group, "unwatch", 1, NoScript | Always | Fast | AllowBusy, NoKey, WatchCommands.Unwatch)
+        {
+            Summary = "Forget about all watched keys",
+            Since = "2.2.0",
+        },
+        new("generic", "wait", 3, NoScript, NoKey, WaitCommand.Wait)
+        {
+            Syntax = "numreplicas timeout",
+            Summary = "Wait until the given number of peers have received this connection's writes",
+            Since = "3.0.0",
+        },
+        new("generic", "waitaof", 4, NoScript, NoKey, WaitCommand.WaitForDisks)
+        {
+            Syntax = "numlocal numreplicas timeout",
+            Difference = "Peers report their fsync progress twice a second.",
+            Summary = "Wait until this connection's writes are on disk here and on the given number of peers",
+            Since = "7.2.0",
+        },
+    ];
+}

@@ -1,0 +1,74 @@
+using KvStore.Commands.Execution;
+
+namespace KvStore.Commands.Families.Transactions;
+
+/// <summary>WAIT and WAITAOF: how many nodes have what this connection has written.</summary>
+internal static class WaitCommand
+{
+    /// <summary>
+    /// <c>WAIT numreplicas timeout</c>: answers when so many peers have applied all that was written before the
+    /// connection was answered last, its own writes first of all, or when so many milliseconds have passed, 0 for no
+    /// end; always with how many there are.
+    /// </summary>
+    public static void Wait(ref CommandContext context)
+    {
+        if (!context.TryInteger(1, out var peers) || !context.TryTimeout(2, out var timeoutMs))
+            return;
+        var (replication, number) = (context.Replication, NumberOf(in context));
+        if (MayAnswer(ref context, timeoutMs, () => replication.CountHolding(number) >= peers))
+            context.Reply.Integer(replication.CountHolding(number));
+    }
+
+    /// <summary>
+    /// <c>WAITAOF numlocal numreplicas timeout</c>: as WAIT, of what is on the disk of this node, 0 or 1, and on those
+    /// of peers.
+    /// </summary>
+    public static void WaitForDisks(ref CommandContext context)
+    {
+        if (!context.TryInteger(1, out var local) || !context.TryInteger(2, out var peers)
+            || !context.TryTimeout(3, out var timeoutMs))
+            return;
+        if (local is < 0 or > 1)
+        {
+            context.Reply.Error("ERR value is out of range, value must between 0 and 1"u8);
+            return;
+        }
+        var (replication, number) = (context.Replication, NumberOf(in context));
+        if (local > 0 && replication.SyncedNumber is null)
+        {
+            context.Reply.Error("ERR WAITAOF cannot be used when numlocal is set but kv.durability is off.");
+            return;
+        }
+        int OwnDisk() => replication.SyncedNumber >= number ? 1 : 0;
+        if (!MayAnswer(ref context, timeoutMs, () => OwnDisk() >= local && replication.CountSynced(number) >= peers))
+            return;
+        context.Reply.Array(2);
+        context.Reply.Integer(OwnDisk());
+        context.Reply.Integer(replication.CountSynced(number));
+    }
+
+    /// <summary>
+    /// True when there is enough, or the time is up; otherwise the command waits, or was ended with an error, and has
+    /// answered that.
+    /// </summary>
+    internal static bool MayAnswer(ref CommandContext context, long timeoutMs, Func<bool> isEnough)
+    {
+        var wait = context.Session.Waiting as ReplicationWait
+            ?? new ReplicationWait(context.Replication, context.Session, NumberOf(in context), timeoutMs, isEnough);
+        if (!wait.IsOver && !context.IsNested)
+        {
+            context.Replication.AskAcknowledgements();
+            context.Suspend(wait);
+            return false;
+        }
+        if (wait.HasFailed)
+            context.Reply.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK"u8);
+        return !wait.HasFailed;
+    }
+
+    // What is written while the command waits is none of its business.
+    private static long NumberOf(ref readonly CommandContext context) =>
+        context.Session.Waiting is ReplicationWait wait
+            ? wait.Number
+            : context.Executor.NumberKnownTo(context.Session);
+}

@@ -1,0 +1,51 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Transactions;
+
+/// <summary>WATCH and UNWATCH: EXEC executes only if no watched key has changed on this node.</summary>
+internal static class WatchCommands
+{
+    public static void Watch(ref CommandContext context)
+    {
+        if (context.Session.Transaction is not null)
+        {
+            context.Reply.Error("ERR WATCH inside MULTI is not allowed"u8);
+            return;
+        }
+        var watch = context.Session.Watch ??= new Watch();
+        for (var i = 1; i < context.Count; i++)
+        {
+            var exists = context.Keyspace.TypeOf(context[i]) != KeyType.None;
+            context.Executor.Watched.Add(watch, context.Keyspace.Database, context[i], exists);
+        }
+        if (watch.Bytes > context.Limits.MaxTransactionBytes)
+        {
+            context.Executor.Unwatch(context.Session);
+            context.Reply.Error(RequestError.WatchTooLong(watch.Bytes, context.Limits).Message);
+            return;
+        }
+        context.Reply.Ok();
+    }
+
+    public static void Unwatch(ref CommandContext context)
+    {
+        context.Executor.Unwatch(context.Session);
+        context.Reply.Ok();
+    }
+
+    /// <summary>Has every watched key whose time is up found expired, which breaks the watch.</summary>
+    public static void FindExpired(ref CommandContext context)
+    {
+        if (context.Session.Watch is not { IsBroken: false } watch)
+            return;
+        foreach (var name in watch.Keys)
+        {
+            var key = StorageKey.Parse(name);
+            _ = context.Database(key.Database).TypeOf(key.Key);
+        }
+    }
+}

@@ -1,0 +1,136 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Families.Transfers;
+
+/// <summary>DUMP and RESTORE: values as Redis exchanges them between servers.</summary>
+internal static class DumpCommands
+{
+    private const int MaxFrequency = 255;
+
+    public static void Dump(ref CommandContext context)
+    {
+        if (context.Keyspace.TryGet(context[1], out var entry, out var type))
+        {
+            context.Reply.Bulk(DumpPayload.OfString(entry.Value));
+        }
+        else if (type == KeyType.Hash)
+        {
+            var size = default(DumpSize);
+            context.Keyspace.Hashes.Visit(context[1], ref size);
+            context.Reply.ThrowIfTooLong(size.MinBytes);
+            var fields = new FieldCopies();
+            context.Keyspace.Hashes.Visit(context[1], ref fields);
+            context.Reply.Bulk(DumpPayload.OfHash(fields.All));
+        }
+        else
+        {
+            context.Reply.Null();
+        }
+    }
+
+    /// <summary>
+    /// <c>RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ frequency]</c>. The last two are checked,
+    /// and otherwise of no use here: a key that is restored counts as just used.
+    /// </summary>
+    public static void Restore(ref CommandContext context)
+    {
+        if (!TryOptions(ref context, out var replaces, out var isAbsolute))
+            return;
+        if (!replaces && context.Keyspace.TypeOf(context[1]) != KeyType.None)
+        {
+            context.Reply.Error("BUSYKEY Target key name already exists."u8);
+            return;
+        }
+        if (!context.TryInteger(2, out var timeToLive))
+            return;
+        if (timeToLive < 0)
+        {
+            context.Reply.Error("ERR Invalid TTL value, must be >= 0"u8);
+            return;
+        }
+        if (!DumpPayload.IsSound(context[3]))
+        {
+            context.Reply.Error("ERR DUMP payload version or checksum are wrong"u8);
+            return;
+        }
+        var value = new DumpedValue(context[3], context.Limits.MaxValueBytes);
+        if (value.Unsupported is { } reason)
+        {
+            context.Reply.Error($"ERR Bad data format: {reason}");
+            return;
+        }
+        if (!value.IsValid)
+        {
+            context.Reply.Error(value.IsTooLong ? Errors.StringTooLong : "ERR Bad data format"u8);
+            return;
+        }
+        // A sum beyond all time is negative, and has passed, as in Redis.
+        var expiresAtMs = timeToLive == 0 || isAbsolute ? timeToLive : unchecked(timeToLive + context.Keyspace.NowMs);
+        if (timeToLive != 0 && expiresAtMs <= context.Keyspace.NowMs)
+            context.Keyspace.Delete(context[1]);
+        else if (value.Fields is null)
+            context.Keyspace.Set(context[1], value.Text, expiresAtMs);
+        else
+            context.Keyspace.Hashes.Replace(
+                context[1], value.Fields.Chunk(2).Select(static pair => (pair[0], pair[1])), expiresAtMs);
+        context.Reply.Ok();
+    }
+
+    private static bool TryOptions(ref CommandContext context, out bool replaces, out bool isAbsolute)
+    {
+        replaces = false;
+        isAbsolute = false;
+        var idleSeconds = -1L;
+        var frequency = -1L;
+        for (var i = 4; i < context.Count; i++)
+        {
+            var hasValue = i + 1 < context.Count;
+            if (context.Is(i, "REPLACE"u8))
+            {
+                replaces = true;
+            }
+            else if (context.Is(i, "ABSTTL"u8))
+            {
+                isAbsolute = true;
+            }
+            else if (context.Is(i, "IDLETIME"u8) && hasValue && frequency < 0)
+            {
+                const string error = "ERR Invalid IDLETIME value, must be >= 0";
+                if (!TryWithin(ref context, ++i, long.MaxValue, error, out idleSeconds))
+                    return false;
+            }
+            else if (context.Is(i, "FREQ"u8) && hasValue && idleSeconds < 0)
+            {
+                const string error = "ERR Invalid FREQ value, must be >= 0 and <= 255";
+                if (!TryWithin(ref context, ++i, MaxFrequency, error, out frequency))
+                    return false;
+            }
+            else
+            {
+                context.Reply.Error(Errors.Syntax);
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static bool TryWithin(ref CommandContext context, int index, long max, string error, out long value)
+    {
+        if (!context.TryInteger(index, out value))
+            return false;
+        if (value >= 0 && value <= max)
+            return true;
+        context.Reply.Error(error);
+        return false;
+    }
+
+    private struct DumpSize : IEntryVisitor
+    {
+        public long MinBytes { get; private set; }
+
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
+            MinBytes += RdbText.MinSize(key) + RdbText.MinSize(entry.Value);
+    }
+}

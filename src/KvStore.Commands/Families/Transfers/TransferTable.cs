@@ -1,0 +1,52 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Transfers;
+
+/// <summary>The commands that bring a value under another key, to another database or to another server.</summary>
+internal static class TransferTable
+{
+    private const string Group = "generic";
+
+    private static readonly KeyPositions TwoKeys = new(1, 2, 1);
+
+    public static CommandSpec[] Commands { get; } =
+    [
+        new(Group, "rename", 3, Write, TwoKeys, CopyCommands.Rename)
+        {
+            Syntax = "key newkey",
+            Summary = "Rename a key",
+            Complexity = "O(N) where N is the size of the value.",
+        },
+        new(Group, "renamenx", 3, Write | Fast, TwoKeys, CopyCommands.RenameIfAbsent)
+        {
+            Syntax = "key newkey",
+            Summary = "Rename a key, only if the new key does not exist",
+            Complexity = "O(N) where N is the size of the value.",
+        },
+        new(Group, "copy", -3, Write | DenyOom, TwoKeys, CopyCommands.Copy)
+        {
+            Syntax = "source destination [DB destination-db] [REPLACE]",
+            Summary = "Copy a key",
+            Since = "6.2.0",
+            Complexity = "O(N) where N is the size of the value.",
+        },
+        new(Group, "dump", 2, ReadOnly, OneKey, DumpCommands.Dump)
+        {
+            Syntax = "key",
+            Summary = "Return a serialized version of the value stored at the specified key.",
+            Since = "2.6.0",
+            Complexity = "O(N) where N is the size of the value.",
+        },
+        new(Group, "restore", -4, Write | DenyOom | Dangerous, OneKey, DumpCommands.Restore)
+        {
+            Syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
+            Summary = "Create a key using the provided serialized value, previously obtained using DUMP.",
+            Difference = "Takes strings and hashes of any version of Redis or Valkey. Other types, and hashes whose "
+                + "fields have their own expiry, are refused.",
+            Since = "2.6.0",
+            Complexity = "O(N) where N is the size of the value.",
+        },
+    ];
+}

@@ -1,0 +1,237 @@
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+using KvStore.Core.Memory;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Messaging;
+
+/// <summary>
+/// Publishes what happens to keys, to subscribers of its own node: every node applies every change, and tells its own.
+/// Of a command that runs here it says what Redis says of that command, once the command is done; of changes that peers
+/// bring, what the entries show. While nothing is chosen it observes nothing, and so costs nothing.
+/// </summary>
+/// <param name="executor">Has it told of commands and changes, while there is something to publish.</param>
+/// <param name="subscriptions">The subscribers.</param>
+/// <param name="keyspace">What is known of the keys beside what is told.</param>
+public sealed class KeyspaceNotifier(
+    CommandExecutor executor, Subscriptions subscriptions, IObservedKeyspace keyspace)
+    : IKeyspaceObserver, ICommandObserver
+{
+    /// <summary>
+    /// So far back a change is looked for that another belongs to: what a command does to one key stands together, and
+    /// one that writes very many keys must not compare them all.
+    /// </summary>
+    private const int MaxDistance = 4;
+
+    private readonly List<KeyChange> _changes = [];
+    private readonly HashSet<byte[]> _absent = new(BytesComparer.Instance);
+    private int _depth;
+    private long _evicted;
+
+    /// <summary>What is published.</summary>
+    public KeyspaceEvents Events
+    {
+        get;
+        set
+        {
+            field = value;
+            _evicted = keyspace.Evicted;
+            executor.Views.Observers.Remove(this);
+            if (value.IsOn)
+                executor.Views.Observers.Add(this);
+            executor.RemoveObserver(this);
+            if (value.IsOn)
+                executor.AddObserver(this);
+        }
+    }
+
+    // What the node reads while it loads is no news.
+    private bool IsLoading => executor.Views.Server.Loading;
+
+    void ICommandObserver.OnExecuting(ref readonly CommandContext context)
+    {
+        _depth++;
+        _absent.Clear();
+        if (Events.Has(KeyspaceEventClasses.Misses | KeyspaceEventClasses.New) && !subscriptions.IsSilent)
+            FindAbsent(in context);
+    }
+
+    void ICommandObserver.OnExecuted(ref readonly CommandContext context)
+    {
+        _depth--;
+        if (_changes.Count == 0)
+            return;
+        var events = CommandEvents.All.GetValueOrDefault(context.Spec.Name);
+        if (events is { Moves: true })
+            PublishMove(events);
+        else
+            PublishEach(events, in context);
+        _changes.Clear();
+    }
+
+    void IKeyspaceObserver.OnChanged(ReadOnlySpan<byte> key, in EntryView entry)
+    {
+        var isEvicted = entry.Kind == EntryKind.Deleted && HasEvicted();
+        var name = StorageKey.Parse(key);
+        if (subscriptions.IsSilent || IsLoading)
+            return;
+        if (isEvicted)
+            Publish(KeyEvent.Evicted, name.Database, name.Key);
+        else if (entry.Kind == EntryKind.Expired)
+            Publish(KeyEvent.Expired, name.Database, name.Key);
+        else if (_depth > 0)
+            Remember(name, entry);
+        else
+            Publish(EventOf(entry.Kind == EntryKind.Value, name.Kind == StorageKeyKind.Field), name.Database, name.Key);
+    }
+
+    void IKeyspaceObserver.OnExpired(ReadOnlySpan<byte> key)
+    {
+        var name = StorageKey.Parse(key);
+        if (!IsLoading && (name.Kind == StorageKeyKind.Key || IsLastField(name)))
+            Publish(KeyEvent.Expired, name.Database, name.Key);
+    }
+
+    void IKeyspaceObserver.OnFlushed()
+    {
+        // Redis says nothing of it either.
+    }
+
+    private static KeyEvent EventOf(bool isWritten, bool isField) => (isWritten, isField) switch
+    {
+        (true, false) => KeyEvent.Set,
+        (true, true) => KeyEvent.SetField,
+        (false, false) => KeyEvent.Delete,
+        (false, true) => KeyEvent.DeleteField,
+    };
+
+    // Each eviction is counted, and then deletes its key.
+    private bool HasEvicted()
+    {
+        var evicted = keyspace.Evicted;
+        if (evicted == _evicted)
+            return false;
+        _evicted = evicted;
+        return true;
+    }
+
+    // The fields of a hash expire one by one.
+    private bool IsLastField(StorageKey field)
+    {
+        if (subscriptions.IsSilent)
+            return false;
+        var hash = new byte[field.Key.Length + StorageKey.MaxOverhead];
+        var length = StorageKey.Write(hash, StorageKeyKind.Key, field.Database, field.Key);
+        return keyspace.CountFields(hash.AsSpan(0, length)) == 0;
+    }
+
+    // What a command looks for and does not find: Redis says so at once where it reads, and of what it then writes that
+    // it is new.
+    private void FindAbsent(ref readonly CommandContext context)
+    {
+        var spec = context.Spec;
+        var reads = spec.Has(CommandFlags.ReadOnly) || spec.Name is "getex" or "getdel" or "getset";
+        for (var i = 1; i < context.Count; i++)
+        {
+            if (!spec.IsKey(i, context.Count) || context.Keyspace.TypeOf(context[i]) != KeyType.None)
+                continue;
+            _absent.Add(context[i].ToArray());
+            if (reads)
+                Publish(KeyEvent.Miss, context.Keyspace.Database, context[i]);
+        }
+    }
+
+    // The fields of a hash are entries of their own, and their changes within one command one change of the hash. A key
+    // that a command removes to write it anew was written; one that it writes twice, as MSET may, was written twice.
+    private void Remember(StorageKey name, in EntryView entry)
+    {
+        var isField = name.Kind == StorageKeyKind.Field;
+        var isWritten = entry.Kind == EntryKind.Value;
+        var change = Find(name);
+        if (change is null || (isWritten && change.IsWritten && !isField && !change.IsField))
+        {
+            change = new KeyChange(name.Database, name.Key.ToArray(), isField);
+            _changes.Add(change);
+        }
+        change.IsWritten = isWritten || (isField && change.IsWritten);
+        change.HasExpiry = entry.ExpiresAtMs != 0;
+    }
+
+    private KeyChange? Find(StorageKey name)
+    {
+        for (var i = _changes.Count - 1; i >= Math.Max(0, _changes.Count - MaxDistance); i--)
+        {
+            if (_changes[i].Database == name.Database && name.Key.SequenceEqual(_changes[i].Key))
+                return _changes[i];
+        }
+        return null;
+    }
+
+    private void PublishMove(CommandEvents events)
+    {
+        foreach (var change in _changes.Where(static c => c.IsWritten))
+            Publish(KeyEvent.New, change.Database, change.Key);
+        foreach (var change in _changes.Where(static c => !c.IsWritten))
+            Publish(events.Removed, change.Database, change.Key);
+        foreach (var change in _changes.Where(static c => c.IsWritten))
+            Publish(events.Written, change.Database, change.Key);
+    }
+
+    private void PublishEach(CommandEvents? events, ref readonly CommandContext context)
+    {
+        foreach (var change in _changes)
+        {
+            if (change.IsWritten && _absent.Remove(change.Key))
+                Publish(KeyEvent.New, change.Database, change.Key);
+            var said = events is null ? EventOf(change.IsWritten, change.IsField)
+                : !change.IsWritten ? events.Removed
+                : !change.HasExpiry && events.WrittenWithoutExpiry is { } without ? without
+                : events.Written;
+            Publish(said, change.Database, change.Key);
+            if (change is { IsWritten: true, HasExpiry: true } && events is { SetsExpiry: true }
+                && !KeepsExpiry(in context))
+                Publish(KeyEvent.Expire, change.Database, change.Key);
+            if (said == KeyEvent.DeleteField && context.Keyspace.TypeOf(change.Key) == KeyType.None)
+                Publish(KeyEvent.Delete, change.Database, change.Key);
+        }
+    }
+
+    private static bool KeepsExpiry(ref readonly CommandContext context)
+    {
+        for (var i = 3; i < context.Count; i++)
+        {
+            if (context.Is(i, "KEEPTTL"u8))
+                return true;
+        }
+        return false;
+    }
+
+    private void Publish(KeyEvent? said, int database, ReadOnlySpan<byte> key)
+    {
+        if (said is not { } happened || !Events.Has(happened.Class) || subscriptions.IsSilent)
+            return;
+        var name = Encoding.ASCII.GetBytes(happened.Name);
+        if (Events.Has(KeyspaceEventClasses.ByKey))
+            subscriptions.Deliver(isSharded: false, Channel("keyspace", database, key), name);
+        if (Events.Has(KeyspaceEventClasses.ByEvent))
+            subscriptions.Deliver(isSharded: false, Channel("keyevent", database, name), key);
+    }
+
+    private static byte[] Channel(string kind, int database, ReadOnlySpan<byte> name) =>
+        [.. Encoding.ASCII.GetBytes($"__{kind}@{database}__:"), .. name];
+
+    /// <summary>What became of a key within one command.</summary>
+    private sealed class KeyChange(int database, byte[] key, bool isField)
+    {
+        public int Database => database;
+
+        public byte[] Key => key;
+
+        public bool IsField => isField;
+
+        public bool IsWritten { get; set; }
+
+        public bool HasExpiry { get; set; }
+    }
+}

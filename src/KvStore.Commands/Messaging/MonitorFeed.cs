@@ -1,0 +1,69 @@
+using System.Buffers;
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Protocol.Text;
+
+namespace KvStore.Commands.Messaging;
+
+/// <summary>
+/// Writes down every command that is executed, for the connections that have sent MONITOR; while there is none it
+/// observes nothing, and so costs nothing. Used on the store's turn.
+/// <code>line = "+" seconds "." microseconds " [" database " " client "]" { " " quoted } CRLF</code>
+/// </summary>
+public sealed class MonitorFeed : ICommandObserver
+{
+    private readonly CommandExecutor _executor;
+    private readonly Subscriptions _subscriptions;
+    private int _scripts;
+
+    /// <summary>Has the monitors of these subscriptions told what this executor executes.</summary>
+    public MonitorFeed(CommandExecutor executor, Subscriptions subscriptions)
+    {
+        ArgumentNullException.ThrowIfNull(executor);
+        ArgumentNullException.ThrowIfNull(subscriptions);
+        _executor = executor;
+        _subscriptions = subscriptions;
+        subscriptions.MonitorsChanged = () =>
+        {
+            _executor.RemoveObserver(this);
+            if (_subscriptions.HasMonitors)
+                _executor.AddObserver(this);
+        };
+    }
+
+    // What a script calls stands behind the script; what EXEC executes, before it.
+    void ICommandObserver.OnExecuting(ref readonly CommandContext context)
+    {
+        if (!IsScript(context.Spec))
+            return;
+        Tell(in context);
+        _scripts++;
+    }
+
+    void ICommandObserver.OnExecuted(ref readonly CommandContext context)
+    {
+        if (IsScript(context.Spec))
+            _scripts--;
+        else if (!context.IsSuspended && !context.Spec.Has(CommandFlags.Admin))
+            Tell(in context);
+    }
+
+    private static bool IsScript(CommandSpec spec) => spec.ExecutesOthers && spec.Role != TransactionRole.Executes;
+
+    private void Tell(ref readonly CommandContext context)
+    {
+        var now = context.Server.NowMicroseconds;
+        var client = _scripts > 0 ? "lua" : context.Session.Address;
+        var line = new ArrayBufferWriter<byte>();
+        line.Write(Encoding.ASCII.GetBytes(
+            $"{now / 1_000_000}.{now % 1_000_000:D6} [{context.Session.Database} {client}]"));
+        for (var i = 0; i < context.Count; i++)
+        {
+            line.Write(" "u8);
+            var argument = SlowCommand.IsSecret(in context, i) ? SlowCommand.Redacted : context[i];
+            var room = line.GetSpan(TextQuoting.MaxLength(argument.Length));
+            line.Advance(TextQuoting.Write(room, argument, isAscii: true));
+        }
+        _subscriptions.TellMonitors(line.WrittenSpan);
+    }
+}

@@ -1,0 +1,181 @@
+using KvStore.Commands.Patterns;
+using KvStore.Commands.Views;
+
+namespace KvStore.Commands.Messaging;
+
+/// <summary>
+/// The subscriptions of one node's connections, and the delivery of messages to them. A connection that is slow is no
+/// burden to the others: its messages wait in its own queue, and when that is full the connection is closed.
+/// </summary>
+/// <param name="host">The process around.</param>
+public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
+{
+    /// <summary>
+    /// What the names of one connection may take: more than any client needs, and a bound on what it can make a node
+    /// hold.
+    /// </summary>
+    public const int MaxNameBytes = 64 << 20;
+
+    /// <summary>A subscription costs this beside its name, or names of no length would be free.</summary>
+    private const int EntryBytes = 128;
+
+    private readonly SubscriptionIndex[] _kinds = [new(), new(), new()];
+    private readonly Dictionary<ClientSession, long> _nameBytes = [];
+    private readonly PushEncoder _encoder = new();
+    private readonly List<ClientSession> _overrun = [];
+    private readonly List<ClientSession> _monitors = [];
+
+    /// <inheritdoc/>
+    public long CutOff { get; private set; }
+
+    /// <summary>True while a connection is told of every command.</summary>
+    internal bool HasMonitors => _monitors.Count > 0;
+
+    /// <summary>Called when there is another monitor, or one less.</summary>
+    internal Action? MonitorsChanged { get; set; }
+
+    /// <summary>True while no client of this node has subscribed to ordinary channels.</summary>
+    public bool IsSilent => Of(SubscriptionKind.Channel).All.Count == 0 && Of(SubscriptionKind.Pattern).All.Count == 0;
+
+    /// <inheritdoc/>
+    public int Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
+    {
+        host.Forward(isSharded, channel, message);
+        return Deliver(isSharded, channel, message);
+    }
+
+    /// <summary>Sends a message to subscribers of this node only; how many get it.</summary>
+    public int Deliver(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
+    {
+        var kind = isSharded ? SubscriptionKind.ShardChannel : SubscriptionKind.Channel;
+        var receivers = 0;
+        _encoder.Begin();
+        foreach (var session in Of(kind).Of(channel))
+        {
+            Push(session, _encoder.Message(session.PushFormat, kind, channel, message));
+            receivers++;
+        }
+        if (!isSharded)
+            receivers += DeliverByPattern(channel, message);
+        CloseOverrun();
+        return receivers;
+    }
+
+    /// <inheritdoc/>
+    public bool Subscribe(ClientSession session, SubscriptionKind kind, ReadOnlySpan<byte> name)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        var taken = _nameBytes.GetValueOrDefault(session);
+        if (taken + name.Length + EntryBytes > MaxNameBytes)
+            return false;
+        if (Of(kind).Add(session, name))
+            _nameBytes[session] = taken + name.Length + EntryBytes;
+        Count(session);
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public void Unsubscribe(ClientSession session, SubscriptionKind kind, ReadOnlySpan<byte> name)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        if (!Of(kind).Remove(session, name))
+            return;
+        _nameBytes[session] -= name.Length + EntryBytes;
+        Count(session);
+        if (!session.IsSubscribed)
+            _nameBytes.Remove(session);
+    }
+
+    /// <inheritdoc/>
+    public void Monitor(ClientSession session)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        session.IsMonitor = true;
+        _monitors.Add(session);
+        MonitorsChanged?.Invoke();
+    }
+
+    /// <summary>Sends a line to the monitors.</summary>
+    internal void TellMonitors(ReadOnlySpan<byte> line)
+    {
+        _encoder.Begin();
+        foreach (var monitor in _monitors)
+            Push(monitor, _encoder.Line(monitor.PushFormat, line));
+        CloseOverrun();
+    }
+
+    /// <inheritdoc/>
+    public void Leave(ClientSession session)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        if (session.IsMonitor)
+        {
+            session.IsMonitor = false;
+            _monitors.Remove(session);
+            MonitorsChanged?.Invoke();
+        }
+        if (!_nameBytes.Remove(session))
+            return;
+        foreach (var kind in _kinds)
+            kind.Remove(session);
+        Count(session);
+    }
+
+    /// <inheritdoc/>
+    public IReadOnlyCollection<byte[]> NamesOf(ClientSession session, SubscriptionKind kind) =>
+        Of(kind).NamesOf(session);
+
+    /// <inheritdoc/>
+    public IReadOnlyCollection<byte[]> Names(SubscriptionKind kind) => Of(kind).Names;
+
+    /// <inheritdoc/>
+    public int CountSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name) => Of(kind).Of(name).Count;
+
+    private SubscriptionIndex Of(SubscriptionKind kind) => _kinds[(int)kind];
+
+    private int DeliverByPattern(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
+    {
+        var receivers = 0;
+        foreach (var (pattern, subscribers) in Of(SubscriptionKind.Pattern).All)
+        {
+            if (!GlobPattern.IsMatch(pattern, channel))
+                continue;
+            _encoder.Begin();
+            foreach (var session in subscribers)
+                Push(session, _encoder.PatternMessage(session.PushFormat, pattern, channel, message));
+            receivers += subscribers.Count;
+        }
+        return receivers;
+    }
+
+    private void Push(ClientSession session, byte[] message)
+    {
+        if (session.Pushes?.TryAdd(message) == false)
+            _overrun.Add(session);
+        else if (session.Waiting is not null)
+            host.RetrySuspended();
+    }
+
+    // Not while its subscriptions are gone over.
+    private void CloseOverrun()
+    {
+        if (_overrun.Count == 0)
+            return;
+        foreach (var session in _overrun)
+        {
+            // It may have been to get the message more than once.
+            if (!session.IsListener)
+                continue;
+            CutOff++;
+            host.OnCutOff(session, session.Pushes!.Bytes);
+            session.Pushes.CutOff();
+            Leave(session);
+        }
+        _overrun.Clear();
+    }
+
+    private void Count(ClientSession session) => session.Subscribed(new SubscriptionCounts(
+        NamesOf(session, SubscriptionKind.Channel).Count,
+        NamesOf(session, SubscriptionKind.Pattern).Count,
+        NamesOf(session, SubscriptionKind.ShardChannel).Count));
+}
