@@ -1,12 +1,14 @@
-using System.Buffers;
 using System.Reflection;
 using System.Text;
+using KvStore.Cli.Arguments;
 using KvStore.Cli.Backup;
 using KvStore.Cli.Certificates;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
+using KvStore.Cli.Sessions;
+using KvStore.Cli.Verbs;
 using KvStore.Cli.Verify;
-using KvStore.Client;
-using KvStore.Commands.Hints;
 
 namespace KvStore.Cli;
 
@@ -55,37 +57,13 @@ internal static class KvCommand
         }
         catch (RefusedException error)
         {
-            return Print(error.Reply, line, terminal);
+            return ReplyOutput.Print(error.Reply, line, terminal);
         }
         catch (Exception error) when (error is FailedException or IOException or UnauthorizedAccessException)
         {
             terminal.WriteError($"kv: {error.Message}");
             return ExitCode.ErrorReply;
         }
-    }
-
-    /// <summary>Prints a reply where it belongs, and returns the exit code that it means.</summary>
-    public static int Print(Reply reply, CommandLine line, Terminal terminal)
-    {
-        var text = new ArrayBufferWriter<byte>();
-        if (line.Json)
-            JsonPrinter.Write(text, reply);
-        else
-            ReplyPrinter.Write(text, reply);
-        if (reply.IsError && !line.Json)
-            terminal.WriteError(text.WrittenSpan);
-        else
-            terminal.WriteOutput(text.WrittenSpan);
-        return reply.IsError ? ExitCode.ErrorReply : ExitCode.Ok;
-    }
-
-    /// <summary>As above, and after an error a hint on how <paramref name="command"/> was typed.</summary>
-    public static int Print(Reply reply, IReadOnlyList<byte[]> command, CommandLine line, Terminal terminal)
-    {
-        var exitCode = Print(reply, line, terminal);
-        if (reply.IsError && !line.Json && TypingHints.For(reply.ToString(), command) is { } hint)
-            terminal.WriteError($"kv: {hint}");
-        return exitCode;
     }
 
     private static string Version =>
@@ -128,6 +106,6 @@ internal static class KvCommand
         using var connection = await NodeConnection.OpenAsync(line);
         if (SubscriberCommand.Is(line.Command))
             return await SubscriberCommand.RunAsync(connection, line.Command, line, terminal);
-        return Print(await connection.SendAsync(line.Command), line.Command, line, terminal);
+        return ReplyOutput.Print(await connection.SendAsync(line.Command), line.Command, line, terminal);
     }
 }

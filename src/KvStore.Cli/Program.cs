@@ -1,5 +1,6 @@
 using KvStore.Cli;
 using KvStore.Cli.Lines;
+using KvStore.Cli.Printing;
 using Microsoft.Win32.SafeHandles;
 
 Interrupts.Honour();

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using KvStore.Host.Configuration;
+using KvStore.Host.Lifetime;
 using KvStore.Host.Local;
 
 namespace KvStore.Host;
@@ -7,11 +8,6 @@ namespace KvStore.Host;
 /// <summary>The command line: <c>node</c>, <c>local</c> and <c>check</c>.</summary>
 internal static class Commands
 {
-    /// <summary>
-    /// Tells a node process that it is a child: it ignores Ctrl-C and stops at the end of its standard input.
-    /// </summary>
-    public const string ChildOption = "--child";
-
     private const string ConfigHelp = "The HOCON configuration file; without one, the defaults apply.";
 
     public static RootCommand Create() =>
@@ -33,7 +29,7 @@ internal static class Commands
         };
         var seeds = new Option<string[]>("--seed") { Description = "HOST:PORT of a node to join through; repeat for several.", HelpName = "HOST:PORT" };
         var set = SetOption();
-        var child = new Option<bool>(ChildOption) { Hidden = true };
+        var child = new Option<bool>(StopSignal.ChildOption) { Hidden = true };
         var command = new Command(
             "node", "Runs one node in this process.") { config, name, gateway, remoting, web, seeds, set, child };
         command.SetAction((parsed, cancellation) => NodeProcess.RunAsync(

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using KvStore.Core;
 using KvStore.Engine;
 using KvStore.Host.Configuration;
+using KvStore.Host.Lifetime;
 using KvStore.Host.Web;
 using KvStore.Node;
 using KvStore.Node.Disk;
@@ -99,7 +100,7 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
         }
         catch (Exception error)
         {
-            var why = NodeProcess.Explain(error, arguments)?.Text ?? error.Message;
+            var why = ExitReason.Explain(error, arguments)?.Text ?? error.Message;
             return $"configuration not reloaded: {why}";
         }
     }

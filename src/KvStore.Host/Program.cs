@@ -1,5 +1,6 @@
 using System.CommandLine;
 using KvStore.Host;
+using KvStore.Host.Lifetime;
 
 // Socket completions on the thread that polled them, and one such thread: together with the store that runs on its
 // caller this saves two thread hops a command. It must be said before the first socket exists.

@@ -1,4 +1,7 @@
 using System.Text;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
 
 namespace KvStore.Cli.Tests;
 

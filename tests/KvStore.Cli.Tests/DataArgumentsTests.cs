@@ -1,3 +1,6 @@
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Errors;
+
 namespace KvStore.Cli.Tests;
 
 public sealed class DataArgumentsTests

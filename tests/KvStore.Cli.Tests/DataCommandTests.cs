@@ -1,3 +1,4 @@
+using KvStore.Cli.Errors;
 using KvStore.Core.Replication.Membership;
 
 namespace KvStore.Cli.Tests;

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Text;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
 
 namespace KvStore.Cli.Tests;
 

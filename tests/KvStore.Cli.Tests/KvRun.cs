@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Cli.Lines;
+using KvStore.Cli.Printing;
 
 namespace KvStore.Cli.Tests;
 

@@ -1,4 +1,6 @@
 using System.Text;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Sessions;
 
 namespace KvStore.Cli.Tests;
 

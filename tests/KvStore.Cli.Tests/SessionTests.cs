@@ -1,5 +1,9 @@
 using System.Text;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Errors;
 using KvStore.Cli.Lines;
+using KvStore.Cli.Printing;
+using KvStore.Cli.Sessions;
 
 namespace KvStore.Cli.Tests;
 

@@ -1,3 +1,4 @@
+using KvStore.Host.Configuration;
 using KvStore.Host.Local;
 
 namespace KvStore.Host.Tests;

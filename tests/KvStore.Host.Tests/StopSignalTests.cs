@@ -1,3 +1,5 @@
+using KvStore.Host.Lifetime;
+
 namespace KvStore.Host.Tests;
 
 public sealed class StopSignalTests

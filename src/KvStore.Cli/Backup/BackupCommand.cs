@@ -1,3 +1,7 @@
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 

@@ -1,3 +1,4 @@
+using KvStore.Cli.Errors;
 using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;

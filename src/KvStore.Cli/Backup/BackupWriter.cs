@@ -1,4 +1,5 @@
 using System.Buffers;
+using KvStore.Cli.Errors;
 using KvStore.Core.Backup;
 
 namespace KvStore.Cli.Backup;

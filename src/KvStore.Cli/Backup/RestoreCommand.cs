@@ -1,4 +1,8 @@
 using System.Text;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Core.Backup;
 

@@ -1,3 +1,6 @@
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Commands.Families.Administration;
 using KvStore.Core.Backup;

@@ -1,3 +1,5 @@
+using KvStore.Cli.Connections;
+
 namespace KvStore.Cli.Lines;
 
 /// <content>

@@ -1,3 +1,5 @@
+using KvStore.Cli.Connections;
+
 namespace KvStore.Cli.Lines;
 
 /// <summary>What a key has come to.</summary>

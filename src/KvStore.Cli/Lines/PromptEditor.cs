@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Cli.Connections;
 
 namespace KvStore.Cli.Lines;
 

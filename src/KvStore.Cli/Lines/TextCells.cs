@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using KvStore.Cli.Connections;
 
 namespace KvStore.Cli.Lines;
 

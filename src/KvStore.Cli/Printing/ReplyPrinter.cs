@@ -1,4 +1,5 @@
 using System.Buffers;
+using KvStore.Cli.Connections;
 using KvStore.Client;
 using KvStore.Protocol.Resp;
 using KvStore.Protocol.Text;

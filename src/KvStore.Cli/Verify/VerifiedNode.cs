@@ -1,3 +1,6 @@
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
 using KvStore.Client;
 
 namespace KvStore.Cli.Verify;
@@ -27,7 +30,7 @@ internal sealed class VerifiedNode(string name, string endpoint, AccessOptions a
             if (Endpoint.Length == 0)
                 throw new NoConnectionException("its client address is unknown");
             _connection ??= await NodeConnection.OpenAsync(
-                Cli.Endpoint.Take([Endpoint], out _) with { Access = access }, timeout);
+                Arguments.Endpoint.Take([Endpoint], out _) with { Access = access }, timeout);
             Digest = await _connection.AskAsync("KVDATA", "DIGEST");
             Name = Digest.Text("name");
             Problem = Digest.Number("ready") != 0 ? null : "it is loading";

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using KvStore.Host.Configuration;
+using KvStore.Host.Lifetime;
 
 namespace KvStore.Host.Local;
 
@@ -22,7 +23,7 @@ internal sealed class ChildNode : IDisposable
         _log = log;
         _print = print;
         _isVerbose = isVerbose;
-        string[] command = [.. Installation.Current.Command, .. arguments.ToCommandLine(), Commands.ChildOption];
+        string[] command = [.. Installation.Current.Command, .. arguments.ToCommandLine(), StopSignal.ChildOption];
         var start = new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardInput = true,
@@ -143,7 +144,7 @@ internal sealed class ChildNode : IDisposable
             return;
         }
         _log.Write(line);
-        if (_isVerbose || line.StartsWith(NodeProcess.LastWords, StringComparison.Ordinal))
+        if (_isVerbose || line.StartsWith(ExitReason.Prefix, StringComparison.Ordinal))
             _print($"[{Name}] {line}");
     }
 }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using KvStore.Host.Configuration;
+using KvStore.Host.Lifetime;
 
 namespace KvStore.Host.Local;
 
@@ -14,7 +15,7 @@ internal static class LocalCluster
     public static async Task<int> RunAsync(LocalArguments arguments)
     {
         if (arguments.Nodes is < 1 or > LocalArguments.MaxNodes)
-            return await NodeProcess.SayAsync(
+            return await ExitReason.PrintAsync(
                 ($"{arguments.Nodes} nodes; use 1 to {LocalArguments.MaxNodes}.", ExitCodes.Configuration));
         using var stop = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Stop(signal, stop));
@@ -30,9 +31,9 @@ internal static class LocalCluster
             Print($"starting {Count(arguments.Nodes)}; data and logs are in {folder}");
             return await RunAsync(arguments with { Set = set }, folder, stop.Token);
         }
-        catch (Exception error) when (NodeProcess.Explain(error, arguments: null) is { } explanation)
+        catch (Exception error) when (ExitReason.Explain(error, arguments: null) is { } explanation)
         {
-            return await NodeProcess.SayAsync(explanation);
+            return await ExitReason.PrintAsync(explanation);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Cli.Backup;
+using KvStore.Cli.Errors;
 using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication;

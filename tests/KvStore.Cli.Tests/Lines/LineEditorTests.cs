@@ -1,3 +1,4 @@
+using KvStore.Cli.Connections;
 using KvStore.Cli.Lines;
 
 namespace KvStore.Cli.Tests.Lines;

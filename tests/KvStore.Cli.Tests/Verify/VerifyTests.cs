@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Cli.Errors;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 

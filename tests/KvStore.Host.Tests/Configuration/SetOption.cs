@@ -1,5 +1,6 @@
 using System.Collections;
 using KvStore.Host.Configuration;
+using KvStore.Host.Lifetime;
 
 namespace KvStore.Host.Tests.Configuration;
 
@@ -16,7 +17,7 @@ internal static class SetOption
         var (arguments, given) = (Arguments(settings), string.Join(' ', settings));
         var error = Record.Exception(() => SettingsReport.Lines(arguments, new Hashtable()))
             .ShouldNotBeNull($"{given} was accepted");
-        var (text, exitCode) = NodeProcess.Explain(error, arguments).ShouldNotBeNull($"{given} ends in {error}");
+        var (text, exitCode) = ExitReason.Explain(error, arguments).ShouldNotBeNull($"{given} ends in {error}");
         exitCode.ShouldBe(ExitCodes.Configuration, given);
         text.ShouldStartWith("--set ", customMessage: given);
         text.ShouldNotContain("\n", customMessage: given);

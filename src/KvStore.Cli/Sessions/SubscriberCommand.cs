@@ -1,10 +1,13 @@
 using System.Buffers;
 using System.Text;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Protocol.Text;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Sessions;
 
 /// <summary>SUBSCRIBE and its kin: prints messages as they come, until Ctrl-C or the end of the connection.</summary>
 internal static class SubscriberCommand
@@ -24,12 +27,12 @@ internal static class SubscriberCommand
         while (!received.IsError)
         {
             if (line.Json)
-                KvCommand.Print(received, line, terminal);
+                ReplyOutput.Print(received, line, terminal);
             else
                 terminal.WriteOutput(Line(received));
             received = await connection.ReceiveAsync();
         }
-        return KvCommand.Print(received, line, terminal);
+        return ReplyOutput.Print(received, line, terminal);
     }
 
     // As lines of text that subscribe are answered: the words of a message in one line, the last of them as it is.

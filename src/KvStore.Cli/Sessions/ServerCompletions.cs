@@ -1,9 +1,12 @@
 using System.Text;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
 using KvStore.Cli.Lines;
 using KvStore.Client;
 using KvStore.Protocol.Text;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Sessions;
 
 /// <summary>
 /// Completes commands from what the server documents, keys from those that it has, and nodes from the members that it

@@ -1,4 +1,4 @@
-namespace KvStore.Cli;
+namespace KvStore.Cli.Errors;
 
 /// <summary>What <c>kv</c> tells the shell.</summary>
 internal static class ExitCode

@@ -1,9 +1,10 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using KvStore.Cli.Errors;
 using KvStore.Client;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Arguments;
 
 /// <summary>
 /// The user as which a connection logs in, and whether it speaks TLS. Options are called as redis-cli calls them.

@@ -1,6 +1,10 @@
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
 using KvStore.Client;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Verbs;
 
 /// <summary>
 /// Runs <c>kv voters</c>: shows the nodes that are asked at the levels above one, or changes them.
@@ -20,7 +24,7 @@ internal sealed class VotersCommand(CommandLine line, Terminal terminal)
         };
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var reply = await connection.AskAsync(["KVDATA", "VOTERS", .. change]);
-        var exitCode = KvCommand.Print(reply, line, terminal);
+        var exitCode = ReplyOutput.Print(reply, line, terminal);
         // On standard error, so that the output stays a list of names.
         if (change.Length == 0
             && !reply.IsError

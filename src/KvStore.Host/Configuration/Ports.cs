@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using KvStore.Node;
 
-namespace KvStore.Host;
+namespace KvStore.Host.Configuration;
 
 /// <summary>
 /// Looks whether a port is free before anything is begun that would have to be taken back: a folder, an actor system.

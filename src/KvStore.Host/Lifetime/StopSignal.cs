@@ -1,10 +1,15 @@
 using System.Runtime.InteropServices;
 
-namespace KvStore.Host;
+namespace KvStore.Host.Lifetime;
 
 /// <summary>Completes when the process shall stop: on a signal, or on its parent's word.</summary>
 internal sealed class StopSignal : IDisposable
 {
+    /// <summary>
+    /// Tells a node process that it is a child: it ignores Ctrl-C and stops at the end of its standard input.
+    /// </summary>
+    public const string ChildOption = "--child";
+
     /// <summary>What a parent writes to a child's standard input to stop it.</summary>
     public const string Word = "stop";
 

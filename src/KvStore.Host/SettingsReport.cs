@@ -1,9 +1,11 @@
 using System.Collections;
 using KvStore.Hocon;
+using KvStore.Host.Configuration;
+using KvStore.Host.Lifetime;
 using KvStore.Host.Web;
 using KvStore.Node;
 
-namespace KvStore.Host.Configuration;
+namespace KvStore.Host;
 
 /// <summary><c>check</c>: the settings that a node would start with, and where each of them was chosen.</summary>
 internal static class SettingsReport
@@ -19,9 +21,9 @@ internal static class SettingsReport
                 await Console.Out.WriteLineAsync(line);
             return ExitCodes.Ok;
         }
-        catch (Exception error) when (NodeProcess.Explain(error, arguments) is { } explanation)
+        catch (Exception error) when (ExitReason.Explain(error, arguments) is { } explanation)
         {
-            return await NodeProcess.SayAsync(explanation);
+            return await ExitReason.PrintAsync(explanation);
         }
     }
 

@@ -1,9 +1,13 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
 using KvStore.Client;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Verbs;
 
 /// <summary>
 /// Runs <c>kv cluster</c>: asks one node with KVCLUSTER, and prints what pbm prints for the same verbs.
@@ -39,7 +43,7 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
             PrintLines(_arguments.Verb == "show" ? Show(reply) : Status(reply));
             return ExitCode.Ok;
         }
-        return KvCommand.Print(reply, line, terminal);
+        return ReplyOutput.Print(reply, line, terminal);
     }
 
     private static byte[][] Command(params string[] words) =>
@@ -105,7 +109,7 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
                 terminal.WriteError($"kv: {missed} events were missed: the node keeps only the most recent ones");
             Print(events);
         }
-        return KvCommand.Print(reply, line, terminal);
+        return ReplyOutput.Print(reply, line, terminal);
     }
 
     private static Task<Reply> EventsAsync(NodeConnection connection, long since) =>
@@ -124,7 +128,7 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
     {
         if (line.Json)
         {
-            KvCommand.Print(change, line, terminal);
+            ReplyOutput.Print(change, line, terminal);
             return;
         }
         var at = DateTimeOffset.FromUnixTimeMilliseconds(change.Number("at-ms"));

@@ -2,7 +2,7 @@ using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Execution;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Arguments;
 
 /// <summary>What <c>--help</c> and <c>HELP</c> print.</summary>
 internal static class HelpText

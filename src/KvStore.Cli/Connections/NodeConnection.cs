@@ -1,11 +1,10 @@
 using System.Text;
 using System.Threading.Channels;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Errors;
 using KvStore.Client;
 
-namespace KvStore.Cli;
-
-/// <summary>There is no connection, or it broke; the message is a line for the person in front of it.</summary>
-internal sealed class NoConnectionException(string message) : Exception(message);
+namespace KvStore.Cli.Connections;
 
 /// <summary>
 /// The client's connection as this program needs it: errors are replies, which are printed, and whatever ends a

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace KvStore.Host;
+namespace KvStore.Host.Lifetime;
 
 /// <summary>
 /// What a hang-up means to this server as to others: not its end, though its terminal may be gone, but that it reads

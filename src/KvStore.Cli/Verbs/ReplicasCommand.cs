@@ -1,6 +1,10 @@
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
 using KvStore.Client;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Verbs;
 
 /// <summary>Runs <c>kv replicas</c>: the replicas that the cluster keeps deletions for.</summary>
 internal sealed class ReplicasCommand(CommandLine line, Terminal terminal)
@@ -11,7 +15,7 @@ internal sealed class ReplicasCommand(CommandLine line, Terminal terminal)
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var replicas = await connection.AskAsync("KVDATA", "REPLICAS");
         if (line.Json)
-            return KvCommand.Print(replicas, line, terminal);
+            return ReplyOutput.Print(replicas, line, terminal);
         foreach (var replica in replicas.Items)
             terminal.WriteLine(Line(replica));
         return ExitCode.Ok;

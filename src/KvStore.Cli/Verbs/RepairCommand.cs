@@ -1,6 +1,10 @@
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
 using KvStore.Client;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Verbs;
 
 /// <summary>
 /// Runs <c>kv repair</c>: has a node compare its data with every peer's and exchange what differs, and watches until
@@ -32,7 +36,7 @@ internal sealed class RepairCommand(CommandLine line, Terminal terminal)
         progress.Clear();
         var peers = status.Field("peers").Items;
         if (line.Json)
-            return Math.Max(KvCommand.Print(status, line, terminal), ExitCodeOf(peers));
+            return Math.Max(ReplyOutput.Print(status, line, terminal), ExitCodeOf(peers));
         foreach (var peer in peers)
             terminal.WriteLine(Line(peer));
         if (peers.Count == 0)

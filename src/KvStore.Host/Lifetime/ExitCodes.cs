@@ -1,4 +1,4 @@
-namespace KvStore.Host;
+namespace KvStore.Host.Lifetime;
 
 /// <summary>What the process's exit says to scripts.</summary>
 internal static class ExitCodes

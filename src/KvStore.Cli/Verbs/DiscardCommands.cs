@@ -1,6 +1,10 @@
 using System.Text;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Verbs;
 
 /// <summary>Runs the verbs that make nodes discard their data, after the operator has confirmed it.</summary>
 internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
@@ -24,7 +28,7 @@ internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
             database. If it comes back, it sets its data aside in a backup and reloads from a peer.
             """;
         return await ConfirmAsync(warning, name, "to forget it")
-            ? KvCommand.Print(await connection.AskAsync("KVDATA", "FORGET", name), line, terminal)
+            ? ReplyOutput.Print(await connection.AskAsync("KVDATA", "FORGET", name), line, terminal)
             : ExitCode.ErrorReply;
     }
 
@@ -37,7 +41,7 @@ internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
             in a backup in their data folders, and load this one. With kv.durability = off those keys are lost.
             """;
         return await ConfirmAsync(warning, "keep", "to continue")
-            ? KvCommand.Print(await connection.AskAsync("KVDATA", "KEEP"), line, terminal)
+            ? ReplyOutput.Print(await connection.AskAsync("KVDATA", "KEEP"), line, terminal)
             : ExitCode.ErrorReply;
     }
 

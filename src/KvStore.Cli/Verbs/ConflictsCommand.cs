@@ -1,8 +1,12 @@
 using System.Globalization;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Protocol.Text;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Verbs;
 
 /// <summary>Runs <c>kv conflicts</c>: the last writes that lost to another which did not know of them.</summary>
 internal sealed class ConflictsCommand(CommandLine line, Terminal terminal)
@@ -18,7 +22,7 @@ internal sealed class ConflictsCommand(CommandLine line, Terminal terminal)
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var conflicts = await connection.AskAsync("CONFLICTS", count);
         if (line.Json)
-            return KvCommand.Print(conflicts, line, terminal);
+            return ReplyOutput.Print(conflicts, line, terminal);
         foreach (var conflict in conflicts.Items)
             terminal.WriteLine(Line(conflict));
         if (conflicts.Items.Count == 0)

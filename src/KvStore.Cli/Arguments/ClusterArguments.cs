@@ -1,4 +1,6 @@
-namespace KvStore.Cli;
+using KvStore.Cli.Errors;
+
+namespace KvStore.Cli.Arguments;
 
 /// <summary>What is to be done with the cluster: <c>kv cluster verb [address]</c>.</summary>
 /// <param name="Verb">One of <see cref="Verbs"/>.</param>

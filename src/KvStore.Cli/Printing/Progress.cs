@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Printing;
 
 /// <summary>
 /// A line on stderr that says how far something is, over and over; nothing without a terminal. Gone when disposed of.

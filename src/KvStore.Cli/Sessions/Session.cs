@@ -1,9 +1,13 @@
 using System.Text;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
 using KvStore.Cli.Lines;
+using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Protocol.Text;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Sessions;
 
 /// <summary>
 /// Commands one a line, from a person or a pipe, quoted as in the text protocol. A person gets a prompt, HELP, and a
@@ -60,7 +64,7 @@ internal sealed class Session(CommandLine line, Terminal terminal)
         if (!_isInteractive && SubscriberCommand.Is(command))
             return await SubscriberCommand.RunAsync(_connection!, command, line, terminal);
         if (!_isInteractive)
-            return KvCommand.Print(await _connection!.SendAsync(command), command, line, terminal);
+            return ReplyOutput.Print(await _connection!.SendAsync(command), command, line, terminal);
         try
         {
             if (_connection is null)
@@ -81,14 +85,14 @@ internal sealed class Session(CommandLine line, Terminal terminal)
                 && reply.Kind is ReplyKind.Array or ReplyKind.Map
                 && !line.Json)
                 terminal.WriteOutput("(empty)\n"u8);
-            var exitCode = KvCommand.Print(reply, command, line, terminal);
+            var exitCode = ReplyOutput.Print(reply, command, line, terminal);
             if (reply.IsError && FindShellCommand(command) is { } shellCommand)
                 terminal.WriteError($"kv: run this from a shell: '{shellCommand} --at {_connection.Address}'");
             return exitCode;
         }
         catch (RefusedException error)
         {
-            return KvCommand.Print(error.Reply, line, terminal);
+            return ReplyOutput.Print(error.Reply, line, terminal);
         }
         catch (NoConnectionException error)
         {

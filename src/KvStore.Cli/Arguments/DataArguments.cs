@@ -1,4 +1,6 @@
-namespace KvStore.Cli;
+using KvStore.Cli.Errors;
+
+namespace KvStore.Cli.Arguments;
 
 /// <summary>What is to be done with the data: <c>kv verb [word …] [flag …]</c>.</summary>
 /// <param name="Verb">One of <see cref="Verbs"/>.</param>

@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Text;
+using KvStore.Cli.Errors;
 using KvStore.Client;
 using KvStore.Commands;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Arguments;
 
 /// <summary>
 /// The command line: <c>kv { option } [ endpoint ] [ command { argument } ]</c>. Options stand before the endpoint,

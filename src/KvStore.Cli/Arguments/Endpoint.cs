@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using KvStore.Cli.Errors;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Arguments;
 
 /// <summary>Where the server listens.</summary>
 internal sealed record Endpoint(string Host, int Port)

@@ -1,7 +1,8 @@
 using System.Text;
+using KvStore.Cli.Errors;
 using KvStore.Client;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Connections;
 
 /// <summary>
 /// The fields of a map that a node answered. RESP2 gives a map as an array of keys and values in turn, so both read
@@ -40,12 +41,3 @@ internal static class ReplyFields
         return reply.IsError ? throw new RefusedException(reply) : reply;
     }
 }
-
-/// <summary>The node answered with an error, which is what is to be printed.</summary>
-internal sealed class RefusedException(Reply reply) : Exception(reply.ToString())
-{
-    public Reply Reply { get; } = reply;
-}
-
-/// <summary>What was asked for can't be done here; the message is a line for the person in front of it.</summary>
-internal sealed class FailedException(string message) : Exception(message);

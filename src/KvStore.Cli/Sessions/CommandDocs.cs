@@ -1,6 +1,7 @@
+using KvStore.Cli.Connections;
 using KvStore.Client;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Sessions;
 
 /// <summary>One argument of a command, as COMMAND DOCS describes it.</summary>
 /// <param name="Name">What people call it.</param>

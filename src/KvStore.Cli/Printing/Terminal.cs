@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Cli.Lines;
-using KvStore.Cli.Printing;
 
-namespace KvStore.Cli;
+namespace KvStore.Cli.Printing;
 
 /// <summary>What the program reads from and writes to. Bytes, not text: values need not be UTF-8.</summary>
 internal sealed class Terminal(Stream input, Stream output, Stream error)

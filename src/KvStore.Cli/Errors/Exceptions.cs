@@ -1,0 +1,18 @@
+using KvStore.Client;
+
+namespace KvStore.Cli.Errors;
+
+/// <summary>The command line is invalid. The message is printed for the user.</summary>
+internal sealed class UsageException(string message) : Exception(message);
+
+/// <summary>The connection could not be opened, or was lost. The message is printed for the user.</summary>
+internal sealed class NoConnectionException(string message) : Exception(message);
+
+/// <summary>The node answered with an error, which is printed like any reply.</summary>
+internal sealed class RefusedException(Reply reply) : Exception(reply.ToString())
+{
+    public Reply Reply { get; } = reply;
+}
+
+/// <summary>A verb failed in <c>kv</c> itself, not on a node. The message is printed for the user.</summary>
+internal sealed class FailedException(string message) : Exception(message);

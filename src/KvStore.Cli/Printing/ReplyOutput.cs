@@ -1,0 +1,35 @@
+using System.Buffers;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Errors;
+using KvStore.Client;
+using KvStore.Commands.Hints;
+
+namespace KvStore.Cli.Printing;
+
+/// <summary>Prints replies in the format that the command line asks for.</summary>
+internal static class ReplyOutput
+{
+    /// <summary>Prints a reply, and returns its exit code. An error goes to stderr, except as JSON.</summary>
+    public static int Print(Reply reply, CommandLine line, Terminal terminal)
+    {
+        var text = new ArrayBufferWriter<byte>();
+        if (line.Json)
+            JsonPrinter.Write(text, reply);
+        else
+            ReplyPrinter.Write(text, reply);
+        if (reply.IsError && !line.Json)
+            terminal.WriteError(text.WrittenSpan);
+        else
+            terminal.WriteOutput(text.WrittenSpan);
+        return reply.IsError ? ExitCode.ErrorReply : ExitCode.Ok;
+    }
+
+    /// <summary>Prints a reply, and after an error a hint if <paramref name="command"/> looks mistyped.</summary>
+    public static int Print(Reply reply, IReadOnlyList<byte[]> command, CommandLine line, Terminal terminal)
+    {
+        var exitCode = Print(reply, line, terminal);
+        if (reply.IsError && !line.Json && TypingHints.For(reply.ToString(), command) is { } hint)
+            terminal.WriteError($"kv: {hint}");
+        return exitCode;
+    }
+}
