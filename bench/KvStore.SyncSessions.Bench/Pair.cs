@@ -165,7 +165,7 @@ internal sealed class Pair : IDisposable
         "key:"u8.CopyTo(name);
         key.TryFormat(name[4..], out _, "D12");
         BinaryPrimitives.WriteInt64LittleEndian(_value, _random.NextInt64());
-        replica.Set(name, _value);
+        replica.Data.Set(name, _value);
     }
 
     private (long Count, long Bytes) Differences()
@@ -173,14 +173,14 @@ internal sealed class Pair : IDisposable
         var seen = new Versions(new Dictionary<int, VersionStamp>(_keys));
         for (ulong cursor = 0; ;)
         {
-            cursor = _replicas[0].Scan(cursor, 10_000, ref seen);
+            cursor = _replicas[0].Data.Scan(cursor, 10_000, ref seen);
             if (cursor == 0)
                 break;
         }
         var compared = new Comparison(seen.Found);
         for (ulong cursor = 0; ;)
         {
-            cursor = _replicas[1].Scan(cursor, 10_000, ref compared);
+            cursor = _replicas[1].Data.Scan(cursor, 10_000, ref compared);
             if (cursor == 0)
                 break;
         }

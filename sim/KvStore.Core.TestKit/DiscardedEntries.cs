@@ -31,7 +31,7 @@ internal sealed class DiscardedEntries
         var visitor = new Visitor(onEntry);
         ulong cursor = 0;
         do
-            cursor = replica.Scan(cursor, budget: 1024, ref visitor);
+            cursor = replica.Data.Scan(cursor, budget: 1024, ref visitor);
         while (cursor != 0);
     }
 

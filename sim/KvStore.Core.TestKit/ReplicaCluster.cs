@@ -260,15 +260,16 @@ internal sealed partial class ReplicaCluster : IDisposable
         foreach (var replica in Replicas.Skip(1))
         {
             Invariant.Holds(
-                replica.Digest() == first.Digest()
-                    && replica.Count == first.Count
+                replica.Data.Digest() == first.Data.Digest()
+                    && replica.Data.Count == first.Data.Count
                     && replica.Vector().ToString() == first.Vector().ToString(),
                 () => $"{Contents(replica)}; {Contents(first)}");
         }
     }
 
     private static string Contents(Replica replica) =>
-        $"{replica.Incarnation:x} has {replica.Count} keys, digest {replica.Digest()}, vector {replica.Vector()}";
+        $"{replica.Incarnation:x} has {replica.Data.Count} keys, digest {replica.Data.Digest()}, "
+        + $"vector {replica.Vector()}";
 
     public void Dispose()
     {
@@ -277,10 +278,10 @@ internal sealed partial class ReplicaCluster : IDisposable
     }
 
     public static void Set(Replica replica, string key, string value, long expiresAtMs = 0) =>
-        replica.Set(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value), expiresAtMs);
+        replica.Data.Set(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value), expiresAtMs);
 
     public static string? Get(Replica replica, string key) =>
-        replica.TryGet(Encoding.UTF8.GetBytes(key), out var entry) ? Encoding.UTF8.GetString(entry.Value) : null;
+        replica.Data.TryGet(Encoding.UTF8.GetBytes(key), out var entry) ? Encoding.UTF8.GetString(entry.Value) : null;
 
     private static string Member(IncarnationId id) => $"kv://test@node{id}:1#{id}";
 

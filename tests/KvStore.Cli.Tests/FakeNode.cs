@@ -123,7 +123,7 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     public string? ChangeVoters(string? added, string? removed) => Ask($"voters +{added} -{removed}");
 
     public void Import(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs) =>
-        Replica.Set(name, value, expiresAtMs);
+        Replica.Data.Set(name, value, expiresAtMs);
 
     public string? Start() => Ask("snapshot");
 

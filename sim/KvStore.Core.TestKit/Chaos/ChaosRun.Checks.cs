@@ -38,7 +38,7 @@ internal sealed partial class ChaosRun
                 () => $"vectors differ: {Describe()}");
         Invariant.Holds(_cluster.Replicas.All(static r => r.OriginsWithGaps == 0), () => $"gaps stay: {Describe()}");
         Invariant.Holds(
-            _cluster.Replicas.Select(static r => r.Digest()).Distinct().Count() == 1,
+            _cluster.Replicas.Select(static r => r.Data.Digest()).Distinct().Count() == 1,
             () => $"contents differ: {DescribeKeys()}; {Describe()}");
     }
 
@@ -72,7 +72,7 @@ internal sealed partial class ChaosRun
         // A dump looks like a snapshot that ends.
         foreach (var replica in _cluster.Replicas.Where(r => r.IsComplete && !_cluster.IsSnapshotting(r)))
         {
-            var (flushVersion, entries) = (replica.FlushVersion, Dump(replica));
+            var (flushVersion, entries) = (replica.Data.FlushVersion, Dump(replica));
             var newest = new Dictionary<string, Written>(StringComparer.Ordinal);
             foreach (var (origin, applied) in replica.Vector())
             {
@@ -128,7 +128,7 @@ internal sealed partial class ChaosRun
 
     private void CheckCollection() =>
         Invariant.Holds(
-            _cluster.Replicas.All(static r => r.Tombstones == 0 && r.OpenOrigins.Count == 0),
+            _cluster.Replicas.All(static r => r.Data.Tombstones == 0 && r.OpenOrigins.Count == 0),
             () => $"tombstones stay, though all are back: {Describe()}");
 
     private static Dictionary<string, VersionStamp> Dump(Replica replica)

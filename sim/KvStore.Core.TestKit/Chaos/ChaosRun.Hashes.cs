@@ -18,22 +18,22 @@ internal sealed partial class ChaosRun
         switch (_random.Next(100))
         {
             case 0 when _random.Next(_flushRarity) == 0:
-                replica.FlushDatabase(database);
+                replica.Data.FlushDatabase(database);
                 break;
             case < 15:
-                replica.Delete(Name(StorageKeyKind.Key, database, key));
+                replica.Data.Delete(Name(StorageKeyKind.Key, database, key));
                 break;
             case < 20:
-                replica.Set(Name(StorageKeyKind.Key, database, key), "text"u8, expiresAtMs);
+                replica.Data.Set(Name(StorageKeyKind.Key, database, key), "text"u8, expiresAtMs);
                 break;
             case < 25:
-                replica.SetExpiry(Name(StorageKeyKind.Key, database, key), expiresAtMs);
+                replica.Data.SetExpiry(Name(StorageKeyKind.Key, database, key), expiresAtMs);
                 break;
             case < 40:
-                replica.Delete(field);
+                replica.Data.Delete(field);
                 break;
             default:
-                replica.Set(field, new byte[_random.Next(_random.Next(150))], expiresAtMs);
+                replica.Data.Set(field, new byte[_random.Next(_random.Next(150))], expiresAtMs);
                 break;
         }
     }

@@ -26,7 +26,8 @@ internal static class ReplicaText
             $"{r.Incarnation:x}",
             r.Ready ? "serves" : "loads",
             r.IsComplete ? "complete" : "incomplete",
-            $"entries {r.EntryCount} tombstones {r.Tombstones} rebuilds {r.Counters.Rebuilds} {r.RebuildReason}",
+            $"entries {r.Data.EntryCount} tombstones {r.Data.Tombstones} "
+                + $"rebuilds {r.Counters.Rebuilds} {r.RebuildReason}",
             $"session {r.CurrentSyncSession} gaps {r.OriginsWithGaps} open {Open(r)} W {r.CollectedClock >> 16}",
             $"vector {Describe(r.Vector())} synced {Describe(r.Synced)} G {Describe(r.Collected)}",
             $"registry {Registry(r)}",

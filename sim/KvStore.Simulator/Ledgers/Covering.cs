@@ -32,7 +32,7 @@ internal static class Covering
     /// </summary>
     public static VersionStamp FloorOf(Replica replica, string name)
     {
-        var floor = replica.FlushVersion;
+        var floor = replica.Data.FlushVersion;
         foreach (var covering in NamesFor(name))
         {
             if (NodeInspection.KeyspaceOf(replica).TryGet(Encoding.Latin1.GetBytes(covering), out var entry)

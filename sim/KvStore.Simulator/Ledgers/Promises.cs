@@ -32,8 +32,8 @@ internal sealed class Promises
     /// <param name="isGone">Whether a key can be absent since something no older than a version took it away.</param>
     public string? WhatIsMissing(Replica replica, Func<Written, bool> isGone)
     {
-        if (replica.FlushVersion < _flushVersion)
-            return $"the FLUSHALL {_flushVersion}: its flush version is {replica.FlushVersion}";
+        if (replica.Data.FlushVersion < _flushVersion)
+            return $"the FLUSHALL {_flushVersion}: its flush version is {replica.Data.FlushVersion}";
         foreach (var written in _keys.Values)
         {
             if (written.Version <= Covering.FloorOf(replica, written.Key))
@@ -41,7 +41,7 @@ internal sealed class Promises
             if (!NodeInspection.KeyspaceOf(replica).TryGet(Encoding.Latin1.GetBytes(written.Key), out var entry))
             {
                 if (written.Version.Clock > replica.CollectedClock || !isGone(written))
-                    return $"{written}: it has nothing of that key, its flush version is {replica.FlushVersion}, collected up to {replica.CollectedClock >> 16}";
+                    return $"{written}: it has nothing of that key, its flush version is {replica.Data.FlushVersion}, collected up to {replica.CollectedClock >> 16}";
             }
             else if (entry.Version < written.Version)
             {

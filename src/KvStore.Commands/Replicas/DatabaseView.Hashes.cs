@@ -9,11 +9,11 @@ internal sealed partial class DatabaseView : IHashes
     /// <inheritdoc/>
     int IHashes.Count(ReadOnlySpan<byte> key)
     {
-        var count = replica.CountFields(Name(key), out var expiring);
+        var count = data.CountFields(Name(key), out var expiring);
         if (expiring > 0)
         {
             var counter = new Counter();
-            replica.VisitFields(Name(key), ref counter);
+            data.VisitFields(Name(key), ref counter);
             count = counter.Count;
         }
         if (count == 0)
@@ -24,7 +24,7 @@ internal sealed partial class DatabaseView : IHashes
     /// <inheritdoc/>
     bool IHashes.TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field, out EntryView entry)
     {
-        if (replica.TryGet(Name(StorageKeyKind.Field, key, field), out entry))
+        if (data.TryGet(Name(StorageKeyKind.Field, key, field), out entry))
             return true;
         ThrowIfString(key);
         return false;
@@ -33,21 +33,21 @@ internal sealed partial class DatabaseView : IHashes
     /// <inheritdoc/>
     bool IHashes.Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field, ReadOnlySpan<byte> value)
     {
-        if (replica.TryGet(Name(StorageKeyKind.Field, key, field), out var entry))
+        if (data.TryGet(Name(StorageKeyKind.Field, key, field), out var entry))
         {
-            replica.Set(Name(StorageKeyKind.Field, key, field), value, entry.ExpiresAtMs);
+            data.Set(Name(StorageKeyKind.Field, key, field), value, entry.ExpiresAtMs);
             return false;
         }
         ThrowIfString(key);
-        var expiresAtMs = replica.ExpiryOfHash(Name(key));
-        replica.Set(Name(StorageKeyKind.Field, key, field), value, expiresAtMs);
+        var expiresAtMs = data.ExpiryOfHash(Name(key));
+        data.Set(Name(StorageKeyKind.Field, key, field), value, expiresAtMs);
         return true;
     }
 
     /// <inheritdoc/>
     bool IHashes.Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field)
     {
-        if (replica.Delete(Name(StorageKeyKind.Field, key, field)))
+        if (data.Delete(Name(StorageKeyKind.Field, key, field)))
             return true;
         ThrowIfString(key);
         return false;
@@ -57,12 +57,12 @@ internal sealed partial class DatabaseView : IHashes
     void IHashes.Visit<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
     {
         ThrowIfString(key);
-        replica.VisitFields(Name(key), ref visitor);
+        data.VisitFields(Name(key), ref visitor);
     }
 
     private void ThrowIfString(ReadOnlySpan<byte> key)
     {
-        if (replica.TryGet(Name(key), out _))
+        if (data.TryGet(Name(key), out _))
             throw new WrongTypeException();
     }
 

@@ -1,5 +1,5 @@
 using KvStore.Commands.Views;
-using KvStore.Core.Replication;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Replicas;
@@ -8,33 +8,33 @@ namespace KvStore.Commands.Replicas;
 /// One database of a replica. Entries of all databases are in one keyspace, and a <see cref="StorageKey"/> says which
 /// of them a key is in.
 /// </summary>
-internal sealed partial class DatabaseView(Replica replica, int database) : IKeyspace
+internal sealed partial class DatabaseView(ReplicaData data, int database) : IKeyspace
 {
     private byte[] _name = new byte[256];
 
     /// <inheritdoc/>
-    public long NowMs => replica.NowMs;
+    public long NowMs => data.NowMs;
 
     /// <inheritdoc/>
     public int Database => database;
 
     /// <inheritdoc/>
-    public long Count => replica.CountsOf(database).Keys;
+    public long Count => data.CountsOf(database).Keys;
 
     /// <inheritdoc/>
-    public long ExpiringCount => replica.CountsOf(database).Expiring;
+    public long ExpiringCount => data.CountsOf(database).Expiring;
 
     /// <inheritdoc/>
-    public long MemoryBytes => replica.MemoryBytes;
+    public long MemoryBytes => data.MemoryBytes;
 
     /// <inheritdoc/>
     public IHashes Hashes => this;
 
     /// <inheritdoc/>
-    public void FetchAhead(ReadOnlySpan<byte> key) => replica.FetchAhead(Name(key));
+    public void FetchAhead(ReadOnlySpan<byte> key) => data.FetchAhead(Name(key));
 
     /// <inheritdoc/>
-    public void FetchRecordsAhead() => replica.FetchRecordsAhead();
+    public void FetchRecordsAhead() => data.FetchRecordsAhead();
 
     /// <inheritdoc/>
     public KeyType TypeOf(ReadOnlySpan<byte> key)
@@ -46,7 +46,7 @@ internal sealed partial class DatabaseView(Replica replica, int database) : IKey
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry)
     {
-        if (replica.TryGet(Name(key), out entry, out var isHash))
+        if (data.TryGet(Name(key), out entry, out var isHash))
             return true;
         return isHash ? throw new WrongTypeException() : false;
     }
@@ -54,29 +54,29 @@ internal sealed partial class DatabaseView(Replica replica, int database) : IKey
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type)
     {
-        var isString = replica.TryGet(Name(key), out entry, out var isHash);
+        var isString = data.TryGet(Name(key), out entry, out var isHash);
         type = isString ? KeyType.String : isHash ? KeyType.Hash : KeyType.None;
         return isString;
     }
 
     /// <inheritdoc/>
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0) =>
-        replica.Set(Name(key), value, expiresAtMs);
+        data.Set(Name(key), value, expiresAtMs);
 
     /// <inheritdoc/>
     public bool CopyTo(ReadOnlySpan<byte> source, IKeyspace target, ReadOnlySpan<byte> destination)
     {
         ArgumentNullException.ThrowIfNull(target);
-        if (replica.TryGet(Name(source), out var entry, out var isHash))
+        if (data.TryGet(Name(source), out var entry, out var isHash))
         {
             target.Set(destination, entry.Value, entry.ExpiresAtMs);
             return true;
         }
         if (!isHash)
             return false;
-        var expiresAtMs = replica.ExpiryOfHash(Name(source));
+        var expiresAtMs = data.ExpiryOfHash(Name(source));
         var fields = new FieldCopies();
-        replica.VisitFields(Name(source), ref fields);
+        data.VisitFields(Name(source), ref fields);
         target.Hashes.Replace(destination, fields.All, expiresAtMs);
         return true;
     }
@@ -87,37 +87,37 @@ internal sealed partial class DatabaseView(Replica replica, int database) : IKey
     {
         Delete(key);
         foreach (var (field, value) in fields)
-            replica.Set(Name(StorageKeyKind.Field, key, field), value, expiresAtMs);
+            data.Set(Name(StorageKeyKind.Field, key, field), value, expiresAtMs);
     }
 
     /// <inheritdoc/>
-    public bool Delete(ReadOnlySpan<byte> key) => replica.Delete(Name(key));
+    public bool Delete(ReadOnlySpan<byte> key) => data.Delete(Name(key));
 
     /// <inheritdoc/>
     public bool TryGetExpiry(ReadOnlySpan<byte> key, out long expiresAtMs)
     {
-        var isString = replica.TryGet(Name(key), out var entry, out var isHash);
-        expiresAtMs = isHash ? replica.ExpiryOfHash(Name(key)) : entry.ExpiresAtMs;
+        var isString = data.TryGet(Name(key), out var entry, out var isHash);
+        expiresAtMs = isHash ? data.ExpiryOfHash(Name(key)) : entry.ExpiresAtMs;
         return isString || isHash;
     }
 
     /// <inheritdoc/>
     public bool TryMeasure(ReadOnlySpan<byte> key, int samples, out KeyUsage usage) =>
-        replica.TryMeasure(Name(key), samples, out usage);
+        data.TryMeasure(Name(key), samples, out usage);
 
     /// <inheritdoc/>
-    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => replica.SetExpiry(Name(key), expiresAtMs);
+    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => data.SetExpiry(Name(key), expiresAtMs);
 
     /// <inheritdoc/>
-    public void Flush() => replica.FlushDatabase(database);
+    public void Flush() => data.FlushDatabase(database);
 
     /// <inheritdoc/>
-    public void FlushAll() => replica.FlushAll();
+    public void FlushAll() => data.FlushAll();
 
     /// <inheritdoc/>
     public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor)
         where TVisitor : IKeyVisitor, allows ref struct =>
-        replica.ScanKeys(cursor, budget, database, ref visitor);
+        data.ScanKeys(cursor, budget, database, ref visitor);
 
     /// <inheritdoc/>
     public byte[]? Random()
@@ -126,10 +126,10 @@ internal sealed partial class DatabaseView(Replica replica, int database) : IKey
             return null;
         var found = new FirstKey();
         // To the end from anywhere, and once more from the beginning.
-        var cursor = replica.NextRandom();
+        var cursor = data.NextRandom();
         for (var ends = 0; ends < 2 && found.Key is null;)
         {
-            cursor = replica.ScanKeys(cursor, budget: 1, database, ref found);
+            cursor = data.ScanKeys(cursor, budget: 1, database, ref found);
             if (cursor == 0)
                 ends++;
         }
@@ -137,10 +137,10 @@ internal sealed partial class DatabaseView(Replica replica, int database) : IKey
     }
 
     /// <inheritdoc/>
-    public ulong NextRandom() => replica.NextRandom();
+    public ulong NextRandom() => data.NextRandom();
 
     /// <inheritdoc/>
-    public bool MakeRoom() => replica.MakeRoom();
+    public bool MakeRoom() => data.MakeRoom();
 
     /// <summary>The storage key of a key, valid until the next name is made.</summary>
     private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key) =>

@@ -30,9 +30,9 @@ public sealed class ReplicaViews
         _replica = replica;
         Databases =
         [
-            .. Enumerable.Range(0, StorageKey.Databases).Select(database => new DatabaseView(replica, database)),
+            .. Enumerable.Range(0, StorageKey.Databases).Select(database => new DatabaseView(replica.Data, database)),
         ];
-        Observers = new KeyspaceObservers(observer => replica.Observer = observer);
+        Observers = new KeyspaceObservers(observer => replica.Data.Observer = observer);
     }
 
     /// <summary>The databases, from 0 to 15.</summary>
@@ -60,10 +60,10 @@ public sealed class ReplicaViews
     public long LastNumber => _replica.LastNumber;
 
     /// <inheritdoc cref="IReplicationView.EntryCount"/>
-    public long EntryCount => _replica.EntryCount;
+    public long EntryCount => _replica.Data.EntryCount;
 
     /// <inheritdoc/>
-    public long Tombstones => _replica.Tombstones;
+    public long Tombstones => _replica.Data.Tombstones;
 
     /// <inheritdoc/>
     public long ElapsedMs => _replica.ElapsedMs;
@@ -84,7 +84,7 @@ public sealed class ReplicaViews
     public string? Refusal => _replica.Refusal;
 
     /// <inheritdoc/>
-    public VersionStamp FlushVersion => _replica.FlushVersion;
+    public VersionStamp FlushVersion => _replica.Data.FlushVersion;
 
     /// <inheritdoc/>
     public ConflictJournal Journal => _replica.Conflicts;
@@ -93,18 +93,18 @@ public sealed class ReplicaViews
     public (long Bytes, EvictionPolicy Eviction) MemoryLimit => _replica.MemoryLimit;
 
     /// <inheritdoc/>
-    public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _replica.NewestVersion(name);
+    public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _replica.Data.NewestVersion(name);
 
     /// <inheritdoc/>
-    public long ExpiryOfHash(ReadOnlySpan<byte> key) => _replica.ExpiryOfHash(key);
+    public long ExpiryOfHash(ReadOnlySpan<byte> key) => _replica.Data.ExpiryOfHash(key);
 
     /// <inheritdoc/>
     public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct =>
-        _replica.Scan(cursor, budget, ref visitor);
+        _replica.Data.Scan(cursor, budget, ref visitor);
 
     /// <inheritdoc/>
-    public int CountFields(ReadOnlySpan<byte> key) => _replica.CountFields(key, out _);
+    public int CountFields(ReadOnlySpan<byte> key) => _replica.Data.CountFields(key, out _);
 
     /// <inheritdoc/>
     public int CountHolding(long number) => _replica.CountHolding(number);
@@ -147,13 +147,13 @@ public sealed class ReplicaViews
         _replica.JoinBallotHold(round, first, count);
 
     /// <inheritdoc/>
-    void ITransactions.Begin() => _replica.BeginTransaction();
+    void ITransactions.Begin() => _replica.Data.BeginTransaction();
 
     /// <inheritdoc/>
-    void ITransactions.Continue(long reservedBytes) => _replica.ContinueTransaction(reservedBytes);
+    void ITransactions.Continue(long reservedBytes) => _replica.Data.ContinueTransaction(reservedBytes);
 
     /// <inheritdoc/>
-    void ITransactions.End() => _replica.EndTransaction();
+    void ITransactions.End() => _replica.Data.EndTransaction();
 
     /// <inheritdoc/>
     IEnumerable<(string Name, string Rules)> IUserStore.Users => _replica.Users.Select(static u => (u.Name, u.Rules));
@@ -172,18 +172,18 @@ public sealed class ReplicaViews
     public VersionVector Vector() => _replica.Vector();
 
     /// <inheritdoc/>
-    public UInt128 Digest() => _replica.Digest();
+    public UInt128 Digest() => _replica.Data.Digest();
 
     /// <inheritdoc/>
-    public UInt128 PartitionDigest(int partition) => _replica.PartitionDigest(partition);
+    public UInt128 PartitionDigest(int partition) => _replica.Data.PartitionDigest(partition);
 
     /// <inheritdoc/>
-    public UInt128 SlotDigest(int slot) => _replica.SlotDigest(slot);
+    public UInt128 SlotDigest(int slot) => _replica.Data.SlotDigest(slot);
 
     /// <inheritdoc/>
     public ulong ScanSlot<TVisitor>(int slot, ulong cursor, int budget, ref TVisitor visitor)
         where TVisitor : IEntryVisitor =>
-        _replica.ScanSlot(slot, cursor, budget, ref visitor);
+        _replica.Data.ScanSlot(slot, cursor, budget, ref visitor);
 
     /// <inheritdoc/>
     public string NameOf(IncarnationId incarnation) => _replica.NameOf(incarnation);

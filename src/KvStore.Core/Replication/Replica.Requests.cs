@@ -15,29 +15,6 @@ public sealed partial class Replica
     /// </summary>
     public void AskAcknowledgements() => _stream.AskAcknowledgements();
 
-    /// <summary>Sets a key.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="value">The value; it may be the one that the keyspace has for the key.</param>
-    /// <param name="expiresAtMs">Unix milliseconds from which it reads as absent; 0 for never.</param>
-    public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0) =>
-        _writes.Set(key, value, expiresAtMs);
-
-    /// <summary>Deletes a key; false, and nothing is written, when clients do not see it.</summary>
-    public bool Delete(ReadOnlySpan<byte> key) => _writes.Delete(key);
-
-    /// <summary>
-    /// Gives a key another expiry, 0 for none, as a new version of the whole entry, or of all fields of a hash; a time
-    /// that has passed deletes. False when clients do not see the key.
-    /// </summary>
-    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => _writes.SetExpiry(key, expiresAtMs);
-
-    /// <summary>Deletes all keys of a database that clients see, one by one.</summary>
-    /// <param name="database">From 0 to 15.</param>
-    public void FlushDatabase(int database) => _writes.FlushDatabase(database);
-
-    /// <summary>Removes everything: raises the flush version above all that this replica has seen.</summary>
-    public void FlushAll() => _writes.FlushAll();
-
     /// <summary>
     /// Makes or changes a user, on all replicas; answers why that can't be, as a whole error line, or null.
     /// </summary>
@@ -49,29 +26,7 @@ public sealed partial class Replica
     public string? PutUsers(IReadOnlyList<(string Name, string Rules)> changes) => _users.Put(changes);
 
     /// <summary>
-    /// Called before a command that may make the data grow: false when there is too little memory, and none could be
-    /// had by evicting. Evictions are deletes like a client's.
-    /// </summary>
-    public bool MakeRoom() => _writes.MakeRoom();
-
-    /// <summary>
-    /// What is written until <see cref="EndTransaction"/>, on the same turn, is one item of the log and one message,
-    /// which peers apply in one turn: neither a start nor a peer has a part of it.
-    /// </summary>
-    public void BeginTransaction() => _stream.BeginTransaction();
-
-    /// <summary>
-    /// The next command of the transaction begins. Where what it writes does not fit into the message, its first write
-    /// throws <see cref="TransactionTooLongException"/>, and has changed nothing.
-    /// </summary>
-    /// <param name="reservedBytes">What the commands behind it need of the message.</param>
-    public void ContinueTransaction(long reservedBytes) => _stream.ContinueTransaction(reservedBytes);
-
-    /// <summary>The transaction is complete.</summary>
-    public void EndTransaction() => _stream.EndTransaction();
-
-    /// <summary>
-    /// Changes the limit that <see cref="MakeRoom"/> keeps, and what it does about it, until the process ends. The
+    /// Changes the memory limit, and what a write does when it is exceeded, until the process ends. The
     /// peers are told at once: where theirs are others, the fewer refuse writes until all have the same.
     /// </summary>
     /// <param name="bytes">0 for no limit.</param>

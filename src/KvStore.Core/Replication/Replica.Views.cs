@@ -42,13 +42,6 @@ public sealed partial class Replica
     /// </summary>
     public bool IsComplete => _lifecycle.IsComplete;
 
-    /// <summary>Is told of every change of the contents; null for none.</summary>
-    public IKeyspaceObserver? Observer
-    {
-        get => _contents.Keyspace.Observer;
-        set => _contents.Keyspace.Observer = value;
-    }
-
     /// <summary>The users that were made while nodes ran.</summary>
     public IEnumerable<RegisteredUser> Users => _users.Registry.Users;
 
@@ -73,30 +66,6 @@ public sealed partial class Replica
 
     /// <summary>The bounds and intervals, as they are now.</summary>
     public ReplicaSettings Settings => _context.Settings;
-
-    /// <summary>
-    /// Whether <see cref="Tick"/> looks for values that have expired. What a read finds expired is gone in any case:
-    /// this is for tests that want to see the difference.
-    /// </summary>
-    public bool SweepsExpired { get; set; } = true;
-
-    /// <summary>Keys that clients see, and expired ones that were not found yet.</summary>
-    public long Count => _contents.Keyspace.Live;
-
-    /// <summary>Keys with an expiry.</summary>
-    public long ExpiringCount => _contents.Keyspace.Expiring;
-
-    /// <summary>Entries of any kind, tombstones included.</summary>
-    public long EntryCount => _contents.Keyspace.Count;
-
-    /// <summary>Deleted and expired keys that are still remembered.</summary>
-    public long Tombstones => _contents.Tombstones;
-
-    /// <summary>Bytes of records, and bytes held from the system for them.</summary>
-    public (long Used, long Reserved) Memory => _contents.Keyspace.Memory;
-
-    /// <summary>Bytes of the data and of what finds and digests it: what the limit is about.</summary>
-    public long MemoryBytes => _contents.Keyspace.MemoryBytes;
 
     /// <summary>Bytes of mutations kept for backfills.</summary>
     public long BacklogBytes => _stream.Backlog.Bytes;
@@ -197,7 +166,7 @@ public sealed partial class Replica
     /// The registered replicas that tombstones wait for: those that are away, and those that have not said yet that
     /// they know this registry; ordered by name and store.
     /// </summary>
-    public IReadOnlyList<RegisteredView> AwaitedForCollection => Tombstones == 0 ? [] : _directory.Awaited;
+    public IReadOnlyList<RegisteredView> AwaitedForCollection => Data.Tombstones == 0 ? [] : _directory.Awaited;
 
     /// <summary>
     /// Origins that are gone, and of which this replica has not found yet that all there is of them is here: collection
@@ -226,9 +195,6 @@ public sealed partial class Replica
     /// <summary>The last slot whose records were found to be other than they were written; -1 for none.</summary>
     public int LastMismatchedSlot => _contents.Keyspace.LastMismatch;
 
-    /// <summary>Every entry at or below this version is absent.</summary>
-    public VersionStamp FlushVersion => _contents.Keyspace.FlushVersion;
-
     /// <summary>Why client writes are refused, in a sentence; null while they are not. As of the last tick.</summary>
     public string? Refusal => _guard.Refusal;
 
@@ -236,7 +202,7 @@ public sealed partial class Replica
     public string? RebuildReason => _registrar.RebuildReason;
 
     /// <summary>
-    /// True while the owner must save the keyspace (<see cref="Scan"/>) in a synced backup, and then call
+    /// True while the owner must save the keyspace (<see cref="Data"/>) in a synced backup, and then call
     /// <see cref="CompleteSetAside"/>. Meanwhile the keyspace does not change, and the replica does not load.
     /// </summary>
     public bool MustSetAside => _lifecycle.HasUnsavedContents;

@@ -2,6 +2,7 @@ using KvStore.Core.Replication.AntiEntropy;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
@@ -87,6 +88,7 @@ public sealed partial class Replica : IDisposable
             _context, _lifecycle, _log, _registrations, _peers, _watermark, _contents, _origins,
             _conflicts, _backfills);
         _writes = new(_context, _clock, _peers, _contents, _conflicts, _stream);
+        Data = new(_context, _contents, _writes, _stream);
         _closer = new(_context, _lifecycle, _log, _registrations, _peers, _watermark, _origins);
         _collector = new(_context, _lifecycle, _log, _registrations, _watermark, _contents, _origins, _closer);
         _rebuild = new(
@@ -125,6 +127,9 @@ public sealed partial class Replica : IDisposable
             _quorum.Electorate);
     }
 
+    /// <summary>Reads and writes the keyspace.</summary>
+    public ReplicaData Data { get; }
+
     /// <summary>What must be sent.</summary>
     public Outbox Outbox => _context.Outbox;
 
@@ -148,13 +153,13 @@ public sealed partial class Replica : IDisposable
         _registrar.TakeVote();
         _guard.Check();
         _backfills.RequestAll();
-        _clock.KeepAhead(hasTombstones: Tombstones > 0);
+        _clock.KeepAhead(hasTombstones: Data.Tombstones > 0);
         _scheduler.CheckInterval();
         _quorum.Check();
         _closer.CloseGone(_receiver.SyncSession?.Donor ?? IncarnationId.None);
         _scheduler.StartDue();
         _collector.Collect();
-        if (SweepsExpired)
+        if (Data.SweepsExpired)
             _contents.Expiry.ExpireDue();
         _scheduler.CheckSuspects();
         _contents.Scrub();

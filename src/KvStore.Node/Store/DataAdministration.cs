@@ -28,7 +28,7 @@ internal sealed class DataAdministration(
         replica.Repair() > 0 ? null : "no other node is ready and reachable";
 
     public void Import(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs) =>
-        replica.Set(name, value, expiresAtMs);
+        replica.Data.Set(name, value, expiresAtMs);
 
     public string? Forget(string name) => replica.Forget(name);
 

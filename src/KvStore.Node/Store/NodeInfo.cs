@@ -57,14 +57,14 @@ internal sealed class NodeInfo(
 
     public long NowMicroseconds => (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    public long UsedMemoryBytes => replica.Memory.Used + GC.GetTotalMemory(forceFullCollection: false);
+    public long UsedMemoryBytes => replica.Data.Memory.Used + GC.GetTotalMemory(forceFullCollection: false);
 
     public long PeakMemoryBytes { get; private set; }
 
     public bool SweepsExpired
     {
-        get => replica.SweepsExpired;
-        set => replica.SweepsExpired = value;
+        get => replica.Data.SweepsExpired;
+        set => replica.Data.SweepsExpired = value;
     }
 
     public long ConnectionsReceived => clients.Received;
@@ -94,8 +94,8 @@ internal sealed class NodeInfo(
                 break;
             case "memory":
                 AppendSystemMemory(info);
-                info.Field("records_used_bytes", replica.Memory.Used);
-                info.Field("records_reserved_bytes", replica.Memory.Reserved);
+                info.Field("records_used_bytes", replica.Data.Memory.Used);
+                info.Field("records_reserved_bytes", replica.Data.Memory.Reserved);
                 info.Field("backlog_bytes", replica.BacklogBytes);
                 break;
             case "persistence":

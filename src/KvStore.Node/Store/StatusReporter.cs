@@ -78,7 +78,7 @@ internal sealed class StatusReporter(
     private DataFigures Data() => new(
         views.Databases.Sum(static d => d.Count),
         views.Databases.Sum(static d => d.ExpiringCount),
-        replica.Tombstones,
+        replica.Data.Tombstones,
         views.Databases[0].MemoryBytes,
         replica.Settings.MemoryLimitBytes,
         replica.BacklogBytes,

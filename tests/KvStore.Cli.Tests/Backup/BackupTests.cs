@@ -34,7 +34,7 @@ public sealed class BackupTests : IDisposable
         File.Exists(FileName + ".tmp").ShouldBeFalse();
         (await _kv.RunAsync("restore", _folder, "--at", other.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Output.ShouldBe("10000 keys restored\n");
-        other.Replica.Count.ShouldBe(10_000);
+        other.Replica.Data.Count.ShouldBe(10_000);
         var restored = Contents(other.Replica);
         Contents(_node.Replica)
             .Where(e => !restored.TryGetValue(e.Key, out var entry) || entry != e.Value)
@@ -44,8 +44,8 @@ public sealed class BackupTests : IDisposable
     [Fact]
     public async Task What_has_expired_meanwhile_is_left_out()
     {
-        _node.Replica.Set("stays"u8, "1"u8, FakeNode.StartMs + 9000);
-        _node.Replica.Set("expires"u8, "1"u8, FakeNode.StartMs + 1000);
+        _node.Replica.Data.Set("stays"u8, "1"u8, FakeNode.StartMs + 9000);
+        _node.Replica.Data.Set("expires"u8, "1"u8, FakeNode.StartMs + 1000);
         (await _kv.RunAsync("backup", _folder, "--at", _node.Port, "--json")).ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Output.ShouldStartWith("""{"keys":2,"bytes":""");
         using var other = new FakeNode("node-2", new(8));
@@ -68,7 +68,7 @@ public sealed class BackupTests : IDisposable
     {
         await _kv.RunAsync("backup", _folder, "--at", _node.Port);
         var bytes = File.ReadAllBytes(FileName);
-        _node.Replica.Set("a"u8, "1"u8, 0);
+        _node.Replica.Data.Set("a"u8, "1"u8, 0);
         (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldBe($"kv: {FileName} already exists: choose another folder, or remove it\n");
         File.ReadAllBytes(FileName).ShouldBe(bytes);
@@ -109,10 +109,10 @@ public sealed class BackupTests : IDisposable
     [Fact]
     public async Task A_database_with_keys_is_restored_into_only_if_told_how()
     {
-        _node.Replica.Set("a"u8, "backed up"u8, 0);
+        _node.Replica.Data.Set("a"u8, "backed up"u8, 0);
         await _kv.RunAsync("backup", _folder, "--at", _node.Port);
-        _node.Replica.Set("a"u8, "newer"u8, 0);
-        _node.Replica.Set("b"u8, "other"u8, 0);
+        _node.Replica.Data.Set("a"u8, "newer"u8, 0);
+        _node.Replica.Data.Set("b"u8, "other"u8, 0);
         (await _kv.RunAsync("restore", _folder, "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldStartWith("kv: the store has 2 keys: --replace removes them first, --merge ");
         Contents(_node.Replica)["a"].Value.ShouldBe("newer");
@@ -129,7 +129,7 @@ public sealed class BackupTests : IDisposable
         Fill(_node.Replica, 2000);
         await _kv.RunAsync("backup", _folder, "--at", _node.Port);
         using var other = new FakeNode("node-2", new(8));
-        other.OnBatch = () => other.WriteRefusal = other.Replica.Count > 0 ? "MISCONF the disk is full" : null;
+        other.OnBatch = () => other.WriteRefusal = other.Replica.Data.Count > 0 ? "MISCONF the disk is full" : null;
         (await _kv.RunAsync("restore", _folder, "--at", other.Port)).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldMatch(
             "kv: the node refused the key .* after [1-9][0-9]* were restored: MISCONF the disk is full");
@@ -222,14 +222,14 @@ public sealed class BackupTests : IDisposable
                 .. Enumerable.Repeat((byte)i, 100),
             ] };
             var name = StorageKey.ToArray(StorageKeyKind.Key, 0, key);
-            replica.Set(name, value, i % 3 == 0 ? FakeNode.StartMs + 1_000_000 + i : 0);
+            replica.Data.Set(name, value, i % 3 == 0 ? FakeNode.StartMs + 1_000_000 + i : 0);
         }
     }
 
     private static Dictionary<string, (string Value, long ExpiresAtMs)> Contents(Replica replica)
     {
         var contents = new Collector();
-        for (ulong cursor = 0; (cursor = replica.Scan(cursor, 1000, ref contents)) != 0;)
+        for (ulong cursor = 0; (cursor = replica.Data.Scan(cursor, 1000, ref contents)) != 0;)
         {
         }
         return contents.Entries;
@@ -240,7 +240,7 @@ public sealed class BackupTests : IDisposable
         using var other = new FakeNode("node-2", new(8));
         (await _kv.RunAsync("restore", _folder, "--at", other.Port)).ShouldBe(ExitCode.ErrorReply, why);
         _kv.Error.ShouldMatch("is damaged at byte|is not a backup|is a backup of format", why);
-        other.Replica.Count.ShouldBe(0);
+        other.Replica.Data.Count.ShouldBe(0);
     }
 
     private sealed class Collector : IEntryVisitor

@@ -54,7 +54,7 @@ public sealed class RestoreTests : IDisposable
     public async Task A_backup_beyond_the_memory_limit_is_found_before_anything_is_removed()
     {
         Write(2, [.. Enumerable.Range(0, 20).Select(static i => ($"key{i}", new string('v', 1000)))]);
-        _node.Replica.ChangeMemoryLimit(_node.Replica.MemoryBytes + 10_000, EvictionPolicy.NoEviction);
+        _node.Replica.ChangeMemoryLimit(_node.Replica.Data.MemoryBytes + 10_000, EvictionPolicy.NoEviction);
         (await RefusedAsync()).ShouldStartWith("kv: nothing was changed: the backup needs ");
     }
 
@@ -62,7 +62,7 @@ public sealed class RestoreTests : IDisposable
     public async Task A_node_that_evicts_takes_a_backup_beyond_its_memory_with_a_warning()
     {
         Write(2, [.. Enumerable.Range(0, 20).Select(static i => ($"key{i}", new string('v', 1000)))]);
-        _node.Replica.ChangeMemoryLimit(_node.Replica.MemoryBytes + 10_000, EvictionPolicy.AllKeysLru);
+        _node.Replica.ChangeMemoryLimit(_node.Replica.Data.MemoryBytes + 10_000, EvictionPolicy.AllKeysLru);
         (await RestoreAsync()).ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Error.ShouldEndWith("the node will evict some of the keys\n");
     }
@@ -71,8 +71,8 @@ public sealed class RestoreTests : IDisposable
     public async Task A_full_node_can_be_replaced_by_a_backup_that_fits()
     {
         Write(2, ("a", "1"));
-        _node.Replica.ChangeMemoryLimit(_node.Replica.MemoryBytes + 100, EvictionPolicy.NoEviction);
-        _node.Replica.Set("large"u8, new byte[1000]);
+        _node.Replica.ChangeMemoryLimit(_node.Replica.Data.MemoryBytes + 100, EvictionPolicy.NoEviction);
+        _node.Replica.Data.Set("large"u8, new byte[1000]);
         (await RestoreAsync("--merge")).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldContain("OOM");
         (await RestoreAsync("--replace")).ShouldBe(ExitCode.Ok, _kv.Error);
@@ -94,12 +94,12 @@ public sealed class RestoreTests : IDisposable
     public async Task An_interrupted_restore_is_completed_by_the_same_command(string mode)
     {
         Write(2, [.. Enumerable.Range(0, 2000).Select(static i => ($"key{i}", "v"))]);
-        _node.OnBatch = () => _node.WriteRefusal = _node.Replica.Count > 0 ? "MISCONF the disk is full" : null;
+        _node.OnBatch = () => _node.WriteRefusal = _node.Replica.Data.Count > 0 ? "MISCONF the disk is full" : null;
         (await RestoreAsync(mode)).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldEndWith($"run it again with {mode}\n");
         _node.OnBatch = () => _node.WriteRefusal = null;
         (await RestoreAsync(mode)).ShouldBe(ExitCode.Ok, _kv.Error);
-        _node.Replica.Count.ShouldBe(2000);
+        _node.Replica.Data.Count.ShouldBe(2000);
     }
 
     [Fact]
@@ -115,11 +115,11 @@ public sealed class RestoreTests : IDisposable
     {
         string[] names = ["absent", "older", "older-deleted", "same", "later", "deleted"];
         Set("older", "older-deleted", "deleted");
-        _node.Replica.Delete("older-deleted"u8);
+        _node.Replica.Data.Delete("older-deleted"u8);
         Set("same");
-        Write(2, _node.Replica.NewestVersion("same"u8), [.. names.Select(static name => (name, "backup"))]);
+        Write(2, _node.Replica.Data.NewestVersion("same"u8), [.. names.Select(static name => (name, "backup"))]);
         Set("later");
-        _node.Replica.Delete("deleted"u8);
+        _node.Replica.Data.Delete("deleted"u8);
 
         (await RestoreAsync("--newer")).ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Output.ShouldBe("3 keys restored, 3 skipped (the database has the same or a later version)\n");
@@ -147,9 +147,9 @@ public sealed class RestoreTests : IDisposable
         Write(2, (FieldOfH, "backup"));
         Set(FieldOfH);
         if (flushes)
-            _node.Replica.FlushAll();
+            _node.Replica.Data.FlushAll();
         else
-            _node.Replica.Delete("h"u8);
+            _node.Replica.Data.Delete("h"u8);
         (await RestoreAsync("--newer")).ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Output.ShouldStartWith("0 keys restored, 1 skipped");
     }
@@ -159,11 +159,11 @@ public sealed class RestoreTests : IDisposable
     {
         Write(2, (FieldOfH, "backup"));
         Set(FieldOfH + "2");
-        _node.Replica.SetExpiry("h"u8, FakeNode.StartMs + 60_000);
+        _node.Replica.Data.SetExpiry("h"u8, FakeNode.StartMs + 60_000);
 
         (await RestoreAsync("--newer")).ShouldBe(ExitCode.Ok, _kv.Error);
 
-        (Get(FieldOfH), _node.Replica.ExpiryOfHash("h"u8)).ShouldBe(("backup", FakeNode.StartMs + 60_000));
+        (Get(FieldOfH), _node.Replica.Data.ExpiryOfHash("h"u8)).ShouldBe(("backup", FakeNode.StartMs + 60_000));
     }
 
     [Theory]
@@ -176,7 +176,7 @@ public sealed class RestoreTests : IDisposable
         _kv.Error.ShouldContain("restore it again with --plain-keys");
         Get(KeyInDatabase1).ShouldBe("v");
         (await RestoreAsync("--replace", flag)).ShouldBe(ExitCode.Ok, _kv.Error);
-        (Get(stored), _node.Replica.EntryCount, _kv.Error).ShouldBe(("v", 1, ""));
+        (Get(stored), _node.Replica.Data.EntryCount, _kv.Error).ShouldBe(("v", 1, ""));
     }
 
     [Theory]
@@ -211,14 +211,15 @@ public sealed class RestoreTests : IDisposable
     {
         Set("kept");
         (await RestoreAsync(["--replace", .. flags])).ShouldBe(ExitCode.ErrorReply);
-        (Get("kept"), _node.Replica.EntryCount).ShouldBe(("live", 1));
+        (Get("kept"), _node.Replica.Data.EntryCount).ShouldBe(("live", 1));
         return _kv.Error;
     }
 
-    private void Set(params string[] names) => Array.ForEach(names, name => _node.Replica.Set(Bytes(name), "live"u8));
+    private void Set(params string[] names) =>
+        Array.ForEach(names, name => _node.Replica.Data.Set(Bytes(name), "live"u8));
 
     private string? Get(string name) =>
-        _node.Replica.TryGet(Bytes(name), out var entry) ? Encoding.Latin1.GetString(entry.Value) : null;
+        _node.Replica.Data.TryGet(Bytes(name), out var entry) ? Encoding.Latin1.GetString(entry.Value) : null;
 
     private void Write(uint format, params (string Name, string Value)[] entries) =>
         Write(format, new VersionStamp(1, new(9)), entries);

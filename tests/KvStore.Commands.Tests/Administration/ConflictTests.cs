@@ -46,7 +46,7 @@ public sealed class ConflictTests
     {
         _store.Replica.MemberUp(_store.Replica.Member);
         _store.Replica.Tick();
-        _store.Replica.Set(Encoding.UTF8.GetBytes(key), "mine"u8);
+        _store.Replica.Data.Set(Encoding.UTF8.GetBytes(key), "mine"u8);
         _store.Replica.MemberUp("other#1");
         var other = new RegisteredReplica(
             new(0xab),

@@ -19,7 +19,7 @@ public sealed class KvDataTests
     public void DIGEST_is_what_the_data_comes_to()
     {
         _store.Send("SET a 1\nSET b 2\nDEL b\n");
-        var digest = $"{_store.Replica.Digest():x32}";
+        var digest = $"{_store.Replica.Data.Digest():x32}";
         _store.Send("KVDATA DIGEST\n").ShouldBe(
             $"name: node-1\ngateway: 127.0.0.1:6100\nready: yes\nkeys: 1\nentries: 2\nfloor: 0.0@0\ndigest: {digest}\nvector: {{7:3}}\n\n");
         _store.ServerInfo.Loading = true;
@@ -38,8 +38,8 @@ public sealed class KvDataTests
         var partitions = Digests("PARTITIONS");
         partitions.Count.ShouldBe(64);
         var flushVersion =
-            ContentHash.DigestTerm([], new EntryView(_store.Replica.FlushVersion, EntryKind.Deleted, 0, []));
-        Sum(partitions).ShouldBe(_store.Replica.Digest() - flushVersion);
+            ContentHash.DigestTerm([], new EntryView(_store.Replica.Data.FlushVersion, EntryKind.Deleted, 0, []));
+        Sum(partitions).ShouldBe(_store.Replica.Data.Digest() - flushVersion);
         for (var partition = 0; partition < 64; partition++)
         {
             var slots = Digests("SLOTS", $"{partition}");
@@ -115,9 +115,9 @@ public sealed class KvDataTests
         foreach (var effect in _store.Replica.Outbox.Effects)
             other.Receive(effect.Message);
         for (var partition = 0; partition < 64; partition++)
-            other.PartitionDigest(partition).ShouldBe(_store.Replica.PartitionDigest(partition));
-        other.SlotDigest(Slot.Of("b"u8)).ShouldNotBe(UInt128.Zero);
-        other.SlotDigest(Slot.Of("b"u8)).ShouldBe(_store.Replica.SlotDigest(Slot.Of("b"u8)));
+            other.Data.PartitionDigest(partition).ShouldBe(_store.Replica.Data.PartitionDigest(partition));
+        other.Data.SlotDigest(Slot.Of("b"u8)).ShouldNotBe(UInt128.Zero);
+        other.Data.SlotDigest(Slot.Of("b"u8)).ShouldBe(_store.Replica.Data.SlotDigest(Slot.Of("b"u8)));
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class ConsistencyTests
         using var store = new TestStore();
         store.Send("CONSISTENCY quorum\n").ShouldBe("OK\n");
         store.Send(line + "\n").ShouldBe($"ERR '{line.Split(' ')[0].ToLowerInvariant()}' {Refusal}\n");
-        store.Replica.EntryCount.ShouldBe(0);
+        store.Replica.Data.EntryCount.ShouldBe(0);
     }
 
     [Theory]
@@ -52,7 +52,7 @@ public sealed class ConsistencyTests
         store.Send("CONSISTENCY quorum\n").ShouldBe("OK\n");
         store.Send(line + "\n").ShouldEndWith(
             "use CONSISTENCY linearizable, or one for single-node guarantees\n");
-        store.Replica.EntryCount.ShouldBe(0);
+        store.Replica.Data.EntryCount.ShouldBe(0);
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class ConsistencyTests
         using var store = new TestStore();
         store.Send("CONSISTENCY linearizable\n");
         store.Send(lines).Split('\n')[^2].ShouldContain(why);
-        store.Replica.EntryCount.ShouldBe(0);
+        store.Replica.Data.EntryCount.ShouldBe(0);
     }
 
     [Theory]
@@ -99,7 +99,7 @@ public sealed class ConsistencyTests
         store.Replica.Flush();
         store.ServerInfo.Loading = true;
         store.Resume().ShouldStartWith(error);
-        store.Replica.EntryCount.ShouldBe(0);
+        store.Replica.Data.EntryCount.ShouldBe(0);
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class ConsistencyTests
         store.Replica.Tick();
         const string error = "ERR NOQUORUM needed replies from 1 of 1 voters, got: none; not applied\n";
         store.Resume().ShouldBe(error + error + error + "PONG\n");
-        store.Replica.EntryCount.ShouldBe(0);
+        store.Replica.Data.EntryCount.ShouldBe(0);
     }
 
     [Theory]

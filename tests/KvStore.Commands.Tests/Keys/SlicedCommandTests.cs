@@ -12,7 +12,7 @@ public sealed class SlicedCommandTests : IDisposable
     public SlicedCommandTests()
     {
         for (var i = 0; i < Keys; i++)
-            _store.Replica.Set(Encode($"key:{i}"), Encode($"{i}"));
+            _store.Replica.Data.Set(Encode($"key:{i}"), Encode($"{i}"));
     }
 
     [Fact]

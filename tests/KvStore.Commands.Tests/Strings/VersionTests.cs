@@ -51,7 +51,7 @@ public sealed class VersionTests
         using var store = new TestStore();
         const string error = "requires level linearizable: send CONSISTENCY WRITE linearizable first\n";
         store.Send("LOCK l 1000\nUNLOCK l 1\n").ShouldBe($"ERR 'lock' {error}ERR 'unlock' {error}");
-        store.Replica.EntryCount.ShouldBe(0);
+        store.Replica.Data.EntryCount.ShouldBe(0);
     }
 
     private static long VersionOf(TestStore store, string key) =>

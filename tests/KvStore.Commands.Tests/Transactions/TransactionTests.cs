@@ -109,7 +109,7 @@ public sealed class TransactionTests
         using var store = new TestStore(settings: new ReplicaSettings { MemoryLimitBytes = 1 << 20 });
         store.Send("MULTI\nSET b 1\n").ShouldBe("OK\nQUEUED\n");
         store.SendAs(new(4, "", "", 0), $"SET large {new string('x', 60_000)}\n").ShouldBe("OK\n");
-        for (var i = 0; store.Replica.MemoryBytes <= 1 << 20; i++)
+        for (var i = 0; store.Replica.Data.MemoryBytes <= 1 << 20; i++)
             store.SendAs(new(4, "", "", 0), $"SET large{i} {new string('x', 60_000)}\n").ShouldBe("OK\n");
         store.Send("EXEC\n").ShouldBe(
             "ERR EXECABORT Transaction discarded because of: "

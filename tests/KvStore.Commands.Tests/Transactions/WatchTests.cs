@@ -130,16 +130,16 @@ public sealed class WatchTests : IDisposable
     [Fact]
     public void The_keyspace_tells_of_changes_only_while_a_key_is_watched()
     {
-        _store.Replica.Observer.ShouldBeNull();
+        _store.Replica.Data.Observer.ShouldBeNull();
         _store.Send("WATCH a b a\n");
         _store.SendAs(_other, "WATCH a\n");
-        _store.Replica.Observer.ShouldNotBeNull();
+        _store.Replica.Data.Observer.ShouldNotBeNull();
         _store.Send("UNWATCH\n");
-        _store.Replica.Observer.ShouldNotBeNull();
+        _store.Replica.Data.Observer.ShouldNotBeNull();
         _other.IsRemembered.ShouldBeTrue();
         _store.Executor.End(_other);
         _other.IsRemembered.ShouldBeFalse();
-        _store.Replica.Observer.ShouldBeNull();
+        _store.Replica.Data.Observer.ShouldBeNull();
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class WatchTests : IDisposable
     public void Several_observers_hear_of_every_change_and_may_leave_while_they_do()
     {
         var heard = new List<string>();
-        var observers = new KeyspaceObservers(observer => _store.Replica.Observer = observer);
+        var observers = new KeyspaceObservers(observer => _store.Replica.Data.Observer = observer);
         var first = new Listener("1", heard);
         var second = new Listener("2", heard) { Leaves = observers };
         observers.Add(first);
@@ -167,7 +167,7 @@ public sealed class WatchTests : IDisposable
         _store.Send("GET a\nFLUSHALL\n");
         heard.ShouldBe(["1 a", "2 a", "1 a expired", "2 a expired", "1 flushed"]);
         observers.Remove(first);
-        _store.Replica.Observer.ShouldBeNull();
+        _store.Replica.Data.Observer.ShouldBeNull();
     }
 
     private string Transact() => _store.Send("MULTI\nPING\nEXEC\n");
@@ -177,7 +177,7 @@ public sealed class WatchTests : IDisposable
         var name = new byte[100];
         var (keyBytes, fieldBytes) = (Encoding.ASCII.GetBytes(key), Encoding.ASCII.GetBytes(field));
         var length = StorageKey.Write(name, kind, database, keyBytes, fieldBytes);
-        _store.Replica.Set(name.AsSpan(0, length), "v"u8);
+        _store.Replica.Data.Set(name.AsSpan(0, length), "v"u8);
     }
 
     private void Receive(RecordKind kind, string key, int ahead)

@@ -81,10 +81,10 @@ public sealed class TornTailTests
 
         static void Transact(Replica replica, string value)
         {
-            replica.BeginTransaction();
+            replica.Data.BeginTransaction();
             for (var i = 0; i < 10; i++)
                 ReplicaCluster.Set(replica, "key:" + i, value);
-            replica.EndTransaction();
+            replica.Data.EndTransaction();
         }
     }
 

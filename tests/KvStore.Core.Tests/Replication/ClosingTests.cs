@@ -152,12 +152,12 @@ public sealed class ClosingTests
         var (before, clock) = (written.ToList(), holder.Vector());
         cluster.Turn(dying, static r => ReplicaCluster.Set(r, "lost", "v"));
         cluster.UnderWay.Clear();
-        cluster.Turn(dying, static r => r.Delete("k"u8).ShouldBeTrue());
+        cluster.Turn(dying, static r => r.Data.Delete("k"u8).ShouldBeTrue());
         cluster.DeliverFirst<Mutations>(holder);
         cluster.Kill(dying);
         cluster.Turn(holder, r => r.Forget(name).ShouldBeNull());
         cluster.Run(10_000);
-        cluster.Replicas.ShouldAllBe(static r => r.EntryCount == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
 
         cluster.Kill(loser);
         var again = cluster.StartUnseen("n2", loser.ReplicaId);

@@ -19,9 +19,9 @@ public sealed class CollectionTests
     {
         using var cluster = Started(3);
         SetAndDelete(cluster.Replicas[0], cluster, "k");
-        cluster.Replicas.ShouldAllBe(static r => r.Tombstones == 1);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 1);
         cluster.Run(5_000);
-        cluster.Replicas.ShouldAllBe(static r => r.EntryCount == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
         cluster.Replicas.Sum(static r => r.Counters.Collected).ShouldBe(3);
         cluster.CheckIdentical();
     }
@@ -32,7 +32,7 @@ public sealed class CollectionTests
         using var cluster = Started(2);
         cluster.Turn(cluster.Replicas[0], r => ReplicaCluster.Set(r, "k", "v", cluster.NowMs + 500));
         cluster.Run(10_000);
-        cluster.Replicas.ShouldAllBe(static r => r.EntryCount == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
     }
 
     [Fact]
@@ -44,12 +44,12 @@ public sealed class CollectionTests
         cluster.Turn(cluster.Replicas[0], static r => r.SnapshotClaims());
         SetAndDelete(cluster.Replicas[0], cluster, "k");
         cluster.Run(5_000);
-        cluster.Replicas.Select(static r => r.Tombstones)
+        cluster.Replicas.Select(static r => r.Data.Tombstones)
             .ShouldBe([1, 0], "the log is replayed from before the deletion");
 
         cluster.Turn(cluster.Replicas[0], static r => r.EndSnapshot());
         cluster.Run(5_000);
-        cluster.Replicas.ShouldAllBe(static r => r.Tombstones == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 0);
     }
 
     [Fact]
@@ -60,14 +60,14 @@ public sealed class CollectionTests
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.DeliverAll();
         cluster.Loses = (from, to, _) => from == paused.Incarnation || to == paused.Incarnation;
-        cluster.Turn(cluster.Replicas[0], static r => r.Delete("k"u8));
+        cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("k"u8));
         cluster.Run(60_000);
-        cluster.Replicas.Take(2).ShouldAllBe(static r => r.Tombstones == 1);
+        cluster.Replicas.Take(2).ShouldAllBe(static r => r.Data.Tombstones == 1);
         ReplicaCluster.Get(paused, "k").ShouldBe("v");
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
-        cluster.Replicas.ShouldAllBe(static r => r.EntryCount == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
         cluster.Replicas.ShouldAllBe(static r => r.Counters.Rebuilds == 0, "being away is no reason to lose anything");
     }
 
@@ -80,12 +80,12 @@ public sealed class CollectionTests
         cluster.Kill(dead);
         SetAndDelete(cluster.Replicas[0], cluster, "k");
         cluster.Run(60_000);
-        cluster.Replicas.ShouldAllBe(static r => r.Tombstones == 1);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 1);
         cluster.Replicas[0].Replicas.Single(r => r.Name == name).State.ShouldBe(ReplicaState.Away);
 
         cluster.Replicas[1].Forget(name).ShouldBeNull();
         cluster.Run(10_000);
-        cluster.Replicas.ShouldAllBe(static r => r.EntryCount == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
         cluster.Replicas[0].Replicas.Single(r => r.Name == name).State.ShouldBe(ReplicaState.Forgotten);
     }
 
@@ -111,7 +111,7 @@ public sealed class CollectionTests
         cluster.Run(500);
         here.AwaitedForCollection.ShouldBeEmpty("it is back");
         cluster.Run(10_000);
-        here.Tombstones.ShouldBe(0);
+        here.Data.Tombstones.ShouldBe(0);
 
         cluster.Kill(cluster.Replicas[2]);
         SetAndDelete(here, cluster, "k");
@@ -130,7 +130,7 @@ public sealed class CollectionTests
         var (here, away) = (cluster.Replicas[0], cluster.Replicas[1]);
         cluster.Kill(away);
         cluster.Turn(here, static r => ReplicaCluster.Set(r, "k", "v"));
-        cluster.Turn(here, static r => r.Delete("k"u8).ShouldBeTrue());
+        cluster.Turn(here, static r => r.Data.Delete("k"u8).ShouldBeTrue());
         cluster.Run(1_000);
         cluster.Kill(here);
         var again = cluster.StartAgain(here.Incarnation);
@@ -149,10 +149,10 @@ public sealed class CollectionTests
         cluster.Turn(dead, static r => ReplicaCluster.Set(r, "of the dead", "v"));
         cluster.DeliverAll();
         cluster.Kill(dead);
-        cluster.Turn(cluster.Replicas[0], static r => r.Delete("of the dead"u8));
+        cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("of the dead"u8));
         cluster.Start(name);
         cluster.Run(10_000);
-        cluster.Replicas.ShouldAllBe(static r => r.EntryCount == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
         cluster.Replicas[0].Replicas.Count.ShouldBe(3);
         cluster.Replicas[0].Registry.Find(dead.ReplicaId)!.Forgotten.ShouldBeTrue(
             "what was in its memory is gone for good");
@@ -169,14 +169,14 @@ public sealed class CollectionTests
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.DeliverAll();
         cluster.Stalled = slow;
-        cluster.Turn(cluster.Replicas[0], static r => r.Delete("k"u8));
+        cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("k"u8));
         cluster.Run(10_000);
-        cluster.Replicas.ShouldAllBe(static r => r.Tombstones == 1);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 1);
         slow.Synced.Covers(slow.Vector()).ShouldBeFalse();
 
         cluster.Stalled = null;
         cluster.Run(5_000);
-        cluster.Replicas.ShouldAllBe(static r => r.EntryCount == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
     }
 
     [Fact]
@@ -192,7 +192,7 @@ public sealed class CollectionTests
         replica.Synced[replica.Incarnation].Number.ShouldBe(0);
         replica.SyncClaimed();
         replica.Synced[replica.Incarnation].Number.ShouldBe(1);
-        replica.Set("c"u8, "3"u8);
+        replica.Data.Set("c"u8, "3"u8);
         Should.Throw<CorruptStateException>(replica.SyncStarting);
     }
 
@@ -207,9 +207,9 @@ public sealed class CollectionTests
             if (item is CollectedItem collected && replica == cluster.Replicas[0])
                 logged = Math.Max(logged, collected.Clock);
         };
-        for (var i = 0; i < 50 && cluster.Replicas[0].EntryCount > 0; i++)
+        for (var i = 0; i < 50 && cluster.Replicas[0].Data.EntryCount > 0; i++)
             cluster.Run(100);
-        cluster.Replicas[0].EntryCount.ShouldBe(0);
+        cluster.Replicas[0].Data.EntryCount.ShouldBe(0);
         logged.ShouldBe(cluster.Replicas[0].CollectedClock);
     }
 
@@ -220,12 +220,12 @@ public sealed class CollectionTests
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "k", "v"));
         var copies = cluster.UnderWay.Where(static m => m.Message is Mutations).ToList();
         cluster.DeliverAll();
-        cluster.Turn(cluster.Replicas[1], static r => r.Delete("k"u8));
+        cluster.Turn(cluster.Replicas[1], static r => r.Data.Delete("k"u8));
         cluster.Run(5_000);
-        cluster.Replicas.ShouldAllBe(static r => r.EntryCount == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
         cluster.UnderWay.AddRange(copies);
         cluster.DeliverAll();
-        cluster.Replicas.ShouldAllBe(static r => r.EntryCount == 0 && r.Counters.BelowCollected == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0 && r.Counters.BelowCollected == 0);
     }
 
     [Fact]
@@ -241,7 +241,7 @@ public sealed class CollectionTests
         cluster.UnderWay.AddRange(late);
         cluster.DeliverAll();
         cluster.Run(5_000);
-        cluster.Replicas.ShouldAllBe(static r => r.EntryCount == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
         cluster.Replicas[0].Counters.Late.ShouldBe(1);
         cluster.CheckIdentical();
     }
@@ -293,16 +293,16 @@ public sealed class CollectionTests
         cluster.Loses = static (_, _, m) => m is DigestRequest;
         cluster.Start(dead.NameOf(dead.Incarnation));
         cluster.Turn(cluster.Replicas[1], static r => ReplicaCluster.Set(r, "k", "v"));
-        cluster.Turn(cluster.Replicas[1], static r => r.Delete("k"u8));
+        cluster.Turn(cluster.Replicas[1], static r => r.Data.Delete("k"u8));
         cluster.Run(10_000);
         cluster.Replicas[1]
             .Vector()[dead.Incarnation].IsClosed.ShouldBeFalse("another says that it has more, and could not be asked");
-        cluster.Replicas.ShouldAllBe(static r => r.Tombstones == 1 && r.Ready);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 1 && r.Ready);
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(
-            static r => r.Tombstones == 0 && r.OpenOrigins.Count == 0 && r.OriginsWithGaps == 0);
+            static r => r.Data.Tombstones == 0 && r.OpenOrigins.Count == 0 && r.OriginsWithGaps == 0);
         cluster.Replicas.ShouldAllBe(static r => ReplicaCluster.Get(r, "beyond") == "v");
         cluster.Replicas.ShouldAllBe(
             r => r.Vector()[dead.Incarnation].Equals(new OriginMark(0, OriginMark.ClosedClock)),
@@ -322,7 +322,7 @@ public sealed class CollectionTests
     internal static void SetAndDelete(Replica replica, ReplicaCluster cluster, string key)
     {
         cluster.Turn(replica, r => ReplicaCluster.Set(r, key, "v"));
-        cluster.Turn(replica, r => r.Delete(Encoding.UTF8.GetBytes(key)).ShouldBeTrue());
+        cluster.Turn(replica, r => r.Data.Delete(Encoding.UTF8.GetBytes(key)).ShouldBeTrue());
         cluster.DeliverAll();
     }
 

@@ -86,9 +86,9 @@ public sealed class ConflictTests
         using var cluster = CollectionTests.Started(2);
         var (one, other) = (cluster.Replicas[0], cluster.Replicas[1]);
         CollectionTests.SetAndDelete(one, cluster, "k");
-        while (one.Tombstones > 0 && other.Tombstones > 0)
+        while (one.Data.Tombstones > 0 && other.Data.Tombstones > 0)
             cluster.Run(100);
-        cluster.Turn(one.Tombstones == 0 ? one : other, static r => ReplicaCluster.Set(r, "k", "new"));
+        cluster.Turn(one.Data.Tombstones == 0 ? one : other, static r => ReplicaCluster.Set(r, "k", "new"));
         cluster.Run(2_000);
         cluster.Replicas.ShouldAllBe(static r => r.Counters.Conflicts == 0);
     }
@@ -115,10 +115,10 @@ public sealed class ConflictTests
         switch (random.Next(8))
         {
             case 0:
-                replica.Delete(Encoding.UTF8.GetBytes(key));
+                replica.Data.Delete(Encoding.UTF8.GetBytes(key));
                 break;
             case 1:
-                replica.FlushAll();
+                replica.Data.FlushAll();
                 break;
             default:
                 ReplicaCluster.Set(replica, key, "v");

@@ -92,16 +92,16 @@ public sealed class ConvergenceTests
                 ReplicaCluster.Set(replica, key, "short-lived", replica.NowMs + (step.Value * 4));
                 break;
             case Write.Delete:
-                replica.Delete(bytes);
+                replica.Data.Delete(bytes);
                 break;
             case Write.Expire:
-                replica.SetExpiry(bytes, replica.NowMs + step.Value);
+                replica.Data.SetExpiry(bytes, replica.NowMs + step.Value);
                 break;
             case Write.Persist:
-                replica.SetExpiry(bytes, 0);
+                replica.Data.SetExpiry(bytes, 0);
                 break;
             case Write.FlushAll:
-                replica.FlushAll();
+                replica.Data.FlushAll();
                 break;
         }
     }

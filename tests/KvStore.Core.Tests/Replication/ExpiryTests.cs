@@ -20,7 +20,7 @@ public sealed class ExpiryTests
 
         cluster.AheadMs[replica] = 0;
         cluster.Turn(replica, static r => ReplicaCluster.Get(r, "k").ShouldBeNull());
-        replica.Count.ShouldBe(0);
+        replica.Data.Count.ShouldBe(0);
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class ExpiryTests
         cluster.DeliverAll();
         cluster.AheadMs[ahead] = AheadMs;
         cluster.Run(15_000);
-        ahead.Tombstones.ShouldBe(1, "the other shows the value");
+        ahead.Data.Tombstones.ShouldBe(1, "the other shows the value");
         ReplicaCluster.Get(other, "k").ShouldBe("v");
 
         cluster.AheadMs[ahead] = 0;
@@ -40,7 +40,7 @@ public sealed class ExpiryTests
         cluster.Turn(ahead, static r => ReplicaCluster.Get(r, "k").ShouldBeNull());
         cluster.Run(20_000);
         cluster.CheckIdentical();
-        cluster.Replicas.ShouldAllBe(static r => r.EntryCount == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
     }
 
     [Fact]

@@ -95,16 +95,16 @@ public sealed class FenceTests
         // One and the other forget the donor, delete, and collect: nothing that they know of held the watermark back.
         cluster.Loses = (from, to, _) => from == stranger.Incarnation || to == stranger.Incarnation;
         cluster.Turn(one, r => r.Forget(name).ShouldBeNull());
-        cluster.Turn(one, static r => r.Delete("k"u8));
+        cluster.Turn(one, static r => r.Data.Delete("k"u8));
         cluster.Run(5_000);
-        one.EntryCount.ShouldBe(0);
+        one.Data.EntryCount.ShouldBe(0);
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Introduce(stranger, one);
         cluster.Introduce(stranger, other);
         cluster.Run(5_000);
         stranger.Counters.Rebuilds.ShouldBe(1);
-        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.EntryCount == 0 && r.Counters.BelowCollected == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Data.EntryCount == 0 && r.Counters.BelowCollected == 0);
         cluster.CheckIdentical();
     }
 

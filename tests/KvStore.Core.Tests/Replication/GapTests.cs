@@ -19,9 +19,9 @@ public sealed class GapTests
             cluster.Turn(cluster.Replicas[0], r => ReplicaCluster.Set(r, "key:" + i, new string('v', 100)));
         cluster.DeliverAll();
         cluster.Loses = static (_, _, _) => false;
-        cluster.Replicas[1].Count.ShouldBe(0);
+        cluster.Replicas[1].Data.Count.ShouldBe(0);
         cluster.Run(3_000);
-        cluster.Replicas[1].Count.ShouldBe(500);
+        cluster.Replicas[1].Data.Count.ShouldBe(500);
         cluster.CheckIdentical();
     }
 

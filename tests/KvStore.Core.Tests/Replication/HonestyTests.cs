@@ -52,13 +52,13 @@ public sealed class HonestyTests
                 && (m is BackfillEnd || m is Mutations { Origin: var origin } && origin == one.Incarnation);
         cluster.Turn(one, r => ReplicaCluster.Set(r, key, "old"));
         cluster.DeliverAll();
-        cluster.Turn(third, r => r.Delete(Encoding.UTF8.GetBytes(key)));
+        cluster.Turn(third, r => r.Data.Delete(Encoding.UTF8.GetBytes(key)));
         cluster.DeliverAll();
-        other.Tombstones.ShouldBe(1);
+        other.Data.Tombstones.ShouldBe(1);
         cluster.StepSnapshot(other);
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
-        third.Tombstones.ShouldBe(0);
+        third.Data.Tombstones.ShouldBe(0);
         while (cluster.IsSnapshotting(other))
             cluster.StepSnapshot(other);
         cluster.Kill(other);
@@ -74,7 +74,7 @@ public sealed class HonestyTests
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "k", "v"));
         one.SnapshotClaims();
         one.IsSnapshotVoid.ShouldBeFalse();
-        cluster.Turn(one, static r => r.FlushAll());
+        cluster.Turn(one, static r => r.Data.FlushAll());
         one.IsSnapshotVoid.ShouldBeTrue(
             "a power cut may leave the snapshot and not the log that says what was flushed");
     }
@@ -129,7 +129,7 @@ public sealed class HonestyTests
         cluster.Stalled = null;
         cluster.Join(again);
         cluster.Run(40_000);
-        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.EntryCount == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Data.EntryCount == 0);
     }
 
     [Fact]
@@ -169,11 +169,11 @@ public sealed class HonestyTests
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.Run(1_000);
         cluster.Kill(lost);
-        cluster.Turn(one, static r => r.Delete("k"u8));
+        cluster.Turn(one, static r => r.Data.Delete("k"u8));
         cluster.Run(5_000);
         cluster.Turn(one, r => r.Forget(name).ShouldBeNull());
         cluster.Run(5_000);
-        one.EntryCount.ShouldBe(0);
+        one.Data.EntryCount.ShouldBe(0);
         var again = cluster.StartAgain(lost.Incarnation);
         ReplicaCluster.Get(again, "k").ShouldBe("v");
         cluster.Join(again);
@@ -194,7 +194,7 @@ public sealed class HonestyTests
         for (var i = 0; i < 100; i++)
             cluster.Turn(other, r => ReplicaCluster.Set(r, "key:" + i, new string('v', 50)));
         cluster.Run(5_000);
-        one.Tombstones.ShouldBe(0);
+        one.Data.Tombstones.ShouldBe(0);
         var joiner = cluster.Start();
         while (joiner.Counters.TransferredEntries < 20)
             cluster.Deliver(0);

@@ -67,7 +67,7 @@ public sealed class IdentityTests
         cluster.Turn(stranger, r => r.Forget(name).ShouldBeNull());
         cluster.Turn(stranger, static r => ReplicaCluster.Set(r, "below the watermark", "v"));
         cluster.Run(5_000);
-        one.EntryCount.ShouldBe(0, "it has collected by those it knew");
+        one.Data.EntryCount.ShouldBe(0, "it has collected by those it knew");
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Introduce(one, stranger);

@@ -91,7 +91,7 @@ public sealed class JoinTests
         cluster.Kill(cluster.Replicas[0]);
         cluster.Run(5_000);
         joiner.Ready.ShouldBeTrue();
-        joiner.Count.ShouldBe(1_000);
+        joiner.Data.Count.ShouldBe(1_000);
         cluster.CheckIdentical();
     }
 
@@ -246,7 +246,7 @@ public sealed class JoinTests
                 cluster.Tick();
         }
         // At once: later the keyspaces would be compared, and what was left out would be found.
-        joiner.Count.ShouldBe(40);
+        joiner.Data.Count.ShouldBe(40);
         cluster.Run(1_000);
         cluster.CheckIdentical();
     }

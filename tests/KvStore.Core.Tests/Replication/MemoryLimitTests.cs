@@ -18,7 +18,7 @@ public sealed class MemoryLimitTests
         using var cluster = new ReplicaCluster(1);
         var replica = cluster.Replicas[0];
         Write(replica, 0, 5_000);
-        replica.MakeRoom().ShouldBeTrue();
+        replica.Data.MakeRoom().ShouldBeTrue();
         replica.Counters.Evicted.ShouldBe(0);
     }
 
@@ -28,12 +28,12 @@ public sealed class MemoryLimitTests
         using var cluster = Cluster(1, EvictionPolicy.NoEviction);
         var replica = cluster.Replicas[0];
         Write(replica, 0, 2_000).ShouldBeLessThan(1_000);
-        replica.MakeRoom().ShouldBeFalse();
+        replica.Data.MakeRoom().ShouldBeFalse();
         replica.Counters.Evicted.ShouldBe(0);
-        replica.MemoryBytes.ShouldBeInRange(Limit, Limit + 2_000);
-        replica.Delete("k0"u8);
-        replica.Delete("k1"u8);
-        replica.MakeRoom().ShouldBeTrue();
+        replica.Data.MemoryBytes.ShouldBeInRange(Limit, Limit + 2_000);
+        replica.Data.Delete("k0"u8);
+        replica.Data.Delete("k1"u8);
+        replica.Data.MakeRoom().ShouldBeTrue();
     }
 
     [Fact]
@@ -45,11 +45,11 @@ public sealed class MemoryLimitTests
         cluster.Turn(replica, r => Write(r, 0, 3_000).ShouldBe(3_000));
         cluster.Run(2_000);
         replica.Counters.Evicted.ShouldBeInRange(2_200, 2_600);
-        replica.Count.ShouldBe(3_000 - replica.Counters.Evicted);
-        replica.MemoryBytes.ShouldBeLessThan(Limit + 2_000);
+        replica.Data.Count.ShouldBe(3_000 - replica.Counters.Evicted);
+        replica.Data.MemoryBytes.ShouldBeLessThan(Limit + 2_000);
         cluster.Replicas[1].Counters.Evicted.ShouldBe(0);
-        cluster.Replicas[1].Count.ShouldBe(replica.Count);
-        cluster.Replicas[1].Digest().ShouldBe(replica.Digest());
+        cluster.Replicas[1].Data.Count.ShouldBe(replica.Data.Count);
+        cluster.Replicas[1].Data.Digest().ShouldBe(replica.Data.Digest());
     }
 
     [Fact]
@@ -60,11 +60,11 @@ public sealed class MemoryLimitTests
         cluster.Turn(cluster.Replicas[0], static r =>
         {
             for (var i = 0; i < 2_000; i++)
-                r.Set(Key(i), Value);
+                r.Data.Set(Key(i), Value);
         });
         cluster.Run(2_000);
-        cluster.Replicas[1].Count.ShouldBe(2_000);
-        cluster.Replicas[1].MakeRoom().ShouldBeFalse();
+        cluster.Replicas[1].Data.Count.ShouldBe(2_000);
+        cluster.Replicas[1].Data.MakeRoom().ShouldBeFalse();
     }
 
     [Fact]
@@ -73,10 +73,10 @@ public sealed class MemoryLimitTests
         using var cluster = Cluster(1, EvictionPolicy.AllKeysLru);
         var replica = cluster.Replicas[0];
         for (var i = 0; i < 15_000; i++)
-            replica.Set(Key(i), new byte[100]);
-        replica.MakeRoom().ShouldBeFalse();
+            replica.Data.Set(Key(i), new byte[100]);
+        replica.Data.MakeRoom().ShouldBeFalse();
         replica.Counters.Evicted.ShouldBe(1_000);
-        replica.MakeRoom().ShouldBeFalse();
+        replica.Data.MakeRoom().ShouldBeFalse();
         replica.Counters.Evicted.ShouldBe(2_000);
     }
 
@@ -86,9 +86,9 @@ public sealed class MemoryLimitTests
         using var cluster = Cluster(1, EvictionPolicy.AllKeysLru);
         var replica = cluster.Replicas[0];
         for (var i = 0; i < 15_000; i++)
-            replica.Set(Key(i), "1"u8);
+            replica.Data.Set(Key(i), "1"u8);
         for (var i = 0; i < 20; i++)
-            replica.MakeRoom().ShouldBeFalse();
+            replica.Data.MakeRoom().ShouldBeFalse();
         // An eighth of the limit in tombstones of 48 bytes, and one more.
         replica.Counters.Evicted.ShouldBe((Limit / 8 / 48) + 1);
     }
@@ -103,12 +103,12 @@ public sealed class MemoryLimitTests
         cluster.Turn(replica, static r =>
         {
             // From 32 MiB on, glibc unmaps a block when it is freed: a process that reads on is killed.
-            r.Set("the key"u8, new byte[33 << 20]);
+            r.Data.Set("the key"u8, new byte[33 << 20]);
             r.Flush();
-            r.MakeRoom().ShouldBeTrue();
+            r.Data.MakeRoom().ShouldBeTrue();
         });
         replica.Counters.Evicted.ShouldBe(1);
-        replica.Count.ShouldBe(0);
+        replica.Data.Count.ShouldBe(0);
         published.Count.ShouldBe(2);
         published[1].AsSpan().IndexOf("the key"u8).ShouldBeGreaterThan(0);
     }
@@ -123,9 +123,9 @@ public sealed class MemoryLimitTests
     {
         for (var i = 0; i < count; i++)
         {
-            if (!replica.MakeRoom())
+            if (!replica.Data.MakeRoom())
                 return i;
-            replica.Set(Key(first + i), Value);
+            replica.Data.Set(Key(first + i), Value);
         }
         return count;
     }

@@ -25,12 +25,12 @@ public sealed class RebuildTests
         Cut(cluster, lost);
         cluster.Turn(lost, static r => ReplicaCluster.Set(r, "alone", "1"));
         cluster.Turn(lost, static r => ReplicaCluster.Set(r, "alone", "2"));
-        cluster.Turn(one, static r => r.Delete("k"u8));
+        cluster.Turn(one, static r => r.Data.Delete("k"u8));
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "after", "v"));
         cluster.Run(5_000);
         one.Forget(name).ShouldBeNull();
         cluster.Run(5_000);
-        one.Tombstones.ShouldBe(0);
+        one.Data.Tombstones.ShouldBe(0);
         ReplicaCluster.Get(lost, "k").ShouldBe("v");
 
         var items = new List<LogItem>();
@@ -110,7 +110,7 @@ public sealed class RebuildTests
         cluster.Turn(large, static r => r.KeepGeneration().ShouldBeNull());
         cluster.Run(10_000);
         (large.Counters.Rebuilds, small.Counters.Rebuilds).ShouldBe((0, 1));
-        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Count == 5);
+        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Data.Count == 5);
         cluster.CheckIdentical();
     }
 
@@ -151,7 +151,7 @@ public sealed class RebuildTests
         joiner.Ready.ShouldBeTrue();
         transfers.Count.ShouldBe(2);
         joiner.CollectedClock.ShouldBe(donor.CollectedClock);
-        joiner.Digest().ShouldBe(donor.Digest());
+        joiner.Data.Digest().ShouldBe(donor.Data.Digest());
     }
 
     [Fact]
@@ -163,9 +163,9 @@ public sealed class RebuildTests
         Mutations? old = null;
         cluster.Published = m => old ??= m;
         cluster.Turn(donor, static r => ReplicaCluster.Set(r, "k", "v"));
-        cluster.Turn(donor, static r => r.Delete("k"u8));
+        cluster.Turn(donor, static r => r.Data.Delete("k"u8));
         cluster.Run(3_000);
-        donor.EntryCount.ShouldBe(0);
+        donor.Data.EntryCount.ShouldBe(0);
         var joiner = cluster.Start();
         cluster.Turn(joiner, r => r.Receive(old!));
         cluster.DeliverAll();
@@ -173,7 +173,7 @@ public sealed class RebuildTests
         cluster.Run(3_000);
         cluster.Turn(joiner, r => r.Receive(old!));
         joiner.Ready.ShouldBeTrue();
-        joiner.EntryCount.ShouldBe(0);
+        joiner.Data.EntryCount.ShouldBe(0);
         cluster.CheckIdentical();
     }
 

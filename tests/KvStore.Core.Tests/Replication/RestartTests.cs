@@ -91,7 +91,7 @@ public sealed class RestartTests
             foreach (var replica in cluster.Replicas)
                 cluster.Join(replica);
             cluster.Run(5_000);
-            cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Count == 1_090 && r.OriginsWithGaps == 0);
+            cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Data.Count == 1_090 && r.OriginsWithGaps == 0);
             cluster.CheckIdentical();
         }
     }
@@ -117,7 +117,7 @@ public sealed class RestartTests
             Plant(emptied, i);
         var complete = cluster.StartAgain(small.Incarnation);
         (emptied.IsComplete, complete.IsComplete).ShouldBe((false, true));
-        emptied.EntryCount.ShouldBeGreaterThan(complete.EntryCount);
+        emptied.Data.EntryCount.ShouldBeGreaterThan(complete.Data.EntryCount);
         cluster.Introduce(emptied, complete);
         cluster.Turn(emptied, r => r.MemberUp(r.Member));
         cluster.Turn(complete, r => r.MemberUp(r.Member));
@@ -200,7 +200,7 @@ public sealed class RestartTests
         cluster.Turn(replica, static r => ReplicaCluster.Set(r, "key:1", "after"));
         cluster.Run(2_000);
         cluster.CheckIdentical();
-        cluster.Replicas.ShouldAllBe(static r => ReplicaCluster.Get(r, "key:1") == "after" && r.Count == 1_000);
+        cluster.Replicas.ShouldAllBe(static r => ReplicaCluster.Get(r, "key:1") == "after" && r.Data.Count == 1_000);
     }
 
     private static ReplicaCluster Filled(ReplicaSettings settings)

@@ -40,7 +40,7 @@ internal sealed partial class ScriptStage
                 while (_cluster.IsSnapshotting(replica));
                 break;
             case ["rot", var key]:
-                replica.TryGet(Encoding.UTF8.GetBytes(key), out var entry).ShouldBeTrue();
+                replica.Data.TryGet(Encoding.UTF8.GetBytes(key), out var entry).ShouldBeTrue();
                 Unsafe.AsRef(in MemoryMarshal.GetReference(entry.Value)) ^= 1;
                 break;
             case ["suspects"]:
@@ -141,7 +141,7 @@ internal sealed partial class ScriptStage
     {
         for (var i = 0; i < count; i++)
         {
-            if (!replica.MakeRoom())
+            if (!replica.Data.MakeRoom())
             {
                 output.Append($"no room behind {i} of {count}\n");
                 return;

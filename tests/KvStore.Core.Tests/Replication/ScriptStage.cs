@@ -95,10 +95,10 @@ internal sealed partial class ScriptStage : IDisposable
         switch (command)
         {
             case ["set", _, var value]:
-                replica.Set(key, Encoding.UTF8.GetBytes(value));
+                replica.Data.Set(key, Encoding.UTF8.GetBytes(value));
                 break;
             case ["set", _, var value, "px", var ms]:
-                replica.Set(key, Encoding.UTF8.GetBytes(value), replica.NowMs + long.Parse(ms));
+                replica.Data.Set(key, Encoding.UTF8.GetBytes(value), replica.NowMs + long.Parse(ms));
                 break;
             case ["fill", var count, var size]:
                 Fill(replica, int.Parse(count), int.Parse(size), output);
@@ -119,13 +119,13 @@ internal sealed partial class ScriptStage : IDisposable
                 replica.Repair();
                 break;
             case ["del", _]:
-                output.Append($"{replica.Delete(key)}\n");
+                output.Append($"{replica.Data.Delete(key)}\n");
                 break;
             case ["get", var name]:
                 output.Append($"{ReplicaCluster.Get(replica, name) ?? "(nil)"}\n");
                 break;
             case ["flushall"]:
-                replica.FlushAll();
+                replica.Data.FlushAll();
                 break;
             default:
                 throw new InvalidOperationException($"no such command: {string.Join(' ', command)}");
@@ -134,24 +134,24 @@ internal sealed partial class ScriptStage : IDisposable
 
     private static void Together(Replica replica, string[] commands, StringBuilder output)
     {
-        replica.BeginTransaction();
+        replica.Data.BeginTransaction();
         foreach (var command in commands)
         {
-            replica.ContinueTransaction(0);
+            replica.Data.ContinueTransaction(0);
             Client(replica, command.Split(' '), output);
         }
-        replica.EndTransaction();
+        replica.Data.EndTransaction();
     }
 
     private void Show(Replica replica, StringBuilder output)
     {
         var vector = Show(replica.Vector());
         output.Append(
-            $"{Name(replica.Incarnation)} {(replica.Ready ? "serves" : "loads")} keys={replica.Count} entries={replica.EntryCount} vector=[{vector}]");
-        if (replica.Count <= 4)
+            $"{Name(replica.Incarnation)} {(replica.Ready ? "serves" : "loads")} keys={replica.Data.Count} entries={replica.Data.EntryCount} vector=[{vector}]");
+        if (replica.Data.Count <= 4)
         {
             var pairs = new Pairs();
-            replica.Scan(0, 10_000, ref pairs);
+            replica.Data.Scan(0, 10_000, ref pairs);
             output.Append($" {{{string.Join(", ", pairs.Found.Order(StringComparer.Ordinal))}}}");
         }
         output.Append('\n');

@@ -80,7 +80,7 @@ public sealed class ColdStartTests
 
         List<Machine> Ready() => [.. cluster.Machines.Where(static m => m.Process!.Replica is { Ready: true })];
 
-        static bool Holds(Machine machine) => machine.Process!.Replica!.TryGet("name"u8, out _);
+        static bool Holds(Machine machine) => machine.Process!.Replica!.Data.TryGet("name"u8, out _);
 
         bool Pass(TimeSpan time, Func<bool> isEnough)
         {

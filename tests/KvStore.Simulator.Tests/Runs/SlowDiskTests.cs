@@ -56,7 +56,7 @@ public sealed class SlowDiskTests : IDisposable
             machine.Disk!.Stall(TimeSpan.FromSeconds(3));
             Run(TimeSpan.FromSeconds(6));
             machine.Process.Failure.ShouldBeNull();
-            machine.Process.Replica!.TryGet(Encoding.UTF8.GetBytes($"behind:{request}"), out _).ShouldBeTrue();
+            machine.Process.Replica!.Data.TryGet(Encoding.UTF8.GetBytes($"behind:{request}"), out _).ShouldBeTrue();
         }
     }
 

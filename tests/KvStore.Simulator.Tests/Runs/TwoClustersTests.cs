@@ -63,10 +63,10 @@ public sealed class TwoClustersTests : IDisposable
         ShouldBeOne();
         greater.Select(i => Membership(i).SelfUniqueAddress).ShouldBe(stays, "the greater side stays as it is");
         s_everyone.Select(i => Process(i).Incarnation).ShouldBe(processes, "nobody was started again");
-        Process(there[0]).Replica!.TryGet("here"u8, out _).ShouldBeTrue();
-        Process(here[0]).Replica!.TryGet("there"u8, out _).ShouldBeTrue();
-        Process(there[0]).Replica!.TryGet("deleted:here"u8, out _).ShouldBeFalse();
-        Process(here[0]).Replica!.TryGet("deleted:there"u8, out _).ShouldBeFalse();
+        Process(there[0]).Replica!.Data.TryGet("here"u8, out _).ShouldBeTrue();
+        Process(here[0]).Replica!.Data.TryGet("there"u8, out _).ShouldBeTrue();
+        Process(there[0]).Replica!.Data.TryGet("deleted:here"u8, out _).ShouldBeFalse();
+        Process(here[0]).Replica!.Data.TryGet("deleted:there"u8, out _).ShouldBeFalse();
         _log.Count(static line => line.Contains(": the cluster has split in two.", StringComparison.Ordinal))
             .ShouldBe(5, "once on each node");
     }
@@ -110,7 +110,7 @@ public sealed class TwoClustersTests : IDisposable
         Tell(1, "KVCLUSTER HEAL\n");
         Run(TimeSpan.FromSeconds(20));
         ShouldBeOne();
-        Process(4).Replica!.TryGet("stranger"u8, out _).ShouldBeTrue();
+        Process(4).Replica!.Data.TryGet("stranger"u8, out _).ShouldBeTrue();
     }
 
     [Fact]
@@ -185,7 +185,7 @@ public sealed class TwoClustersTests : IDisposable
                 .ShouldBe(s_everyone.Length, $"as n{index + 1} sees it");
             Process(index).Replica!.Ready.ShouldBeTrue();
         }
-        s_everyone.Select(i => Process(i).Replica!.Digest()).Distinct().Count().ShouldBe(1, "contents differ");
+        s_everyone.Select(i => Process(i).Replica!.Data.Digest()).Distinct().Count().ShouldBe(1, "contents differ");
     }
 
     private void Run(TimeSpan time)

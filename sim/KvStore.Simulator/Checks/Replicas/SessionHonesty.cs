@@ -52,7 +52,7 @@ internal sealed class SessionHonesty(RunView view) : Invariant(view)
                 continue;
             seen.HeldBy.Add(machine);
             View.Coverage.Hit("check session went on at another node");
-            if (replica.FlushVersion < seen.FlushVersion)
+            if (replica.Data.FlushVersion < seen.FlushVersion)
                 Object(
                     seen,
                     $"{machine} has all of a session, it says, that has seen all deleted under {seen.FlushVersion}");
@@ -71,7 +71,7 @@ internal sealed class SessionHonesty(RunView view) : Invariant(view)
         var list = new Listing([]);
         NodeInspection.KeyspaceOf(replica).Scan(0, int.MaxValue, Keyspace.Everything, ref list);
         _seen.Add(
-            new Seen([machine], View.Now, Carried(replica.Session()), replica.FlushVersion, list.Entries)
+            new Seen([machine], View.Now, Carried(replica.Session()), replica.Data.FlushVersion, list.Entries)
             {
                 IsKept = ++_given % KeptToTheEnd == 0,
             });

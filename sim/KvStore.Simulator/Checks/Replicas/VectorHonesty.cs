@@ -94,11 +94,11 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
     {
         if (!Holds(replica, covered))
             Fail(
-                $"{who} claims {covered.Origin:x} up to {replica.Vector()[covered.Origin].Number}, and lacks {covered}; it holds {Describe(replica, covered.Key)}, its flush version is {replica.FlushVersion}, collected up to {replica.CollectedClock >> 16}");
+                $"{who} claims {covered.Origin:x} up to {replica.Vector()[covered.Origin].Number}, and lacks {covered}; it holds {Describe(replica, covered.Key)}, its flush version is {replica.Data.FlushVersion}, collected up to {replica.CollectedClock >> 16}");
     }
 
     private bool Holds(Replica replica, Written covered) => covered.Kind == RecordKind.Flush
-        ? covered.Version <= replica.FlushVersion
+        ? covered.Version <= replica.Data.FlushVersion
         : Dominance.Holds(View, replica, covered.Key, covered.Version);
 
     private string Describe(Replica replica, string key) =>

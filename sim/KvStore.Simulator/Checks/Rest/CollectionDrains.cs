@@ -16,8 +16,8 @@ internal sealed class CollectionDrains(RunView view) : Invariant(view)
         {
             if (replica.Replicas.FirstOrDefault(static r => r.State == ReplicaState.Away) is { } away)
                 return $"{machine} waits for {away.Name}, which is away, with what it collects";
-            if (replica.Tombstones > 0)
-                return $"{machine} keeps {replica.Tombstones} tombstones: {Progress.Describe(View)}";
+            if (replica.Data.Tombstones > 0)
+                return $"{machine} keeps {replica.Data.Tombstones} tombstones: {Progress.Describe(View)}";
         }
         return null;
     }

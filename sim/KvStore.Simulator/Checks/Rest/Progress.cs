@@ -27,7 +27,7 @@ internal sealed class Progress(RunView view) : Invariant(view)
             return $"not everyone knows everyone: {Describe(View)}";
         if (replicas.Select(static r => r.Vector().ToString()).Distinct(StringComparer.Ordinal).Count() > 1)
             return $"vectors differ: {Describe(View)}";
-        return replicas.Select(static r => r.Digest()).Distinct().Count() > 1
+        return replicas.Select(static r => r.Data.Digest()).Distinct().Count() > 1
             ? $"contents differ: {Describe(View)}"
             : null;
     }
@@ -40,7 +40,7 @@ internal sealed class Progress(RunView view) : Invariant(view)
                 .Select(static m => Describe(m, m.Process!.Replica!)));
 
     private static string Describe(Machine machine, Replica r) =>
-        $"{machine} {r.Incarnation:x} {(r.Ready ? "serves" : "loads")} in {Describe(machine.Process!.Membership.State)}, entries {r.EntryCount} tombstones {r.Tombstones} rebuilds {r.Counters.Rebuilds} {r.RebuildReason} W {r.CollectedClock >> 16} G {r.Collected} synced {r.Synced} open {string.Join(',', r.OpenOrigins.Select(static o => $"{o:x}"))} registry {string.Join(',', r.Replicas.Select(static e => $"{e.Name}/{e.Incarnation:x}/{e.State}"))} session {r.CurrentSyncSession} gaps {r.OriginsWithGaps} vector {r.Vector()} peers {string.Join(',', r.Peers.Select(static p => $"{p.Name}/{p.Replica:x}/{(p.Ready ? "ready" : "loading")}/{(p.Reachable ? "" : "un")}reachable"))}";
+        $"{machine} {r.Incarnation:x} {(r.Ready ? "serves" : "loads")} in {Describe(machine.Process!.Membership.State)}, entries {r.Data.EntryCount} tombstones {r.Data.Tombstones} rebuilds {r.Counters.Rebuilds} {r.RebuildReason} W {r.CollectedClock >> 16} G {r.Collected} synced {r.Synced} open {string.Join(',', r.OpenOrigins.Select(static o => $"{o:x}"))} registry {string.Join(',', r.Replicas.Select(static e => $"{e.Name}/{e.Incarnation:x}/{e.State}"))} session {r.CurrentSyncSession} gaps {r.OriginsWithGaps} vector {r.Vector()} peers {string.Join(',', r.Peers.Select(static p => $"{p.Name}/{p.Replica:x}/{(p.Ready ? "ready" : "loading")}/{(p.Reachable ? "" : "un")}reachable"))}";
 
     private static string Describe(ClusterEvent.CurrentClusterState state) =>
         state.Members.Count == 0

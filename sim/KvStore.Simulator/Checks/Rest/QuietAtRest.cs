@@ -17,7 +17,7 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
         var replicas = View.Cluster.Running.Select(static m => m.Process!.Replica!).ToList();
         var traffic = _watch.Look(
             View.Now,
-            changes: replicas.Exists(static r => r.ExpiringCount > 0 || r.Tombstones > 0),
+            changes: replicas.Exists(static r => r.Data.ExpiringCount > 0 || r.Data.Tombstones > 0),
             compares: replicas.Exists(static r => r.CurrentSyncSession is not null),
             View.Cluster.Network.StoreMessages());
         if (traffic is not null)

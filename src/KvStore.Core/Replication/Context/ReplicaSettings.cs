@@ -12,7 +12,7 @@ public sealed record ReplicaSettings
     public bool Durable { get; init; }
 
     /// <summary>
-    /// A client's write that finds more than this in <see cref="Replica.MemoryBytes"/> is refused, or evicts; 0 for no
+    /// A client's write that finds more than this in <see cref="Storage.Keyspace.MemoryBytes"/> is refused, or evicts; 0 for no
     /// limit; <c>kv.limits.memory</c>.
     /// </summary>
     public long MemoryLimitBytes { get; init; }

@@ -63,7 +63,7 @@ internal sealed class SetAsideWriter : IEntryVisitor
         var visitor = this;
         var buckets = 0;
         do
-            _cursor = _replica.Scan(_cursor, budget: 1, ref visitor);
+            _cursor = _replica.Data.Scan(_cursor, budget: 1, ref visitor);
         while (_cursor != 0 && _buffer.WrittenCount < BytesPerStep && ++buckets < BucketsPerStep);
         if (_cursor == 0)
             _backup.Complete();

@@ -114,7 +114,7 @@ internal sealed partial class StoreDisk
     // A replica that loads takes no snapshot, so its log waits for none.
     private void KeepRoom(LogWriter writer)
     {
-        var bytes = _replica.MemoryBytes;
+        var bytes = _replica.Data.MemoryBytes;
         // And what the log takes beside its segments, which is noticed late.
         writer.SnapshotBytes = _replica.Ready ? bytes + (bytes / 8) + LeastGrowth : 0;
         writer.IsLongerThanSnapshot = writer.Counters.BytesWritten - _logBytesCovered > writer.SnapshotBytes;
@@ -122,7 +122,7 @@ internal sealed partial class StoreDisk
 
     private bool IsDue(LogWriter writer)
     {
-        var bytes = _replica.MemoryBytes;
+        var bytes = _replica.Data.MemoryBytes;
         var isLong = LogBytes >= Math.Max(_settings.SnapshotAfterBytes, writer.Counters.LastSnapshotBytes);
         if (_replica.ElapsedMs < _spaceLooksAtMs)
             return isLong && _failures == 0;

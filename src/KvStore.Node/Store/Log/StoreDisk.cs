@@ -233,7 +233,7 @@ internal sealed partial class StoreDisk : IStoreLog
             FsyncPolicy.Interval => _time.GetElapsedTime(_lastSync) >= _settings.FsyncInterval,
             // Only a claim, and only where no write is about to bring it: no write is to cost a sync.
             _ when _synced == writer.ItemsWritten => _time.GetElapsedTime(_lastSync) >= _settings.FsyncInterval,
-            _ => _replica.Tombstones > 0 && _time.GetElapsedTime(_lastSync) >= CollectionInterval,
+            _ => _replica.Data.Tombstones > 0 && _time.GetElapsedTime(_lastSync) >= CollectionInterval,
         };
     }
 

@@ -167,7 +167,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         if (replica.Ready && !_wasReady)
         {
             LoadingMs = replica.NowMs - _startedMs;
-            log.Info("ready: serving {0} keys after {1} ms of loading", replica.Count, LoadingMs);
+            log.Info("ready: serving {0} keys after {1} ms of loading", replica.Data.Count, LoadingMs);
         }
         if (replica.Counters.Rebuilds > _rebuilds)
         {
@@ -222,7 +222,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                     away.Name,
                     away.ReplicaId,
                     away.AwayMs / 60_000,
-                    replica.Tombstones,
+                    replica.Data.Tombstones,
                     replica.Gateway.Length > 0 ? " --at " + replica.Gateway : "",
                 ]);
         }

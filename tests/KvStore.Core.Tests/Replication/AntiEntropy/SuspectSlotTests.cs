@@ -36,7 +36,7 @@ public sealed class SuspectSlotTests
             cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "later", "1"));
             cluster.Run(15_000);
             rotten.Counters.DigestMismatches.ShouldBeGreaterThan(0, $"run {run}");
-            cluster.Turn(cluster.Replicas[0], static r => r.Delete("later"u8));
+            cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("later"u8));
             cluster.Run(6_000);
             foreach (var replica in cluster.Replicas)
             {
@@ -88,7 +88,7 @@ public sealed class SuspectSlotTests
         cluster.Run(3_000);
         rotten.SuspectSlots.Count.ShouldBeGreaterThanOrEqualTo(3);
         cluster.Turn(rotten, static r => ReplicaCluster.Set(r, "key:1", "new here"));
-        cluster.Turn(other, static r => r.Delete("key:2"u8).ShouldBeTrue());
+        cluster.Turn(other, static r => r.Data.Delete("key:2"u8).ShouldBeTrue());
         cluster.Turn(rotten, static r => ReplicaCluster.Set(r, "key:3", "new for a key that was not found"));
         cluster.Turn(rotten, static r => ReplicaCluster.Set(r, "{key:3}", "another key of the slot"));
         cluster.Loses = static (_, _, _) => false;
@@ -133,16 +133,16 @@ public sealed class SuspectSlotTests
         using var cluster = Filled(2);
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "gone", "1"));
         cluster.Run(1_000);
-        cluster.Turn(cluster.Replicas[0], static r => r.Delete("gone"u8).ShouldBeTrue());
+        cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("gone"u8).ShouldBeTrue());
         cluster.Run(5_000);
-        cluster.Replicas.ShouldAllBe(static r => r.Tombstones == 0 && r.CollectedClock > 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 0 && r.CollectedClock > 0);
         Flip(cluster.Replicas[1], "key:7", 4, 1);
         ReplicaCluster.Get(cluster.Replicas[1], "key:7").ShouldBeNull();
         cluster.Run(15_000);
         ReplicaCluster.Get(cluster.Replicas[1], "key:7").ShouldBe(Value(7));
         ReplicaCluster.Get(cluster.Replicas[1], "gone").ShouldBeNull();
         cluster.CheckIdentical();
-        cluster.Replicas.ShouldAllBe(static r => r.SuspectSlots.Count == 0 && r.Count == Keys);
+        cluster.Replicas.ShouldAllBe(static r => r.SuspectSlots.Count == 0 && r.Data.Count == Keys);
     }
 
     [Fact]
@@ -179,7 +179,7 @@ public sealed class SuspectSlotTests
         cluster.Run(3_000);
         joiner.Ready.ShouldBeTrue();
         joiner.SuspectSlots.ShouldContain(Slot.Of("key:1"u8));
-        joiner.Count.ShouldBe(Keys - 1);
+        joiner.Data.Count.ShouldBe(Keys - 1);
         cluster.Turn(joiner, static r => ReplicaCluster.Set(r, "key:2", "written anew"));
         cluster.Run(3_000);
         ReplicaCluster.Get(rotten, "key:2").ShouldBe("written anew");
@@ -245,7 +245,7 @@ public sealed class SuspectSlotTests
     /// <param name="bit">Which bit of the byte.</param>
     private static void Flip(Replica replica, string key, int offset, int bit)
     {
-        replica.TryGet(Encoding.UTF8.GetBytes(key), out var entry).ShouldBeTrue();
+        replica.Data.TryGet(Encoding.UTF8.GetBytes(key), out var entry).ShouldBeTrue();
         ref var value = ref Unsafe.AsRef(in MemoryMarshal.GetReference(entry.Value));
         Unsafe.Add(ref value, offset - key.Length) ^= (byte)(1 << bit);
     }
@@ -253,7 +253,7 @@ public sealed class SuspectSlotTests
     private static List<string> Contents(Replica replica)
     {
         var pairs = new Pairs();
-        replica.Scan(0, 100_000, ref pairs);
+        replica.Data.Scan(0, 100_000, ref pairs);
         pairs.Found.Sort(StringComparer.Ordinal);
         return pairs.Found;
     }

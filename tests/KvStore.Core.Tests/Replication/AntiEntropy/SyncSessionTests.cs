@@ -77,7 +77,7 @@ public sealed class SyncSessionTests
             cluster.Replicas[0].Restore(new FlushVersionItem(new VersionStamp(ulong.MaxValue / 2, new(1))));
             cluster.Turn(cluster.Replicas[receiver], static r => r.Repair());
             cluster.DeliverSeen();
-            cluster.Replicas.ShouldAllBe(static r => r.Count == 0);
+            cluster.Replicas.ShouldAllBe(static r => r.Data.Count == 0);
             cluster.CheckIdentical();
         }
     }

@@ -77,7 +77,7 @@ public sealed class LinearizableFieldTests : IDisposable
         Append(N1, F).ShouldBe("x");
         _cluster.Tick();
         _cluster.Turn(N3, static r => AppendHere(r, F));
-        _cluster.Turn(N3, static r => r.Delete(F));
+        _cluster.Turn(N3, static r => r.Data.Delete(F));
         var whole = new BallotClient(_cluster);
         var round = whole.Ask(N3, new Contention { AsksForPromise = true })!;
         whole.Await(round);
@@ -124,7 +124,7 @@ public sealed class LinearizableFieldTests : IDisposable
             ReplicaCluster.Set(r, "k", "before");
             if (!hidesString)
                 Delete(r);
-            r.Set(F, new byte[300_000]);
+            r.Data.Set(F, new byte[300_000]);
         });
         _cluster.DeliverAll();
         N2.JoinBallot(new Contention())!.Add("k"u8.ToArray());
@@ -141,15 +141,15 @@ public sealed class LinearizableFieldTests : IDisposable
     private string Get(Replica node, byte[] field) =>
         new BallotClient(_cluster, field).Execute(node, writes: false, r => GetHere(r, field));
 
-    private static string Delete(Replica node) => node.Delete("k"u8) ? "1" : "0";
+    private static string Delete(Replica node) => node.Data.Delete("k"u8) ? "1" : "0";
 
     private static string GetHere(Replica node, byte[] field) =>
-        node.TryGet(field, out var entry) ? Encoding.UTF8.GetString(entry.Value) : "";
+        node.Data.TryGet(field, out var entry) ? Encoding.UTF8.GetString(entry.Value) : "";
 
     private static string AppendHere(Replica node, byte[] field)
     {
         var value = GetHere(node, field) + "x";
-        node.Set(field, Encoding.UTF8.GetBytes(value), 0);
+        node.Data.Set(field, Encoding.UTF8.GetBytes(value), 0);
         return value;
     }
 }

@@ -225,7 +225,7 @@ public sealed class LinearizableTests
         client.Append(other, "5").ShouldBe("5");
         cluster.Run(1_000);
         cluster.Loses = (from, to, _) => from == flusher.Incarnation && to != reader.Incarnation;
-        cluster.Turn(flusher, static r => r.FlushAll());
+        cluster.Turn(flusher, static r => r.Data.FlushAll());
         cluster.DeliverAll();
         cluster.Loses = (from, to, _) => from == flusher.Incarnation || to == flusher.Incarnation;
         client.Get(reader).ShouldBe("(nil)");

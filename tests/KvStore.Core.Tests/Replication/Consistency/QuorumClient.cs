@@ -26,7 +26,7 @@ internal sealed class QuorumClient(ReplicaCluster cluster, ConsistencyLevel leve
     /// <summary>Deletes a key: whether it was there, or the error.</summary>
     public string Delete(Replica replica, string key) =>
         Execute(
-            replica, key, hasWritten: true, () => replica.Delete(Encoding.UTF8.GetBytes(key)) ? "1" : "0");
+            replica, key, hasWritten: true, () => replica.Data.Delete(Encoding.UTF8.GetBytes(key)) ? "1" : "0");
 
     /// <summary>Asks the voters for what they hold.</summary>
     public QuorumRound Ask(Replica replica, string key, params byte[][] fields)

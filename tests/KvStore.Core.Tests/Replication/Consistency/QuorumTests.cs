@@ -43,17 +43,17 @@ public sealed class QuorumTests
         using var cluster = Formed(3);
         var (ahead, setter) = (cluster.Replicas[0], cluster.Replicas[2]);
         // It knows of the hash, so the voters send it no field: only their clocks tell of the newer one.
-        cluster.Turn(setter, static r => r.Set(StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, "g"u8), "v"u8));
+        cluster.Turn(setter, static r => r.Data.Set(StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, "g"u8), "v"u8));
         cluster.DeliverAll();
         cluster.AheadMs[ahead] = 30_000;
         cluster.Loses = (_, to, message) => message is Mutations && to == setter.Incarnation;
-        cluster.Turn(ahead, static r => r.Set(StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, "f"u8), "v"u8));
+        cluster.Turn(ahead, static r => r.Data.Set(StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, "f"u8), "v"u8));
         cluster.DeliverAll();
         new QuorumClient(cluster).Set(setter, "k", "string").ShouldBe("OK");
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
         cluster.CheckIdentical();
-        ahead.CountFields("k"u8, out _).ShouldBe(0);
+        ahead.Data.CountFields("k"u8, out _).ShouldBe(0);
     }
 
     [Fact]
@@ -63,13 +63,13 @@ public sealed class QuorumTests
         var (writer, deleter) = (cluster.Replicas[0], cluster.Replicas[2]);
         cluster.AheadMs[writer] = 30_000;
         cluster.Loses = (_, to, message) => message is Mutations && to == deleter.Incarnation;
-        cluster.Turn(writer, static r => r.Set(StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, "f"u8), "v"u8));
+        cluster.Turn(writer, static r => r.Data.Set(StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, "f"u8), "v"u8));
         cluster.DeliverAll();
         new QuorumClient(cluster).Delete(deleter, "k").ShouldBe("1");
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
         cluster.CheckIdentical();
-        writer.CountFields("k"u8, out _).ShouldBe(0);
+        writer.Data.CountFields("k"u8, out _).ShouldBe(0);
     }
 
     [Fact]
@@ -80,16 +80,16 @@ public sealed class QuorumTests
         cluster.Loses = static (_, _, message) => message is Mutations;
         ReplicaCluster.Set(deleter, "k", "string");
         cluster.AheadMs[writer] = 1_000;
-        cluster.Turn(writer, static r => r.Set(Field("f1"), "v"u8));
+        cluster.Turn(writer, static r => r.Data.Set(Field("f1"), "v"u8));
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
         cluster.Loses = (_, to, message) => message is Mutations && to == deleter.Incarnation;
-        cluster.Turn(writer, static r => r.Set(Field("f2"), "v"u8));
+        cluster.Turn(writer, static r => r.Data.Set(Field("f2"), "v"u8));
         cluster.DeliverAll();
-        deleter.CountFields("k"u8, out _).ShouldBe(1);
+        deleter.Data.CountFields("k"u8, out _).ShouldBe(1);
         var client = new QuorumClient(cluster);
         client.Await(client.Ask(deleter, "k", Field("f1")));
-        deleter.CountFields("k"u8, out _).ShouldBe(2);
+        deleter.Data.CountFields("k"u8, out _).ShouldBe(2);
 
         static byte[] Field(string name) =>
             StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, Encoding.UTF8.GetBytes(name));
@@ -164,7 +164,7 @@ public sealed class QuorumTests
         cluster.Loses = (_, to, message) => message is Mutations && to == cluster.Replicas[2].Incarnation;
         client.Delete(cluster.Replicas[0], "k").ShouldBe("1");
         client.Get(cluster.Replicas[2], "k").ShouldBe("(nil)");
-        cluster.Turn(cluster.Replicas[0], static r => r.FlushAll());
+        cluster.Turn(cluster.Replicas[0], static r => r.Data.FlushAll());
         cluster.DeliverAll();
         client.Get(cluster.Replicas[2], "l").ShouldBe("(nil)");
     }

@@ -54,12 +54,12 @@ public sealed class ReplacedDiskTests
         using var cluster = Started(voters: 3);
         cluster.SetsAside = static _ => false;
         var newcomer = ReplaceFirstDisks(cluster, replaced: 1);
-        var digest = newcomer.Digest();
+        var digest = newcomer.Data.Digest();
         cluster.Run(10_000);
-        cluster.Turn(cluster.Replicas.First(static r => r.Ready), static r => r.FlushAll());
+        cluster.Turn(cluster.Replicas.First(static r => r.Ready), static r => r.Data.FlushAll());
         cluster.Run(60_000);
 
-        (newcomer.Ready, newcomer.MustSetAside, newcomer.Digest()).ShouldBe((false, true, digest));
+        (newcomer.Ready, newcomer.MustSetAside, newcomer.Data.Digest()).ShouldBe((false, true, digest));
 
         cluster.SetsAside = static _ => true;
         cluster.Run(10_000);
@@ -101,7 +101,7 @@ public sealed class ReplacedDiskTests
         cluster.Loses = (_, _, message) => message is TransferChunk && ++chunks > 3;
         var loader = cluster.Start();
         cluster.Run(1_500);
-        var received = (int)loader.Count;
+        var received = (int)loader.Data.Count;
         cluster.Crash(donor);
         cluster.Loses = static (_, _, _) => false;
         var emptied = cluster.StartUnseen("n1");
@@ -137,7 +137,7 @@ public sealed class ReplacedDiskTests
         bridge.Registry.Generation.ShouldBe(0UL);
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
-        (bridge.Ready, bridge.Count, bridge.Counters.Rebuilds).ShouldBe((true, 10, 1));
+        (bridge.Ready, bridge.Data.Count, bridge.Counters.Rebuilds).ShouldBe((true, 10, 1));
     }
 
     private static ReplicaCluster Started(int voters)

@@ -30,7 +30,8 @@ internal static class Story
 
     public static void ShouldAllServe(this ReplicaCluster cluster, string prefix, int keys)
     {
-        cluster.Replicas.ShouldAllBe(r => r.Ready && r.Count == keys && ReplicaCluster.Get(r, prefix + ":0") == "v");
+        cluster.Replicas.ShouldAllBe(
+            r => r.Ready && r.Data.Count == keys && ReplicaCluster.Get(r, prefix + ":0") == "v");
         cluster.CheckIdentical();
     }
 

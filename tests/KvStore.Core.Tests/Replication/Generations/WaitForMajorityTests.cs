@@ -93,7 +93,7 @@ public sealed class WaitForMajorityTests
         cluster.Loses = (_, _, message) => message is TransferChunk && ++chunks > 3;
         var loader = cluster.Start("n3");
         cluster.Run(1_500);
-        loader.EntryCount.ShouldBeInRange(1, 199);
+        loader.Data.EntryCount.ShouldBeInRange(1, 199);
         foreach (var donor in donors)
             cluster.Kill(donor);
 

@@ -73,10 +73,10 @@ public sealed class DamagedMessageTests
                 round.Raise(ConsistencyLevel.Quorum);
                 break;
             case < 10:
-                r.Delete(key);
+                r.Data.Delete(key);
                 break;
             default:
-                r.Set(key, "value"u8, random.Next(4) == 0 ? cluster.NowMs + 1_000 : 0);
+                r.Data.Set(key, "value"u8, random.Next(4) == 0 ? cluster.NowMs + 1_000 : 0);
                 break;
         }
     });

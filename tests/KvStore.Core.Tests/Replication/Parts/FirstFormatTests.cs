@@ -27,7 +27,7 @@ public sealed class FirstFormatTests
         {
             using var replica = new Replica(new ReplicaSettings(), new(1), hashSeed: 1, "n1");
             replica.Restore(item);
-            (replica.TryGet(Encoding.Latin1.GetBytes(expected), out _), replica.Count).ShouldBe((true, 1));
+            (replica.Data.TryGet(Encoding.Latin1.GetBytes(expected), out _), replica.Data.Count).ShouldBe((true, 1));
         }
     }
 

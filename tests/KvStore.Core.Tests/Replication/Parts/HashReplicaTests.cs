@@ -33,7 +33,7 @@ public sealed class HashReplicaTests
         cluster.Turn(one, static r =>
         {
             for (var i = 0; i < Hashes; i++)
-                r.Delete(Key(i)).ShouldBeTrue();
+                r.Data.Delete(Key(i)).ShouldBeTrue();
         });
         cluster.DeliverAll();
 
@@ -50,13 +50,13 @@ public sealed class HashReplicaTests
     {
         using var replica = new Replica(new ReplicaSettings(), incarnation: new(1), hashSeed: 1, member: "one");
         replica.Advance(1_000);
-        replica.Set(Field(1), "v"u8, expiresAtMs: 1_100);
+        replica.Data.Set(Field(1), "v"u8, expiresAtMs: 1_100);
         replica.Advance(1_200);
-        replica.TryGet(Key(1), out _, out var isHash).ShouldBeFalse();
+        replica.Data.TryGet(Key(1), out _, out var isHash).ShouldBeFalse();
         isHash.ShouldBeFalse();
-        (replica.ExpiryOfHash(Key(1)), replica.Counters.Expired).ShouldBe((0, 1));
+        (replica.Data.ExpiryOfHash(Key(1)), replica.Counters.Expired).ShouldBe((0, 1));
         replica.Advance(1_000);
-        replica.TryGet(Field(1), out _).ShouldBeFalse("a clock that is set back shows it to no client again");
+        replica.Data.TryGet(Field(1), out _).ShouldBeFalse("a clock that is set back shows it to no client again");
     }
 
     [Fact]
@@ -64,11 +64,11 @@ public sealed class HashReplicaTests
     {
         using var cluster = CollectionTests.Started(1, durable: true);
         var replica = cluster.Replicas[0];
-        cluster.Turn(replica, static r => r.Set("key"u8, "v"u8));
+        cluster.Turn(replica, static r => r.Data.Set("key"u8, "v"u8));
         replica.Advance(cluster.NowMs + 5000);
-        replica.FlushDatabase(0);
+        replica.Data.FlushDatabase(0);
         replica.HasUnreservedVersions.ShouldBeTrue();
-        replica.TryGet("key"u8, out _).ShouldBeFalse();
+        replica.Data.TryGet("key"u8, out _).ShouldBeFalse();
     }
 
     private static byte[] Key(int hash) =>

@@ -17,14 +17,14 @@ public sealed class HashSnapshotTests
         using var cluster = CollectionTests.Started(2, durable: true);
         var one = cluster.Replicas[0];
         for (var i = 0; i < Hashes; i++)
-            cluster.Turn(one, r => r.Set(Name(StorageKeyKind.Field, i), "v"u8));
+            cluster.Turn(one, r => r.Data.Set(Name(StorageKeyKind.Field, i), "v"u8));
         cluster.Run(1_000);
         one.SnapshotClaims();
         ulong cursor = 0;
         var chunks = new List<EntriesItem> { Copy(one.SnapshotChunk(ref cursor, maxBytes: 1)) };
 
         for (var i = 0; i < Hashes; i++)
-            cluster.Turn(one, r => r.Delete(Name(StorageKeyKind.Key, i)));
+            cluster.Turn(one, r => r.Data.Delete(Name(StorageKeyKind.Key, i)));
         while (cursor != 0)
             chunks.Add(Copy(one.SnapshotChunk(ref cursor, maxBytes: 5_000)));
 

@@ -14,10 +14,10 @@ public sealed class TransactionTests
     public void However_much_a_transaction_writes_it_is_one_message()
     {
         using var replica = NewReplica();
-        replica.BeginTransaction();
+        replica.Data.BeginTransaction();
         for (var i = 0; i < 9; i++)
             ReplicaCluster.Set(replica, "key:" + i, new string('v', 1_000));
-        replica.EndTransaction();
+        replica.Data.EndTransaction();
         Published(replica).ShouldBe([(1, 9)]);
     }
 
@@ -26,14 +26,14 @@ public sealed class TransactionTests
     {
         using var replica = NewReplica();
         ReplicaCluster.Set(replica, "before", new string('v', 400));
-        replica.BeginTransaction();
+        replica.Data.BeginTransaction();
         ReplicaCluster.Set(replica, "a", new string('v', 2_000));
-        replica.EndTransaction();
+        replica.Data.EndTransaction();
         Published(replica).ShouldBe([(1, 2)]);
         ReplicaCluster.Set(replica, "before", new string('v', 500));
-        replica.BeginTransaction();
+        replica.Data.BeginTransaction();
         ReplicaCluster.Set(replica, "a", new string('v', 100));
-        replica.EndTransaction();
+        replica.Data.EndTransaction();
         replica.Flush();
         Published(replica).ShouldBe([(1, 2), (3, 1), (4, 1)]);
     }
@@ -43,14 +43,14 @@ public sealed class TransactionTests
     {
         using var replica = NewReplica();
         ReplicaCluster.Set(replica, "old", "old");
-        replica.BeginTransaction();
-        replica.ContinueTransaction(reservedBytes: 5_000);
+        replica.Data.BeginTransaction();
+        replica.Data.ContinueTransaction(reservedBytes: 5_000);
         Should.Throw<TransactionTooLongException>(() => ReplicaCluster.Set(replica, "old", new string('v', 5_000)));
         ReplicaCluster.Get(replica, "old").ShouldBe("old");
         replica.LastNumber.ShouldBe(1);
-        replica.ContinueTransaction(reservedBytes: 0);
+        replica.Data.ContinueTransaction(reservedBytes: 0);
         ReplicaCluster.Set(replica, "new", new string('v', 5_000));
-        replica.EndTransaction();
+        replica.Data.EndTransaction();
         Published(replica).ShouldBe([(1, 2)]);
     }
 
@@ -58,11 +58,11 @@ public sealed class TransactionTests
     public void A_single_command_that_writes_more_than_any_message_holds_takes_several()
     {
         using var replica = NewReplica();
-        replica.BeginTransaction();
-        replica.ContinueTransaction(reservedBytes: 0);
+        replica.Data.BeginTransaction();
+        replica.Data.ContinueTransaction(reservedBytes: 0);
         for (var i = 0; i < 4; i++)
             ReplicaCluster.Set(replica, "key:" + i, new string('v', 4_000));
-        replica.EndTransaction();
+        replica.Data.EndTransaction();
         Published(replica).ShouldBe([(1, 2), (3, 2)]);
     }
 

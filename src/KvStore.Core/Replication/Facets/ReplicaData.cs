@@ -1,0 +1,197 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Streams;
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Facets;
+
+/// <summary>
+/// Reads and writes the keyspace of a <see cref="Replica"/>. Keys are storage keys (<see cref="StorageKey"/>). A write
+/// is applied at once, and goes to the log and the peers with the next <see cref="Replica.Flush"/>.
+/// </summary>
+public sealed class ReplicaData
+{
+    private readonly ReplicaContext _context;
+    private readonly Contents _contents;
+    private readonly ClientWrites _writes;
+    private readonly MutationStream _stream;
+
+    internal ReplicaData(ReplicaContext context, Contents contents, ClientWrites writes, MutationStream stream)
+    {
+        _context = context;
+        _contents = contents;
+        _writes = writes;
+        _stream = stream;
+    }
+
+    /// <summary>The time of the current turn, in Unix milliseconds.</summary>
+    public long NowMs => _context.NowMs;
+
+    /// <summary>Is told of every change of the keyspace; null for none.</summary>
+    public IKeyspaceObserver? Observer
+    {
+        get => _contents.Keyspace.Observer;
+        set => _contents.Keyspace.Observer = value;
+    }
+
+    /// <summary>
+    /// Whether <see cref="Replica.Tick"/> looks for expired values. Tests turn it off to see a read expire a value.
+    /// </summary>
+    public bool SweepsExpired { get; set; } = true;
+
+    /// <summary>Entries with a value, including expired ones that have not been found yet.</summary>
+    public long Count => _contents.Keyspace.Live;
+
+    /// <summary>Entries with a value and an expiry.</summary>
+    public long ExpiringCount => _contents.Keyspace.Expiring;
+
+    /// <summary>Entries of any kind, tombstones included.</summary>
+    public long EntryCount => _contents.Keyspace.Count;
+
+    /// <summary>Deleted and expired entries that have not been collected yet.</summary>
+    public long Tombstones => _contents.Tombstones;
+
+    /// <summary>Bytes in records, and bytes reserved from the system for them.</summary>
+    public (long Used, long Reserved) Memory => _contents.Keyspace.Memory;
+
+    /// <summary>Bytes in records, hash tables and digests. The memory limit applies to this number.</summary>
+    public long MemoryBytes => _contents.Keyspace.MemoryBytes;
+
+    /// <summary>Every entry at or below this version is absent.</summary>
+    public VersionStamp FlushVersion => _contents.Keyspace.FlushVersion;
+
+    /// <summary>
+    /// Finds an entry that is neither deleted nor expired. An expired entry becomes a tombstone at once, so that
+    /// setting the clock back cannot revive it.
+    /// </summary>
+    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry) => _contents.TryGet(key, out entry);
+
+    /// <summary>
+    /// As <see cref="TryGet(ReadOnlySpan{byte}, out EntryView)"/>, and says whether clients see a hash under the key.
+    /// </summary>
+    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out bool isHash) =>
+        _contents.TryGet(key, out entry, out isHash);
+
+    /// <inheritdoc cref="Keyspace.FetchAhead"/>
+    public void FetchAhead(ReadOnlySpan<byte> key) => _contents.Keyspace.FetchAhead(key);
+
+    /// <inheritdoc cref="Keyspace.FetchRecordsAhead"/>
+    public void FetchRecordsAhead() => _contents.Keyspace.FetchRecordsAhead();
+
+    /// <summary>Measures a key's size and idle time, without counting as a use. False if the key is absent.</summary>
+    /// <param name="key">The storage key.</param>
+    /// <param name="samples">How many fields of a hash to measure, from 1; the rest are extrapolated.</param>
+    /// <param name="usage">The result.</param>
+    public bool TryMeasure(ReadOnlySpan<byte> key, int samples, out KeyUsage usage) =>
+        _contents.TryMeasure(key, samples, out usage);
+
+    /// <inheritdoc cref="Keyspace.NewestVersion"/>
+    public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _contents.Keyspace.NewestVersion(name);
+
+    /// <inheritdoc cref="Keyspace.ExpiryOfHash"/>
+    public long ExpiryOfHash(ReadOnlySpan<byte> key) => _contents.Keyspace.ExpiryOfHash(key);
+
+    /// <inheritdoc cref="Keyspace.CountFields"/>
+    public int CountFields(ReadOnlySpan<byte> key, out int expiring) =>
+        _contents.Keyspace.CountFields(key, out expiring);
+
+    /// <summary>Visits the live fields of a hash, in the order in which they arrived at this replica.</summary>
+    /// <param name="key">The storage key of the hash.</param>
+    /// <param name="visitor">Must not change the replica.</param>
+    public void VisitFields<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct =>
+        _contents.VisitFields(key, ref visitor);
+
+    /// <inheritdoc cref="Keyspace.CountsOf"/>
+    public DatabaseCounts CountsOf(int database) => _contents.Keyspace.CountsOf(database);
+
+    /// <summary>Walks over the live keys of a database, as <see cref="Scan"/> does over entries.</summary>
+    /// <param name="cursor">0, or the result of the last call.</param>
+    /// <param name="budget">About how many keys to visit.</param>
+    /// <param name="database">From 0 to 15.</param>
+    /// <param name="visitor">Must not change the replica.</param>
+    public ulong ScanKeys<TVisitor>(ulong cursor, int budget, int database, ref TVisitor visitor)
+        where TVisitor : IKeyVisitor, allows ref struct =>
+        _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor);
+
+    /// <summary>
+    /// Walks over the live entries, from cursor 0 until it returns 0. An entry that exists throughout is visited at
+    /// least once.
+    /// </summary>
+    /// <param name="cursor">0, or the result of the last call.</param>
+    /// <param name="budget">About how many entries to pass, tombstones included.</param>
+    /// <param name="visitor">Must not change the replica.</param>
+    public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct =>
+        _contents.Keyspace.Scan(cursor, budget, NowMs, ref visitor);
+
+    /// <summary>Walks over the entries of a slot, tombstones included, from cursor 0 until it returns 0.</summary>
+    /// <param name="slot">From 0 to 16383.</param>
+    /// <param name="cursor">0, or the result of the last call for this slot.</param>
+    /// <param name="budget">About how many entries to pass, including those of the partition's other slots.</param>
+    /// <param name="visitor">Must not change the replica.</param>
+    public ulong ScanSlot<TVisitor>(int slot, ulong cursor, int budget, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor
+    {
+        var slots = new SlotSet();
+        slots.Add(slot);
+        return _contents.Keyspace.ScanSlots(slot / Keyspace.SlotsPerPartition, slots, cursor, budget, ref visitor);
+    }
+
+    /// <summary>A pseudorandom number. Replicas with the same seed return the same sequence.</summary>
+    public ulong NextRandom() => _contents.Keyspace.NextRandom();
+
+    /// <summary>Equal on two replicas exactly when their contents are, tombstones included.</summary>
+    public UInt128 Digest() => _contents.Keyspace.Digest();
+
+    /// <summary>The digest of the 256 slots of a partition, from 0 to 63.</summary>
+    public UInt128 PartitionDigest(int partition) => _contents.Keyspace.PartitionDigest(partition);
+
+    /// <summary>The digest of a slot, from 0 to 16383.</summary>
+    public UInt128 SlotDigest(int slot) => _contents.Keyspace.SlotDigest(slot);
+
+    /// <summary>Writes an entry.</summary>
+    /// <param name="key">The storage key.</param>
+    /// <param name="value">The value; it may point into the key's current entry.</param>
+    /// <param name="expiresAtMs">When it expires, in Unix milliseconds; 0 for never.</param>
+    public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0) =>
+        _writes.Set(key, value, expiresAtMs);
+
+    /// <summary>Deletes a key. If it is absent, writes nothing and returns false.</summary>
+    public bool Delete(ReadOnlySpan<byte> key) => _writes.Delete(key);
+
+    /// <summary>
+    /// Changes a key's expiry (0 for none) by writing its entry, or all fields of a hash, again. A time in the past
+    /// deletes the key. False if the key is absent.
+    /// </summary>
+    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => _writes.SetExpiry(key, expiresAtMs);
+
+    /// <summary>Deletes all live keys of a database, from 0 to 15, one by one.</summary>
+    public void FlushDatabase(int database) => _writes.FlushDatabase(database);
+
+    /// <summary>Removes everything, by raising the flush version above every version this replica has seen.</summary>
+    public void FlushAll() => _writes.FlushAll();
+
+    /// <summary>
+    /// Call before a command that may grow the data. False if the memory limit is exceeded and eviction did not free
+    /// enough. Evictions replicate as ordinary deletes.
+    /// </summary>
+    public bool MakeRoom() => _writes.MakeRoom();
+
+    /// <summary>
+    /// Makes the writes up to <see cref="EndTransaction"/>, which must follow in the same turn, one log item and one
+    /// message. A restarted replica or a peer has all of them or none.
+    /// </summary>
+    public void BeginTransaction() => _stream.BeginTransaction();
+
+    /// <summary>
+    /// Starts the next command of the transaction. If its writes do not fit into the message, the first of them throws
+    /// <see cref="TransactionTooLongException"/> and changes nothing.
+    /// </summary>
+    /// <param name="reservedBytes">Room in the message that the remaining commands need.</param>
+    public void ContinueTransaction(long reservedBytes) => _stream.ContinueTransaction(reservedBytes);
+
+    /// <summary>Ends the transaction.</summary>
+    public void EndTransaction() => _stream.EndTransaction();
+}
