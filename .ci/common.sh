@@ -15,7 +15,7 @@ install_packages() {
       apt-get install -y -qq --no-install-recommends "${missing[@]}"
 }
 
-# Building the solution turns the analyzers on: see Directory.Build.props.
+# Building the solution turns the analyzers on: see build/Analyzers.props.
 step_build() { dotnet build -c Release; }
 
 # must_test COMMAND...: also fails if no test passed. `dotnet test` succeeds when its filter matches nothing.

@@ -18,7 +18,7 @@ public sealed class FailOverTests
         await using var client = Client(first, second);
         (await client.SetAsync("one", 1)).ShouldBeTrue();
         first.Dispose();
-        await FakeNode.UntilAsync(() => client.Endpoint == second.Endpoint);
+        await Eventually.Holds(() => client.Endpoint == second.Endpoint);
         (await client.SetAsync("two", 2)).ShouldBeTrue();
         first.Received.ShouldBe(["SET one 1"]);
         second.Received.ShouldBe(["SET two 2"]);
@@ -169,7 +169,7 @@ public sealed class FailOverTests
         var options = new KvClientOptions { Endpoints = [node, next.Endpoint], FailOverTimeout = timeout, Time = time };
         await using var client = new KvClient(options);
         var read = client.GetAsync("key");
-        await FakeNode.UntilAsync(() => next.Connections == 1);
+        await Eventually.Holds(() => next.Connections == 1);
         time.Advance(timeout);
         return (await Should.ThrowAsync<KvConnectionException>(() => read)).Message;
     }

@@ -60,15 +60,6 @@ internal sealed class FakeNode : IDisposable
             await _more.WaitAsync();
     }
 
-    /// <summary>Completes when the condition holds.</summary>
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (!condition())
-            await timer.WaitForNextTickAsync(patience.Token);
-    }
-
     /// <summary>How many connections there were.</summary>
     public int Connections
     {

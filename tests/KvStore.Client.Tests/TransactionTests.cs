@@ -37,7 +37,7 @@ public sealed class TransactionTests
         });
         await using var client = new KvClient($"{node.Endpoint}");
         // A connection is used again only where it is to the node that the client has.
-        await FakeNode.UntilAsync(() => client.Endpoint is not null);
+        await Eventually.Holds(() => client.Endpoint is not null);
         await using var transaction = client.CreateTransaction();
         Should.Throw<InvalidOperationException>(() => transaction.Node);
         await transaction.WatchAsync("stock");

@@ -44,7 +44,7 @@ public static class BackupFormat
     public static ReadOnlySpan<byte> Magic => "KVBACKUP"u8;
 
     /// <summary>The checksum of the header's bytes before it.</summary>
-    internal static uint HeaderChecksum(ReadOnlySpan<byte> header) => Crc32c.End(Crc32c.Add(Crc32c.Start, header));
+    internal static uint HeaderChecksum(ReadOnlySpan<byte> header) => Crc32c.Of(header);
 
     /// <summary>The checksum of a block or the end.</summary>
     internal static uint BlockChecksum(uint previous, int length, int count, ReadOnlySpan<byte> body)

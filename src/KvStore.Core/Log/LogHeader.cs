@@ -115,5 +115,5 @@ public readonly record struct LogHeader(
     private static ReadOnlySpan<byte> Magic(LogFileKind kind) =>
         kind == LogFileKind.Segment ? "KVLOG\0\r\n"u8 : "KVSNAP\r\n"u8;
 
-    private static uint Crc(ReadOnlySpan<byte> bytes) => Crc32c.End(Crc32c.Add(Crc32c.Start, bytes[..CrcAt]));
+    private static uint Crc(ReadOnlySpan<byte> bytes) => Crc32c.Of(bytes[..CrcAt]);
 }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Numerics;
 
 namespace KvStore.Engine.Wire;
 
@@ -16,25 +15,16 @@ internal static class FrameChecksum
     public static void Seal(Span<byte> framed)
     {
         BinaryPrimitives.WriteInt32LittleEndian(framed, framed.Length - Frames.LengthBytes);
-        BinaryPrimitives.WriteUInt32LittleEndian(framed[^Bytes..], Of(framed[Frames.LengthBytes..^Bytes]));
+        BinaryPrimitives.WriteUInt32LittleEndian(framed[^Bytes..], Crc32c.Of(framed[Frames.LengthBytes..^Bytes]));
     }
 
     /// <summary>The kind and the body of a frame that is given without its length.</summary>
     /// <exception cref="MalformedFrameException">They are not what was sent.</exception>
     public static ReadOnlySpan<byte> Verify(ReadOnlySpan<byte> frame)
     {
-        if (frame.Length <= Bytes || BinaryPrimitives.ReadUInt32LittleEndian(frame[^Bytes..]) != Of(frame[..^Bytes]))
+        if (frame.Length <= Bytes
+            || BinaryPrimitives.ReadUInt32LittleEndian(frame[^Bytes..]) != Crc32c.Of(frame[..^Bytes]))
             WireReader.Throw($"A frame of {frame.Length} bytes does not match its checksum.");
         return frame[..^Bytes];
-    }
-
-    private static uint Of(ReadOnlySpan<byte> bytes)
-    {
-        var crc = uint.MaxValue;
-        for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
-            crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-        foreach (var value in bytes)
-            crc = BitOperations.Crc32C(crc, value);
-        return ~crc;
     }
 }

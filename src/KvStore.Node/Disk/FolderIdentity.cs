@@ -85,7 +85,7 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
     private static byte[] Format(ReplicaId replica)
     {
         var text = string.Create(CultureInfo.InvariantCulture, $"{Title}\nversion {Version}\nreplica {replica:x16}\n");
-        var crc = Crc32c.End(Crc32c.Add(Crc32c.Start, Encoding.ASCII.GetBytes(text)));
+        var crc = Crc32c.Of(Encoding.ASCII.GetBytes(text));
         return Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{text}crc32c {crc:x8}\n"));
     }
 

@@ -252,5 +252,5 @@ public sealed class RestoreTests : IDisposable
     }
 
     private static byte[] Checksum(ReadOnlySpan<byte> bytes) =>
-        BitConverter.GetBytes(Crc32c.End(Crc32c.Add(Crc32c.Start, bytes)));
+        BitConverter.GetBytes(Crc32c.Of(bytes));
 }

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using KvStore.EndToEnd.Tests.Solution;
 
 namespace KvStore.EndToEnd.Tests.Documentation;
 

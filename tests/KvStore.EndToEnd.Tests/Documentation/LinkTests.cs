@@ -1,12 +1,12 @@
 using System.Text.RegularExpressions;
-using KvStore.EndToEnd.Tests.Solution;
 
 namespace KvStore.EndToEnd.Tests.Documentation;
 
 public sealed partial class LinkTests
 {
     // The tests also run in a source archive, so they walk these folders instead of asking git.
-    private static readonly string[] Folders = [".ci", "bench", "docs", "hocon", "ops", "sim", "src", "tests"];
+    private static readonly string[] Folders =
+        [".ci", "bench", "build", "docs", "hocon", "ops", "sim", "src", "tests"];
     private static readonly string[] Generated = ["bin", "obj", "node_modules", "TestResults", "__pycache__"];
 
     private static readonly IReadOnlyList<string> Files =

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using KvStore.EndToEnd.Tests.Processes;
-using KvStore.EndToEnd.Tests.Solution;
 
 namespace KvStore.EndToEnd.Tests.Scenarios;
 

@@ -48,7 +48,7 @@ public sealed class AssociationTests
         new Random(1).NextBytes(message);
         a.Send(b, message);
         ((byte[])await b.ReceiveAsync()).AsSpan().SequenceEqual(message).ShouldBeTrue();
-        await TestNode.UntilAsync(() => b.Counters.ReassemblyBytes == 0);
+        await Eventually.Holds(() => b.Counters.ReassemblyBytes == 0);
     }
 
     [IPv6Fact]
@@ -157,7 +157,7 @@ public sealed class AssociationTests
         a.System.ActorSelection(b.Address + TestNode.InboxPath).Tell("about /user/node/store", ActorRefs.NoSender);
         await b.ReceiveAsync();
         byte[] heartbeat = [0x12, 2, 8, 3];
-        await TestNode.UntilAsync(() => Pdus(proxy, Channel.Control).Exists(pdu => pdu.SequenceEqual(heartbeat)));
+        await Eventually.Holds(() => Pdus(proxy, Channel.Control).Exists(pdu => pdu.SequenceEqual(heartbeat)));
         Pdus(proxy, Channel.Data).ShouldHaveSingleItem().AsSpan().IndexOf("mutation"u8).ShouldBePositive();
         Pdus(proxy, Channel.Control).Count(static pdu => pdu.AsSpan().IndexOf("about /user"u8) > 0).ShouldBe(1);
     }

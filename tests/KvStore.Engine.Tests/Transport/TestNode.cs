@@ -52,14 +52,6 @@ internal sealed class TestNode : IAsyncDisposable
         return node;
     }
 
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        using var patience = new CancellationTokenSource(Patience);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (!condition())
-            await timer.WaitForNextTickAsync(patience.Token);
-    }
-
     public async Task StartSystemAsync(string akka = "")
     {
         var config = ConfigurationFactory.ParseString(akka).WithFallback(_config);
@@ -77,7 +69,7 @@ internal sealed class TestNode : IAsyncDisposable
     public async Task<object> SendUntilReceivedAsync(TestNode to, object message)
     {
         var received = to.ReceiveAsync();
-        await UntilAsync(() =>
+        await Eventually.Holds(() =>
         {
             Send(to, message);
             return received.IsCompleted;
@@ -102,7 +94,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public async Task<string> FirstWarningAsync()
     {
-        await UntilAsync(() => Warnings.Count > 0);
+        await Eventually.Holds(() => Warnings.Count > 0);
         return Warnings.First();
     }
 

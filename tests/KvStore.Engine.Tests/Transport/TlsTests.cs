@@ -71,7 +71,7 @@ public sealed class TlsTests : IDisposable
         (await encrypted.RefusalByAsync(plain)).ShouldStartWith("TLS: ");
         (await plain.FirstWarningAsync()).ShouldEndWith("it uses TLS, but this node has enable-ssl off");
         await plain.RefusalByAsync(encrypted);
-        await TestNode.UntilAsync(() => encrypted.Counters.TlsFailures == 2);
+        await Eventually.Holds(() => encrypted.Counters.TlsFailures == 2);
     }
 
     [IPv6Fact]

@@ -45,7 +45,7 @@ public sealed class CertificateLoaderTests : IDisposable
     [Fact]
     public void Only_the_loader_reads_PEM_keys()
     {
-        var source = Path.Combine(DeploymentTests.Root(), "src");
+        var source = Path.Combine(Repository.Root, "src");
         var readers = Directory.EnumerateFiles(source, "*.cs", SearchOption.AllDirectories)
             .Where(static file => File.ReadAllText(file) is var text
                 && (text.Contains(".CreateFromPem", StringComparison.Ordinal)

@@ -20,21 +20,21 @@ public sealed partial class DeploymentTests
     {
         var config = PodConfiguration();
         string[] limits = ["kv.limits.memory", "kv.limits.input", "kv.limits.reply", "kv.scripts.memory"];
-        File.ReadAllText(Path.Combine(Root(), "ops", "kubernetes.yml")).ShouldContain("limits: {memory: 2Gi}");
+        File.ReadAllText(Path.Combine(Repository.Root, "ops", "kubernetes.yml")).ShouldContain("limits: {memory: 2Gi}");
         limits.Sum(limit => config.GetByteSize(limit)!.Value).ShouldBeLessThanOrEqualTo((2048L - 512) << 20);
     }
 
     [Fact]
     public void The_nodes_of_Compose_answer_at_the_names_that_Prometheus_uses()
     {
-        var environment = File.ReadLines(Path.Combine(Root(), "docker-compose.yml"))
+        var environment = File.ReadLines(Path.Combine(Repository.Root, "docker-compose.yml"))
             .Select(static line => line.Trim().Split(": "))
             .Where(static pair => pair[0].StartsWith("KV__WEB__", StringComparison.Ordinal))
             .ToDictionary(static pair => pair[0], static pair => pair[1]);
         environment["KV__CLUSTER__SECRET"] = environment["KV__CLIENTS__PASSWORD"] = Secret;
         var web = WebSettings.From(
             ConfigurationFactory.ParseString(HostConfiguration.Load(ImageArguments(), environment)))!;
-        var targets = File.ReadLines(Path.Combine(Root(), "ops", "prometheus.yml"))
+        var targets = File.ReadLines(Path.Combine(Repository.Root, "ops", "prometheus.yml"))
             .Single(static line => line.Contains("- targets: ", StringComparison.Ordinal));
         JsonSerializer.Deserialize<string[]>(targets.Split(": ")[1])!
             .ShouldAllBe(target => web.Allows(new Uri("http://" + target).Host));
@@ -50,7 +50,7 @@ public sealed partial class DeploymentTests
 
     private static Config PodConfiguration()
     {
-        var manifest = File.ReadAllText(Path.Combine(Root(), "ops", "kubernetes.yml"));
+        var manifest = File.ReadAllText(Path.Combine(Repository.Root, "ops", "kubernetes.yml"));
         var environment = Variables().Matches(manifest).ToDictionary(
             static v => v.Groups["name"].Value,
             static v => v.Groups["value"] is { Success: true } value ? value.Value.Trim() : Secret);
@@ -68,19 +68,11 @@ public sealed partial class DeploymentTests
 
     private static NodeArguments ImageArguments()
     {
-        var line = File.ReadLines(Path.Combine(Root(), "Dockerfile"))
+        var line = File.ReadLines(Path.Combine(Repository.Root, "Dockerfile"))
             .Single(static l => l.StartsWith("ENTRYPOINT ", StringComparison.Ordinal));
         var words = JsonSerializer.Deserialize<string[]>(line["ENTRYPOINT ".Length..])!;
         words[1..].Where(static (_, i) => i % 2 == 1).ShouldAllBe(static word => word == "--set");
         return new NodeArguments(null, null, null, null, [], [.. words[2..].Where(static (_, i) => i % 2 == 1)]);
-    }
-
-    internal static string Root()
-    {
-        var folder = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(folder, "KvStore.sln")))
-            folder = Path.GetDirectoryName(folder)!;
-        return folder;
     }
 
     [GeneratedRegex(

@@ -6,8 +6,6 @@ namespace KvStore.Host.Tests.Web;
 /// <summary>What <c>ops/</c> asks a node for is what it tells.</summary>
 public sealed partial class AlertTests
 {
-    private static readonly string Root = FindRoot();
-
     [Theory]
     [InlineData("ops/alerts.yml")]
     [InlineData("ops/grafana.json")]
@@ -53,13 +51,5 @@ public sealed partial class AlertTests
     [GeneratedRegex(@"(?<=^\| )KvStore\w+(?= \|)", RegexOptions.Multiline, 1000)]
     private static partial Regex Lines();
 
-    private static string Read(string file) => File.ReadAllText(Path.Combine(Root, file));
-
-    private static string FindRoot()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "KvStore.sln")))
-            folder = folder.Parent ?? throw new InvalidOperationException("The tests don't run in the repository.");
-        return folder.FullName;
-    }
+    private static string Read(string file) => File.ReadAllText(Path.Combine(Repository.Root, file));
 }

@@ -1,16 +1,19 @@
 using System.Buffers.Binary;
 using System.Numerics;
 
-namespace KvStore.Core.Log;
+namespace KvStore;
 
 /// <summary>
 /// CRC-32C (Castagnoli), which processors compute eight bytes at a time. Begin with <see cref="Start"/>, end with
 /// <see cref="End"/>.
 /// </summary>
-public static class Crc32c
+internal static class Crc32c
 {
     /// <summary>The running checksum of no bytes.</summary>
     public const uint Start = uint.MaxValue;
+
+    /// <summary>Computes the checksum of one span.</summary>
+    public static uint Of(ReadOnlySpan<byte> bytes) => End(Add(Start, bytes));
 
     /// <summary>The checksum, of a running one.</summary>
     public static uint End(uint crc) => ~crc;

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace KvStore.EndToEnd.Tests.Solution;
+namespace KvStore.Tests;
 
 /// <summary>Where the repository is: the first folder above this file that holds the solution.</summary>
 internal static class Repository
