@@ -4,6 +4,7 @@ using System.Reflection;
 using KvStore.Cli.Connections;
 using KvStore.Commands;
 using KvStore.Commands.Accounts;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Replicas;
@@ -27,7 +28,7 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     public const long StartMs = 1_795_000_000_000;
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly CommandExecutor _executor;
+    private readonly CommandDispatcher _dispatcher;
     private readonly Lock _turn = new();
     private int _sessions;
 
@@ -37,7 +38,7 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
         limits ??= RequestLimits.Default;
         Replica = new Replica(new ReplicaSettings(), incarnation, hashSeed: incarnation.Value, member: name);
         Replica.Advance(StartMs);
-        _executor = new CommandExecutor(StoreCommands.Table, Views(new ReplicaViews(Replica)), limits);
+        _dispatcher = new(new CommandExecutor(StoreCommands.Table, Views(new ReplicaViews(Replica)), limits));
         _listener.Start();
         Nodes = [new DataNode(name, "127.0.0.1:4053", Gateway, "ready")];
         Completion = AcceptAsync();
@@ -237,7 +238,7 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
             lock (_turn)
             {
                 OnBatch?.Invoke();
-                status = _executor.Run(batch, session);
+                status = _dispatcher.Run(batch, session);
             }
             var reply = batch.Output.Written.ToArray();
             batch.Output.Clear();

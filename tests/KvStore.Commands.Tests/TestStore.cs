@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Access;
 using KvStore.Commands.Accounts;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Replicas;
@@ -64,6 +65,7 @@ internal sealed class TestStore : IDisposable
             Subscriptions = Channels.Subscriptions,
         };
         Executor = new CommandExecutor(StoreCommands.Table, views, Limits);
+        Dispatcher = new CommandDispatcher(Executor);
         Notifier = new KeyspaceNotifier(Executor, Channels.Subscriptions, shown);
         _ = new MonitorFeed(Executor, Channels.Subscriptions);
         _parser = new RequestParser(Limits, StoreCommands.Table);
@@ -80,6 +82,8 @@ internal sealed class TestStore : IDisposable
     public TestServerInfo ServerInfo { get; }
 
     public CommandExecutor Executor { get; }
+
+    public CommandDispatcher Dispatcher { get; }
 
     public TestChannels Channels { get; }
 
@@ -126,7 +130,7 @@ internal sealed class TestStore : IDisposable
     {
         var batch = new CommandBatch(Limits);
         new RequestParser(Limits, StoreCommands.Table).Parse(Encoding.Latin1.GetBytes(input), batch);
-        Executor.Run(batch, session).ShouldBe(closes ? BatchStatus.Close : BatchStatus.Done);
+        Dispatcher.Run(batch, session).ShouldBe(closes ? BatchStatus.Close : BatchStatus.Done);
         return Encoding.Latin1.GetString(batch.Output.Written);
     }
 
@@ -146,7 +150,7 @@ internal sealed class TestStore : IDisposable
         BatchStatus status;
         do
         {
-            status = Executor.Run(_batch, Session);
+            status = Dispatcher.Run(_batch, Session);
             output.Append(Encoding.Latin1.GetString(_batch.Output.Written));
             _batch.Output.Clear();
             (Session.Waiting as IOutsideWork)?.Run();

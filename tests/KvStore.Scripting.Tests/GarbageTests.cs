@@ -22,7 +22,7 @@ public sealed class GarbageTests
             if (i == rounds)
                 before = GC.GetAllocatedBytesForCurrentThread();
             parser.Parse(request, batch);
-            store.Executor.Run(batch, store.Session);
+            store.Dispatcher.Run(batch, store.Session);
             batch.Output.Clear();
             batch.Reset();
         }

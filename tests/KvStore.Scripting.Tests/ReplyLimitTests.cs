@@ -31,7 +31,7 @@ public sealed class ReplyLimitTests : IDisposable
         var batch = new CommandBatch(_store.Limits);
         new RequestParser(_store.Limits, StoreCommands.Table)
             .Parse(Encoding.Latin1.GetBytes(TestStore.Encode("EVAL", script, "0")), batch);
-        _store.Executor.Run(batch, _store.Session);
+        _store.Dispatcher.Run(batch, _store.Session);
         Encoding.Latin1.GetString(batch.Output.Written).ShouldStartWith("-ERR reply exceeds kv.limits.reply");
         batch.Output.Bytes.Length.ShouldBeLessThan(Limit / 4);
     }

@@ -1,11 +1,11 @@
 using System.Buffers;
+using KvStore.Client;
 using KvStore.Commands;
-using KvStore.Commands.Execution;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Node.Store;
-using KvStore.Client;
 using KvStore.Protocol.Resp;
 using KvStore.Simulator.Runtime;
 

@@ -5,6 +5,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
 using KvStore.Commands.Statistics;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -105,6 +106,13 @@ public ref struct CommandContext
     internal long StartedAt { get; set; }
 
     internal bool IsSuspended { get; set; }
+
+    /// <summary>True if the command must not write any entry that its arguments do not name.</summary>
+    internal readonly bool IsConfined =>
+        CommandLevels.Of(Spec, _arguments, Session.Levels) == ConsistencyLevel.Linearizable;
+
+    /// <summary>True if a long command may run in slices, with other clients' commands in between.</summary>
+    internal readonly bool MayRunInSlices => Session.Levels == default;
 
     /// <summary>Argument <paramref name="index"/>; 0 is the command's name.</summary>
     public readonly ReadOnlySpan<byte> this[int index]

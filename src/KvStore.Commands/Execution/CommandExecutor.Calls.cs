@@ -21,7 +21,9 @@ public sealed partial class CommandExecutor
     /// <summary>By <see cref="CommandSpec.Ordinal"/>.</summary>
     internal CommandStatistics[] Statistics { get; }
 
-    internal IReadOnlyList<CommandStatistics> LevelStatistics => _voters.Statistics;
+    /// <summary>The time that commands took at each level above one, both phases included.</summary>
+    internal IReadOnlyList<CommandStatistics> LevelStatistics { get; } =
+        [new("quorum"), new("all"), new("linearizable")];
 
     internal ErrorStatistics ErrorStatistics { get; } = new();
 
@@ -74,8 +76,9 @@ public sealed partial class CommandExecutor
             statistics.NextTimed = 0;
     }
 
+    /// <summary>Runs an admitted command.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private void Call(CommandSpec spec, ref CommandContext context)
+    internal void Call(CommandSpec spec, ref CommandContext context)
     {
         var statistics = Statistics[spec.Ordinal];
         if (statistics.Calls < statistics.NextTimed)
@@ -111,7 +114,7 @@ public sealed partial class CommandExecutor
         CountError(reply);
     }
 
-    private void CountError(ReplyWriter reply)
+    internal void CountError(ReplyWriter reply)
     {
         ErrorStatistics.Count(reply.ErrorCode);
         reply.ForgetError();

@@ -76,4 +76,10 @@ public enum CommandFlags
     /// Offered at level linearizable alone: what it does depends on what it finds, or on one clock.
     /// </summary>
     Linearizable = 262144,
+
+    /// <summary>Refused below level linearizable, where it could not keep its guarantee.</summary>
+    OnlyLinearizable = 524288,
+
+    /// <summary>Writes every member if its key is a collection.</summary>
+    WritesAllMembers = 1048576,
 }

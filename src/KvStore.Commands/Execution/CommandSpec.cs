@@ -28,6 +28,9 @@ public enum TransactionRole
 /// </summary>
 public sealed class CommandSpec : CommandShape
 {
+    // The most that a mutation record takes beside its key and value.
+    private const int RecordOverheadBytes = 64;
+
     /// <summary>Creates an entry.</summary>
     /// <param name="group">Where the documentation lists it: string, generic, connection, server or cluster.</param>
     /// <param name="name">The name in lower case, as Redis reports it; a subcommand's is <c>container|sub</c>.</param>
@@ -140,6 +143,20 @@ public sealed class CommandSpec : CommandShape
 
     /// <summary>True when <paramref name="count"/> arguments, the name included, satisfy the arity.</summary>
     public bool Accepts(int count) => Arity >= 0 ? count == Arity : count >= -Arity;
+
+    /// <summary>
+    /// An upper bound on the records that a call writes from its arguments. Each member of a collection is a record
+    /// that repeats the key.
+    /// </summary>
+    internal long MaxWrittenBytes(RequestArguments arguments)
+    {
+        var keys = Keys.Count(arguments.Count);
+        var records = Math.Max(1, Math.Max(keys, (arguments.Count - 1) / 2));
+        var bytes = (long)records * RecordOverheadBytes;
+        for (var i = 0; i < arguments.Count; i++)
+            bytes += arguments[i].Length;
+        return keys == 1 ? bytes + ((records - 1L) * arguments[Keys.First].Length) : bytes;
+    }
 
     /// <summary>Called by the table that it is put into.</summary>
     internal void Enter(int ordinal)

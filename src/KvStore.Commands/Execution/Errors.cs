@@ -60,7 +60,7 @@ internal static class Errors
 
     public static string NotAtThisLevel(CommandSpec spec) =>
         $"ERR '{spec.Name}' is not supported at this consistency level; "
-        + (BallotGate.IsOffered(spec) ? "use CONSISTENCY linearizable, or one "
+        + (CommandLevels.IsLinearizable(spec) ? "use CONSISTENCY linearizable, or one "
             : "use CONSISTENCY one ")
         + "for single-node guarantees";
 

@@ -163,17 +163,7 @@ public sealed class ClientSession
     internal long KnownNumber { get; set; }
 
     /// <summary>How many voters stand behind what it reads and writes.</summary>
-    public ConsistencyLevels Levels
-    {
-        get => Consistency?.Levels ?? default;
-        private set
-        {
-            if (Consistency is not null)
-                Consistency.Levels = value;
-            else if (value != default)
-                Consistency = new ConsistencyState(value);
-        }
-    }
+    public ConsistencyLevels Levels { get; private set; }
 
     /// <summary>The levels with which connections begin: <c>kv.consistency</c>.</summary>
     public ConsistencyLevels DefaultLevels
@@ -182,8 +172,8 @@ public sealed class ClientSession
         init => Levels = field = value;
     }
 
-    /// <summary>What it asks the voters; null where it has never been above level one.</summary>
-    internal ConsistencyState? Consistency { get; private set; }
+    /// <summary>Its quorum phases; null until a command asks the voters.</summary>
+    internal QuorumState? Quorum { get; set; }
 
     /// <summary>The levels that its client has asked for; they stay whatever user it becomes.</summary>
     internal ChosenLevels Chosen { get; set; }

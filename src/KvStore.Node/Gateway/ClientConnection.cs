@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Threading.Tasks.Sources;
 using KvStore.Commands;
 using KvStore.Commands.Access;
-using KvStore.Commands.Execution;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Loop;

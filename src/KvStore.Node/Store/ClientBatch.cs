@@ -1,4 +1,4 @@
-using KvStore.Commands.Execution;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 

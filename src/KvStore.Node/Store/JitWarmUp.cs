@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Replicas;
 using KvStore.Commands.Views;
@@ -62,13 +63,14 @@ internal static class JitWarmUp
         }
         var executor = new CommandExecutor(
             StoreCommands.Table, views with { Databases = new ReplicaViews(origin).Databases }, settings.Limits);
+        var dispatcher = new CommandDispatcher(executor);
         var parser = new RequestParser(settings.Limits, StoreCommands.Table);
         var batch = new CommandBatch(settings.Limits);
         var session = new ClientSession(0, "", "", nodeInfo.StartedAtMs);
         for (var round = 0; round < Rounds; round++)
         {
             parser.Parse(new ReadOnlySequence<byte>(Script), batch);
-            executor.Run(batch, session);
+            dispatcher.Run(batch, session);
             batch.Output.Clear();
             batch.Reset();
             origin.Flush();

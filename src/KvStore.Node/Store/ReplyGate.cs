@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using KvStore.Commands.Execution;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Slices;
 using KvStore.Core.Replication.Context;
@@ -22,7 +22,7 @@ internal sealed class ReplyGate
 
     // Replies wait until so many items of the log are written, or synced.
     private readonly Queue<(long Items, ClientBatch Batch, BatchStatus Status)> _awaitingSync = new();
-    private readonly List<(VoterWait Voters, long Items, ClientBatch Batch, BatchStatus Status)> _awaitingVoters = [];
+    private readonly List<(WritePhase Voters, long Items, ClientBatch Batch, BatchStatus Status)> _awaitingVoters = [];
     private readonly Queue<Effect> _awaitingWrite = new();
 
     /// <summary>Called with each error that replaces the replies of a batch.</summary>
@@ -137,7 +137,7 @@ internal sealed class ReplyGate
     /// <param name="status">Where its run ended.</param>
     /// <param name="voters">What they were asked.</param>
     /// <param name="awaited">As for <see cref="Return"/>.</param>
-    public void AwaitVoters(ClientBatch batch, BatchStatus status, VoterWait voters, long awaited)
+    public void AwaitVoters(ClientBatch batch, BatchStatus status, WritePhase voters, long awaited)
     {
         Hold(HoldReason.Voters, batch);
         _awaitingVoters.Add((voters, awaited, batch, status));
@@ -164,7 +164,7 @@ internal sealed class ReplyGate
             }
             else
             {
-                voters.Answered?.Invoke();
+                voters.Confirmed();
             }
             Return(batch, status, isReadOnly: false, items, answerable);
         }

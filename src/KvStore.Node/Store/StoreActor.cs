@@ -1,5 +1,6 @@
 using KvStore.Commands;
 using KvStore.Commands.Accounts;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Replicas;
@@ -38,6 +39,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
     private readonly NodeEndpoints _endpoints;
     private readonly Replica _replica;
     private readonly CommandExecutor _executor;
+    private readonly CommandDispatcher _dispatcher;
     private readonly LuaScripts _scripts;
     private readonly NodeInfo _nodeInfo;
     private readonly StatusReporter _reporter;
@@ -132,6 +134,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
             Subscriptions = _messages.Subscriptions,
         };
         _executor = new CommandExecutor(StoreCommands.Table, views, limits);
+        _dispatcher = new CommandDispatcher(_executor);
         _gate.Failed = _executor.CountLateError;
         _notifier = new(_executor, _messages.Subscriptions, shown) { Events = settings.KeyspaceEvents };
         _ = new MonitorFeed(_executor, _messages.Subscriptions);
@@ -276,9 +279,9 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
     private void Execute(ClientBatch batch)
     {
         var isReadOnly = _log.AnswersReads;
-        var status = _executor.Run(batch.Commands, batch.Session);
+        var status = _dispatcher.Run(batch.Commands, batch.Session);
         // Also where no reply waits for them: what was executed is held now, or the voters' word for it is old.
-        var voters = _executor.TakeVoterWait(batch.Session);
+        var voters = _dispatcher.StartWritePhase(batch.Session);
         DrainOutbox();
         if (voters is null || status == BatchStatus.Suspended)
             _gate.Return(batch, status, isReadOnly, _log.Awaited, _log.Answerable);

@@ -1,3 +1,4 @@
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 
@@ -75,7 +76,7 @@ public sealed class ClientTests
         _store.Send("CLIENT KILL ID 4\n");
         var batch = new CommandBatch(_store.Limits);
         new RequestParser(_store.Limits, StoreCommands.Table).Parse("SET a 1\n"u8.ToArray(), batch);
-        _store.Executor.Run(batch, other).ShouldBe(Commands.Execution.BatchStatus.Close);
+        _store.Dispatcher.Run(batch, other).ShouldBe(BatchStatus.Close);
         batch.Output.Length.ShouldBe(0);
         _store.Send("GET a\n").ShouldBe("(nil)\n");
     }

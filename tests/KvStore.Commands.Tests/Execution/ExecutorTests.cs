@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Commands.Execution;
+using KvStore.Commands.Dispatch;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Execution;
@@ -18,7 +18,7 @@ public sealed class ExecutorTests
         BatchStatus status;
         do
         {
-            status = store.Executor.Run(batch, store.Session);
+            status = store.Dispatcher.Run(batch, store.Session);
             rounds.Add((status, batch.Output.Length / 6000));
             batch.Output.Clear();
         }
@@ -85,7 +85,7 @@ public sealed class ExecutorTests
             for (var at = 0; at < get.Length; at += 1000)
             {
                 parser.Parse(get.AsMemory(at, Math.Min(1000, get.Length - at)), batch);
-                store.Executor.Run(batch, store.Session);
+                store.Dispatcher.Run(batch, store.Session);
                 batch.Output.Clear();
                 batch.Reset();
             }

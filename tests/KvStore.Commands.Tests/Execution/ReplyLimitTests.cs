@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Commands.Execution;
+using KvStore.Commands.Dispatch;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Execution;
@@ -99,7 +99,7 @@ public sealed class ReplyLimitTests
         var before = GC.GetAllocatedBytesForCurrentThread();
         BatchStatus status;
         do
-            status = store.Executor.Run(batch, store.Session);
+            status = store.Dispatcher.Run(batch, store.Session);
         while (status != BatchStatus.Done);
         // The buffer may come from a pool, and so not count as allocated.
         batch.Output.Bytes.Length.ShouldBeLessThan(Limit / 4);

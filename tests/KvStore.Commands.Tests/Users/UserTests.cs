@@ -1,6 +1,6 @@
 using KvStore.Commands.Access;
 using KvStore.Commands.Accounts;
-using KvStore.Commands.Execution;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
@@ -50,12 +50,12 @@ public sealed class UserTests : IDisposable
         var batch = new CommandBatch(_store.Limits);
         var input = "AUTH alice wrong\nAUTH alice secret\n"u8.ToArray();
         new RequestParser(_store.Limits, StoreCommands.Table).Parse(input, batch);
-        _store.Executor.Run(batch, client).ShouldBe(BatchStatus.OutputFull);
+        _store.Dispatcher.Run(batch, client).ShouldBe(BatchStatus.OutputFull);
         batch.Output.Length.ShouldBe(0);
         var work = client.Waiting.ShouldBeAssignableTo<IOutsideWork>()!;
         work.Run();
         work.Rest.ShouldBeGreaterThan(TimeSpan.Zero);
-        _store.Executor.Run(batch, client).ShouldBe(BatchStatus.Done);
+        _store.Dispatcher.Run(batch, client).ShouldBe(BatchStatus.Done);
         System.Text.Encoding.ASCII.GetString(batch.Output.Written).ShouldBe(
             "ERR WRONGPASS invalid username-password pair or user is disabled.\nOK\n");
         _store.Send("ACL LOG\n").ShouldContain("reason\nauth\ncontext\ntoplevel\nobject\nAUTH\nusername\nalice\n");
@@ -69,10 +69,10 @@ public sealed class UserTests : IDisposable
         var client = TestStore.Connect(9);
         var batch = new CommandBatch(_store.Limits);
         new RequestParser(_store.Limits, StoreCommands.Table).Parse("AUTH alice secret\n"u8.ToArray(), batch);
-        _store.Executor.Run(batch, client).ShouldBe(BatchStatus.OutputFull);
+        _store.Dispatcher.Run(batch, client).ShouldBe(BatchStatus.OutputFull);
         ((IOutsideWork)client.Waiting!).Run();
         _store.Send("ACL SETUSER alice resetpass >another\n").ShouldBe("OK\n");
-        _store.Executor.Run(batch, client).ShouldBe(BatchStatus.Done);
+        _store.Dispatcher.Run(batch, client).ShouldBe(BatchStatus.Done);
         System.Text.Encoding.ASCII.GetString(batch.Output.Written).ShouldStartWith("ERR WRONGPASS");
     }
 

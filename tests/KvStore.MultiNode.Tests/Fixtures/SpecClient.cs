@@ -1,6 +1,6 @@
 using System.Text;
 using KvStore.Commands;
-using KvStore.Commands.Execution;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Views;
 using KvStore.Node.Store;
 using KvStore.Protocol.Resp;

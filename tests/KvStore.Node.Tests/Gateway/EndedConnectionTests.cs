@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Reflection;
 using System.Text;
 using KvStore.Commands;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Replicas;
 using KvStore.Commands.Views;
@@ -98,7 +99,7 @@ public sealed class EndedConnectionTests : NodeSpec
     private sealed class ListeningStore : UntypedActor
     {
         private readonly IActorRef _gone;
-        private readonly CommandExecutor _executor;
+        private readonly CommandDispatcher _dispatcher;
 
         public ListeningStore(IActorRef gone)
         {
@@ -124,13 +125,13 @@ public sealed class EndedConnectionTests : NodeSpec
                 Subscriptions = DispatchProxy.Create<ISubscriptions, Nothing>(),
                 Scripts = new LuaScripts(new ScriptSettings(), TimeProvider.System, seed: 1, static (_, _) => { }),
             };
-            _executor = new CommandExecutor(StoreCommands.Table, views, RequestLimits.Default);
+            _dispatcher = new(new CommandExecutor(StoreCommands.Table, views, RequestLimits.Default));
         }
 
         protected override void OnReceive(object message)
         {
             if (message is ClientBatch batch)
-                batch.OnExecuted(_executor.Run(batch.Commands, batch.Session));
+                batch.OnExecuted(_dispatcher.Run(batch.Commands, batch.Session));
             else if (message is ClientGone client)
                 _gone.Tell(client.Session.Id);
         }

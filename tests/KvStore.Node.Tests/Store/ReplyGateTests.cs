@@ -1,6 +1,6 @@
 using System.Text;
 using KvStore.Commands;
-using KvStore.Commands.Execution;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;

@@ -1,12 +1,13 @@
 using System.Reflection;
 using System.Text;
+using KvStore.Client;
 using KvStore.Commands;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Replicas;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
-using KvStore.Client;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting;
 using KvStore.Scripting.Sandbox;
@@ -78,7 +79,7 @@ public sealed class KeyModelTests
     {
         private readonly Replica _replica =
             new(new ReplicaSettings(), incarnation: new(7), hashSeed: 7, member: "node-1");
-        private readonly CommandExecutor _executor;
+        private readonly CommandDispatcher _dispatcher;
         private readonly ClientSession _session = new(1, "client", "node", NowMs);
         private readonly CommandBatch _batch = new(RequestLimits.Default);
         private readonly RequestParser _parser = new(RequestLimits.Default, StoreCommands.Table);
@@ -105,7 +106,7 @@ public sealed class KeyModelTests
                 Observers = shown.Observers,
                 Subscriptions = DispatchProxy.Create<ISubscriptions, NoServerInfo>(),
             };
-            _executor = new CommandExecutor(StoreCommands.Table, views, RequestLimits.Default);
+            _dispatcher = new(new CommandExecutor(StoreCommands.Table, views, RequestLimits.Default));
         }
 
         public Reply Execute(string[] arguments)
@@ -113,7 +114,7 @@ public sealed class KeyModelTests
             var request = new System.Buffers.ArrayBufferWriter<byte>();
             RequestWriter.Write(request, [.. arguments.Select(Encoding.Latin1.GetBytes)]);
             _parser.Parse(request.WrittenMemory.ToArray(), _batch);
-            _executor.Run(_batch, _session).ShouldBe(BatchStatus.Done);
+            _dispatcher.Run(_batch, _session).ShouldBe(BatchStatus.Done);
             var reader = new ReplyReader();
             reader.Append(_batch.Output.Written);
             _batch.Output.Clear();

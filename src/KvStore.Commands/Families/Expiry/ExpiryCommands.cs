@@ -1,6 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Views;
-using KvStore.Core.Replication.Consistency;
 
 namespace KvStore.Commands.Families.Expiry;
 
@@ -37,8 +35,6 @@ internal static class ExpiryCommands
 
     public static void Persist(ref CommandContext context)
     {
-        if (RefusesHash(ref context))
-            return;
         var changes = context.Keyspace.TryGetExpiry(context[1], out var expiresAtMs) && expiresAtMs != 0;
         if (changes)
             context.Keyspace.SetExpiry(context[1], 0);
@@ -65,9 +61,7 @@ internal static class ExpiryCommands
 
     private static void Apply(ref CommandContext context, long baseMs, int unitMs)
     {
-        if (!TryConditions(ref context, out var conditions)
-            || !context.TryInteger(2, out var when)
-            || RefusesHash(ref context))
+        if (!TryConditions(ref context, out var conditions) || !context.TryInteger(2, out var when))
             return;
         if (when > long.MaxValue / unitMs || when < long.MinValue / unitMs || when * unitMs > long.MaxValue - baseMs)
         {
@@ -85,16 +79,6 @@ internal static class ExpiryCommands
         else
             context.Keyspace.SetExpiry(context[1], expiresAtMs);
         context.Reply.Integer(1);
-    }
-
-    // Each of its fields is given the expiry, and at level linearizable the voters hold what is written to the key.
-    private static bool RefusesHash(ref CommandContext context)
-    {
-        if (context.Session.Levels.OfConditionals != ConsistencyLevel.Linearizable
-            || context.Keyspace.TypeOf(context[1]) != KeyType.Hash)
-            return false;
-        context.Reply.Error(Errors.NoHashAtThisLevel(context.Spec));
-        return true;
     }
 
     private static bool TryConditions(ref CommandContext context, out Conditions conditions)

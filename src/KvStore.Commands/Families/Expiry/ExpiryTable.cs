@@ -8,27 +8,28 @@ namespace KvStore.Commands.Families.Expiry;
 internal static class ExpiryTable
 {
     private const string Group = "generic";
+    private const CommandFlags Changes = Write | Fast | Linearizable | WritesAllMembers;
 
     public static CommandSpec[] Commands { get; } =
     [
-        new(Group, "expire", -3, Write | Fast | Linearizable, OneKey, ExpiryCommands.Expire)
+        new(Group, "expire", -3, Changes, OneKey, ExpiryCommands.Expire)
         {
             Syntax = "key seconds [NX | XX | GT | LT]",
             Summary = "Set a key's time to live in seconds",
         },
-        new(Group, "pexpire", -3, Write | Fast | Linearizable, OneKey, ExpiryCommands.PExpire)
+        new(Group, "pexpire", -3, Changes, OneKey, ExpiryCommands.PExpire)
         {
             Syntax = "key milliseconds [NX | XX | GT | LT]",
             Summary = "Set a key's time to live in milliseconds",
             Since = "2.6.0",
         },
-        new(Group, "expireat", -3, Write | Fast | Linearizable, OneKey, ExpiryCommands.ExpireAt)
+        new(Group, "expireat", -3, Changes, OneKey, ExpiryCommands.ExpireAt)
         {
             Syntax = "key unix-seconds [NX | XX | GT | LT]",
             Summary = "Set the expiration for a key as a UNIX timestamp",
             Since = "1.2.0",
         },
-        new(Group, "pexpireat", -3, Write | Fast | Linearizable, OneKey, ExpiryCommands.PExpireAt)
+        new(Group, "pexpireat", -3, Changes, OneKey, ExpiryCommands.PExpireAt)
         {
             Syntax = "key unix-milliseconds [NX | XX | GT | LT]",
             Summary = "Set the expiration for a key as a UNIX timestamp specified in milliseconds",
@@ -57,7 +58,7 @@ internal static class ExpiryTable
             Summary = "Get the expiration Unix timestamp for a key in milliseconds",
             Since = "7.0.0",
         },
-        new(Group, "persist", 2, Write | Fast | Linearizable, OneKey, ExpiryCommands.Persist)
+        new(Group, "persist", 2, Changes, OneKey, ExpiryCommands.Persist)
         {
             Syntax = "key",
             Summary = "Remove the expiration from a key",

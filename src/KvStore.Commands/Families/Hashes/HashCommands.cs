@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Numbers;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Hashes;
@@ -72,9 +71,9 @@ internal static class HashCommands
             deleted++;
             if (context.Keyspace.TypeOf(context[1]) != KeyType.String)
                 continue;
-            // A string that had lost to the hash is not to come back with the last field. At level linearizable it is a
-            // write that takes effect late, and its deletion could take fields along that only the voters have.
-            if (context.Session.Levels.Write != ConsistencyLevel.Linearizable)
+            // A string that lost to the hash must not reappear when the last field goes. A confined command leaves it:
+            // deleting the key could also delete fields that only the voters have.
+            if (!context.IsConfined)
                 context.Keyspace.Delete(context[1]);
             break;
         }

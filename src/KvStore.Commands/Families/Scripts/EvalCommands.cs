@@ -1,8 +1,5 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Storage;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Scripts;
 
@@ -18,18 +15,6 @@ internal static class EvalCommands
     public static void EvalSha(ref CommandContext context) => EvalSha(ref context, isReadOnly: false);
 
     public static void EvalShaReadOnly(ref CommandContext context) => EvalSha(ref context, isReadOnly: true);
-
-    /// <summary>The key that a script is given.</summary>
-    public static EnclosedKey FindKey(ref readonly CommandContext context) =>
-        !AsciiInteger.TryParse(context[2], out var keys) || keys <= 0 || context.Count <= FirstKey
-            ? default
-            : keys > 1 ? EnclosedKey.Refused(Errors.OtherKeyInScript)
-            : context[FirstKey].Length > context.Limits.MaxKeyBytes
-                ? EnclosedKey.Refused(RequestError.KeyTooLong(context[FirstKey].Length, context.Limits).Message)
-            : new EnclosedKey(
-                StorageKey.ToArray(StorageKeyKind.Key, context.Session.Database, context[FirstKey]),
-                context.Spec.MayWrite,
-                Refusal: null);
 
     private static void Eval(ref CommandContext context, bool isReadOnly)
     {
@@ -80,12 +65,14 @@ internal static class EvalCommands
             return;
         }
         var caller = context.Executor.ScriptCaller;
-        caller.Begin(
-            context.Session,
-            isReadOnly || script.Flags.HasFlag(ScriptFlags.NoWrites),
-            script.Flags.HasFlag(ScriptFlags.AllowOom));
-        if (VoterGate.LevelOf(context.Spec, context.Arguments, context.Session.Levels) != ConsistencyLevel.One)
-            caller.KeepTo(keys == 0 ? null : context[FirstKey].ToArray());
+        var isConfined = context.IsConfined;
+        caller.Begin(new ScriptScope(context.Session)
+        {
+            IsReadOnly = isReadOnly || script.Flags.HasFlag(ScriptFlags.NoWrites),
+            AllowsOom = script.Flags.HasFlag(ScriptFlags.AllowOom),
+            IsConfined = isConfined,
+            Key = isConfined && keys > 0 ? context[FirstKey].ToArray() : null,
+        });
         var call = new ScriptCall(context.Arguments, FirstKey, keys, caller);
         if (context.IsNested)
         {

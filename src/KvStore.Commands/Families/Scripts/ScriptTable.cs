@@ -17,7 +17,7 @@ internal static class ScriptTable
         new(Group, "eval", -3, NoScript | Stale, NoKey, EvalCommands.Eval)
         {
             ExecutesOthers = true,
-            FindsKey = EvalCommands.FindKey,
+            FindsKey = EnclosedKey.OfScript,
             Syntax = EvalSyntax,
             Summary = "Execute a Lua script server side",
             Since = "2.6.0",
@@ -25,7 +25,7 @@ internal static class ScriptTable
         },
         new(Group, "eval_ro", -3, NoScript | Stale | ReadOnly, NoKey, EvalCommands.EvalReadOnly)
         {
-            FindsKey = EvalCommands.FindKey,
+            FindsKey = EnclosedKey.OfScript,
             Syntax = EvalSyntax,
             Summary = "Execute a read-only Lua script server side",
             Since = "7.0.0",
@@ -34,7 +34,7 @@ internal static class ScriptTable
         new(Group, "evalsha", -3, NoScript | Stale, NoKey, EvalCommands.EvalSha)
         {
             ExecutesOthers = true,
-            FindsKey = EvalCommands.FindKey,
+            FindsKey = EnclosedKey.OfScript,
             Syntax = EvalShaSyntax,
             Summary = "Execute a Lua script server side",
             Since = "2.6.0",
@@ -42,7 +42,7 @@ internal static class ScriptTable
         },
         new(Group, "evalsha_ro", -3, NoScript | Stale | ReadOnly, NoKey, EvalCommands.EvalShaReadOnly)
         {
-            FindsKey = EvalCommands.FindKey,
+            FindsKey = EnclosedKey.OfScript,
             Syntax = EvalShaSyntax,
             Summary = "Execute a read-only Lua script server side",
             Since = "7.0.0",

@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Expiry;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Strings;
@@ -24,7 +23,7 @@ internal static class LockCommands
             context.Reply.Error(Errors.WrongArity(context.Spec));
             return;
         }
-        if (!IsAtItsLevel(ref context) || !ExpiryArgument.Milliseconds(2).TryResolve(in context, out var expiresAtMs))
+        if (!ExpiryArgument.Milliseconds(2).TryResolve(in context, out var expiresAtMs))
             return;
         if (context.Keyspace.TypeOf(context[1]) != KeyType.None)
         {
@@ -50,8 +49,6 @@ internal static class LockCommands
     /// <summary><c>UNLOCK key token</c>: 1 where the lock was still that of the token; else 0.</summary>
     public static void Unlock(ref CommandContext context)
     {
-        if (!IsAtItsLevel(ref context))
-            return;
         var isHeld = IsHeld(ref context, context[2]);
         if (isHeld)
             context.Keyspace.Delete(context[1]);
@@ -60,12 +57,4 @@ internal static class LockCommands
 
     private static bool IsHeld(ref CommandContext context, ReadOnlySpan<byte> token) =>
         context.Keyspace.TryGet(context[1], out var entry) && entry.Value.SequenceEqual(token);
-
-    private static bool IsAtItsLevel(ref CommandContext context)
-    {
-        if (context.Session.Levels.OfConditionals == ConsistencyLevel.Linearizable)
-            return true;
-        context.Reply.Error(Errors.OnlyLinearizable(context.Spec));
-        return false;
-    }
 }

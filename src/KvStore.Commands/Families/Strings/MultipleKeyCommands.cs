@@ -13,8 +13,7 @@ internal static class MultipleKeyCommands
 
     public static void MultiGet(ref CommandContext context)
     {
-        // What the voters were asked about is answered at once.
-        if (context.Count > KeysPerStep && context.Session.Levels == default)
+        if (context.Count > KeysPerStep && context.MayRunInSlices)
         {
             GetInSlices(ref context);
             return;

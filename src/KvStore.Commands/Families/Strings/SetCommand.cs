@@ -2,7 +2,6 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Expiry;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Strings;
@@ -77,12 +76,6 @@ internal static class SetCommand
         if (!Options.TryRead(in context, out var options))
         {
             context.Reply.Error(Errors.Syntax);
-            return;
-        }
-        if (context.Session.Levels.OfConditionals is ConsistencyLevel.Quorum or ConsistencyLevel.All
-            && IsConditional(context.Arguments))
-        {
-            context.Reply.Error(Errors.NotAtThisLevel(context.Spec));
             return;
         }
         var expiresAtMs = 0L;

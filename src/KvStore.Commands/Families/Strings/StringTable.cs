@@ -8,6 +8,7 @@ namespace KvStore.Commands.Families.Strings;
 internal static class StringTable
 {
     private const string Group = "string";
+    private const CommandFlags Lock = Write | Fast | Extension | Linearizable | OnlyLinearizable;
 
     private const string RangeComplexity = "O(N) where N is the length of the returned string.";
 
@@ -177,12 +178,12 @@ internal static class StringTable
             Syntax = "key expected value",
             Summary = "Set a key only if it has the expected value, keeping its time to live",
         },
-        new(Group, "lock", -3, Write | DenyOom | Fast | Extension | Linearizable, OneKey, LockCommands.Lock)
+        new(Group, "lock", -3, Lock | DenyOom, OneKey, LockCommands.Lock)
         {
             Syntax = "key milliseconds [token]",
             Summary = "Acquire or renew a lock and return its fencing token; requires level linearizable",
         },
-        new(Group, "unlock", 3, Write | Fast | Extension | Linearizable, OneKey, LockCommands.Unlock)
+        new(Group, "unlock", 3, Lock, OneKey, LockCommands.Unlock)
         {
             Syntax = "key token",
             Summary = "Release a lock if the token still holds it; requires level linearizable",

@@ -1,7 +1,5 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
-using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Transactions;
 
@@ -45,7 +43,7 @@ internal static class TransactionCommands
             return;
         }
         context.Session.Transaction = null;
-        var refusal = RefusalOf(transaction, ref context);
+        var refusal = context.Executor.Admission.RefusalOfTransaction(transaction);
         WatchCommands.FindExpired(ref context);
         var hasChanged = context.Executor.Unwatch(context.Session);
         if (refusal is not null)
@@ -57,48 +55,6 @@ internal static class TransactionCommands
         else
             Execute(transaction, ref context);
         context.Session.UpdateLevels();
-    }
-
-    /// <summary>The key of all that is queued, and of the watch.</summary>
-    public static EnclosedKey FindKey(ref readonly CommandContext context)
-    {
-        // One that will execute nothing says why by itself.
-        if (context.Session.Transaction is not { IsAborted: false } transaction)
-            return default;
-        if (transaction.Count > EnclosedKey.MaxCommands)
-            return EnclosedKey.Refused(Errors.TooManyInBallot);
-        byte[]? key = null;
-        foreach (ref readonly var command in transaction.Commands)
-        {
-            var spec = (CommandSpec)command.Command;
-            if (!BallotGate.IsOffered(spec))
-                return EnclosedKey.Refused(Errors.NotAtThisLevel(spec));
-            if (spec.Fields.First > 0)
-                return EnclosedKey.Refused(Errors.FieldsInTransaction(spec));
-            var arguments = transaction.ArgumentsOf(command);
-            key ??= arguments[1].ToArray();
-            if (!EnclosedKey.IsAllOf(spec, arguments, key))
-                return EnclosedKey.Refused(Errors.SeveralKeysInTransaction);
-        }
-        var watched = context.Session.Watch?.Keys ?? [];
-        var name = key is not null ? StorageKey.ToArray(StorageKeyKind.Key, context.Session.Database, key)
-            : watched.Count > 0 ? watched[0]
-            : null;
-        // The voters are not asked whether another key has changed.
-        return watched.TrueForAll(k => k.AsSpan().SequenceEqual(name))
-            ? new EnclosedKey(name, transaction.MayWrite, Refusal: null)
-            : EnclosedKey.Refused(Errors.SeveralKeysInTransaction);
-    }
-
-    // Making room for the writes may evict a watched key.
-    private static string? RefusalOf(Transaction transaction, ref CommandContext context)
-    {
-        foreach (ref readonly var command in transaction.Commands)
-        {
-            if (context.Executor.RefusalOf((CommandSpec)command.Command) is { } refusal)
-                return refusal;
-        }
-        return null;
     }
 
     private static void Execute(Transaction transaction, ref CommandContext context)
@@ -114,12 +70,11 @@ internal static class TransactionCommands
             // HELLO may have changed it.
             reply.SwitchTo(context.Session.Format);
             var arguments = transaction.ArgumentsOf(command);
-            if (!context.Session.User.MayDoAll
-                && context.Users.RefusalOf(command.Command, arguments, context.Session, CommandOrigin.Transaction)
-                    is { } denial)
-                context.Executor.Refuse((CommandSpec)command.Command, denial, reply);
+            var spec = (CommandSpec)command.Command;
+            if (context.Executor.Admission.RefusalInTransaction(spec, arguments, context.Session) is { } refusal)
+                context.Executor.RefuseNested(spec, refusal, reply);
             else
-                context.Executor.Execute((CommandSpec)command.Command, arguments, reply, context.Session);
+                context.Executor.CallNested(spec, arguments, reply, context.Session);
         }
         context.Transactions.End();
         // What follows in the batch is for the database that a SELECT in the transaction may have chosen.

@@ -1,0 +1,217 @@
+using KvStore.Commands.Access;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Hints;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+using KvStore.Core;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Dispatch;
+
+/// <summary>
+/// Goes through a connection's batch: asks <see cref="Admission"/> about each command and carries out the verdict.
+/// Used on the store's turn, for one batch at a time.
+/// </summary>
+/// <param name="executor">Runs the commands that are admitted.</param>
+public sealed class CommandDispatcher(CommandExecutor executor)
+{
+    private readonly CommandViews _views = executor.Views;
+    private readonly Admission _admission = executor.Admission;
+    private readonly QuorumPhases _quorum = new(executor);
+
+    /// <summary>Runs the commands that are admitted.</summary>
+    public CommandExecutor Executor => executor;
+
+    /// <summary>
+    /// Runs the batch from where it stopped, until it ends, its output is full, the connection must close or a command
+    /// waits. A command that throws is answered with an error, and the batch goes on.
+    /// </summary>
+    public BatchStatus Run(CommandBatch batch, ClientSession session)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        ArgumentNullException.ThrowIfNull(session);
+        session.LastActiveAtMs = _views.Databases[0].NowMs;
+        if (session.Closing)
+            return Close(batch);
+        if (session.User == User.Anonymous)
+            _views.Users.Admit(session);
+        if (batch.Next == 0)
+        {
+            // A suspended command may already have asked the voters at the old levels.
+            if (session.Waiting is null)
+                session.UpdateLevels();
+            session.Quorum?.BeginBatch();
+        }
+        executor.NumberBeforeRun = _views.Replication.LastNumber;
+        var context = new CommandContext(executor, session, batch.Reply);
+        while (true)
+        {
+            try
+            {
+                var status = Run(batch, ref context);
+                session.KnownNumber = _views.Replication.LastNumber;
+                return status;
+            }
+            catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))
+            {
+                session.Waiting = null;
+                context.IsSuspended = false;
+                executor.Recover(ref context, error);
+                if (session.Replies != ReplyMode.Sent)
+                    Silence(batch.Reply, session);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Starts the write phase for the commands of the last run. Their replies must wait for the result, if not null.
+    /// </summary>
+    public WritePhase? StartWritePhase(ClientSession session)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        return session.Quorum is { } state ? _quorum.Write(state) : null;
+    }
+
+    private BatchStatus Run(CommandBatch batch, ref CommandContext context)
+    {
+        var session = context.Session;
+        var isResumed = session.Waiting is not null;
+        var state = _admission.ReadState(isResumed);
+        while (batch.Next < batch.Count)
+        {
+            if (batch.Output.Length >= executor.Limits.MaxOutputBytes)
+                return BatchStatus.OutputFull;
+            if (batch.Next % Keyspace.MaxAhead == 0 && batch.Count - batch.Next > 1)
+                FetchAhead(batch, _views.Databases[session.Database]);
+            ref readonly var request = ref batch[batch.Next++];
+            batch.Reply.Begin(request.IsText ? ReplyFormat.Text : session.Format);
+            context.Point(batch.ArgumentsOf(in request));
+            executor.Counters.Processed++;
+            if (request.Command is null)
+                RejectUnknown(ref context, request.Error?.Message ?? Errors.UnknownCommand(in context), request.Error);
+            else
+                Dispatch(batch, (CommandSpec)request.Command, ref context, in state);
+            if (context.IsSuspended)
+                return Suspend(batch, ref context);
+            if (request.IsText)
+                TypingHints.AppendTo(batch.Reply, context.Arguments);
+            if (isResumed)
+            {
+                session.Waiting = null;
+                isResumed = false;
+            }
+            if (session.Replies != ReplyMode.Sent)
+                Silence(batch.Reply, session);
+            if (session.Closing)
+                return Close(batch);
+        }
+        return BatchStatus.Done;
+    }
+
+    private void Dispatch(CommandBatch batch, CommandSpec spec, ref CommandContext context, ref readonly NodeState state)
+    {
+        if (spec.Subcommands.Count > 0 && context.Count > 1)
+        {
+            if (spec.FindSubcommand(context[1]) is not { } subcommand)
+            {
+                RejectUnknown(ref context, Errors.UnknownSubcommand(spec, context.Text(1)));
+                return;
+            }
+            spec = subcommand;
+        }
+        context.Spec = spec;
+        context.Session.LastCommand = spec.Name;
+        var verdict = _admission.Decide(spec, ref context, in state);
+        if (verdict.Kind == VerdictKind.AskVoters)
+            verdict = _quorum.Read(batch, ref context);
+        switch (verdict.Kind)
+        {
+            case VerdictKind.Run:
+                executor.Call(spec, ref context);
+                break;
+            case VerdictKind.Queue:
+                context.Session.Transaction!.Add(spec, context.Arguments, spec.MaxWrittenBytes(context.Arguments));
+                context.Reply.Simple("QUEUED"u8);
+                break;
+            case VerdictKind.Refuse:
+                executor.Statistics[spec.Ordinal].Rejected++;
+                Refuse(ref context, verdict.Error!, verdict.Role);
+                break;
+            default:
+                break;
+        }
+    }
+
+    private void RejectUnknown(ref CommandContext context, string error, RequestError? cause = null)
+    {
+        executor.Counters.Rejected++;
+        Refuse(ref context, error, TransactionRole.Queued);
+        context.Session.Closing |= cause is { Closes: true };
+    }
+
+    // A refused command aborts the transaction that it belongs to.
+    private void Refuse(ref CommandContext context, string error, TransactionRole role)
+    {
+        var session = context.Session;
+        if (role == TransactionRole.Executes)
+        {
+            executor.Discard(session);
+            error = Errors.Discarded(error);
+        }
+        else if (role == TransactionRole.Begins)
+        {
+            // The client may already have sent the rest, and meant it to run as a whole.
+            session.Transaction ??= new Transaction();
+        }
+        session.Transaction?.Abort();
+        context.Reply.Error(error);
+        executor.CountError(context.Reply);
+    }
+
+    // Prefetches the keys of the next commands into the processor's cache.
+    private static void FetchAhead(CommandBatch batch, IKeyspace keyspace)
+    {
+        var end = Math.Min(batch.Next + Keyspace.MaxAhead, batch.Count);
+        for (var i = batch.Next; i < end; i++)
+        {
+            ref readonly var request = ref batch[i];
+            if (request.Command is CommandSpec { Keys.First: 1 } && request.ArgumentCount > 1)
+                keyspace.FetchAhead(batch.ArgumentsOf(in request)[1]);
+        }
+        keyspace.FetchRecordsAhead();
+    }
+
+    // Undoes the dispatch, because the command is dispatched again when it resumes.
+    private BatchStatus Suspend(CommandBatch batch, ref CommandContext context)
+    {
+        context.IsSuspended = false;
+        batch.Reply.Rollback();
+        batch.Next--;
+        executor.Counters.Processed--;
+        // Earlier replies, and messages to a subscriber, do not wait with it.
+        return batch.Output.Length > 0 || context.Session.Waiting is IOutsideWork
+            ? BatchStatus.OutputFull
+            : BatchStatus.Suspended;
+    }
+
+    // QUIT, a protocol error, or CLIENT KILL from another connection.
+    private static BatchStatus Close(CommandBatch batch)
+    {
+        batch.Next = batch.Count;
+        return BatchStatus.Close;
+    }
+
+    // CLIENT REPLY.
+    private static void Silence(ReplyWriter reply, ClientSession session)
+    {
+        if (session.Replies == ReplyMode.SkipsNext)
+        {
+            session.Replies = ReplyMode.Skips;
+            return;
+        }
+        reply.Rollback();
+        if (session.Replies == ReplyMode.Skips)
+            session.Replies = ReplyMode.Sent;
+    }
+}

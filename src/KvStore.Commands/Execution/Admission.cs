@@ -1,0 +1,153 @@
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Statistics;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution;
+
+/// <summary>
+/// Decides whether a command runs, is refused or waits, whether a connection sent it, EXEC runs it or a script calls
+/// it. The order of the checks and their errors are those of Redis. Used on the store's turn.
+/// </summary>
+internal sealed class Admission(CommandViews views, RequestLimits limits, ClientPause pause, CommandCounters counters)
+{
+    /// <summary>Reads the node's state for a run of a batch.</summary>
+    /// <param name="hasStarted">True for a command that has already started: a stopping node lets it finish.</param>
+    public NodeState ReadState(bool hasStarted) => new(
+        views.Server.Stopping && !hasStarted ? Errors.Stopping : views.Server.Loading ? Errors.Loading : null,
+        views.Server.WriteRefusal);
+
+    /// <summary>Decides on a command that a connection has sent.</summary>
+    public Verdict Decide(CommandSpec spec, ref CommandContext context, ref readonly NodeState state)
+    {
+        var session = context.Session;
+        if (!spec.Accepts(context.Count))
+            return Reject(Errors.WrongArity(spec), spec.Role);
+        if (Denial(spec, context.Arguments, session, CommandOrigin.Connection) is { } denial)
+            return Reject(denial, spec.Role == TransactionRole.Executes ? spec.Role : TransactionRole.Queued);
+        if (session.IsListener && RefusalForListener(spec, in context) is { } barred)
+            return Reject(barred, TransactionRole.Queued);
+        if (session.Transaction is { } transaction && spec.Role == TransactionRole.Queued)
+            return DecideOnQueueing(spec, context.Arguments, transaction, in state);
+        if (RefusalByNode(spec, in state) is { } refusal)
+            return Verdict.Refuse(refusal);
+        if (pause.Holds(spec, session))
+        {
+            pause.Hold(ref context);
+            return Verdict.Wait;
+        }
+        var level = CommandLevels.Of(spec, context.Arguments, session.Levels);
+        if (CommandLevels.RefusalAt(level, spec, context.Arguments) is { } unsupported)
+            return Verdict.Refuse(unsupported, spec.Role);
+        return level == ConsistencyLevel.One ? Verdict.Run : new Verdict(VerdictKind.AskVoters);
+    }
+
+    /// <summary>Why EXEC must discard a whole transaction; null if it may run. May evict a watched key.</summary>
+    public string? RefusalOfTransaction(Transaction transaction)
+    {
+        var state = ReadState(hasStarted: true);
+        foreach (ref readonly var command in transaction.Commands)
+        {
+            if (RefusalByNode((CommandSpec)command.Command, in state) is { } refusal)
+                return refusal;
+        }
+        return null;
+    }
+
+    /// <summary>Why EXEC must skip one command of its transaction; null if it may run.</summary>
+    public string? RefusalInTransaction(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        Denial(spec, arguments, session, CommandOrigin.Transaction) ?? RefusalByLevel(spec, arguments, session);
+
+    /// <summary>Why a script may not call a command; null if it may.</summary>
+    public string? RefusalInScript(CommandSpec? spec, RequestArguments arguments, ScriptScope script)
+    {
+        if (spec is null)
+            return "ERR Unknown Redis command called from script";
+        if (!spec.Accepts(arguments.Count))
+            return "ERR Wrong number of args calling Redis command from script";
+        if (spec.Has(CommandFlags.NoScript))
+            return "ERR This Redis command is not allowed from script";
+        // A script that has written is not stopped halfway by the node's state.
+        var state = ReadState(hasStarted: true);
+        return Denial(spec, arguments, script.Session, CommandOrigin.Script)
+            ?? script.RefusalOf(spec, arguments)
+            ?? RefusalBySize(spec, arguments)
+            ?? (script.HasWritten || script.AllowsOom ? null : RefusalByNode(spec, in state))
+            ?? RefusalByLevel(spec, arguments, script.Session);
+    }
+
+    /// <summary>
+    /// Why a command cannot run at its level on the data as it is now; null if it can. For a command that asks the
+    /// voters, this is known only after the read phase.
+    /// </summary>
+    public string? RefusalByLevel(CommandSpec spec, RequestArguments arguments, ClientSession session)
+    {
+        if (!spec.Has(CommandFlags.OnlyLinearizable | CommandFlags.WritesAllMembers))
+            return null;
+        if (CommandLevels.Of(spec, arguments, session.Levels) != ConsistencyLevel.Linearizable)
+            return spec.Has(CommandFlags.OnlyLinearizable) ? Errors.OnlyLinearizable(spec) : null;
+        // A ballot covers the key's own entry, not those of its members.
+        return spec.Has(CommandFlags.WritesAllMembers)
+            && views.Databases[session.Database].TypeOf(arguments[1]) is not (KeyType.None or KeyType.String)
+            ? Errors.NoHashAtThisLevel(spec)
+            : null;
+    }
+
+    private Verdict DecideOnQueueing(
+        CommandSpec spec, RequestArguments arguments, Transaction transaction, ref readonly NodeState state)
+    {
+        var bytes = transaction.Bytes + spec.MaxWrittenBytes(arguments);
+        var refusal = spec.Has(CommandFlags.NoMulti) ? Errors.NotInTransaction
+            : RefusalByNode(spec, in state) is { } closed ? closed
+            : transaction.Count >= RequestLimits.MaxCommandsPerTransaction ? RequestError.TooManyCommands.Message
+            : bytes > limits.MaxTransactionBytes ? RequestError.TransactionTooLong(bytes, limits).Message
+            : null;
+        return refusal is null ? new Verdict(VerdictKind.Queue) : Verdict.Refuse(refusal);
+    }
+
+    private Verdict Reject(string error, TransactionRole role)
+    {
+        counters.Rejected++;
+        return Verdict.Refuse(error, role);
+    }
+
+    private string? Denial(CommandSpec spec, RequestArguments arguments, ClientSession session, CommandOrigin origin) =>
+        session.User.MayDoAll ? null : views.Users.RefusalOf(spec, arguments, session, origin);
+
+    // Evicts keys if the command needs memory.
+    private string? RefusalByNode(CommandSpec spec, ref readonly NodeState state)
+    {
+        if (state.Closed is not null && !spec.IsAnsweredWhileLoading)
+            return state.Closed;
+        if (state.WriteRefusal is not null && spec.Writes)
+            return state.WriteRefusal;
+        if (!spec.NeedsRoom || views.Databases[0].MakeRoom())
+            return null;
+        counters.Rejected++;
+        return Errors.OutOfMemory;
+    }
+
+    // The parser has already checked this for commands that a connection sends.
+    private string? RefusalBySize(CommandSpec spec, RequestArguments arguments)
+    {
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            if (RequestError.OfArgument(spec, i, arguments.Count, arguments[i].Length, limits) is { } error)
+                return error.Message;
+        }
+        return null;
+    }
+
+    // RESP2 cannot tell pushed messages from replies, so a subscriber is limited to a few commands; RESP3 can.
+    private static string? RefusalForListener(CommandSpec spec, ref readonly CommandContext context)
+    {
+        // Messages that arrived earlier precede the reply.
+        context.Session.Pushes?.MoveTo(context.Reply);
+        if (context.Session.IsMonitor && (spec.MayWrite || spec.Has(CommandFlags.ReadOnly)))
+            return Errors.NotForMonitors;
+        return !context.Session.IsSubscribed || context.Session.RespVersion == 3 || spec.Has(CommandFlags.Subscribed)
+            ? null
+            : Errors.OnlyForSubscribers(spec);
+    }
+}

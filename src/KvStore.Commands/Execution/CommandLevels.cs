@@ -1,0 +1,53 @@
+using System.Runtime.CompilerServices;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution;
+
+/// <summary>The consistency level at which a command runs, and the commands that each level supports.</summary>
+internal static class CommandLevels
+{
+    /// <summary>The level of a command on a connection with the given levels.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static ConsistencyLevel Of(CommandSpec spec, RequestArguments arguments, ConsistencyLevels levels) =>
+        spec.ExecutesOthers ? levels.Strongest
+            : spec.Writes ? (IsReadModifyWrite(spec, arguments) ? levels.OfConditionals : levels.Write)
+            : spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin) ? levels.Read
+            : ConsistencyLevel.One;
+
+    /// <summary>Why a level does not support a command; null if it does.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static string? RefusalAt(ConsistencyLevel level, CommandSpec spec, RequestArguments arguments) =>
+        level == ConsistencyLevel.One && !spec.Has(CommandFlags.OnlyLinearizable)
+            ? null
+            : FindRefusal(level, spec, arguments);
+
+    /// <summary>Whether a ballot can cover a command. One without keys would need a ballot on all of them.</summary>
+    public static bool IsLinearizable(CommandSpec spec) =>
+        spec.Has(CommandFlags.Quorum | CommandFlags.Linearizable) && spec.Keys.First > 0;
+
+    private static string? FindRefusal(ConsistencyLevel level, CommandSpec spec, RequestArguments arguments)
+    {
+        if (level == ConsistencyLevel.One)
+            return Errors.OnlyLinearizable(spec);
+        if (level != ConsistencyLevel.Linearizable)
+        {
+            return spec.Has(CommandFlags.Quorum) && !(spec.Writes && IsReadModifyWrite(spec, arguments))
+                ? null
+                : Errors.NotAtThisLevel(spec);
+        }
+        // A transaction or a script is judged by the commands in it.
+        if (spec.FindsKey is not null)
+            return null;
+        if (!IsLinearizable(spec))
+            return Errors.NotAtThisLevel(spec);
+        return spec.Keys.Count(arguments.Count) + spec.Fields.Count(arguments.Count) > QuorumRound.MaxKeys
+            ? Errors.TooManyKeysForVoters(spec)
+            : null;
+    }
+
+    // The writes that level quorum supports are exactly the blind ones.
+    private static bool IsReadModifyWrite(CommandSpec spec, RequestArguments arguments) =>
+        spec.IsConditional?.Invoke(arguments) ?? (!spec.Has(CommandFlags.Quorum) && spec.Keys.First > 0);
+}

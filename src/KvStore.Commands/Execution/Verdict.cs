@@ -1,0 +1,40 @@
+namespace KvStore.Commands.Execution;
+
+/// <summary>The outcomes of <see cref="Admission"/>.</summary>
+internal enum VerdictKind
+{
+    /// <summary>Run the command now.</summary>
+    Run,
+
+    /// <summary>Reply with an error.</summary>
+    Refuse,
+
+    /// <summary>Add the command to the connection's transaction.</summary>
+    Queue,
+
+    /// <summary>The command is suspended, and is admitted again when its wait is over.</summary>
+    Wait,
+
+    /// <summary>Run the command between the read phase and the write phase of a quorum.</summary>
+    AskVoters,
+}
+
+/// <summary>The decision on one command.</summary>
+/// <param name="Kind">What to do with it.</param>
+/// <param name="Error">For a refusal, the error line with its code.</param>
+/// <param name="Role">For a refusal, how it affects the connection's transaction.</param>
+internal readonly record struct Verdict(
+    VerdictKind Kind, string? Error = null, TransactionRole Role = TransactionRole.Queued)
+{
+    public static Verdict Run => default;
+
+    public static Verdict Wait => new(VerdictKind.Wait);
+
+    public static Verdict Refuse(string error, TransactionRole role = TransactionRole.Queued) =>
+        new(VerdictKind.Refuse, error, role);
+}
+
+/// <summary>Why the node refuses commands. It changes only between turns, so it is read once for each batch.</summary>
+/// <param name="Closed">The error for commands that need the data; null while the node serves.</param>
+/// <param name="WriteRefusal">The error for writes; null while they are accepted.</param>
+internal readonly record struct NodeState(string? Closed, string? WriteRefusal);
