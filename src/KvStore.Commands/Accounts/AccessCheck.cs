@@ -1,7 +1,6 @@
 using System.Text;
 using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Introspection;
 using KvStore.Commands.Patterns;
 using KvStore.Protocol.Resp;
 

@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Introspection;
 
 namespace KvStore.Commands.Accounts;
 

@@ -3,7 +3,6 @@ using System.Numerics;
 using System.Text;
 using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Users;
 using KvStore.Commands.Patterns;
 using KvStore.Core.Replication.Consistency;
 

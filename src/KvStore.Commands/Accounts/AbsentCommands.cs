@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace KvStore.Commands.Families.Users;
+namespace KvStore.Commands.Accounts;
 
 /// <summary>
 /// Commands and categories of Redis 7.0 to 8.8 and Valkey 9.1 that this store lacks. Their ACL files name them, so a

@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
 
-namespace KvStore.Commands.Families.Introspection;
+namespace KvStore.Commands.Accounts;
 
 /// <summary>
 /// What a command is like, in Redis's words and order. Those that the executor has no use for follow from the group and
