@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using KvStore.Core.Log;
 
 namespace KvStore.Core.Backup;
 
