@@ -89,11 +89,12 @@ internal sealed class Pair : IDisposable
             replica.Dispose();
     }
 
-    private bool IsBusy => _replicas.Any(static r => r.CurrentSyncSession is not null);
+    private bool IsBusy => _replicas.Any(static r => r.Status.CurrentSyncSession is not null);
 
-    private long Done => _replicas.Sum(static r => r.Counters.SyncSessionsCompleted + r.Counters.SyncSessionsFailed);
+    private long Done =>
+        _replicas.Sum(static r => r.Status.Counters.SyncSessionsCompleted + r.Status.Counters.SyncSessionsFailed);
 
-    private long Entries => _replicas.Sum(static r => r.Counters.EntriesSent);
+    private long Entries => _replicas.Sum(static r => r.Status.Counters.EntriesSent);
 
     private static string Member(int i) => $"kv://bench@node{i}:1#{i + 1}";
 

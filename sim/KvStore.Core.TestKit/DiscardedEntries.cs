@@ -15,7 +15,7 @@ internal sealed class DiscardedEntries
     /// <summary>Records the live entries of a replica that has just begun a rebuild.</summary>
     public DiscardedEntries(Replica replica)
     {
-        _rebuiltAs = replica.ReplicaId;
+        _rebuiltAs = replica.Status.ReplicaId;
         Visit(replica, (key, version, expiresAtMs) => _owed[key] = (version, expiresAtMs));
     }
 
@@ -23,7 +23,8 @@ internal sealed class DiscardedEntries
     /// Whether a replica that has read its folder is in this rebuild. If not, the rebuild had ended, or it never
     /// reached the disk, and what was logged shortly before it may not have either.
     /// </summary>
-    public bool IsResumedBy(Replica recovered) => !recovered.IsComplete && recovered.ReplicaId == _rebuiltAs;
+    public bool IsResumedBy(Replica recovered) =>
+        !recovered.Status.IsComplete && recovered.Status.ReplicaId == _rebuiltAs;
 
     /// <summary>Calls <paramref name="onEntry"/> with the name, version and expiry of every live entry.</summary>
     public static void Visit(Replica replica, Action<string, VersionStamp, long> onEntry)

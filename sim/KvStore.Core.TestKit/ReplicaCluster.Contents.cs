@@ -34,7 +34,7 @@ internal sealed partial class ReplicaCluster
         var bytes = new byte[EntryRecord.MaxSize(key.Length, value.Length)];
         var version = new VersionStamp(((ulong)replica.NowMs << HybridClock.CounterBits) + (ulong)above, new(7));
         var record = new EntryRecord(RecordKind.Value, version, default, 0, key, Encoding.UTF8.GetBytes(value));
-        replica.Restore(new EntriesItem(1, bytes.AsMemory(0, record.Write(bytes, IncarnationId.None))));
+        replica.Persistence.Restore(new EntriesItem(1, bytes.AsMemory(0, record.Write(bytes, IncarnationId.None))));
     }
 
     /// <summary>Delivers all that is under way, what it brings about included, and returns it.</summary>

@@ -88,18 +88,18 @@ internal sealed partial class ReplicaCluster : IDisposable
         {
             Items = [.. disk.Items], Synced = disk.Items.Count, Reported = disk.Reported, Shelf = disk.Shelf,
         };
-        replica.IsRecovering = true;
+        replica.Persistence.IsRecovering = true;
         foreach (var item in disk.Items)
-            replica.Restore(item);
-        replica.IsRecovering = false;
+            replica.Persistence.Restore(item);
+        replica.Persistence.IsRecovering = false;
         disk.Shelf.OnRecovered(replica);
         Invariant.Holds(
-            disk.Reported.All(e => replica.Vector()[e.Key].Number >= e.Value.Number),
-            () => $"{crashed:x} has said that it synced {disk.Reported}, and holds {replica.Vector()}");
+            disk.Reported.All(e => replica.Status.Vector()[e.Key].Number >= e.Value.Number),
+            () => $"{crashed:x} has said that it synced {disk.Reported}, and holds {replica.Status.Vector()}");
         Invariant.Holds(
             disk.Reported.Where(static e => e.Value is { IsClosed: true, Number: > 0 })
-                .All(e => replica.Vector()[e.Key].IsClosed),
-            () => $"{crashed:x} had closed {disk.Reported}, and synced that, and holds {replica.Vector()}");
+                .All(e => replica.Status.Vector()[e.Key].IsClosed),
+            () => $"{crashed:x} had closed {disk.Reported}, and synced that, and holds {replica.Status.Vector()}");
         return replica;
     }
 
@@ -110,14 +110,15 @@ internal sealed partial class ReplicaCluster : IDisposable
     {
         var disk = _disks[replica.Incarnation];
         if (disk.Claims is null)
-            (disk.Claims, disk.Begin, disk.Chunks, disk.Cursor) = (replica.SnapshotClaims(), disk.Items.Count, [], 0);
-        if (replica.IsSnapshotVoid)
+            (disk.Claims, disk.Begin, disk.Chunks, disk.Cursor) =
+                (replica.Persistence.BeginSnapshot(), disk.Items.Count, [], 0);
+        if (replica.Persistence.IsSnapshotVoid)
         {
-            replica.EndSnapshot();
+            replica.Persistence.EndSnapshot();
             disk.Claims = null;
             return;
         }
-        var chunk = replica.SnapshotChunk(ref disk.Cursor, maxBytes: 200);
+        var chunk = replica.Persistence.SnapshotChunk(ref disk.Cursor, maxBytes: 200);
         disk.Chunks.Add(chunk with { Records = chunk.Records.ToArray() });
         if (disk.Cursor != 0)
             return;
@@ -148,7 +149,7 @@ internal sealed partial class ReplicaCluster : IDisposable
         replica.Advance(NowMs);
         _replicas.Add(id, replica);
         _disks.Add(id, new Disk());
-        _born.Add(id, (name, replica.ReplicaId));
+        _born.Add(id, (name, replica.Status.ReplicaId));
         return replica;
     }
 
@@ -186,9 +187,9 @@ internal sealed partial class ReplicaCluster : IDisposable
     public void Turn(Replica replica, Action<Replica> act)
     {
         replica.Advance(NowMs + AheadMs.GetValueOrDefault(replica));
-        if (!replica.MayStamp && replica != Stalled)
+        if (!replica.Persistence.MayStamp && replica != Stalled)
         {
-            replica.ExtendClockReservation();
+            replica.Persistence.ExtendClockReservation();
             replica.Flush();
             Sync(replica, lags: false);
         }
@@ -221,16 +222,16 @@ internal sealed partial class ReplicaCluster : IDisposable
         var disk = _disks.Where(d => _replicas.GetValueOrDefault(d.Key) == replica).Select(static d => d.Value).First();
         if (disk.Syncing is { } begun)
         {
-            replica.SyncDone();
-            replica.SyncClaimed();
+            replica.Persistence.SyncDone();
+            replica.Persistence.SyncClaimed();
             disk.Synced = begun;
         }
-        replica.SyncStarting();
+        replica.Persistence.SyncStarting();
         disk.Syncing = disk.Items.Count + replica.Outbox.Items.Count;
         if (lags)
             return;
-        replica.SyncDone();
-        replica.SyncClaimed();
+        replica.Persistence.SyncDone();
+        replica.Persistence.SyncClaimed();
         (disk.Synced, disk.Syncing) = (disk.Syncing.Value, null);
     }
 
@@ -262,14 +263,14 @@ internal sealed partial class ReplicaCluster : IDisposable
             Invariant.Holds(
                 replica.Data.Digest() == first.Data.Digest()
                     && replica.Data.Count == first.Data.Count
-                    && replica.Vector().ToString() == first.Vector().ToString(),
+                    && replica.Status.Vector().ToString() == first.Status.Vector().ToString(),
                 () => $"{Contents(replica)}; {Contents(first)}");
         }
     }
 
     private static string Contents(Replica replica) =>
         $"{replica.Incarnation:x} has {replica.Data.Count} keys, digest {replica.Data.Digest()}, "
-        + $"vector {replica.Vector()}";
+        + $"vector {replica.Status.Vector()}";
 
     public void Dispose()
     {

@@ -18,7 +18,7 @@ internal sealed class SetAsideShelf
     /// <summary>A process has read the folder.</summary>
     public void OnRecovered(Replica replica)
     {
-        _wasComplete = replica.IsComplete;
+        _wasComplete = replica.Status.IsComplete;
         if (_discarded?.IsResumedBy(replica) == false)
             _discarded = null;
     }
@@ -29,12 +29,12 @@ internal sealed class SetAsideShelf
     /// <param name="latestClockMs">The latest time that any clock has shown.</param>
     public void AfterTurn(Replica replica, Func<bool> mayWrite, long latestClockMs)
     {
-        if (_wasComplete && !replica.IsComplete)
+        if (_wasComplete && !replica.Status.IsComplete)
             _discarded = new DiscardedEntries(replica);
-        _wasComplete = replica.IsComplete;
-        if (replica.MustSetAside && mayWrite())
+        _wasComplete = replica.Status.IsComplete;
+        if (replica.Persistence.MustSetAside && mayWrite())
             Write(replica);
-        if (!replica.IsComplete || _discarded is null)
+        if (!replica.Status.IsComplete || _discarded is null)
             return;
         var lost = _discarded.FindLost(latestClockMs);
         _discarded = null;
@@ -48,6 +48,6 @@ internal sealed class SetAsideShelf
         foreach (var (key, version) in backup)
             _discarded?.Saved(key, version);
         Backups.Add(backup);
-        replica.CompleteSetAside();
+        replica.Persistence.CompleteSetAside();
     }
 }

@@ -152,7 +152,7 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     public void Learn(FakeNode from)
     {
         // Only a replica that has loaded takes mutations.
-        Replica.Restore(new ReadyItem());
+        Replica.Persistence.Restore(new ReadyItem());
         Replica.MemberUp(Replica.Member);
         Replica.MemberUp(from.Replica.Member);
         from.Replica.MemberUp(Replica.Member);
@@ -160,7 +160,7 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
         var messages = from.Replica.Outbox.Effects.Select(static e => e.Message).ToList();
         from.Replica.Outbox.Clear();
         // Mutations are taken of a registered replica.
-        foreach (var message in messages.Where(static m => m is not Mutations).Append(new RegistryUpdate(from.Replica.Incarnation, from.Replica.Registry)).Concat(messages.OfType<Mutations>()))
+        foreach (var message in messages.Where(static m => m is not Mutations).Append(new RegistryUpdate(from.Replica.Incarnation, from.Replica.Status.Registry)).Concat(messages.OfType<Mutations>()))
             Replica.Receive(message);
     }
 
@@ -175,15 +175,12 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
         Databases = shown.Databases,
         Time = TimeProvider.System,
         Server = this,
-        Users = new UserAccounts(StoreCommands.Table, ConfiguredUsers.None, shown, this),
+        Users = new UserAccounts(StoreCommands.Table, ConfiguredUsers.None, Replica.Administration, this),
         Cluster = DispatchProxy.Create<IClusterAdministration, NoCluster>(),
         Data = this,
         Snapshots = this,
-        Replication = shown,
-        Digests = shown,
-        Conflicts = shown,
+        Replica = Replica,
         Scripts = DispatchProxy.Create<IScripts, NoCluster>(),
-        Transactions = shown,
         Voters = shown,
         Observers = shown.Observers,
         Subscriptions = new Subscriptions(DispatchProxy.Create<ISubscriptionsHost, NoCluster>()),

@@ -51,22 +51,19 @@ internal sealed class TestStore : IDisposable
             ],
             Server = ServerInfo,
             Users = new UserAccounts(
-                StoreCommands.Table, users ?? ConfiguredUsers.None, shown, ServerInfo),
+                StoreCommands.Table, users ?? ConfiguredUsers.None, Replica.Administration, ServerInfo),
             Cluster = ServerInfo.Cluster,
             Data = ServerInfo.Data,
             Snapshots = ServerInfo.Snapshots,
-            Replication = shown,
-            Digests = shown,
-            Conflicts = shown,
+            Replica = Replica,
             Scripts = scripts ?? new TestScripts(),
-            Transactions = shown,
             Voters = shown,
             Observers = shown.Observers,
             Subscriptions = Channels.Subscriptions,
         };
         Executor = new CommandExecutor(StoreCommands.Table, views, Limits);
         Dispatcher = new CommandDispatcher(Executor);
-        Notifier = new KeyspaceNotifier(Executor, Channels.Subscriptions, shown);
+        Notifier = new KeyspaceNotifier(Executor, Channels.Subscriptions, Replica);
         _ = new MonitorFeed(Executor, Channels.Subscriptions);
         _parser = new RequestParser(Limits, StoreCommands.Table);
         _lineParser = new RequestParser(Limits, StoreCommands.Table);

@@ -34,9 +34,10 @@ internal sealed partial class ChaosRun
     {
         foreach (var replica in _cluster.Replicas.Skip(1))
             Invariant.Holds(
-                replica.Vector().ToString() == _cluster.Replicas[0].Vector().ToString(),
+                replica.Status.Vector().ToString() == _cluster.Replicas[0].Status.Vector().ToString(),
                 () => $"vectors differ: {Describe()}");
-        Invariant.Holds(_cluster.Replicas.All(static r => r.OriginsWithGaps == 0), () => $"gaps stay: {Describe()}");
+        Invariant.Holds(
+            _cluster.Replicas.All(static r => r.Status.OriginsWithGaps == 0), () => $"gaps stay: {Describe()}");
         Invariant.Holds(
             _cluster.Replicas.Select(static r => r.Data.Digest()).Distinct().Count() == 1,
             () => $"contents differ: {DescribeKeys()}; {Describe()}");
@@ -70,11 +71,11 @@ internal sealed partial class ChaosRun
     private void CheckVectors()
     {
         // A dump looks like a snapshot that ends.
-        foreach (var replica in _cluster.Replicas.Where(r => r.IsComplete && !_cluster.IsSnapshotting(r)))
+        foreach (var replica in _cluster.Replicas.Where(r => r.Status.IsComplete && !_cluster.IsSnapshotting(r)))
         {
             var (flushVersion, entries) = (replica.Data.FlushVersion, Dump(replica));
             var newest = new Dictionary<string, Written>(StringComparer.Ordinal);
-            foreach (var (origin, applied) in replica.Vector())
+            foreach (var (origin, applied) in replica.Status.Vector())
             {
                 var covered = (int)Math.Min(applied.Number, int.MaxValue);
                 foreach (var written in _published.GetValueOrDefault(origin, []).Take(covered))
@@ -95,14 +96,15 @@ internal sealed partial class ChaosRun
                     || (written.ExpiresAtMs > 0 && written.ExpiresAtMs <= _cluster.NowMs + _skewMs);
                 var isCollected = has == default
                     && (isGone || IsDeletedBeyond(replica, written))
-                    && written.Version.Clock <= replica.CollectedClock;
+                    && written.Version.Clock <= replica.Status.CollectedClock;
                 if (has < written.Version
                     && flushVersion < written.Version
                     && !isCollected
                     && !(_hashes && IsCovered(replica, entries, written)))
                     throw new InvalidOperationException(
-                        $"{replica.Incarnation:x} has {has} of {key}, and {written} is covered by {replica.Vector()}; "
-                            + $"collected {replica.CollectedClock >> 16}; newer ones: {NewerThan(written)}; "
+                        $"{replica.Incarnation:x} has {has} of {key}, and {written} is covered by "
+                            + $"{replica.Status.Vector()}; "
+                            + $"collected {replica.Status.CollectedClock >> 16}; newer ones: {NewerThan(written)}; "
                             + $"{ReplicaText.Registry(replica)} open {ReplicaText.Open(replica)}");
             }
         }
@@ -122,13 +124,13 @@ internal sealed partial class ChaosRun
     /// </summary>
     private bool IsDeletedBeyond(Replica replica, Written written) =>
         _published.Any(
-            o => replica.Vector()[o.Key] is { IsClosed: true } mark && o.Value.Skip((int)mark.Number).Any(w =>
-            w.Key == written.Key && w.Version > written.Version && w.Version.Clock <= replica.CollectedClock
+            o => replica.Status.Vector()[o.Key] is { IsClosed: true } mark && o.Value.Skip((int)mark.Number).Any(w =>
+            w.Key == written.Key && w.Version > written.Version && w.Version.Clock <= replica.Status.CollectedClock
             && (w.Kind == RecordKind.Deleted || (w.ExpiresAtMs > 0 && w.ExpiresAtMs <= _cluster.NowMs + _skewMs))));
 
     private void CheckCollection() =>
         Invariant.Holds(
-            _cluster.Replicas.All(static r => r.Data.Tombstones == 0 && r.OpenOrigins.Count == 0),
+            _cluster.Replicas.All(static r => r.Data.Tombstones == 0 && r.Status.OpenOrigins.Count == 0),
             () => $"tombstones stay, though all are back: {Describe()}");
 
     private static Dictionary<string, VersionStamp> Dump(Replica replica)
@@ -137,7 +139,7 @@ internal sealed partial class ChaosRun
         ulong cursor = 0;
         do
         {
-            var chunk = replica.SnapshotChunk(ref cursor, maxBytes: 1 << 20);
+            var chunk = replica.Persistence.SnapshotChunk(ref cursor, maxBytes: 1 << 20);
             var records = chunk.Records.Span;
             for (var i = 0; i < chunk.Count; i++)
             {

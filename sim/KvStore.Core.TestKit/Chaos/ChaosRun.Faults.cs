@@ -62,16 +62,16 @@ internal sealed partial class ChaosRun
     /// <summary>An operator chooses between established databases until one is left.</summary>
     private void ChooseDatabase()
     {
-        for (var i = 0; i < _wanted && Any(static r => r is { Ready: true, Rival: not null }) is { } kept; i++)
+        for (var i = 0; i < _wanted && Any(static r => r is { Ready: true, Administration.Rival: not null }) is { } kept; i++)
         {
-            _cluster.Turn(kept, static r => r.KeepGeneration());
+            _cluster.Turn(kept, static r => r.Administration.KeepGeneration());
             _cluster.Run(20_000);
         }
     }
 
     private void Snapshot()
     {
-        if (_durable && Any(static r => r.IsComplete && !r.HasUnwritten) is { } replica)
+        if (_durable && Any(static r => r.Status.IsComplete && !r.Persistence.HasUnwritten) is { } replica)
             Snapshot(replica, _random.Next(1, 4));
     }
 

@@ -50,7 +50,7 @@ internal sealed partial class ChaosRun
         bool Covers(string by) =>
             entries.GetValueOrDefault(by) >= written.Version
             || _published.Values.Any(all => all.Any(w =>
-                w.Key == by && w.Version > written.Version && w.Version.Clock <= replica.CollectedClock));
+                w.Key == by && w.Version > written.Version && w.Version.Clock <= replica.Status.CollectedClock));
     }
 
     private static byte[] Name(StorageKeyKind kind, int database, string key, string field = "") =>

@@ -174,7 +174,7 @@ internal sealed partial class ChaosRun : IDisposable
         CheckReady();
         // A durable store that was lost and came back empty is one that no replica hears from any more, under a
         // name that lives.
-        var away = _cluster.Replicas[0].Replicas.Where(static r => r.State == ReplicaState.Away);
+        var away = _cluster.Replicas[0].Status.Replicas.Where(static r => r.State == ReplicaState.Away);
         foreach (var name in away.Select(static r => r.Name).Distinct(StringComparer.Ordinal))
             _cluster.Turn(_cluster.Replicas[0], r => Forget(r, name));
         _cluster.Run(20_000);
@@ -182,9 +182,11 @@ internal sealed partial class ChaosRun : IDisposable
         foreach (var replica in _cluster.Replicas)
         {
             Invariant.Holds(
-                replica.Counters is { Diverged: 0, BelowCollected: 0 } && replica.Peers.Count == _wanted - 1,
-                () => $"{replica.Incarnation:x} has {replica.Counters.Diverged} diverged, "
-                    + $"{replica.Counters.BelowCollected} below collected, {replica.Peers.Count} peers; {Describe()}");
+                replica.Status.Counters is { Diverged: 0, BelowCollected: 0 }
+                    && replica.Status.Peers.Count == _wanted - 1,
+                () => $"{replica.Incarnation:x} has {replica.Status.Counters.Diverged} diverged, "
+                    + $"{replica.Status.Counters.BelowCollected} below collected, "
+                    + $"{replica.Status.Peers.Count} peers; {Describe()}");
         }
         CheckVectors();
         CheckContents();
@@ -192,21 +194,21 @@ internal sealed partial class ChaosRun : IDisposable
         CheckSilence();
     }
 
-    private static string NameOf(Replica replica) => replica.NameOf(replica.Incarnation);
+    private static string NameOf(Replica replica) => replica.Status.NameOf(replica.Incarnation);
 
     /// <summary>An operator gives up one that is out of reach, and may come back.</summary>
     private void Forget()
     {
         if (Any(static r => r.Ready) is not { } replica)
             return;
-        var away = replica.Replicas.Where(static r => r.State == ReplicaState.Away).ToList();
+        var away = replica.Status.Replicas.Where(static r => r.State == ReplicaState.Away).ToList();
         if (away.Count > 0)
-            _cluster.Turn(replica, r => r.Forget(away[_random.Next(away.Count)].Name));
+            _cluster.Turn(replica, r => r.Administration.Forget(away[_random.Next(away.Count)].Name));
     }
 
     private static void Forget(Replica replica, string name)
     {
-        var refused = replica.Forget(name);
+        var refused = replica.Administration.Forget(name);
         Invariant.Holds(refused is null, () => $"{name} can't be forgotten: {refused}");
     }
 

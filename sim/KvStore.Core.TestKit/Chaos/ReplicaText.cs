@@ -13,25 +13,26 @@ internal static class ReplicaText
     public static string Registry(Replica replica) =>
         string.Join(
             ',',
-            replica.Registry.Entries.Select(static e =>
+            replica.Status.Registry.Entries.Select(static e =>
                 $"{e.Name}/{e.ReplicaId:x}/{e.Incarnation:x}@{e.Clock >> 16}{(e.Forgotten ? "!" : "")}"));
 
     /// <summary>The origins that are gone and not closed.</summary>
     public static string Open(Replica replica) =>
-        string.Join(',', replica.OpenOrigins.Select(static o => $"{o:x}"));
+        string.Join(',', replica.Status.OpenOrigins.Select(static o => $"{o:x}"));
 
     private static string Describe(Replica r) =>
         string.Join(
             ' ',
             $"{r.Incarnation:x}",
             r.Ready ? "serves" : "loads",
-            r.IsComplete ? "complete" : "incomplete",
+            r.Status.IsComplete ? "complete" : "incomplete",
             $"entries {r.Data.EntryCount} tombstones {r.Data.Tombstones} "
-                + $"rebuilds {r.Counters.Rebuilds} {r.RebuildReason}",
-            $"session {r.CurrentSyncSession} gaps {r.OriginsWithGaps} open {Open(r)} W {r.CollectedClock >> 16}",
-            $"vector {Describe(r.Vector())} synced {Describe(r.Synced)} G {Describe(r.Collected)}",
+                + $"rebuilds {r.Status.Counters.Rebuilds} {r.Administration.RebuildReason}",
+            $"session {r.Status.CurrentSyncSession} gaps {r.Status.OriginsWithGaps} open {Open(r)} "
+                + $"W {r.Status.CollectedClock >> 16}",
+            $"vector {Describe(r.Status.Vector())} synced {Describe(r.Status.Synced)} G {Describe(r.Status.Collected)}",
             $"registry {Registry(r)}",
-            $"peers {string.Join(',', r.Peers.Select(static p => $"{p.Replica:x} {p.Ready}/{p.Reachable}"))}");
+            $"peers {string.Join(',', r.Status.Peers.Select(static p => $"{p.Replica:x} {p.Ready}/{p.Reachable}"))}");
 
     private static string Describe(VersionVector vector) =>
         string.Join(

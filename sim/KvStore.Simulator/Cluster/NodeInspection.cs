@@ -42,16 +42,16 @@ internal static class NodeInspection
     public static extern ref ClusterEventLog EventsOf(StoreActor store);
 
     /// <summary>The mutations that a replica keeps for backfills.</summary>
-    public static Backlog BacklogOf(Replica replica) => replica.Backlog;
+    public static Backlog BacklogOf(Replica replica) => replica.Status.Backlog;
 
     /// <summary>
     /// The mutations that a replica has accepted and not published yet; the span is good until its next turn.
     /// </summary>
     public static (ReadOnlyMemory<byte> Records, int Count) PendingOf(Replica replica) =>
-        (replica.Pending.Records, replica.Pending.Count);
+        (replica.Status.Pending.Records, replica.Status.Pending.Count);
 
     /// <summary>The keyspace of a replica.</summary>
-    public static Keyspace KeyspaceOf(Replica replica) => replica.Keyspace;
+    public static Keyspace KeyspaceOf(Replica replica) => replica.Data.Keyspace;
 
     /// <summary>The actor that a store tells what is to be published.</summary>
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_link")]

@@ -87,7 +87,7 @@ internal sealed class NodeProcess
     public Action<Mutations>? Published { get; set; }
 
     /// <summary>True once the data folder has been read; at once in memory.</summary>
-    public bool HasRecovered => Replica is { IsRecovering: false };
+    public bool HasRecovered => Replica is { Persistence.IsRecovering: false };
 
     /// <summary>The membership as this node sees it.</summary>
     public KvStore.Actors.Membership.Cluster Membership => KvStore.Actors.Membership.Cluster.Get(_system);
@@ -117,13 +117,13 @@ internal sealed class NodeProcess
     {
         incarnation = _accepted.Incarnation;
         if (LastReplica is not { } replica
-            || (replica.LastNumber == _accepted.Number && replica.Incarnation == incarnation))
+            || (replica.Status.LastNumber == _accepted.Number && replica.Incarnation == incarnation))
         {
             return false;
         }
         if (incarnation == IncarnationId.None)
             incarnation = replica.Incarnation;
-        _accepted = (replica.Incarnation, incarnation == replica.Incarnation ? replica.LastNumber : 0);
+        _accepted = (replica.Incarnation, incarnation == replica.Incarnation ? replica.Status.LastNumber : 0);
         return true;
     }
 
@@ -141,9 +141,9 @@ internal sealed class NodeProcess
     /// <summary>True when its replica has given up what it had since the last call.</summary>
     public bool HasBegunRebuild()
     {
-        (WasComplete, _isComplete) = (_isComplete, Replica?.IsComplete ?? false);
+        (WasComplete, _isComplete) = (_isComplete, Replica?.Status.IsComplete ?? false);
         var before = _rebuilds;
-        _rebuilds = Replica?.Counters.Rebuilds ?? before;
+        _rebuilds = Replica?.Status.Counters.Rebuilds ?? before;
         return _rebuilds > before;
     }
 

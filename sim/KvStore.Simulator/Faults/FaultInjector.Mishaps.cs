@@ -22,7 +22,7 @@ internal sealed partial class FaultInjector
     {
         // A founder that nobody knows would never be looked for.
         var isKnown = cluster.Running.Any(
-            m => m != donor && m.Process!.Replica?.Registry.Current.Any(e => e.Name == donor.Name) == true);
+            m => m != donor && m.Process!.Replica?.Status.Registry.Current.Any(e => e.Name == donor.Name) == true);
         if (!donor.IsRunning || !isKnown || cluster.Machines.Count >= MaxMachines)
             return false;
         Machine[] majority = [.. cluster.Machines.Where(machine => machine != donor)];

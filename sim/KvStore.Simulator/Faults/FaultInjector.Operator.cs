@@ -48,7 +48,7 @@ internal sealed partial class FaultInjector
     private void ChooseDatabase()
     {
         var kept = cluster.Running.FirstOrDefault(
-            static m => m.Process!.Replica is { Ready: true, Rival.IsPreferred: false });
+            static m => m.Process!.Replica is { Ready: true, Administration.Rival.IsPreferred: false });
         if (kept is null)
             return;
         coverage.Hit("an operator chose one of two databases");
@@ -67,7 +67,7 @@ internal sealed partial class FaultInjector
         foreach (var machine in cluster.Running)
         {
             var replica = machine.Process!.Replica!;
-            if (replica.Replicas.FirstOrDefault(
+            if (replica.Status.Replicas.FirstOrDefault(
                 static r => r.State == Core.Replication.Membership.ReplicaState.Away
                     && r.AwayMs > 10_000) is not { } away)
                 continue;

@@ -210,7 +210,8 @@ internal sealed partial class FaultInjector(
                 process.Tell(queue, "KVDATA REPAIR\n");
                 return true;
             default:
-                var away = replica.Replicas.Where(static r => r.State == Core.Replication.Membership.ReplicaState.Away)
+                var away =
+                    replica.Status.Replicas.Where(static r => r.State == Core.Replication.Membership.ReplicaState.Away)
                     .ToList();
                 if (away.Count == 0)
                     return false;
@@ -223,7 +224,7 @@ internal sealed partial class FaultInjector(
     {
         if (machine.Process is not { Lifetime.IsAlive: true, Replica: { Ready: true } replica } process)
             return false;
-        if (replica.Replicas.FirstOrDefault(r => r.Name == other.Name && r.AwayMs == 0) is not { } changed)
+        if (replica.Status.Replicas.FirstOrDefault(r => r.Name == other.Name && r.AwayMs == 0) is not { } changed)
             return false;
         process.Tell(queue, $"KVDATA VOTERS {(changed.Votes ? "REMOVE" : "ADD")} {changed.Name}\n");
         return true;

@@ -73,7 +73,7 @@ internal sealed class MutationLedger
     {
         var backlog = NodeInspection.BacklogOf(replica);
         // Where the backlog has let go of the first, those behind them are there still.
-        var last = incarnation == replica.Incarnation ? replica.LastNumber : Of(incarnation).Count + 1;
+        var last = incarnation == replica.Incarnation ? replica.Status.LastNumber : Of(incarnation).Count + 1;
         var first = Of(incarnation).Count + 1L;
         for (var number = first; number <= last; number = Math.Max(number + 1, Of(incarnation).Count + 1L))
         {
@@ -84,8 +84,8 @@ internal sealed class MutationLedger
         if (incarnation != replica.Incarnation)
             return;
         if (count > 0)
-            Add(new Mutations(incarnation, replica.LastNumber - count + 1, count, records));
-        Miss(WrittenOf(incarnation), replica.LastNumber);
+            Add(new Mutations(incarnation, replica.Status.LastNumber - count + 1, count, records));
+        Miss(WrittenOf(incarnation), replica.Status.LastNumber);
     }
 
     private void Add(List<Written?> written, Written entry)

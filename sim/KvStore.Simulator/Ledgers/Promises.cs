@@ -40,8 +40,8 @@ internal sealed class Promises
                 continue;
             if (!NodeInspection.KeyspaceOf(replica).TryGet(Encoding.Latin1.GetBytes(written.Key), out var entry))
             {
-                if (written.Version.Clock > replica.CollectedClock || !isGone(written))
-                    return $"{written}: it has nothing of that key, its flush version is {replica.Data.FlushVersion}, collected up to {replica.CollectedClock >> 16}";
+                if (written.Version.Clock > replica.Status.CollectedClock || !isGone(written))
+                    return $"{written}: it has nothing of that key, its flush version is {replica.Data.FlushVersion}, collected up to {replica.Status.CollectedClock >> 16}";
             }
             else if (entry.Version < written.Version)
             {

@@ -28,7 +28,7 @@ internal sealed class CoverageProbe
             _processes.Add(process, counted = new Counted(process.Remoting));
         if (process.Replica is not { } replica)
             return;
-        counted.Replica = replica.Counters;
+        counted.Replica = replica.Status.Counters;
         if (process.Disk is { } disk)
             (counted.Log, counted.Report) = (NodeInspection.WriterOf(disk)?.Counters, disk.Recovered);
         foreach (var change in process.MembershipEvents!.Since(counted.EventsSeen))

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Facets;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Accounts;
@@ -16,7 +17,7 @@ public sealed class UserAccounts : IUsers
 
     private readonly CommandTable _table;
     private readonly IReadOnlyDictionary<string, UserRules> _configured;
-    private readonly IUserStore _store;
+    private readonly Administration _store;
     private readonly IServerInfo _server;
     private readonly AccessCheck _check;
     private readonly AccessLog _log = new();
@@ -36,7 +37,7 @@ public sealed class UserAccounts : IUsers
     public UserAccounts(
         CommandTable table,
         IReadOnlyDictionary<string, UserRules> configured,
-        IUserStore store,
+        Administration store,
         IServerInfo server)
     {
         ArgumentNullException.ThrowIfNull(configured);
@@ -45,7 +46,7 @@ public sealed class UserAccounts : IUsers
         _check = new AccessCheck(table);
         foreach (var (name, rules) in configured)
             _users[name] = new User(name, rules);
-        store.Changed = Refresh;
+        store.UsersChanged = Refresh;
         Refresh();
     }
 
@@ -85,7 +86,7 @@ public sealed class UserAccounts : IUsers
         ArgumentNullException.ThrowIfNull(rules);
         if (IsConfigured(name))
             return SetInConfiguration(name);
-        if (_store.Put([(name, rules.ToString())]) is { } refusal)
+        if (_store.PutUsers([(name, rules.ToString())]) is { } refusal)
             return refusal;
         // The store's text made it without what is known of its passwords.
         _users[name].Change(rules);
@@ -168,14 +169,16 @@ public sealed class UserAccounts : IUsers
     private string? Put(IReadOnlyList<(string Name, string Rules)> changes, ClientSession asker)
     {
         _asker = asker;
-        var refusal = _store.Put(changes);
+        var refusal = _store.PutUsers(changes);
         _asker = null;
         return refusal;
     }
 
     private void Refresh()
     {
-        var stored = _store.Users.Where(u => !_configured.ContainsKey(u.Name)).ToDictionary(StringComparer.Ordinal);
+        var stored = _store.Users
+            .Where(u => !_configured.ContainsKey(u.Name))
+            .ToDictionary(static u => u.Name, static u => u.Rules, StringComparer.Ordinal);
         if (!_configured.ContainsKey(User.Default))
             stored.TryAdd(User.Default, OpenRules);
         foreach (var gone in _users.Values.ToList())

@@ -43,14 +43,14 @@ public sealed class CommandDispatcher(CommandExecutor executor)
                 session.UpdateLevels();
             session.Quorum?.BeginBatch();
         }
-        executor.NumberBeforeRun = _views.Replication.LastNumber;
+        executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
         var context = new CommandContext(executor, session, batch.Reply);
         while (true)
         {
             try
             {
                 var status = Run(batch, ref context);
-                session.KnownNumber = _views.Replication.LastNumber;
+                session.KnownNumber = _views.Replica.Status.LastNumber;
                 return status;
             }
             catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))

@@ -5,6 +5,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
 using KvStore.Commands.Statistics;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
 
@@ -54,19 +55,10 @@ public ref struct CommandContext
     public readonly ISnapshots Snapshots => _views.Snapshots;
 
     /// <summary>How replication goes.</summary>
-    public readonly IReplicationView Replication => _views.Replication;
-
-    /// <summary>What the data comes to.</summary>
-    public readonly IDigestView Digests => _views.Digests;
-
-    /// <summary>The writes that lost.</summary>
-    public readonly IConflictView Conflicts => _views.Conflicts;
+    public readonly Replica Replica => _views.Replica;
 
     /// <summary>The scripts of the node.</summary>
     public readonly IScripts Scripts => _views.Scripts;
-
-    /// <summary>Makes one of what several commands write.</summary>
-    public readonly ITransactions Transactions => _views.Transactions;
 
     /// <summary>Who has subscribed to what.</summary>
     public readonly ISubscriptions Subscriptions => _views.Subscriptions;

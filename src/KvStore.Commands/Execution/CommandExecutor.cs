@@ -91,7 +91,7 @@ public sealed partial class CommandExecutor
     /// <summary>The number of the last mutation that a connection may have written or read.</summary>
     internal long NumberKnownTo(ClientSession session)
     {
-        var last = Views.Replication.LastNumber;
+        var last = Views.Replica.Status.LastNumber;
         return last != NumberBeforeRun ? last : session.KnownNumber;
     }
 

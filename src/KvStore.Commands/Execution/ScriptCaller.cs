@@ -42,7 +42,7 @@ internal sealed class ScriptCaller : IScriptCaller
         }
         // Keeps all its writes in one message, so that a majority has all of them or none.
         if (_scope.IsConfined)
-            _executor.Views.Transactions.Continue(reservedBytes: 0);
+            _executor.Views.Replica.Data.ContinueTransaction(reservedBytes: 0);
         _scope.HasWritten |= spec!.MayWrite;
         _executor.CallNested(spec, taken, _reply, _scope.Session);
         return _output.Written;

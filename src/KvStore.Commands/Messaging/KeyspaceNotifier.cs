@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Core.Memory;
+using KvStore.Core.Replication;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Messaging;
@@ -13,9 +14,9 @@ namespace KvStore.Commands.Messaging;
 /// </summary>
 /// <param name="executor">Has it told of commands and changes, while there is something to publish.</param>
 /// <param name="subscriptions">The subscribers.</param>
-/// <param name="keyspace">What is known of the keys beside what is told.</param>
+/// <param name="replica">Only read, since it is in the middle of a change.</param>
 public sealed class KeyspaceNotifier(
-    CommandExecutor executor, Subscriptions subscriptions, IObservedKeyspace keyspace)
+    CommandExecutor executor, Subscriptions subscriptions, Replica replica)
     : IKeyspaceObserver, ICommandObserver
 {
     /// <summary>
@@ -36,7 +37,7 @@ public sealed class KeyspaceNotifier(
         set
         {
             field = value;
-            _evicted = keyspace.Evicted;
+            _evicted = replica.Status.Counters.Evicted;
             executor.Views.Observers.Remove(this);
             if (value.IsOn)
                 executor.Views.Observers.Add(this);
@@ -109,7 +110,7 @@ public sealed class KeyspaceNotifier(
     // Each eviction is counted, and then deletes its key.
     private bool HasEvicted()
     {
-        var evicted = keyspace.Evicted;
+        var evicted = replica.Status.Counters.Evicted;
         if (evicted == _evicted)
             return false;
         _evicted = evicted;
@@ -123,7 +124,7 @@ public sealed class KeyspaceNotifier(
             return false;
         var hash = new byte[field.Key.Length + StorageKey.MaxOverhead];
         var length = StorageKey.Write(hash, StorageKeyKind.Key, field.Database, field.Key);
-        return keyspace.CountFields(hash.AsSpan(0, length)) == 0;
+        return replica.Data.CountFields(hash.AsSpan(0, length), out _) == 0;
     }
 
     // What a command looks for and does not find: Redis says so at once where it reads, and of what it then writes that

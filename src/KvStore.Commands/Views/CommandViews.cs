@@ -1,5 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
+using KvStore.Core.Replication;
 
 namespace KvStore.Commands.Views;
 
@@ -32,20 +33,11 @@ public sealed record CommandViews
     /// <summary>The snapshots.</summary>
     public required ISnapshots Snapshots { get; init; }
 
-    /// <summary>How replication goes.</summary>
-    public required IReplicationView Replication { get; init; }
+    /// <summary>The replica. Commands use its facets; only the store drives it.</summary>
+    public required Replica Replica { get; init; }
 
     /// <summary>Who stands behind what is answered above level one.</summary>
     public required IVoters Voters { get; init; }
-
-    /// <summary>What the data comes to.</summary>
-    public required IDigestView Digests { get; init; }
-
-    /// <summary>The writes that lost.</summary>
-    public required IConflictView Conflicts { get; init; }
-
-    /// <summary>Makes one of what several commands write.</summary>
-    public required ITransactions Transactions { get; init; }
 
     /// <summary>Those who are told of every change.</summary>
     public required KeyspaceObservers Observers { get; init; }

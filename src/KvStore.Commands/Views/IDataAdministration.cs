@@ -32,7 +32,7 @@ public interface IDataAdministration
     /// <summary>The replicas that deletions are kept for, and those that were forgotten, ordered by name.</summary>
     IReadOnlyList<RegisteredView> Replicas { get; }
 
-    /// <inheritdoc cref="Core.Replication.Replica.PendingVoters"/>
+    /// <inheritdoc cref="Core.Replication.Facets.Quorum.PendingVoters"/>
     string? PendingVoters { get; }
 
     /// <summary>Compares the data with every peer's, and exchanges what differs.</summary>
@@ -47,9 +47,9 @@ public interface IDataAdministration
     /// <summary>Stops keeping deletions for a replica that does not come back.</summary>
     string? Forget(string name);
 
-    /// <inheritdoc cref="Core.Replication.Replica.KeepGeneration"/>
+    /// <inheritdoc cref="Core.Replication.Facets.Administration.KeepGeneration"/>
     string? Keep();
 
-    /// <inheritdoc cref="Core.Replication.Replica.ChangeVoters"/>
+    /// <inheritdoc cref="Core.Replication.Facets.Administration.ChangeVoters"/>
     string? ChangeVoters(string? added, string? removed);
 }

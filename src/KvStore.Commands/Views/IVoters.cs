@@ -1,5 +1,5 @@
-using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Facets;
 
 namespace KvStore.Commands.Views;
 
@@ -19,15 +19,15 @@ public interface IVoters
     /// <param name="hasWritten">Whether anything may have been written.</param>
     QuorumRound? JoinHold(QuorumRound read, int first, int count, ConsistencyLevel level, bool hasWritten);
 
-    /// <inheritdoc cref="Replica.JoinBallot"/>
+    /// <inheritdoc cref="Quorum.JoinBallot"/>
     QuorumRound? JoinBallot(Contention contention);
 
-    /// <inheritdoc cref="Replica.AdmitToBallot"/>
+    /// <inheritdoc cref="Quorum.Admit"/>
     bool Admit(QuorumRound round, int first, int count, bool deletes);
 
-    /// <inheritdoc cref="Replica.GiveUpBallot"/>
+    /// <inheritdoc cref="Quorum.GiveUp"/>
     void GiveUp(QuorumRound round, Contention contention);
 
-    /// <inheritdoc cref="Replica.JoinBallotHold"/>
+    /// <inheritdoc cref="Quorum.JoinBallotHold"/>
     QuorumRound? JoinBallotHold(QuorumRound round, int first, int count);
 }

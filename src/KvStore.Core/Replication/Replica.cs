@@ -1,6 +1,6 @@
 using KvStore.Core.Replication.AntiEntropy;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Control;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Membership;
@@ -10,48 +10,56 @@ using KvStore.Core.Replication.Streams;
 namespace KvStore.Core.Replication;
 
 /// <summary>
-/// A whole replica as a state machine: client commands, peers' messages, membership and the time go in; replies are
-/// read off the keyspace, and what must be sent comes out in <see cref="Outbox"/>. It knows no sockets, clocks, threads
-/// or actors. One owner calls it, one call at a time, and drains the outbox after every turn.
+/// A replica as a pure state machine. Commands, peer messages, membership events and the time go in; log items and
+/// messages come out in <see cref="Outbox"/>. It uses no sockets, clocks, threads or actors. This type is the driver's
+/// interface; everything else is on the facets.
 /// </summary>
 /// <remarks>
-/// It is a switchboard: it hands every input to the part that owns what is touched, in the order in which the parts
-/// build on each other, and none of them knows it. What it shows of them to commands and people is in Views.
+/// One owner makes all calls, one at a time, in this order:
+/// <list type="number">
+/// <item>With a log, recover first: set <see cref="Persistence.IsRecovering"/>, pass each stored item to
+/// <see cref="Persistence.Restore"/>, and clear the flag. Recovery may span many turns.</item>
+/// <item>Begin every turn with <see cref="Advance"/>.</item>
+/// <item>Give it the turn's input: <see cref="Receive"/>, a membership event, <see cref="Tick"/>,
+/// <see cref="Quorum.CheckBallots"/> when due, or client commands. Commands need <see cref="Ready"/>, and wait for
+/// <see cref="Persistence.MayStamp"/>.</item>
+/// <item>Call <see cref="Flush"/> after a tick, and soon after any turn that leaves <see cref="NeedsFlush"/> true. One
+/// flush may cover many turns.</item>
+/// <item>End every turn by draining the outbox: write its items to the log, send its effects in order, and clear it. An
+/// effect marked <see cref="Effect.AfterWrite"/> may leave only once the items are written.</item>
+/// <item>Sync the log when the fsync policy, <see cref="Quorum.AwaitsSync"/> or the clock reservation requires it:
+/// flush and write, call <see cref="Persistence.SyncStarting"/>, sync, and call <see cref="Persistence.SyncDone"/>.
+/// Call <see cref="Persistence.SyncClaimed"/> once that sync is itself recorded on disk.</item>
+/// <item>Release a reply once its writes are as durable as the policy promises and its quorum round has ended. Release
+/// neither replies nor marked effects while <see cref="Persistence.HasUnreservedVersions"/>.</item>
+/// <item>For a snapshot, flush and write, call <see cref="Persistence.BeginSnapshot"/>, take chunks over any number of
+/// turns, and call <see cref="Persistence.EndSnapshot"/>, also after a failure.</item>
+/// <item>While <see cref="Persistence.MustSetAside"/>, save a backup; then call
+/// <see cref="Persistence.CompleteSetAside"/>.</item>
+/// </list>
 /// </remarks>
-public sealed partial class Replica : IDisposable
+public sealed class Replica : IDisposable
 {
     private readonly ReplicaContext _context;
     private readonly Lifecycle _lifecycle = new();
-    private readonly LogQueue _log;
     private readonly ClockReservation _clock;
-    private readonly Durability _durability;
-    private readonly Registrations _registrations;
     private readonly Peers _peers;
     private readonly ClockGuard _guard;
-    private readonly Watermark _watermark;
     private readonly Contents _contents;
     private readonly Origins _origins;
-    private readonly ConflictDetector _conflicts;
     private readonly Backfills _backfills;
     private readonly MutationStream _stream;
-    private readonly ClientWrites _writes;
     private readonly OriginCloser _closer;
     private readonly TombstoneCollector _collector;
-    private readonly Rebuild _rebuild;
     private readonly SyncReceiver _receiver;
     private readonly SyncScheduler _scheduler;
     private readonly SyncIntake _syncs;
     private readonly ReplicatedUsers _users;
     private readonly StatusBoard _status;
-    private readonly ReplicaDirectory _directory;
     private readonly Registrar _registrar;
     private readonly Generations _generations;
     private readonly StatusIntake _statuses;
     private readonly Bootstrap _bootstrap;
-    private readonly Quorum _quorum;
-    private readonly ClientSessions _sessions;
-    private readonly ReplicaSnapshot _snapshot;
-    private readonly ReplicaRecovery _recovery;
 
     /// <summary>Creates an empty replica, which loads until it has found out what its peers hold.</summary>
     /// <param name="settings">Bounds and intervals.</param>
@@ -72,63 +80,97 @@ public sealed partial class Replica : IDisposable
         ArgumentOutOfRangeException.ThrowIfEqual(incarnation, IncarnationId.None);
         var folder = replicaId == ReplicaId.None ? ReplicaId.Of(incarnation) : replicaId;
         _context = new(settings, new(settings.Name, incarnation, folder, member), hashSeed);
-        _log = new(_context);
-        _clock = new(_context, _log);
+        var log = new LogQueue(_context);
+        _clock = new(_context, log);
         Outbox.HasUnreservedVersions = () => _clock.IsExceeded;
-        _durability = new(_context, _clock);
-        _registrations = new(_context, _log, _durability);
-        _peers = new(_context, _registrations);
-        _guard = new(_context, _lifecycle, _registrations, _peers);
-        _watermark = new(_context);
-        _contents = new(_context, _log, _watermark);
-        _origins = new(_context, _lifecycle, _durability, _registrations);
-        _conflicts = new(_context, _lifecycle);
+        var durability = new Durability(_context, _clock);
+        var registrations = new Registrations(_context, log, durability);
+        _peers = new(_context, registrations);
+        _guard = new(_context, _lifecycle, registrations, _peers);
+        var watermark = new Watermark(_context);
+        _contents = new(_context, log, watermark);
+        _origins = new(_context, _lifecycle, durability, registrations);
+        var conflicts = new ConflictDetector(_context, _lifecycle);
         _backfills = new(_context, _lifecycle, _peers, _origins);
         _stream = new(
-            _context, _lifecycle, _log, _registrations, _peers, _watermark, _contents, _origins,
-            _conflicts, _backfills);
-        _writes = new(_context, _clock, _peers, _contents, _conflicts, _stream);
-        Data = new(_context, _contents, _writes, _stream);
-        _closer = new(_context, _lifecycle, _log, _registrations, _peers, _watermark, _origins);
-        _collector = new(_context, _lifecycle, _log, _registrations, _watermark, _contents, _origins, _closer);
-        _rebuild = new(
-            _context, _lifecycle, _log, _durability, _registrations, _peers, _watermark, _contents,
-            _origins, _stream, _collector);
-        var donor = new SyncDonor(
-            _context, _lifecycle, _registrations, _peers, _watermark, _contents, _origins, _stream);
-        var suspects = new SuspectRepair(_context, _lifecycle, _watermark, _contents, _stream);
+            _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, conflicts, _backfills);
+        var writes = new ClientWrites(_context, _clock, _peers, _contents, conflicts, _stream);
+        Data = new(_context, _contents, writes, _stream);
+        _closer = new(_context, _lifecycle, log, registrations, _peers, watermark, _origins);
+        _collector = new(_context, _lifecycle, log, registrations, watermark, _contents, _origins, _closer);
+        var rebuild = new Rebuild(
+            _context, _lifecycle, log, durability, registrations, _peers, watermark, _contents, _origins, _stream,
+            _collector);
+        var donor = new SyncDonor(_context, _lifecycle, registrations, _peers, watermark, _contents, _origins, _stream);
+        var suspects = new SuspectRepair(_context, _lifecycle, watermark, _contents, _stream);
         _receiver = new(
-            _context, _lifecycle, _log, _registrations, _peers, _watermark, _contents, _origins,
-            _stream, suspects, _rebuild);
-        _scheduler = new(_context, _lifecycle, _registrations, _peers, _contents, _receiver);
+            _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins,
+            _stream, suspects, rebuild);
+        _scheduler = new(_context, _lifecycle, registrations, _peers, _contents, _receiver);
         _syncs = new(donor, _receiver, _scheduler);
-        _users = new(_context, _lifecycle, _log, _peers);
-        _status = new(
-            _context, _lifecycle, _registrations, _users, _peers, _watermark, _contents, _origins, _closer);
-        _directory = new(_context, _registrations, _peers, _origins);
+        _users = new(_context, _lifecycle, log, _peers);
+        _status = new(_context, _lifecycle, registrations, _users, _peers, watermark, _contents, _origins, _closer);
+        var directory = new ReplicaDirectory(_context, registrations, _peers, _origins);
         _registrar = new(
-            _context, _lifecycle, _clock, _registrations, _peers, _directory, _status, _receiver,
-            _rebuild, new(_context, _registrations, _peers));
-        _generations = new(_context, _lifecycle, _registrations, _users, _peers, _origins, _rebuild, _registrar);
+            _context, _lifecycle, _clock, registrations, _peers, directory, _status, _receiver,
+            rebuild, new(_context, registrations, _peers));
+        _generations = new(_context, _lifecycle, registrations, _users, _peers, _origins, rebuild, _registrar);
         _statuses = new(
-            _context, _lifecycle, _registrations, _registrar, _generations, _users, _peers, _guard, _origins, _stream,
+            _context, _lifecycle, registrations, _registrar, _generations, _users, _peers, _guard, _origins, _stream,
             _closer, _collector);
         _bootstrap = new(
-            _context, _lifecycle, _log, _clock, _registrations, _peers, _watermark, _contents,
+            _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents,
             _origins, _backfills, _guard, _status, _receiver, _registrar);
-        _quorum = new(
-            _context, _lifecycle, _log, _clock, _durability, _registrations, _peers, _contents, _origins, _stream,
-            _writes);
-        _sessions = new(_context, _registrations, _watermark, _contents, _origins);
-        _snapshot = new(
-            _context, _lifecycle, _clock, _registrations, _users, _watermark, _contents, _origins, _quorum.Electorate);
-        _recovery = new(
-            _context, _lifecycle, _registrations, _users, _watermark, _contents, _origins, _stream, _rebuild,
-            _quorum.Electorate);
+        Quorum = new(
+            _context, _lifecycle, log, _clock, durability, registrations, _peers, watermark, _contents, _origins,
+            _stream, writes);
+        var voters = Quorum.Electorate;
+        var recovery = new ReplicaRecovery(
+            _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, rebuild, voters);
+        Persistence = new(
+            _context, _lifecycle, log, _clock, durability, registrations, _contents, _origins, rebuild, Quorum,
+            new(_context, _lifecycle, _clock, registrations, _users, watermark, _contents, _origins, voters), recovery);
+        Administration = new(_context, _lifecycle, _users, _status, _registrar, _generations, _bootstrap, _scheduler);
+        Status = new(
+            _context, _lifecycle, registrations, directory, _guard, watermark, _contents, _origins, conflicts,
+            _stream, _closer, _receiver, _scheduler);
     }
 
     /// <summary>Reads and writes the keyspace.</summary>
     public ReplicaData Data { get; }
+
+    /// <summary>Quorum rounds, ballots, acknowledgements and session tokens.</summary>
+    public Quorum Quorum { get; }
+
+    /// <summary>Recovery, syncs and snapshots.</summary>
+    public Persistence Persistence { get; }
+
+    /// <summary>Operator actions.</summary>
+    public Administration Administration { get; }
+
+    /// <summary>The read-only state of replication.</summary>
+    public Status Status { get; }
+
+    /// <summary>The id under which this process numbers its mutations. It changes when the data is discarded.</summary>
+    public IncarnationId Incarnation => _context.Identity.Incarnation;
+
+    /// <summary>This process as the cluster knows it. <see cref="Rename"/> changes it.</summary>
+    public string Member => _context.Identity.Member;
+
+    /// <summary>False while loading, when the replica neither serves clients, acknowledges nor donates.</summary>
+    public bool Ready => _lifecycle.IsServing;
+
+    /// <summary>The time of the current turn, in Unix milliseconds.</summary>
+    public long NowMs => _context.NowMs;
+
+    /// <summary>Monotonic milliseconds since the start, for intervals.</summary>
+    public long ElapsedMs => _context.ElapsedMs;
+
+    /// <summary>
+    /// True if <see cref="Flush"/> has something to put into the outbox. A loading replica's acknowledgements do not
+    /// count: they cannot leave yet, and the owner would flush in a loop.
+    /// </summary>
+    public bool NeedsFlush => _stream.NeedsFlush || Quorum.NeedsFlush;
 
     /// <summary>What must be sent.</summary>
     public Outbox Outbox => _context.Outbox;
@@ -155,7 +197,7 @@ public sealed partial class Replica : IDisposable
         _backfills.RequestAll();
         _clock.KeepAhead(hasTombstones: Data.Tombstones > 0);
         _scheduler.CheckInterval();
-        _quorum.Check();
+        Quorum.Check();
         _closer.CloseGone(_receiver.SyncSession?.Donor ?? IncarnationId.None);
         _scheduler.StartDue();
         _collector.Collect();
@@ -199,7 +241,7 @@ public sealed partial class Replica : IDisposable
                 _users.OnUpdate(update);
                 break;
             case QuorumRead or QuorumReport or QuorumHold or QuorumHeld:
-                _quorum.Receive(message);
+                Quorum.Receive(message);
                 break;
             default:
                 OnSyncMessage(message);
@@ -214,6 +256,15 @@ public sealed partial class Replica : IDisposable
         _status.Send();
         _status.Publish();
     }
+
+    /// <summary>The cluster cannot reach a member; it may come back.</summary>
+    public void MemberUnreachable(string member) => _peers.MemberUnreachable(member);
+
+    /// <summary>
+    /// The cluster removed this process and has admitted it again as another member. Data, incarnation and readiness
+    /// stay. <see cref="MemberUp"/> with the new name follows.
+    /// </summary>
+    public void Rename(string member) => _peers.Rename(member);
 
     /// <summary>A member is gone from the cluster and does not come back as the same.</summary>
     public void MemberRemoved(string member)
@@ -230,7 +281,7 @@ public sealed partial class Replica : IDisposable
     {
         // Mutations leave before the questions that are about them, and what those bring is logged with the rest.
         _stream.PublishPending();
-        _quorum.Flush();
+        Quorum.Flush();
         _stream.Flush();
     }
 
@@ -261,7 +312,7 @@ public sealed partial class Replica : IDisposable
         _syncs.Receive(message);
         if (_receiver.TakeCompleted() is not { } session)
             return;
-        _quorum.Electorate.OnCompleted(session);
+        Quorum.Electorate.OnCompleted(session);
         _bootstrap.BecomeReady();
         _receiver.InviteIfMore(session);
         _backfills.RequestAll();

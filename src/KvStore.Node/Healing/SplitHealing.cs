@@ -141,23 +141,23 @@ internal sealed class SplitHealing(
             .Select(static m => new PicturedMember(m.Address.ToString(), m.UniqueAddress.Uid))
             .OrderBy(static m => m.Address, StringComparer.Ordinal).ThenBy(static m => m.Uid)];
         ulong[] live = [
-            .. replica.Replicas.Where(static r => r.State == ReplicaState.Live)
+            .. replica.Status.Replicas.Where(static r => r.State == ReplicaState.Live)
                 .Select(static r => r.ReplicaId.Value)
                 .Order(),
         ];
         var isSettled = state.Unreachable.IsEmpty
             && members.Length == live.Length
             && state.Members.All(static m => m.Status == MemberStatus.Up);
-        var since = replica.Peers.Where(static p => p.Reachable)
+        var since = replica.Status.Peers.Where(static p => p.Reachable)
             .Select(static p => p.StartedMs)
-            .Append(replica.StartedMs)
+            .Append(replica.Status.StartedMs)
             .Min();
         return new ClusterPicture(members, isSettled, live, since, _watch.Seen);
     }
 
     private List<RegisteredReplica> Registered(ClusterPicture theirs) =>
         [
-            .. replica.Registry.Current.Where(entry => theirs.Replicas.Contains(entry.ReplicaId.Value))
+            .. replica.Status.Registry.Current.Where(entry => theirs.Replicas.Contains(entry.ReplicaId.Value))
                 .OrderBy(static entry => entry.Name, StringComparer.Ordinal),
         ];
 
@@ -178,11 +178,11 @@ internal sealed class SplitHealing(
 
     // Nodes that wait for a majority serve nobody, so they need no proof that their side is the smaller one.
     private bool MayMoveAtOnce(ClusterPicture mine, ClusterPicture theirs, bool isRecognised) =>
-        replica.AwaitedMajority is not null
+        replica.Administration.AwaitedMajority is not null
             && mine.Members.Count > 0
             && theirs.Replicas.Count > mine.Replicas.Count
             && !theirs.Members.Any(mine.Members.Contains)
-            && (isRecognised || replica.Registry.Generation == 0);
+            && (isRecognised || replica.Status.Registry.Generation == 0);
 
     private void OnMove(Move move, Address from)
     {
@@ -204,7 +204,8 @@ internal sealed class SplitHealing(
     private void Probe(ClusterPicture mine)
     {
         var isNobodyMissing =
-            replica.AwaitedMajority is null && replica.Replicas.All(static r => r.State == ReplicaState.Live);
+            replica.Administration.AwaitedMajority is null
+                && replica.Status.Replicas.All(static r => r.State == ReplicaState.Live);
         if (mine.Members.Count == 0 || isNobodyMissing)
             return;
         Address[] targets = [.. line.RemovedAddresses

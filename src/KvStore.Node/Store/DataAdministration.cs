@@ -15,33 +15,33 @@ internal sealed class DataAdministration(
 
     public IReadOnlyList<DataNode> Nodes =>
         [
-            .. peers.DescribeMembers(replica.Peers, settings.Replica.Name)
+            .. peers.DescribeMembers(replica.Status.Peers, settings.Replica.Name)
                 .Select(View)
                 .OrderBy(static n => n.Name, StringComparer.Ordinal),
         ];
 
-    public IReadOnlyList<RepairView> Repairs => replica.Repairs;
+    public IReadOnlyList<RepairView> Repairs => replica.Administration.Repairs;
 
-    public IReadOnlyList<RegisteredView> Replicas => replica.Replicas;
+    public IReadOnlyList<RegisteredView> Replicas => replica.Status.Replicas;
 
     public string? StartRepair() =>
-        replica.Repair() > 0 ? null : "no other node is ready and reachable";
+        replica.Administration.Repair() > 0 ? null : "no other node is ready and reachable";
 
     public void Import(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs) =>
         replica.Data.Set(name, value, expiresAtMs);
 
-    public string? Forget(string name) => replica.Forget(name);
+    public string? Forget(string name) => replica.Administration.Forget(name);
 
-    public string? Keep() => replica.KeepGeneration();
+    public string? Keep() => replica.Administration.KeepGeneration();
 
-    public string? PendingVoters => replica.PendingVoters;
+    public string? PendingVoters => replica.Quorum.PendingVoters;
 
-    public string? ChangeVoters(string? added, string? removed) => replica.ChangeVoters(added, removed);
+    public string? ChangeVoters(string? added, string? removed) => replica.Administration.ChangeVoters(added, removed);
 
     private DataNode View(ClusterMemberInfo member)
     {
         var isSelf = member.Name == settings.Replica.Name;
-        var peer = replica.Peers.FirstOrDefault(p => p.Name == member.Name);
+        var peer = replica.Status.Peers.FirstOrDefault(p => p.Name == member.Name);
         var isReady = isSelf ? replica.Ready : peer?.Ready ?? false;
         var state = !member.IsReachable ? "unreachable"
             : !isSelf && peer is null ? "unknown"

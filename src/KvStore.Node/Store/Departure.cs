@@ -24,7 +24,7 @@ internal sealed class Departure(Replica replica)
     /// <summary>Answers once they have. Called with the store's timer, behind a flush.</summary>
     public void Observe()
     {
-        if (_waiting.Count == 0 || !replica.Peers.All(HasAll))
+        if (_waiting.Count == 0 || !replica.Status.Peers.All(HasAll))
             return;
         foreach (var asker in _waiting)
             asker.Tell(Done.Instance);
@@ -33,5 +33,5 @@ internal sealed class Departure(Replica replica)
 
     // One that loads or can't be reached gets it from another, or from the log when this node is back.
     private bool HasAll(PeerView peer) =>
-        !peer.Ready || !peer.Reachable || peer.Acknowledged >= replica.LastNumber;
+        !peer.Ready || !peer.Reachable || peer.Acknowledged >= replica.Status.LastNumber;
 }

@@ -72,11 +72,11 @@ internal sealed class NodeInfo(
     public IReadOnlyCollection<ClientSession> Clients => clients.Sessions;
 
     public IReadOnlyCollection<ClusterMemberInfo> Members =>
-        peers.DescribeMembers(replica.Peers, settings.Replica.Name);
+        peers.DescribeMembers(replica.Status.Peers, settings.Replica.Name);
 
     // By that code clients know that nothing was done, and that another node may accept.
     public string? WriteRefusal =>
-        log.Refusal ?? (replica.Refusal is { } refusal && !IsWarmingUp ? "MISCONF " + refusal : null);
+        log.Refusal ?? (replica.Status.Refusal is { } refusal && !IsWarmingUp ? "MISCONF " + refusal : null);
 
     public void Disconnect(ClientSession client) => clients.Disconnect(client);
 
@@ -96,7 +96,7 @@ internal sealed class NodeInfo(
                 AppendSystemMemory(info);
                 info.Field("records_used_bytes", replica.Data.Memory.Used);
                 info.Field("records_reserved_bytes", replica.Data.Memory.Reserved);
-                info.Field("backlog_bytes", replica.BacklogBytes);
+                info.Field("backlog_bytes", replica.Status.BacklogBytes);
                 break;
             case "persistence":
                 log.AppendInfo(info, gate.Count(HoldReason.Sync));
@@ -105,7 +105,7 @@ internal sealed class NodeInfo(
                 info.Field("rejected_connections", clients.Rejected);
                 info.Field("total_net_input_bytes", clients.ReceivedBytes);
                 info.Field("total_net_output_bytes", clients.SentBytes);
-                info.Field("expired_keys", replica.Counters.Expired);
+                info.Field("expired_keys", replica.Status.Counters.Expired);
                 AppendRounds(info);
                 break;
             case "cpu":
@@ -114,8 +114,8 @@ internal sealed class NodeInfo(
                 break;
             case "cluster":
                 cluster.AppendInfo(info);
-                info.Field("other_database_nodes", string.Join(',', replica.Rival?.Nodes ?? []));
-                info.Field("waiting_for_majority", replica.AwaitedMajority is null ? 0 : 1);
+                info.Field("other_database_nodes", string.Join(',', replica.Administration.Rival?.Nodes ?? []));
+                info.Field("waiting_for_majority", replica.Administration.AwaitedMajority is null ? 0 : 1);
                 RemotingInfo.Append(runtime.Statistics, info);
                 break;
         }
@@ -130,7 +130,8 @@ internal sealed class NodeInfo(
     {
         var rounds = PollLoop.Current?.Rounds ?? 0;
         info.Field("loop_rounds", rounds);
-        info.Field("mutations_per_round", $"{(rounds == 0 ? 0 : replica.Counters.Published / (double)rounds):F2}");
+        info.Field(
+            "mutations_per_round", $"{(rounds == 0 ? 0 : replica.Status.Counters.Published / (double)rounds):F2}");
     }
 
     private void AppendSystemMemory(InfoText info)

@@ -28,15 +28,15 @@ internal static class RuntimeSettings
             .In("kv.notify-keyspace-events", Quoted),
         Setting.Memory(
             "maxmemory",
-            () => replica.Settings.MemoryLimitBytes,
-            bytes => replica.ChangeMemoryLimit(bytes, replica.Settings.Eviction),
+            () => replica.Administration.Settings.MemoryLimitBytes,
+            bytes => replica.Administration.ChangeMemoryLimit(bytes, replica.Administration.Settings.Eviction),
             NodeSettings.LeastMemoryBytes).In("kv.limits.memory"),
         Setting.Choice(
             "maxmemory-policy",
             [Evicts, "noeviction"],
-            () => replica.Settings.Eviction == EvictionPolicy.AllKeysLru ? Evicts : "noeviction",
-            policy => replica.ChangeMemoryLimit(
-                replica.Settings.MemoryLimitBytes,
+            () => replica.Administration.Settings.Eviction == EvictionPolicy.AllKeysLru ? Evicts : "noeviction",
+            policy => replica.Administration.ChangeMemoryLimit(
+                replica.Administration.Settings.MemoryLimitBytes,
                 policy == Evicts ? EvictionPolicy.AllKeysLru : EvictionPolicy.NoEviction))
             .In("kv.limits.eviction", Quoted),
     ];
@@ -47,7 +47,7 @@ internal static class RuntimeSettings
     {
         if (settings.Gateway is { } gateway)
             (clients.MaxClients, clients.IdleTimeout) = (gateway.MaxClients, gateway.IdleTimeout);
-        replica.ChangeMemoryLimit(settings.Replica.MemoryLimitBytes, settings.Replica.Eviction);
+        replica.Administration.ChangeMemoryLimit(settings.Replica.MemoryLimitBytes, settings.Replica.Eviction);
         notifier.Events = settings.KeyspaceEvents;
     }
 

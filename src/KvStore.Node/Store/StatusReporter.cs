@@ -47,8 +47,8 @@ internal sealed class StatusReporter(
             Members = Members(),
             MembersDowned = events.Downed,
             ClustersOutside = healing.ClustersOutside,
-            Rival = replica.Rival,
-            AwaitedMajority = replica.AwaitedMajority,
+            Rival = replica.Administration.Rival,
+            AwaitedMajority = replica.Administration.AwaitedMajority,
         };
 
     private ClientFigures Clients()
@@ -80,14 +80,14 @@ internal sealed class StatusReporter(
         views.Databases.Sum(static d => d.ExpiringCount),
         replica.Data.Tombstones,
         views.Databases[0].MemoryBytes,
-        replica.Settings.MemoryLimitBytes,
-        replica.BacklogBytes,
-        replica.Counters.Expired,
-        replica.Counters.Evicted);
+        replica.Administration.Settings.MemoryLimitBytes,
+        replica.Status.BacklogBytes,
+        replica.Status.Counters.Expired,
+        replica.Status.Counters.Evicted);
 
     private ReplicationFigures Replication()
     {
-        var counters = replica.Counters;
+        var counters = replica.Status.Counters;
         return new ReplicationFigures
         {
             Published = counters.Published,
@@ -95,17 +95,17 @@ internal sealed class StatusReporter(
             Conflicts = counters.Conflicts,
             Diverged = counters.Diverged,
             DigestMismatches = counters.DigestMismatches,
-            OriginsWithGaps = replica.OriginsWithGaps,
+            OriginsWithGaps = replica.Status.OriginsWithGaps,
             BackfillsRequested = counters.BackfillsRequested,
             BackfillsSent = counters.BackfillsSent,
             SessionsStarted = counters.SyncSessionsStarted,
             SessionsCompleted = counters.SyncSessionsCompleted,
             SessionsFailed = counters.SyncSessionsFailed,
             EntriesRepaired = counters.RepairedEntries,
-            SessionPercent = replica.CurrentSyncSession?.Percent,
+            SessionPercent = replica.Status.CurrentSyncSession?.Percent,
             Away =
             [
-                .. replica.Replicas.Where(static r => r.State == ReplicaState.Away)
+                .. replica.Status.Replicas.Where(static r => r.State == ReplicaState.Away)
                     .Select(static r => new AwayFigures(r.Name, r.AwayMs / 1000)),
             ],
         };
@@ -118,7 +118,7 @@ internal sealed class StatusReporter(
         {
             var peer = node.Name == views.Server.NodeName
                 ? null
-                : replica.Peers.FirstOrDefault(p => p.Name == node.Name);
+                : replica.Status.Peers.FirstOrDefault(p => p.Name == node.Name);
             return new MemberFigures(
                 node.Name,
                 node.Address,
@@ -126,7 +126,7 @@ internal sealed class StatusReporter(
                 memberships.FirstOrDefault(m => m.Address.Equals(node.Address))?.Status ?? "",
                 node.State,
                 node.Name == views.Server.NodeName,
-                replica.LastNumber - peer?.Acknowledged,
+                replica.Status.LastNumber - peer?.Acknowledged,
                 peer?.SilentMs);
         })];
     }

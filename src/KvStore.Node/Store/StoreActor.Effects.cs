@@ -11,7 +11,7 @@ public sealed partial class StoreActor
     // Where its own clients wait for the disk anyway, and no coordinator could be answered meanwhile. A thread that is
     // no loop may be the one on which heartbeats come in.
     private bool MayWaitForDisk =>
-        PollLoop.Current is not null && _gate.Count(HoldReason.Sync) > 0 && !_replica.AwaitsSync;
+        PollLoop.Current is not null && _gate.Count(HoldReason.Sync) > 0 && !_replica.Quorum.AwaitsSync;
 
     private void DrainOutbox(bool isEndOfRound = false)
     {
@@ -30,7 +30,7 @@ public sealed partial class StoreActor
         outbox.Clear();
         Settle(isWritten, isEndOfRound);
         WakeForBallots();
-        if (_replica.NeedsFlush && (!_log.DefersFlush || _replica.AsksVoters))
+        if (_replica.NeedsFlush && (!_log.DefersFlush || _replica.Quorum.NeedsFlush))
             QueueFlush();
     }
 
@@ -44,7 +44,7 @@ public sealed partial class StoreActor
 
     private void WakeForBallots()
     {
-        if (_replica.BallotsDueMs is not { } dueMs || _ballotsDueAtMs <= _replica.ElapsedMs + dueMs)
+        if (_replica.Quorum.BallotsDueMs is not { } dueMs || _ballotsDueAtMs <= _replica.ElapsedMs + dueMs)
             return;
         _ballotsDueAtMs = _replica.ElapsedMs + dueMs;
         Timers.StartSingleTimer(BallotsDue.Instance, BallotsDue.Instance, TimeSpan.FromMilliseconds(dueMs));

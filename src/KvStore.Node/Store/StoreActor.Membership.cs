@@ -71,7 +71,7 @@ public sealed partial class StoreActor
                 _operatorLog.Removed(change.Member);
                 _peers.Remove(change.Member);
                 _replica.MemberRemoved(key);
-                _peers.Keep(_replica.Peers);
+                _peers.Keep(_replica.Status.Peers);
                 break;
             default:
                 _peers.Update(change.Member);

@@ -123,20 +123,17 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
             Cluster = administration,
             Data = new DataAdministration(settings, endpoints, _replica, _peers),
             Snapshots = new StoreSnapshots(_nodeInfo, _log),
-            Replication = shown,
+            Replica = _replica,
             Voters = shown,
-            Digests = shown,
-            Conflicts = shown,
             Scripts = _scripts,
-            Transactions = shown,
-            Users = OpenAccounts(settings, shown),
+            Users = OpenAccounts(settings),
             Observers = shown.Observers,
             Subscriptions = _messages.Subscriptions,
         };
         _executor = new CommandExecutor(StoreCommands.Table, views, limits);
         _dispatcher = new CommandDispatcher(_executor);
         _gate.Failed = _executor.CountLateError;
-        _notifier = new(_executor, _messages.Subscriptions, shown) { Events = settings.KeyspaceEvents };
+        _notifier = new(_executor, _messages.Subscriptions, _replica) { Events = settings.KeyspaceEvents };
         _ = new MonitorFeed(_executor, _messages.Subscriptions);
         _reporter = new StatusReporter(settings, _executor, views, _replica, clients, _events, _healing);
         JitWarmUp.RunOnce(settings, _nodeInfo, views);
@@ -147,7 +144,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
 
     // While the log can't be written no clock reservation can be: then writes are not kept waiting for one, but
     // refused.
-    private bool AwaitsClockReservation => _replica.Ready && !_replica.MayStamp && !_log.IsBlocked;
+    private bool AwaitsClockReservation => _replica.Ready && !_replica.Persistence.MayStamp && !_log.IsBlocked;
 
     /// <inheritdoc/>
     protected override void PreStart()
@@ -197,7 +194,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
                     _replica.Receive(peer);
                 break;
             case Tick:
-                _replica.Gateway = _endpoints.Gateway?.ToString() ?? "";
+                _replica.Administration.Gateway = _endpoints.Gateway?.ToString() ?? "";
                 _replica.Tick();
                 _replica.Flush();
                 _log.Tick();
@@ -221,7 +218,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
                 break;
             case BallotsDue:
                 _ballotsDueAtMs = null;
-                _replica.CheckBallots();
+                _replica.Quorum.CheckBallots();
                 break;
             case NextSlice:
                 _sliceIsQueued = false;
@@ -246,9 +243,9 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
         RunWaiting();
     }
 
-    private UserAccounts OpenAccounts(NodeSettings settings, ReplicaViews shown)
+    private UserAccounts OpenAccounts(NodeSettings settings)
     {
-        var accounts = new UserAccounts(StoreCommands.Table, settings.Users, shown, _nodeInfo)
+        var accounts = new UserAccounts(StoreCommands.Table, settings.Users, _replica.Administration, _nodeInfo)
         {
             LoginFailed = _operatorLog.LoginFailed,
         };
@@ -263,7 +260,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
             Execute(batch);
             return;
         }
-        _replica.ExtendClockReservation();
+        _replica.Persistence.ExtendClockReservation();
         DrainOutbox();
     }
 
@@ -291,7 +288,7 @@ public sealed partial class StoreActor : UntypedActor, IWithTimers
             QueueSlice();
     }
 
-    private string NameOf(Member member) => _peers.NameOf(member, _replica.Peers, _nodeInfo.NodeName);
+    private string NameOf(Member member) => _peers.NameOf(member, _replica.Status.Peers, _nodeInfo.NodeName);
 
     // Clocks on the wall are set back; what is measured here must not be.
     private long ElapsedMs() => (long)_time.GetElapsedTime(_startedAt).TotalMilliseconds;

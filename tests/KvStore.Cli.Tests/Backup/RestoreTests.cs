@@ -54,7 +54,8 @@ public sealed class RestoreTests : IDisposable
     public async Task A_backup_beyond_the_memory_limit_is_found_before_anything_is_removed()
     {
         Write(2, [.. Enumerable.Range(0, 20).Select(static i => ($"key{i}", new string('v', 1000)))]);
-        _node.Replica.ChangeMemoryLimit(_node.Replica.Data.MemoryBytes + 10_000, EvictionPolicy.NoEviction);
+        _node.Replica.Administration.ChangeMemoryLimit(
+            _node.Replica.Data.MemoryBytes + 10_000, EvictionPolicy.NoEviction);
         (await RefusedAsync()).ShouldStartWith("kv: nothing was changed: the backup needs ");
     }
 
@@ -62,7 +63,8 @@ public sealed class RestoreTests : IDisposable
     public async Task A_node_that_evicts_takes_a_backup_beyond_its_memory_with_a_warning()
     {
         Write(2, [.. Enumerable.Range(0, 20).Select(static i => ($"key{i}", new string('v', 1000)))]);
-        _node.Replica.ChangeMemoryLimit(_node.Replica.Data.MemoryBytes + 10_000, EvictionPolicy.AllKeysLru);
+        _node.Replica.Administration.ChangeMemoryLimit(
+            _node.Replica.Data.MemoryBytes + 10_000, EvictionPolicy.AllKeysLru);
         (await RestoreAsync()).ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Error.ShouldEndWith("the node will evict some of the keys\n");
     }
@@ -71,7 +73,7 @@ public sealed class RestoreTests : IDisposable
     public async Task A_full_node_can_be_replaced_by_a_backup_that_fits()
     {
         Write(2, ("a", "1"));
-        _node.Replica.ChangeMemoryLimit(_node.Replica.Data.MemoryBytes + 100, EvictionPolicy.NoEviction);
+        _node.Replica.Administration.ChangeMemoryLimit(_node.Replica.Data.MemoryBytes + 100, EvictionPolicy.NoEviction);
         _node.Replica.Data.Set("large"u8, new byte[1000]);
         (await RestoreAsync("--merge")).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldContain("OOM");

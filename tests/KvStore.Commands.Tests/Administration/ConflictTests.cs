@@ -53,11 +53,11 @@ public sealed class ConflictTests
             "other",
             new(0xab),
             Mine,
-            _store.Replica.ReplicaId,
+            _store.Replica.Status.ReplicaId,
             Durable: false,
             Complete: true,
             Forgotten: false);
-        _store.Replica.Receive(new RegistryUpdate(new(0xab), _store.Replica.Registry.With(other)));
+        _store.Replica.Receive(new RegistryUpdate(new(0xab), _store.Replica.Status.Registry.With(other)));
         var bytes = new byte[100];
         var length = new EntryRecord(
             RecordKind.Value,

@@ -100,7 +100,7 @@ public sealed class KvDataTests
     {
         using var other = new Replica(new ReplicaSettings(), incarnation: new(9), hashSeed: 9, member: "node-2");
         other.Advance(TestStore.StartMs);
-        other.Restore(new ReadyItem());
+        other.Persistence.Restore(new ReadyItem());
         other.MemberUp(other.Member);
         other.MemberUp(_store.Replica.Member);
         _store.Replica.MemberUp(_store.Replica.Member);
@@ -109,7 +109,7 @@ public sealed class KvDataTests
         // Mutations are taken of a registered replica.
         foreach (var effect in _store.Replica.Outbox.Effects)
             other.Receive(effect.Message);
-        other.Receive(new RegistryUpdate(_store.Replica.Incarnation, _store.Replica.Registry));
+        other.Receive(new RegistryUpdate(_store.Replica.Incarnation, _store.Replica.Status.Registry));
         _store.Send("SET a 1\nSET b 2\nSET b 3\nDEL a\n");
         _store.Replica.Flush();
         foreach (var effect in _store.Replica.Outbox.Effects)

@@ -79,7 +79,7 @@ public sealed class MemoryLimitTests
             store.Resp("SET", "k" + i, value).ShouldBe("+OK\r\n");
             store.Resp("GET", "k0").ShouldBe($"$1000\r\n{value}\r\n");
         }
-        var evicted = store.Replica.Counters.Evicted;
+        var evicted = store.Replica.Status.Counters.Evicted;
         evicted.ShouldBeGreaterThan(2_000);
         store.Resp("INFO", "stats").ShouldContain($"evicted_keys:{evicted}\r\n");
         store.Resp("DBSIZE").ShouldBe($":{3_000 - evicted}\r\n");

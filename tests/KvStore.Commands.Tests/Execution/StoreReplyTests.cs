@@ -33,7 +33,7 @@ public sealed class StoreReplyTests
         var replica = _store.Replica;
         replica.MemberUp(replica.Member);
         replica.Tick();
-        var registry = replica.Registry;
+        var registry = replica.Status.Registry;
         foreach (var (name, store) in (ReadOnlySpan<(string, ulong)>)[("n3", 90), ("n2", 80)])
             registry = registry.With(
                 new RegisteredReplica(
@@ -41,7 +41,7 @@ public sealed class StoreReplyTests
                     name,
                     new(store + 1),
                     5,
-                    Donor: replica.ReplicaId,
+                    Donor: replica.Status.ReplicaId,
                     Durable: true,
                     Complete: true,
                     Forgotten: false));

@@ -159,7 +159,7 @@ public sealed class HashReplicaTests
 
         for (var i = 0; i < 2_000; i++)
             store.Resp("HLEN", $"h{i}").ShouldBeOneOf(":0\r\n", ":2\r\n");
-        store.Replica.Counters.Evicted.ShouldBeGreaterThan(0);
+        store.Replica.Status.Counters.Evicted.ShouldBeGreaterThan(0);
     }
 
     [Theory]

@@ -185,7 +185,7 @@ public sealed class WatchTests : IDisposable
         var bytes = new byte[100];
         var version = new VersionStamp((ulong)(TestStore.StartMs + ahead) << HybridClock.CounterBits, new(9));
         var record = new EntryRecord(kind, version, default, 0, Encoding.ASCII.GetBytes(key), "v"u8);
-        _store.Replica.Restore(new EntriesItem(1, bytes.AsMemory(0, record.Write(bytes, origin: default))));
+        _store.Replica.Persistence.Restore(new EntriesItem(1, bytes.AsMemory(0, record.Write(bytes, origin: default))));
     }
 
     private sealed class Listener(string name, List<string> heard) : IKeyspaceObserver

@@ -248,6 +248,6 @@ public sealed class TornTailTests
 
     private sealed class Restoring(Replica replica) : LogItemSink
     {
-        public override void Apply(LogItem item) => replica.Restore(item);
+        public override void Apply(LogItem item) => replica.Persistence.Restore(item);
     }
 }

@@ -20,10 +20,10 @@ public sealed class ClosingTests
         var (holder, other) = (cluster.Replicas[0], cluster.Replicas[1]);
         var dead = LeaveBeyond(cluster, holder);
         cluster.Loses = (from, _, m) => from == other.Incarnation && m is DigestRequest;
-        cluster.Turn(holder, r => r.Forget(dead.Name).ShouldBeNull());
+        cluster.Turn(holder, r => r.Administration.Forget(dead.Name).ShouldBeNull());
         cluster.Run(5_000);
-        holder.Vector()[dead.Incarnation].IsClosed.ShouldBeTrue();
-        other.Vector()[dead.Incarnation].IsClosed.ShouldBeFalse();
+        holder.Status.Vector()[dead.Incarnation].IsClosed.ShouldBeTrue();
+        other.Status.Vector()[dead.Incarnation].IsClosed.ShouldBeFalse();
         ReplicaCluster.Get(other, Beyond).ShouldBeNull();
 
         ShouldCloseWithAll(cluster, dead.Incarnation);
@@ -35,9 +35,9 @@ public sealed class ClosingTests
         using var cluster = CollectionTests.Started(3);
         var dead = LeaveBeyond(cluster, cluster.Replicas[0]);
         cluster.Loses = static (_, _, m) => m is DigestRequest;
-        cluster.Turn(cluster.Replicas[0], r => r.Forget(dead.Name).ShouldBeNull());
+        cluster.Turn(cluster.Replicas[0], r => r.Administration.Forget(dead.Name).ShouldBeNull());
         cluster.Run(5_000);
-        cluster.Replicas[1].Vector()[dead.Incarnation].IsClosed.ShouldBeFalse();
+        cluster.Replicas[1].Status.Vector()[dead.Incarnation].IsClosed.ShouldBeFalse();
 
         ShouldCloseWithAll(cluster, dead.Incarnation);
     }
@@ -49,14 +49,14 @@ public sealed class ClosingTests
         var (holder, slow) = (cluster.Replicas[0], cluster.Replicas[1]);
         var dead = LeaveBeyond(cluster, holder);
         cluster.Stalled = slow;
-        cluster.Turn(holder, r => r.Forget(dead.Name).ShouldBeNull());
+        cluster.Turn(holder, r => r.Administration.Forget(dead.Name).ShouldBeNull());
         cluster.Run(5_000);
-        slow.Vector()[dead.Incarnation].IsClosed.ShouldBeTrue();
-        slow.Synced[dead.Incarnation].IsClosed.ShouldBeFalse();
+        slow.Status.Vector()[dead.Incarnation].IsClosed.ShouldBeTrue();
+        slow.Status.Synced[dead.Incarnation].IsClosed.ShouldBeFalse();
 
         cluster.Stalled = null;
         cluster.Run(1_000);
-        slow.Synced[dead.Incarnation].IsClosed.ShouldBeTrue();
+        slow.Status.Synced[dead.Incarnation].IsClosed.ShouldBeTrue();
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class ClosingTests
     {
         using var cluster = CollectionTests.Started(3);
         var (donor, receiver, dying) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
-        var name = dying.NameOf(dying.Incarnation);
+        var name = dying.Status.NameOf(dying.Incarnation);
         cluster.Turn(donor, static r => ReplicaCluster.Set(r, "differs", "v"));
         cluster.UnderWay.Clear();
         cluster.Turn(receiver, r => r.Receive(new RepairInvite(donor.Incarnation)));
@@ -74,17 +74,17 @@ public sealed class ClosingTests
         var late = WriteBeyond(cluster, dying, donor);
         cluster.Turn(donor, r => r.Receive(late));
         cluster.Kill(dying);
-        cluster.Turn(donor, r => r.Forget(name).ShouldBeNull());
+        cluster.Turn(donor, r => r.Administration.Forget(name).ShouldBeNull());
         while (cluster.UnderWay.FindIndex(static m => m.Message is not DigestRequest) is var other and >= 0)
             cluster.Deliver(other);
-        receiver.Registry.Hash.ShouldBe(donor.Registry.Hash);
-        receiver.CurrentSyncSession.ShouldNotBeNull();
+        receiver.Status.Registry.Hash.ShouldBe(donor.Status.Registry.Hash);
+        receiver.Status.CurrentSyncSession.ShouldNotBeNull();
         cluster.Loses = (from, _, m) =>
             from == receiver.Incarnation && m is DigestRequest { Partition: DigestRequest.Root };
         cluster.Run(3_000);
-        receiver.Counters.SyncSessionsCompleted.ShouldBeGreaterThan(0);
+        receiver.Status.Counters.SyncSessionsCompleted.ShouldBeGreaterThan(0);
         ReplicaCluster.Get(receiver, "differs").ShouldBe("v");
-        receiver.Vector()[dying.Incarnation].IsClosed.ShouldBeFalse(
+        receiver.Status.Vector()[dying.Incarnation].IsClosed.ShouldBeFalse(
             "the donor had more of it when the session ended than when it began");
 
         ShouldCloseWithAll(cluster, dying.Incarnation);
@@ -95,11 +95,11 @@ public sealed class ClosingTests
     {
         using var cluster = CollectionTests.Started(3);
         var (donor, receiver, dying) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
-        var name = dying.NameOf(dying.Incarnation);
+        var name = dying.Status.NameOf(dying.Incarnation);
         var late = WriteBeyond(cluster, dying, donor);
         cluster.Kill(dying);
         cluster.Loses = (_, to, m) => to == donor.Incarnation && m is RegistryUpdate;
-        cluster.Turn(receiver, r => r.Forget(name).ShouldBeNull());
+        cluster.Turn(receiver, r => r.Administration.Forget(name).ShouldBeNull());
         cluster.Turn(receiver, r => r.Receive(new RepairInvite(donor.Incarnation)));
         cluster.DeliverAll();
         // Under way since before its origin was gone, and taken by one who has not heard of that.
@@ -107,8 +107,9 @@ public sealed class ClosingTests
         ReplicaCluster.Get(donor, Beyond).ShouldBe("v");
         cluster.Loses = (from, _, m) => from == receiver.Incarnation && m is DigestRequest;
         cluster.Run(3_000);
-        receiver.Registry.Hash.ShouldBe(donor.Registry.Hash);
-        receiver.Vector()[dying.Incarnation].IsClosed.ShouldBeFalse("the donor has more of it than when it was asked");
+        receiver.Status.Registry.Hash.ShouldBe(donor.Status.Registry.Hash);
+        receiver.Status.Vector()[dying.Incarnation].IsClosed.ShouldBeFalse(
+            "the donor has more of it than when it was asked");
 
         ShouldCloseWithAll(cluster, dying.Incarnation);
     }
@@ -118,15 +119,15 @@ public sealed class ClosingTests
     {
         using var cluster = CollectionTests.Started(3);
         var (holder, other, dying) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
-        var name = dying.NameOf(dying.Incarnation);
+        var name = dying.Status.NameOf(dying.Incarnation);
         cluster.Turn(dying, static r => ReplicaCluster.Set(r, "known", "v"));
         cluster.Run(1_000);
         var late = WriteBeyond(cluster, dying, holder);
         cluster.Kill(dying);
         cluster.Loses = (_, to, m) => to == holder.Incarnation && m is RegistryUpdate;
-        cluster.Turn(other, r => r.Forget(name).ShouldBeNull());
+        cluster.Turn(other, r => r.Administration.Forget(name).ShouldBeNull());
         cluster.Run(3_000);
-        other.Vector()[dying.Incarnation].IsClosed.ShouldBeFalse(
+        other.Status.Vector()[dying.Incarnation].IsClosed.ShouldBeFalse(
             "one has not heard yet, and takes what is still under way");
         cluster.Turn(holder, r => r.Receive(late));
         ReplicaCluster.Get(holder, Beyond).ShouldBe("v");
@@ -139,37 +140,37 @@ public sealed class ClosingTests
     {
         using var cluster = CollectionTests.Started(3, durable: true);
         var (holder, loser, dying) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
-        var name = dying.NameOf(dying.Incarnation);
+        var name = dying.Status.NameOf(dying.Incarnation);
         var written = new List<LogItem>();
         cluster.Logged = (replica, item) =>
         {
             if (replica == loser)
                 written.Add(item);
         };
-        var known = loser.Registry;
+        var known = loser.Status.Registry;
         cluster.Turn(holder, static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.Run(1_000);
-        var (before, clock) = (written.ToList(), holder.Vector());
+        var (before, clock) = (written.ToList(), holder.Status.Vector());
         cluster.Turn(dying, static r => ReplicaCluster.Set(r, "lost", "v"));
         cluster.UnderWay.Clear();
         cluster.Turn(dying, static r => r.Data.Delete("k"u8).ShouldBeTrue());
         cluster.DeliverFirst<Mutations>(holder);
         cluster.Kill(dying);
-        cluster.Turn(holder, r => r.Forget(name).ShouldBeNull());
+        cluster.Turn(holder, r => r.Administration.Forget(name).ShouldBeNull());
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
 
         cluster.Kill(loser);
-        var again = cluster.StartUnseen("n2", loser.ReplicaId);
-        again.Restore(new RegistryItem(known.Bytes));
-        again.Restore(new ReadyItem());
+        var again = cluster.StartUnseen("n2", loser.Status.ReplicaId);
+        again.Persistence.Restore(new RegistryItem(known.Bytes));
+        again.Persistence.Restore(new ReadyItem());
         foreach (var item in before)
-            again.Restore(item);
+            again.Persistence.Restore(item);
         ReplicaCluster.Get(again, "k").ShouldBe("v");
-        again.Vector().Covers(clock).ShouldBeTrue();
+        again.Status.Vector().Covers(clock).ShouldBeTrue();
         cluster.Join(again);
         cluster.Run(10_000);
-        (again.Ready, again.Counters.Rebuilds).ShouldBe((true, 1));
+        (again.Ready, again.Status.Counters.Rebuilds).ShouldBe((true, 1));
         cluster.Replicas.ShouldAllBe(static r => ReplicaCluster.Get(r, "k") == null);
         cluster.CheckIdentical();
     }
@@ -178,7 +179,7 @@ public sealed class ClosingTests
     private static (IncarnationId Incarnation, string Name) LeaveBeyond(ReplicaCluster cluster, Replica holder)
     {
         var dying = cluster.Replicas[^1];
-        var name = dying.NameOf(dying.Incarnation);
+        var name = dying.Status.NameOf(dying.Incarnation);
         cluster.Turn(holder, r => r.Receive(WriteBeyond(cluster, dying, holder)));
         cluster.Kill(dying);
         ReplicaCluster.Get(holder, Beyond).ShouldBe("v");
@@ -201,7 +202,7 @@ public sealed class ClosingTests
     {
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
-        cluster.Replicas.ShouldAllBe(r => r.Vector()[origin].IsClosed && ReplicaCluster.Get(r, Beyond) == "v");
+        cluster.Replicas.ShouldAllBe(r => r.Status.Vector()[origin].IsClosed && ReplicaCluster.Get(r, Beyond) == "v");
         cluster.CheckIdentical();
     }
 }

@@ -22,7 +22,7 @@ public sealed class CollectionTests
         cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 1);
         cluster.Run(5_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
-        cluster.Replicas.Sum(static r => r.Counters.Collected).ShouldBe(3);
+        cluster.Replicas.Sum(static r => r.Status.Counters.Collected).ShouldBe(3);
         cluster.CheckIdentical();
     }
 
@@ -41,13 +41,13 @@ public sealed class CollectionTests
         using var cluster = Started(2);
         SetAndDelete(cluster.Replicas[0], cluster, "early");
         cluster.Run(5_000);
-        cluster.Turn(cluster.Replicas[0], static r => r.SnapshotClaims());
+        cluster.Turn(cluster.Replicas[0], static r => r.Persistence.BeginSnapshot());
         SetAndDelete(cluster.Replicas[0], cluster, "k");
         cluster.Run(5_000);
         cluster.Replicas.Select(static r => r.Data.Tombstones)
             .ShouldBe([1, 0], "the log is replayed from before the deletion");
 
-        cluster.Turn(cluster.Replicas[0], static r => r.EndSnapshot());
+        cluster.Turn(cluster.Replicas[0], static r => r.Persistence.EndSnapshot());
         cluster.Run(5_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 0);
     }
@@ -68,7 +68,8 @@ public sealed class CollectionTests
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
-        cluster.Replicas.ShouldAllBe(static r => r.Counters.Rebuilds == 0, "being away is no reason to lose anything");
+        cluster.Replicas.ShouldAllBe(
+            static r => r.Status.Counters.Rebuilds == 0, "being away is no reason to lose anything");
     }
 
     [Fact]
@@ -76,17 +77,17 @@ public sealed class CollectionTests
     {
         using var cluster = Started(3);
         var dead = cluster.Replicas[2];
-        var name = dead.NameOf(dead.Incarnation);
+        var name = dead.Status.NameOf(dead.Incarnation);
         cluster.Kill(dead);
         SetAndDelete(cluster.Replicas[0], cluster, "k");
         cluster.Run(60_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 1);
-        cluster.Replicas[0].Replicas.Single(r => r.Name == name).State.ShouldBe(ReplicaState.Away);
+        cluster.Replicas[0].Status.Replicas.Single(r => r.Name == name).State.ShouldBe(ReplicaState.Away);
 
-        cluster.Replicas[1].Forget(name).ShouldBeNull();
+        cluster.Replicas[1].Administration.Forget(name).ShouldBeNull();
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
-        cluster.Replicas[0].Replicas.Single(r => r.Name == name).State.ShouldBe(ReplicaState.Forgotten);
+        cluster.Replicas[0].Status.Replicas.Single(r => r.Name == name).State.ShouldBe(ReplicaState.Forgotten);
     }
 
     [Fact]
@@ -94,33 +95,33 @@ public sealed class CollectionTests
     {
         using var cluster = Started(3, durable: true);
         var (here, away) = (cluster.Replicas[0], cluster.Replicas[2]);
-        var name = away.NameOf(away.Incarnation);
+        var name = away.Status.NameOf(away.Incarnation);
         SetAndDelete(here, cluster, "seen");
-        here.AwaitedForCollection.ShouldBeEmpty("the others are all there");
+        here.Status.AwaitedForCollection.ShouldBeEmpty("the others are all there");
         cluster.Run(5_000);
         cluster.Kill(away);
         cluster.Run(60_000);
-        here.AwaitedForCollection.ShouldBeEmpty("nothing was deleted since");
+        here.Status.AwaitedForCollection.ShouldBeEmpty("nothing was deleted since");
 
         SetAndDelete(here, cluster, "unseen");
-        var awaited = here.AwaitedForCollection.ShouldHaveSingleItem();
-        (awaited.Name, awaited.ReplicaId).ShouldBe((name, away.ReplicaId));
+        var awaited = here.Status.AwaitedForCollection.ShouldHaveSingleItem();
+        (awaited.Name, awaited.ReplicaId).ShouldBe((name, away.Status.ReplicaId));
         awaited.AwayMs.ShouldBeInRange(59_000, 62_000);
 
         cluster.Join(cluster.StartAgain(away.Incarnation));
         cluster.Run(500);
-        here.AwaitedForCollection.ShouldBeEmpty("it is back");
+        here.Status.AwaitedForCollection.ShouldBeEmpty("it is back");
         cluster.Run(10_000);
         here.Data.Tombstones.ShouldBe(0);
 
         cluster.Kill(cluster.Replicas[2]);
         SetAndDelete(here, cluster, "k");
-        here.AwaitedForCollection.ShouldHaveSingleItem();
-        cluster.Turn(here, r => r.Forget(name).ShouldBeNull());
-        here.AwaitedForCollection.Select(static r => r.State)
+        here.Status.AwaitedForCollection.ShouldHaveSingleItem();
+        cluster.Turn(here, r => r.Administration.Forget(name).ShouldBeNull());
+        here.Status.AwaitedForCollection.Select(static r => r.State)
             .ShouldBe([ReplicaState.Live], "the other has not said yet that it knows");
         cluster.Run(1_000);
-        here.AwaitedForCollection.ShouldBeEmpty("it is forgotten");
+        here.Status.AwaitedForCollection.ShouldBeEmpty("it is forgotten");
     }
 
     [Fact]
@@ -134,10 +135,10 @@ public sealed class CollectionTests
         cluster.Run(1_000);
         cluster.Kill(here);
         var again = cluster.StartAgain(here.Incarnation);
-        again.AwaitedForCollection.ShouldHaveSingleItem().AwayMs.ShouldBe(0);
+        again.Status.AwaitedForCollection.ShouldHaveSingleItem().AwayMs.ShouldBe(0);
         cluster.Join(again);
         cluster.Run(7_000);
-        again.AwaitedForCollection.ShouldHaveSingleItem().AwayMs.ShouldBeInRange(1, 7_000);
+        again.Status.AwaitedForCollection.ShouldHaveSingleItem().AwayMs.ShouldBeInRange(1, 7_000);
     }
 
     [Fact]
@@ -145,7 +146,7 @@ public sealed class CollectionTests
     {
         using var cluster = Started(3);
         var dead = cluster.Replicas[2];
-        var name = dead.NameOf(dead.Incarnation);
+        var name = dead.Status.NameOf(dead.Incarnation);
         cluster.Turn(dead, static r => ReplicaCluster.Set(r, "of the dead", "v"));
         cluster.DeliverAll();
         cluster.Kill(dead);
@@ -153,11 +154,11 @@ public sealed class CollectionTests
         cluster.Start(name);
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
-        cluster.Replicas[0].Replicas.Count.ShouldBe(3);
-        cluster.Replicas[0].Registry.Find(dead.ReplicaId)!.Forgotten.ShouldBeTrue(
+        cluster.Replicas[0].Status.Replicas.Count.ShouldBe(3);
+        cluster.Replicas[0].Status.Registry.Find(dead.Status.ReplicaId)!.Forgotten.ShouldBeTrue(
             "what was in its memory is gone for good");
         cluster.Replicas[0]
-            .Vector()[dead.Incarnation]
+            .Status.Vector()[dead.Incarnation]
             .ShouldBe(new OriginMark(1, OriginMark.ClosedClock), "its origin is closed");
     }
 
@@ -172,7 +173,7 @@ public sealed class CollectionTests
         cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("k"u8));
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 1);
-        slow.Synced.Covers(slow.Vector()).ShouldBeFalse();
+        slow.Status.Synced.Covers(slow.Status.Vector()).ShouldBeFalse();
 
         cluster.Stalled = null;
         cluster.Run(5_000);
@@ -186,14 +187,14 @@ public sealed class CollectionTests
         var replica = cluster.Replicas[0];
         cluster.Syncs = static _ => false;
         cluster.Turn(replica, static r => ReplicaCluster.Set(r, "a", "1"));
-        replica.SyncStarting();
+        replica.Persistence.SyncStarting();
         cluster.Turn(replica, static r => ReplicaCluster.Set(r, "b", "2"));
-        replica.SyncDone();
-        replica.Synced[replica.Incarnation].Number.ShouldBe(0);
-        replica.SyncClaimed();
-        replica.Synced[replica.Incarnation].Number.ShouldBe(1);
+        replica.Persistence.SyncDone();
+        replica.Status.Synced[replica.Incarnation].Number.ShouldBe(0);
+        replica.Persistence.SyncClaimed();
+        replica.Status.Synced[replica.Incarnation].Number.ShouldBe(1);
         replica.Data.Set("c"u8, "3"u8);
-        Should.Throw<CorruptStateException>(replica.SyncStarting);
+        Should.Throw<CorruptStateException>(replica.Persistence.SyncStarting);
     }
 
     [Fact]
@@ -210,7 +211,7 @@ public sealed class CollectionTests
         for (var i = 0; i < 50 && cluster.Replicas[0].Data.EntryCount > 0; i++)
             cluster.Run(100);
         cluster.Replicas[0].Data.EntryCount.ShouldBe(0);
-        logged.ShouldBe(cluster.Replicas[0].CollectedClock);
+        logged.ShouldBe(cluster.Replicas[0].Status.CollectedClock);
     }
 
     [Fact]
@@ -225,7 +226,7 @@ public sealed class CollectionTests
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
         cluster.UnderWay.AddRange(copies);
         cluster.DeliverAll();
-        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0 && r.Counters.BelowCollected == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0 && r.Status.Counters.BelowCollected == 0);
     }
 
     [Fact]
@@ -236,13 +237,13 @@ public sealed class CollectionTests
         cluster.Turn(dead, static r => ReplicaCluster.Set(r, "k", "v"));
         var late = cluster.UnderWay.Where(static m => m.Message is Mutations).ToList();
         cluster.Kill(dead);
-        cluster.Start(dead.NameOf(dead.Incarnation));
+        cluster.Start(dead.Status.NameOf(dead.Incarnation));
         cluster.Run(5_000);
         cluster.UnderWay.AddRange(late);
         cluster.DeliverAll();
         cluster.Run(5_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
-        cluster.Replicas[0].Counters.Late.ShouldBe(1);
+        cluster.Replicas[0].Status.Counters.Late.ShouldBe(1);
         cluster.CheckIdentical();
     }
 
@@ -253,7 +254,7 @@ public sealed class CollectionTests
         var (one, other) = (cluster.Replicas[0], cluster.Replicas[1]);
         SetAndDelete(one, cluster, "k");
         cluster.Run(5_000);
-        one.CollectedClock.ShouldBeGreaterThan(0UL);
+        one.Status.CollectedClock.ShouldBeGreaterThan(0UL);
 
         // A gap that no backlog fills: it asks for the other's keyspace, and gets an entry that was deleted long ago.
         cluster.Loses = (_, _, m) => m is Mutations;
@@ -267,17 +268,17 @@ public sealed class CollectionTests
         }
         var request = (TransferRequest)cluster.UnderWay[0].Message;
         var bytes = new byte[200];
-        var length = Write(bytes, "k", one.CollectedClock);
-        length += Write(bytes.AsSpan(length), "young", one.CollectedClock + 1);
+        var length = Write(bytes, "k", one.Status.CollectedClock);
+        length += Write(bytes.AsSpan(length), "young", one.Status.CollectedClock + 1);
         cluster.Turn(one, r => r.Receive(new TransferChunk(
-            other.Incarnation, request.Transfer, request.Cursor, 1, 0, More: false, Next: 0, default, other.Vector(), 2, bytes.AsMemory(0, length))
+            other.Incarnation, request.Transfer, request.Cursor, 1, 0, More: false, Next: 0, default, other.Status.Vector(), 2, bytes.AsMemory(0, length))
         {
             Step = request.Step,
-            Registry = one.Registry.Hash,
+            Registry = one.Status.Registry.Hash,
         }));
         ReplicaCluster.Get(one, "k").ShouldBeNull();
         ReplicaCluster.Get(one, "young").ShouldBe("v");
-        one.Counters.Refused.ShouldBe(1);
+        one.Status.Counters.Refused.ShouldBe(1);
     }
 
     [Fact]
@@ -291,21 +292,22 @@ public sealed class CollectionTests
         cluster.DeliverFirst<Mutations>(cluster.Replicas[0]);
         cluster.Kill(dead);
         cluster.Loses = static (_, _, m) => m is DigestRequest;
-        cluster.Start(dead.NameOf(dead.Incarnation));
+        cluster.Start(dead.Status.NameOf(dead.Incarnation));
         cluster.Turn(cluster.Replicas[1], static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.Turn(cluster.Replicas[1], static r => r.Data.Delete("k"u8));
         cluster.Run(10_000);
         cluster.Replicas[1]
-            .Vector()[dead.Incarnation].IsClosed.ShouldBeFalse("another says that it has more, and could not be asked");
+            .Status.Vector()[dead.Incarnation].IsClosed.ShouldBeFalse(
+                "another says that it has more, and could not be asked");
         cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 1 && r.Ready);
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(
-            static r => r.Data.Tombstones == 0 && r.OpenOrigins.Count == 0 && r.OriginsWithGaps == 0);
+            static r => r.Data.Tombstones == 0 && r.Status.OpenOrigins.Count == 0 && r.Status.OriginsWithGaps == 0);
         cluster.Replicas.ShouldAllBe(static r => ReplicaCluster.Get(r, "beyond") == "v");
         cluster.Replicas.ShouldAllBe(
-            r => r.Vector()[dead.Incarnation].Equals(new OriginMark(0, OriginMark.ClosedClock)),
+            r => r.Status.Vector()[dead.Incarnation].Equals(new OriginMark(0, OriginMark.ClosedClock)),
             "the number does not go across the hole");
         cluster.CheckIdentical();
     }
@@ -315,7 +317,7 @@ public sealed class CollectionTests
         var cluster = new ReplicaCluster(replicas, (settings ?? new ReplicaSettings()) with { Durable = durable });
         cluster.Run(3_000);
         cluster.Replicas.ShouldAllBe(static r => r.Ready);
-        cluster.Replicas.ShouldAllBe(r => r.Registry.Entries.Count == replicas);
+        cluster.Replicas.ShouldAllBe(r => r.Status.Registry.Entries.Count == replicas);
         return cluster;
     }
 

@@ -20,10 +20,10 @@ public sealed class ConflictTests
         cluster.Replicas.ShouldAllBe(static r => ReplicaCluster.Get(r, "k") == "kept");
         foreach (var replica in (Replica[])[one, other])
         {
-            var conflict = replica.Conflicts.Last(10).ShouldHaveSingleItem();
+            var conflict = replica.Status.Conflicts.Last(10).ShouldHaveSingleItem();
             Encoding.UTF8.GetString(conflict.Key.Span).ShouldBe("k");
-            replica.NameOf(conflict.Winner.Incarnation).ShouldBe("n2");
-            replica.NameOf(conflict.Loser.Incarnation).ShouldBe("n1");
+            replica.Status.NameOf(conflict.Winner.Incarnation).ShouldBe("n2");
+            replica.Status.NameOf(conflict.Loser.Incarnation).ShouldBe("n1");
             (conflict.IsPossible, conflict.AtMs).ShouldBe((false, cluster.NowMs));
         }
     }
@@ -46,7 +46,7 @@ public sealed class ConflictTests
             while (cluster.UnderWay.Count > 0)
                 cluster.Deliver(cluster.UnderWay.Count - 1);
         }
-        cluster.Replicas.ShouldAllBe(static r => r.Counters.Conflicts == 0 && r.Conflicts.Count == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Status.Counters.Conflicts == 0 && r.Status.Conflicts.Count == 0);
         cluster.Replicas.ShouldAllBe(static r => ReplicaCluster.Get(r, "k") == "c9");
     }
 
@@ -62,7 +62,7 @@ public sealed class ConflictTests
             {
                 // The client goes on where its last write has been seen; everything else may be late.
                 var next = cluster.Replicas[random.Next(3)];
-                while (!next.Vector().Covers(seen.Vector()))
+                while (!next.Status.Vector().Covers(seen.Status.Vector()))
                     cluster.Deliver(random.Next(cluster.UnderWay.Count));
                 seen = next;
                 var key = "k" + random.Next(3);
@@ -74,8 +74,9 @@ public sealed class ConflictTests
             }
             cluster.Run(5_000);
             cluster.Replicas.ShouldAllBe(
-                r => r.Counters.Conflicts == 0,
-                $"seed {seed}: " + string.Join(' ', cluster.Replicas.SelectMany(static r => r.Conflicts.Last(5))));
+                r => r.Status.Counters.Conflicts == 0,
+                $"seed {seed}: "
+                    + string.Join(' ', cluster.Replicas.SelectMany(static r => r.Status.Conflicts.Last(5))));
             cluster.CheckIdentical();
         }
     }
@@ -90,7 +91,7 @@ public sealed class ConflictTests
             cluster.Run(100);
         cluster.Turn(one.Data.Tombstones == 0 ? one : other, static r => ReplicaCluster.Set(r, "k", "new"));
         cluster.Run(2_000);
-        cluster.Replicas.ShouldAllBe(static r => r.Counters.Conflicts == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Status.Counters.Conflicts == 0);
     }
 
     [Fact]

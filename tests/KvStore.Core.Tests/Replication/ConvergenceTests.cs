@@ -75,7 +75,7 @@ public sealed class ConvergenceTests
         cluster.Run(10_000);
         cluster.CheckIdentical();
         foreach (var replica in cluster.Replicas)
-            replica.Counters.Diverged.ShouldBe(0);
+            replica.Status.Counters.Diverged.ShouldBe(0);
         return true;
     }
 

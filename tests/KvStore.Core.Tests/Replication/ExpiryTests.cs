@@ -16,7 +16,7 @@ public sealed class ExpiryTests
         cluster.Turn(replica, r => ReplicaCluster.Set(r, "k", "v", cluster.NowMs + 30_000));
         cluster.AheadMs[replica] = AheadMs;
         cluster.Turn(replica, static r => ReplicaCluster.Get(r, "k").ShouldBeNull());
-        replica.Counters.Expired.ShouldBe(1);
+        replica.Status.Counters.Expired.ShouldBe(1);
 
         cluster.AheadMs[replica] = 0;
         cluster.Turn(replica, static r => ReplicaCluster.Get(r, "k").ShouldBeNull());

@@ -28,19 +28,19 @@ public sealed class FenceTests
                 r.Receive(
                     new ReplicaStatus(new(0x999), "stranger#1", "stranger", Ready: true, 1, VersionVector.Empty)));
         cluster.Turn(one, r => r.Receive(stranger));
-        (ReplicaCluster.Get(one, "k"), one.Counters.Late).ShouldBe((null, 1));
+        (ReplicaCluster.Get(one, "k"), one.Status.Counters.Late).ShouldBe((null, 1));
 
-        var says = cluster.Replicas[1].Vector().Append(new(new(0x999), new OriginMark(1, 0)));
+        var says = cluster.Replicas[1].Status.Vector().Append(new(new(0x999), new OriginMark(1, 0)));
         var status = new ReplicaStatus(other.Incarnation, other.Member, "n2", Ready: true, 1, new VersionVector(says))
         {
-            ReplicaId = other.ReplicaId,
-            Registry = one.Registry.Hash + 1,
-            Generation = one.Registry.Generation,
+            ReplicaId = other.Status.ReplicaId,
+            Registry = one.Status.Registry.Hash + 1,
+            Generation = one.Status.Registry.Generation,
         };
         cluster.Turn(one, r => r.Receive(status));
         cluster.Turn(one, r => r.Receive(stranger));
         ReplicaCluster.Get(one, "k").ShouldBeNull("that one knows another registry, in which it may not be gone");
-        cluster.Turn(one, r => r.Receive(status with { Registry = one.Registry.Hash }));
+        cluster.Turn(one, r => r.Receive(status with { Registry = one.Status.Registry.Hash }));
         cluster.Turn(one, r => r.Receive(stranger));
         ReplicaCluster.Get(one, "k").ShouldBe("v");
     }
@@ -54,17 +54,18 @@ public sealed class FenceTests
             cluster.Turn(donor, r => ReplicaCluster.Set(r, "key:" + i, new string('v', 50)));
         cluster.Run(1_000);
         var loader = cluster.Start();
-        while (loader.Counters.TransferredEntries < 20)
+        while (loader.Status.Counters.TransferredEntries < 20)
             cluster.Deliver(0);
-        var (start, store) = (loader.Incarnation, loader.ReplicaId);
+        var (start, store) = (loader.Incarnation, loader.Status.ReplicaId);
         cluster.Turn(other, r => r.MemberUnreachable(loader.Member));
-        cluster.Turn(other, r => r.Forget(loader.NameOf(loader.Incarnation)).ShouldBeNull());
+        cluster.Turn(other, r => r.Administration.Forget(loader.Status.NameOf(loader.Incarnation)).ShouldBeNull());
         cluster.Turn(other, r => r.MemberUp(loader.Member));
         cluster.Run(5_000);
         loader.Ready.ShouldBeTrue();
         loader.Incarnation.ShouldNotBe(start);
-        loader.ReplicaId.ShouldNotBe(store);
-        cluster.Replicas.ShouldAllBe(r => !r.Registry.IsCurrent(start) && r.Registry.Find(store)!.Forgotten);
+        loader.Status.ReplicaId.ShouldNotBe(store);
+        cluster.Replicas.ShouldAllBe(
+            r => !r.Status.Registry.IsCurrent(start) && r.Status.Registry.Find(store)!.Forgotten);
         cluster.CheckIdentical();
     }
 
@@ -75,7 +76,7 @@ public sealed class FenceTests
         var (one, other, donor) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.Run(1_000);
-        var name = donor.NameOf(donor.Incarnation);
+        var name = donor.Status.NameOf(donor.Incarnation);
         cluster.Loses = (from, to, _) =>
             from == one.Incarnation || to == one.Incarnation || from == other.Incarnation || to == other.Incarnation;
         foreach (var replica in new[] { one, other })
@@ -94,7 +95,7 @@ public sealed class FenceTests
 
         // One and the other forget the donor, delete, and collect: nothing that they know of held the watermark back.
         cluster.Loses = (from, to, _) => from == stranger.Incarnation || to == stranger.Incarnation;
-        cluster.Turn(one, r => r.Forget(name).ShouldBeNull());
+        cluster.Turn(one, r => r.Administration.Forget(name).ShouldBeNull());
         cluster.Turn(one, static r => r.Data.Delete("k"u8));
         cluster.Run(5_000);
         one.Data.EntryCount.ShouldBe(0);
@@ -103,8 +104,9 @@ public sealed class FenceTests
         cluster.Introduce(stranger, one);
         cluster.Introduce(stranger, other);
         cluster.Run(5_000);
-        stranger.Counters.Rebuilds.ShouldBe(1);
-        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Data.EntryCount == 0 && r.Counters.BelowCollected == 0);
+        stranger.Status.Counters.Rebuilds.ShouldBe(1);
+        cluster.Replicas.ShouldAllBe(
+            static r => r.Ready && r.Data.EntryCount == 0 && r.Status.Counters.BelowCollected == 0);
         cluster.CheckIdentical();
     }
 
@@ -118,7 +120,7 @@ public sealed class FenceTests
         cluster.Run(1_000);
         var before = one.Incarnation;
         cluster.Turn(other, r => r.MemberUnreachable(one.Member));
-        cluster.Turn(other, r => r.Forget(one.NameOf(before)).ShouldBeNull());
+        cluster.Turn(other, r => r.Administration.Forget(one.Status.NameOf(before)).ShouldBeNull());
         cluster.Turn(other, r => r.MemberUp(one.Member));
         cluster.Run(3_000);
         (one.Ready, one.Incarnation == before).ShouldBe((true, false));
@@ -126,9 +128,9 @@ public sealed class FenceTests
         for (var i = 0; i < 5; i++)
             cluster.Turn(one, r => ReplicaCluster.Set(r, "again:" + i, "v"));
         cluster.Turn(one, r => r.Receive(new Acknowledge(other.Incarnation, before, 5)));
-        one.Peers.Single().Acknowledged.ShouldBe(0, "no other has anything of the new origin");
+        one.Status.Peers.Single().Acknowledged.ShouldBe(0, "no other has anything of the new origin");
         cluster.Turn(one, r => r.Receive(new Acknowledge(other.Incarnation, one.Incarnation, 5)));
-        one.Peers.Single().Acknowledged.ShouldBe(5);
+        one.Status.Peers.Single().Acknowledged.ShouldBe(5);
     }
 
     [Fact]
@@ -142,13 +144,13 @@ public sealed class FenceTests
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "b", "2"));
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "c", "3"));
         cluster.DeliverAll();
-        other.OriginsWithGaps.ShouldBe(1);
+        other.Status.OriginsWithGaps.ShouldBe(1);
         var end = new BackfillEnd(one.Incarnation, one.Incarnation, From: 1, Sent: 0, Applied: 3);
         cluster.Turn(other, r => r.Receive(end));
-        (other.CurrentSyncSession, other.SyncSessionsDue).ShouldBe((null, 0));
+        (other.Status.CurrentSyncSession, other.Status.SyncSessionsDue).ShouldBe((null, 0));
         end = new BackfillEnd(one.Incarnation, one.Incarnation, From: 2, Sent: 0, Applied: 3);
         cluster.Turn(other, r => r.Receive(end));
-        other.CurrentSyncSession.ShouldNotBeNull().Reason.ShouldBe(SyncSessionReason.Gap);
+        other.Status.CurrentSyncSession.ShouldNotBeNull().Reason.ShouldBe(SyncSessionReason.Gap);
     }
 
     [Fact]
@@ -158,25 +160,25 @@ public sealed class FenceTests
         var (one, other, gone) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
         cluster.Turn(gone, static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.Run(1_000);
-        var name = gone.NameOf(gone.Incarnation);
+        var name = gone.Status.NameOf(gone.Incarnation);
         cluster.Kill(gone);
         cluster.Stalled = one;
-        cluster.Turn(other, r => r.Forget(name).ShouldBeNull());
+        cluster.Turn(other, r => r.Administration.Forget(name).ShouldBeNull());
         cluster.Run(5_000);
-        one.Registry.Hash.ShouldBe(other.Registry.Hash);
-        other.OpenOrigins.ShouldBe(
+        one.Status.Registry.Hash.ShouldBe(other.Status.Registry.Hash);
+        other.Status.OpenOrigins.ShouldBe(
             [gone.Incarnation], "the next process of that one may know it as current, and take more of it");
         var joiner = cluster.Start();
         cluster.Run(3_000);
-        one.Registry.IsCurrent(joiner.Incarnation).ShouldBeTrue();
-        joiner.CurrentSyncSession.ShouldBeNull();
+        one.Status.Registry.IsCurrent(joiner.Incarnation).ShouldBeTrue();
+        joiner.Status.CurrentSyncSession.ShouldBeNull();
         cluster.Turn(one, r => r.Receive(new DigestRequest(joiner.Incarnation, 1, DigestRequest.Root)));
         cluster.UnderWay.ShouldContain(
             m => m.From == one.Incarnation && m.Message is TransferRefused, "collection would not wait for it");
 
         cluster.Stalled = null;
         cluster.Run(5_000);
-        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.OpenOrigins.Count == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Status.OpenOrigins.Count == 0);
         cluster.CheckIdentical();
     }
 
@@ -189,9 +191,9 @@ public sealed class FenceTests
         cluster.Run(1_000);
         var later = new RegisteredReplica(
             new(0x7001), "later", new(0x7002), 1, Donor: new(0x7000), Durable: true, Complete: true, Forgotten: false);
-        cluster.Turn(one, r => r.Receive(new RegistryUpdate(other.Incarnation, r.Registry.With(later))));
-        one.Counters.Rebuilds.ShouldBe(1);
-        one.Registry.IsCurrent(later.Incarnation).ShouldBeTrue();
+        cluster.Turn(one, r => r.Receive(new RegistryUpdate(other.Incarnation, r.Status.Registry.With(later))));
+        one.Status.Counters.Rebuilds.ShouldBe(1);
+        one.Status.Registry.IsCurrent(later.Incarnation).ShouldBeTrue();
     }
 
     [Fact]
@@ -199,7 +201,7 @@ public sealed class FenceTests
     {
         using var cluster = CollectionTests.Started(1);
         var one = cluster.Replicas[0];
-        var registry = one.Registry;
+        var registry = one.Status.Registry;
         for (var i = 1UL; i < ReplicaRegistry.MaxEntries; i++)
             registry = registry.With(
                 new RegisteredReplica(
@@ -207,21 +209,21 @@ public sealed class FenceTests
                     $"away{i}",
                     new(100_000 + i),
                     1,
-                    one.ReplicaId,
+                    one.Status.ReplicaId,
                     Durable: true,
                     Complete: true,
                     Forgotten: false));
         cluster.Turn(one, r => r.Receive(new RegistryUpdate(one.Incarnation, registry)));
-        one.Registry.Current.Count().ShouldBe(ReplicaRegistry.MaxEntries);
+        one.Status.Registry.Current.Count().ShouldBe(ReplicaRegistry.MaxEntries);
         var late = cluster.Start();
         cluster.Run(2_000);
         late.Ready.ShouldBeFalse();
-        late.Refusal!.ShouldContain("kv forget");
-        one.Registry.Current.Count().ShouldBe(ReplicaRegistry.MaxEntries);
+        late.Status.Refusal!.ShouldContain("kv forget");
+        one.Status.Registry.Current.Count().ShouldBe(ReplicaRegistry.MaxEntries);
 
-        cluster.Turn(one, static r => r.Forget("away7").ShouldBeNull());
+        cluster.Turn(one, static r => r.Administration.Forget("away7").ShouldBeNull());
         cluster.Run(2_000);
-        (late.Ready, late.Refusal).ShouldBe((true, null));
+        (late.Ready, late.Status.Refusal).ShouldBe((true, null));
     }
 
     [Fact]
@@ -232,7 +234,7 @@ public sealed class FenceTests
         cluster.Stalled = joiner;
         cluster.Join(joiner);
         cluster.Run(2_000);
-        joiner.Registry.IsCurrent(joiner.Incarnation).ShouldBeFalse("it has synced no clock reservation");
+        joiner.Status.Registry.IsCurrent(joiner.Incarnation).ShouldBeFalse("it has synced no clock reservation");
         cluster.Stalled = null;
         cluster.Run(1_000);
         joiner.Ready.ShouldBeTrue();
@@ -252,13 +254,13 @@ public sealed class FenceTests
         cluster.Run(1_000);
         again.Ready.ShouldBeFalse("the disk may only be slow");
         cluster.Run(2_000);
-        (again.Ready, ReplicaCluster.Get(again, "k"), again.Registry.IsCurrent(again.Incarnation))
+        (again.Ready, ReplicaCluster.Get(again, "k"), again.Status.Registry.IsCurrent(again.Incarnation))
             .ShouldBe((true, "v", false));
-        again.Refusal!.ShouldContain("not registered");
+        again.Status.Refusal!.ShouldContain("not registered");
 
         cluster.Stalled = null;
         cluster.Run(500);
-        (again.Refusal, again.Registry.IsCurrent(again.Incarnation)).ShouldBe((null, true));
+        (again.Status.Refusal, again.Status.Registry.IsCurrent(again.Incarnation)).ShouldBe((null, true));
     }
 
     [Fact]
@@ -282,7 +284,7 @@ public sealed class FenceTests
         cluster.Run(2_000);
         other.Ready.ShouldBeFalse("the registration of the one that serves may be on its way");
         cluster.Run(new ReplicaSettings().SilenceMs);
-        (other.Ready, other.Refusal).ShouldBe((true, null));
+        (other.Ready, other.Status.Refusal).ShouldBe((true, null));
         cluster.Turn(other, static r => ReplicaCluster.Set(r, "meanwhile", "v"));
 
         cluster.Stalled = null;
@@ -298,18 +300,18 @@ public sealed class FenceTests
             new Replica(new ReplicaSettings { Durable = true }, incarnation: new(1), hashSeed: 1, member: "n1#1");
         replica.Advance(1_000_000);
         for (var i = 0; i <= OriginProgress.MaxRanges; i++)
-            replica.Restore(
+            replica.Persistence.Restore(
                 new MutationsItem(
                     new Mutations(new(7), 2 + (2 * i), 1, Record("key:" + i, new(7), clock: 10UL + (ulong)i))));
-        replica.Restore(
+        replica.Persistence.Restore(
             new CoveredItem(
                 new VersionVector(
                     [
                         new(new(7), new OriginMark(1 + (2 * OriginProgress.MaxRanges), 9UL + OriginProgress.MaxRanges)),
                     ])));
         ReplicaCluster.Get(replica, "key:" + OriginProgress.MaxRanges).ShouldBe("v");
-        replica.OpenOrigins.ShouldBe([new IncarnationId(7UL)]);
-        replica.OriginsWithGaps.ShouldBe(1);
+        replica.Status.OpenOrigins.ShouldBe([new IncarnationId(7UL)]);
+        replica.Status.OriginsWithGaps.ShouldBe(1);
     }
 
     private static ReadOnlyMemory<byte> Record(string key, IncarnationId origin, ulong clock = 1)

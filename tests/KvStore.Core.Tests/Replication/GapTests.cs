@@ -59,18 +59,18 @@ public sealed class GapTests
         cluster.Run(1_000);
         ReplicaCluster.Get(cluster.Replicas[1], "reaches").ShouldBe("one");
         cluster.CheckIdentical();
-        var before = lucky.Counters.BackfillsRequested;
+        var before = lucky.Status.Counters.BackfillsRequested;
         cluster.Run(10_000);
-        lucky.Counters.BackfillsRequested.ShouldBe(before);
-        lucky.Vector()[dying.Incarnation].Number.ShouldBe(0);
-        lucky.OriginsWithGaps.ShouldBe(1, "its origin is away, and may come back with what is missing");
+        lucky.Status.Counters.BackfillsRequested.ShouldBe(before);
+        lucky.Status.Vector()[dying.Incarnation].Number.ShouldBe(0);
+        lucky.Status.OriginsWithGaps.ShouldBe(1, "its origin is away, and may come back with what is missing");
 
-        lucky.Forget(dying.NameOf(dying.Incarnation)).ShouldBeNull();
+        lucky.Administration.Forget(dying.Status.NameOf(dying.Incarnation)).ShouldBeNull();
         cluster.Run(3_000);
         cluster.Replicas.ShouldAllBe(
             r => r.Ready
-                && r.OriginsWithGaps == 0
-                && r.Vector()[dying.Incarnation].Equals(new OriginMark(0, OriginMark.ClosedClock)));
+                && r.Status.OriginsWithGaps == 0
+                && r.Status.Vector()[dying.Incarnation].Equals(new OriginMark(0, OriginMark.ClosedClock)));
     }
 
     [Fact]
@@ -78,14 +78,14 @@ public sealed class GapTests
     {
         using var cluster = new ReplicaCluster(2);
         cluster.Run(1_500);
-        var sessions = cluster.Replicas[1].Counters.SyncSessionsStarted;
+        var sessions = cluster.Replicas[1].Status.Counters.SyncSessionsStarted;
         cluster.Loses = static (_, _, m) => m is Mutations;
         cluster.Turn(cluster.Replicas[0], r => ReplicaCluster.Set(r, "k", "v"));
         cluster.DeliverAll();
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(1_200);
         ReplicaCluster.Get(cluster.Replicas[1], "k").ShouldBe("v");
-        cluster.Replicas[1].Counters.SyncSessionsStarted.ShouldBe(sessions, "a backfill is enough");
+        cluster.Replicas[1].Status.Counters.SyncSessionsStarted.ShouldBe(sessions, "a backfill is enough");
     }
 
     [Fact]

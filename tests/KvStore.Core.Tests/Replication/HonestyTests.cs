@@ -29,9 +29,9 @@ public sealed class HonestyTests
         cluster.Turn(other, r => r.Receive(mutations[2]));
         Snapshot(cluster, other);
         cluster.Turn(other, r => r.Receive(mutations[1]));
-        other.Synced[one.Incarnation].Number.ShouldBe(3);
+        other.Status.Synced[one.Incarnation].Number.ShouldBe(3);
         cluster.Kill(other);
-        cluster.StartAgain(other.Incarnation).Vector()[one.Incarnation].Number.ShouldBe(3);
+        cluster.StartAgain(other.Incarnation).Status.Vector()[one.Incarnation].Number.ShouldBe(3);
     }
 
     [Fact]
@@ -72,10 +72,10 @@ public sealed class HonestyTests
         using var cluster = CollectionTests.Started(2, durable: true);
         var one = cluster.Replicas[0];
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "k", "v"));
-        one.SnapshotClaims();
-        one.IsSnapshotVoid.ShouldBeFalse();
+        one.Persistence.BeginSnapshot();
+        one.Persistence.IsSnapshotVoid.ShouldBeFalse();
         cluster.Turn(one, static r => r.Data.FlushAll());
-        one.IsSnapshotVoid.ShouldBeTrue(
+        one.Persistence.IsSnapshotVoid.ShouldBeTrue(
             "a power cut may leave the snapshot and not the log that says what was flushed");
     }
 
@@ -89,7 +89,8 @@ public sealed class HonestyTests
         {
             ReplicaCluster.Set(r, "k", "v");
             r.Receive(new TransferRequest(other.Incarnation, 1, 0, Keyspace.Partitions - 1, SlotSet.All));
-            r.HasUnwritten.ShouldBeFalse("what was executed goes into the log with the chunk that shows it");
+            r.Persistence.HasUnwritten.ShouldBeFalse(
+                "what was executed goes into the log with the chunk that shows it");
             r.Outbox.Effects.Single(static e => e.Message is TransferChunk).AfterWrite.ShouldBeTrue();
         });
     }
@@ -101,15 +102,15 @@ public sealed class HonestyTests
         var (one, lost) = (cluster.Replicas[0], cluster.Replicas[2]);
         cluster.Turn(lost, static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.Run(1_000);
-        lost.SnapshotClaims().ShouldNotBeEmpty();
-        lost.IsSnapshotVoid.ShouldBeFalse();
+        lost.Persistence.BeginSnapshot().ShouldNotBeEmpty();
+        lost.Persistence.IsSnapshotVoid.ShouldBeFalse();
         cluster.Turn(one, r => r.MemberUnreachable(lost.Member));
-        cluster.Turn(one, r => r.Forget(lost.NameOf(lost.Incarnation)).ShouldBeNull());
+        cluster.Turn(one, r => r.Administration.Forget(lost.Status.NameOf(lost.Incarnation)).ShouldBeNull());
         cluster.Turn(one, r => r.MemberUp(lost.Member));
         cluster.Run(5_000);
-        (lost.Counters.Rebuilds, lost.IsSnapshotVoid).ShouldBe((1, true));
-        lost.SnapshotClaims();
-        lost.IsSnapshotVoid.ShouldBeFalse();
+        (lost.Status.Counters.Rebuilds, lost.Persistence.IsSnapshotVoid).ShouldBe((1, true));
+        lost.Persistence.BeginSnapshot();
+        lost.Persistence.IsSnapshotVoid.ShouldBeFalse();
     }
 
     [Fact]
@@ -122,10 +123,11 @@ public sealed class HonestyTests
         cluster.AheadMs[one] = 30_000;
         CollectionTests.SetAndDelete(one, cluster, "k");
         cluster.Run(3_000);
-        slow.Vector()[slow.Incarnation].Clock.ShouldBeGreaterThan(slow.Synced[slow.Incarnation].Clock);
+        slow.Status.Vector()[slow.Incarnation].Clock.ShouldBeGreaterThan(slow.Status.Synced[slow.Incarnation].Clock);
         cluster.Kill(slow);
         var again = cluster.StartAgain(slow.Incarnation, syncedOnly: true);
-        again.Vector()[again.Incarnation].Clock.ShouldBeGreaterThanOrEqualTo(slow.Synced[slow.Incarnation].Clock);
+        again.Status.Vector()[again.Incarnation].Clock.ShouldBeGreaterThanOrEqualTo(
+            slow.Status.Synced[slow.Incarnation].Clock);
         cluster.Stalled = null;
         cluster.Join(again);
         cluster.Run(40_000);
@@ -141,20 +143,20 @@ public sealed class HonestyTests
             cluster.Turn(donor, r => ReplicaCluster.Set(r, "key:" + i, "v"));
         cluster.Run(1_000);
         var joiner = cluster.Start();
-        while (joiner.Counters.TransferredEntries < 20)
+        while (joiner.Status.Counters.TransferredEntries < 20)
             cluster.Deliver(0);
         cluster.Turn(fresh, static r => ReplicaCluster.Set(r, "first", "v"));
-        while (joiner.Vector()[fresh.Incarnation].Number == 0)
+        while (joiner.Status.Vector()[fresh.Incarnation].Number == 0)
             cluster.DeliverFirst<Mutations>(joiner);
         // It has synced what it has, and not yet that this is a complete keyspace.
         joiner.Ready.ShouldBeFalse();
         cluster.Stalled = joiner;
         cluster.Run(1_000);
         joiner.Ready.ShouldBeTrue();
-        joiner.Synced[fresh.Incarnation].Number.ShouldBe(0);
+        joiner.Status.Synced[fresh.Incarnation].Number.ShouldBe(0);
         cluster.Stalled = null;
         cluster.Run(1_000);
-        joiner.Synced[fresh.Incarnation].Number.ShouldBe(1);
+        joiner.Status.Synced[fresh.Incarnation].Number.ShouldBe(1);
     }
 
     [Theory]
@@ -165,20 +167,20 @@ public sealed class HonestyTests
         using var cluster =
             CollectionTests.Started(3, new ReplicaSettings { BacklogBytes = backlogBytes }, durable: true);
         var (one, lost) = (cluster.Replicas[0], cluster.Replicas[2]);
-        var name = lost.NameOf(lost.Incarnation);
+        var name = lost.Status.NameOf(lost.Incarnation);
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.Run(1_000);
         cluster.Kill(lost);
         cluster.Turn(one, static r => r.Data.Delete("k"u8));
         cluster.Run(5_000);
-        cluster.Turn(one, r => r.Forget(name).ShouldBeNull());
+        cluster.Turn(one, r => r.Administration.Forget(name).ShouldBeNull());
         cluster.Run(5_000);
         one.Data.EntryCount.ShouldBe(0);
         var again = cluster.StartAgain(lost.Incarnation);
         ReplicaCluster.Get(again, "k").ShouldBe("v");
         cluster.Join(again);
         cluster.Run(10_000);
-        (again.Ready, again.Counters.Rebuilds).ShouldBe((true, 1));
+        (again.Ready, again.Status.Counters.Rebuilds).ShouldBe((true, 1));
         cluster.Replicas.ShouldAllBe(static r => ReplicaCluster.Get(r, "k") == null);
         cluster.CheckIdentical();
     }
@@ -196,12 +198,12 @@ public sealed class HonestyTests
         cluster.Run(5_000);
         one.Data.Tombstones.ShouldBe(0);
         var joiner = cluster.Start();
-        while (joiner.Counters.TransferredEntries < 20)
+        while (joiner.Status.Counters.TransferredEntries < 20)
             cluster.Deliver(0);
-        cluster.Kill(cluster.Replicas.Single(r => r.Incarnation == joiner.CurrentSyncSession!.Replica));
+        cluster.Kill(cluster.Replicas.Single(r => r.Incarnation == joiner.Status.CurrentSyncSession!.Replica));
         cluster.UnderWay.Clear();
         cluster.Tick();
-        joiner.IsComplete.ShouldBeFalse();
+        joiner.Status.IsComplete.ShouldBeFalse();
         cluster.Turn(joiner, r => r.Receive(old!));
         cluster.Run(5_000);
         joiner.Ready.ShouldBeTrue();
@@ -220,18 +222,18 @@ public sealed class HonestyTests
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "k", "v"));
         CollectionTests.SetAndDelete(one, cluster, "deleted");
         cluster.Run(5_000);
-        one.CollectedClock.ShouldBeGreaterThan(0UL);
+        one.Status.CollectedClock.ShouldBeGreaterThan(0UL);
         cluster.Kill(other);
-        var again = cluster.StartUnseen("n2", other.ReplicaId);
-        again.IsRecovering = true;
-        again.Restore(new RegistryItem(one.Registry.Bytes));
-        again.Restore(new ReadyItem());
+        var again = cluster.StartUnseen("n2", other.Status.ReplicaId);
+        again.Persistence.IsRecovering = true;
+        again.Persistence.Restore(new RegistryItem(one.Status.Registry.Bytes));
+        again.Persistence.Restore(new ReadyItem());
         cluster.Introduce(again, one);
         cluster.Run(5_000);
-        again.Restore(new MutationsItem(live!));
+        again.Persistence.Restore(new MutationsItem(live!));
         ReplicaCluster.Get(again, "k").ShouldBe("v");
-        again.Counters.Rebuilds.ShouldBe(0);
-        again.IsRecovering = false;
+        again.Status.Counters.Rebuilds.ShouldBe(0);
+        again.Persistence.IsRecovering = false;
         cluster.Join(again);
         cluster.Run(5_000);
         cluster.CheckIdentical();
@@ -245,16 +247,17 @@ public sealed class HonestyTests
         var bytes = new byte[100];
         var record = new EntryRecord(
             RecordKind.Value, new((ulong)holder.NowMs << HybridClock.CounterBits, new(7)), default, 0, "k"u8, "v"u8);
-        holder.Restore(new EntriesItem(1, bytes.AsMemory(0, record.Write(bytes, IncarnationId.None))));
+        holder.Persistence.Restore(new EntriesItem(1, bytes.AsMemory(0, record.Write(bytes, IncarnationId.None))));
         Snapshot(cluster, holder);
         cluster.Kill(holder);
         var again = cluster.StartAgain(holder.Incarnation);
-        again.OpenOrigins.ShouldBe([new IncarnationId(7UL)]);
+        again.Status.OpenOrigins.ShouldBe([new IncarnationId(7UL)]);
         cluster.Join(again);
         cluster.Run(5_000);
         again.Ready.ShouldBeTrue();
-        again.OpenOrigins.ShouldBeEmpty("all have it, and have closed its origin");
-        cluster.Replicas.ShouldAllBe(static r => ReplicaCluster.Get(r, "k") == "v" && r.Vector()[new(7)].IsClosed);
+        again.Status.OpenOrigins.ShouldBeEmpty("all have it, and have closed its origin");
+        cluster.Replicas.ShouldAllBe(
+            static r => ReplicaCluster.Get(r, "k") == "v" && r.Status.Vector()[new(7)].IsClosed);
     }
 
     private static void Snapshot(ReplicaCluster cluster, Replica replica)

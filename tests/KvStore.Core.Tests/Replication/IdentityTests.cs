@@ -13,13 +13,14 @@ public sealed class IdentityTests
         using var cluster = CollectionTests.Started(1);
         var donor = cluster.Replicas[0];
         var joiner = StartLoading(cluster, donor);
-        var (store, start, name) = (joiner.ReplicaId, joiner.Incarnation, joiner.NameOf(joiner.Incarnation));
+        var (store, start, name) =
+            (joiner.Status.ReplicaId, joiner.Incarnation, joiner.Status.NameOf(joiner.Incarnation));
         cluster.Turn(donor, r => r.MemberUnreachable(joiner.Member));
-        cluster.Turn(donor, r => r.Forget(name).ShouldBeNull());
+        cluster.Turn(donor, r => r.Administration.Forget(name).ShouldBeNull());
         cluster.Turn(donor, r => r.MemberUp(joiner.Member));
         cluster.DeliverFirst<RegistryUpdate>(joiner);
         joiner.Incarnation.ShouldNotBe(start);
-        joiner.ReplicaId.ShouldNotBe(store);
+        joiner.Status.ReplicaId.ShouldNotBe(store);
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
@@ -32,11 +33,11 @@ public sealed class IdentityTests
         using var cluster = CollectionTests.Started(1, durable: true);
         var donor = cluster.Replicas[0];
         var joiner = StartLoading(cluster, donor);
-        donor.Registry.IsCurrent(joiner.Incarnation).ShouldBeTrue();
+        donor.Status.Registry.IsCurrent(joiner.Incarnation).ShouldBeTrue();
         cluster.Kill(donor);
         cluster.Run(5_000);
         joiner.Ready.ShouldBeTrue("nobody else is there");
-        joiner.Registry.DivergesFrom(donor.Registry.Generation).ShouldBeTrue();
+        joiner.Status.Registry.DivergesFrom(donor.Status.Registry.Generation).ShouldBeTrue();
         Mutations? published = null;
         cluster.Published = m => published = m;
         cluster.Turn(joiner, static r => ReplicaCluster.Set(r, "of another generation", "v"));
@@ -44,7 +45,7 @@ public sealed class IdentityTests
         var again = cluster.StartAgain(donor.Incarnation);
         cluster.Turn(again, r => r.Receive(published!));
         ReplicaCluster.Get(again, "of another generation").ShouldBeNull();
-        again.Counters.Late.ShouldBe(1);
+        again.Status.Counters.Late.ShouldBe(1);
     }
 
     [Fact]
@@ -52,7 +53,7 @@ public sealed class IdentityTests
     {
         using var cluster = CollectionTests.Started(2);
         var (one, donor) = (cluster.Replicas[0], cluster.Replicas[1]);
-        var name = donor.NameOf(donor.Incarnation);
+        var name = donor.Status.NameOf(donor.Incarnation);
         CollectionTests.SetAndDelete(donor, cluster, "k");
         cluster.Loses = (from, to, _) => from != to && (from == one.Incarnation || to == one.Incarnation);
         cluster.Turn(one, r => r.MemberRemoved(donor.Member));
@@ -63,8 +64,8 @@ public sealed class IdentityTests
         cluster.Run(2_000);
         stranger.Ready.ShouldBeTrue();
         cluster.Kill(donor);
-        cluster.Turn(one, r => r.Forget(name).ShouldBeNull());
-        cluster.Turn(stranger, r => r.Forget(name).ShouldBeNull());
+        cluster.Turn(one, r => r.Administration.Forget(name).ShouldBeNull());
+        cluster.Turn(stranger, r => r.Administration.Forget(name).ShouldBeNull());
         cluster.Turn(stranger, static r => ReplicaCluster.Set(r, "below the watermark", "v"));
         cluster.Run(5_000);
         one.Data.EntryCount.ShouldBe(0, "it has collected by those it knew");
@@ -72,9 +73,10 @@ public sealed class IdentityTests
         cluster.Loses = static (_, _, _) => false;
         cluster.Introduce(one, stranger);
         cluster.Run(10_000);
-        (stranger.Ready, stranger.Counters.Rebuilds).ShouldBe((true, 1));
+        (stranger.Ready, stranger.Status.Counters.Rebuilds).ShouldBe((true, 1));
         cluster.CheckIdentical();
-        cluster.Replicas.ShouldAllBe(static r => r.Counters.Refused == 0 && r.Counters.BelowCollected == 0);
+        cluster.Replicas.ShouldAllBe(
+            static r => r.Status.Counters.Refused == 0 && r.Status.Counters.BelowCollected == 0);
     }
 
     /// <summary>A new replica that is registered, and to which no entry comes.</summary>
@@ -83,9 +85,9 @@ public sealed class IdentityTests
         cluster.Turn(donor, static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.Loses = static (_, _, m) => m is TransferRequest;
         var joiner = cluster.Start();
-        for (var i = 0; i < 20 && joiner.CurrentSyncSession is null; i++)
+        for (var i = 0; i < 20 && joiner.Status.CurrentSyncSession is null; i++)
             cluster.Run(100);
-        joiner.CurrentSyncSession.ShouldNotBeNull();
+        joiner.Status.CurrentSyncSession.ShouldNotBeNull();
         joiner.Ready.ShouldBeFalse();
         return joiner;
     }

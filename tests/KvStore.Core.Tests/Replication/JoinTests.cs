@@ -81,7 +81,7 @@ public sealed class JoinTests
 
         var joiner = cluster.Start();
         cluster.Turn(cluster.Replicas[0], static r => r.Tick());
-        while (!joiner.IsTransferring || joiner.Counters.TransferredEntries == 0)
+        while (!joiner.Status.IsTransferring || joiner.Status.Counters.TransferredEntries == 0)
         {
             if (cluster.UnderWay.Count == 0)
                 cluster.Turn(cluster.Replicas[0], static r => r.MemberUp(r.Member));
@@ -109,13 +109,13 @@ public sealed class JoinTests
 
         var joiner = cluster.Start();
         cluster.Turn(cluster.Replicas[0], static r => r.MemberUp(r.Member));
-        while (joiner.Counters.TransferredEntries < 1_500)
+        while (joiner.Status.Counters.TransferredEntries < 1_500)
             cluster.Deliver(0);
-        cluster.Kill(cluster.Replicas.First(r => r.Incarnation == joiner.CurrentSyncSession!.Replica));
+        cluster.Kill(cluster.Replicas.First(r => r.Incarnation == joiner.Status.CurrentSyncSession!.Replica));
         cluster.Run(5_000);
         joiner.Ready.ShouldBeTrue();
-        joiner.Counters.TransferredEntries.ShouldBeInRange(2_000, 2_100);
-        (joiner.Counters.SyncSessionsFailed, joiner.Counters.TransfersCompleted).ShouldBe((1, 0));
+        joiner.Status.Counters.TransferredEntries.ShouldBeInRange(2_000, 2_100);
+        (joiner.Status.Counters.SyncSessionsFailed, joiner.Status.Counters.TransfersCompleted).ShouldBe((1, 0));
         cluster.CheckIdentical();
     }
 
@@ -142,18 +142,19 @@ public sealed class JoinTests
         for (var i = 0; i < 30; i++)
             cluster.Turn(origin, r => ReplicaCluster.Set(r, "key:" + i, "v"));
         cluster.DeliverAll();
-        origin.Counters.Published.ShouldBe(30);
+        origin.Status.Counters.Published.ShouldBe(30);
         foreach (var peer in cluster.Replicas.Skip(1))
         {
-            peer.Counters.Published.ShouldBe(0);
-            peer.Counters.Received.ShouldBe(30);
-            peer.Counters.Applied.ShouldBe(30);
+            peer.Status.Counters.Published.ShouldBe(0);
+            peer.Status.Counters.Received.ShouldBe(30);
+            peer.Status.Counters.Applied.ShouldBe(30);
         }
-        origin.Peers.ShouldAllBe(p => p.Acknowledged < 30, "no client waits for an acknowledgement of each message");
+        origin.Status.Peers.ShouldAllBe(
+            p => p.Acknowledged < 30, "no client waits for an acknowledgement of each message");
 
-        cluster.Turn(origin, static r => r.AskAcknowledgements());
+        cluster.Turn(origin, static r => r.Quorum.AskAcknowledgements());
         cluster.DeliverAll();
-        origin.Peers.ShouldAllBe(p => p.Acknowledged == 30);
+        origin.Status.Peers.ShouldAllBe(p => p.Acknowledged == 30);
     }
 
     [Fact]
@@ -164,10 +165,12 @@ public sealed class JoinTests
         cluster.Turn(cluster.Replicas[0], r => ReplicaCluster.Set(r, "k", "a"));
         cluster.Turn(cluster.Replicas[1], r => ReplicaCluster.Set(r, "k", "b"));
         cluster.DeliverAll();
-        cluster.Replicas.ShouldAllBe(static r => r.Counters.Conflicts == 1, "the author of either side learns of it");
+        cluster.Replicas.ShouldAllBe(
+            static r => r.Status.Counters.Conflicts == 1, "the author of either side learns of it");
         cluster.Turn(cluster.Replicas[0], r => ReplicaCluster.Set(r, "k", "c"));
         cluster.DeliverAll();
-        cluster.Replicas.ShouldAllBe(static r => r.Counters.Conflicts == 1, "the author of either side learns of it");
+        cluster.Replicas.ShouldAllBe(
+            static r => r.Status.Counters.Conflicts == 1, "the author of either side learns of it");
         cluster.CheckIdentical();
     }
 
@@ -182,7 +185,7 @@ public sealed class JoinTests
         cluster.DeliverFirst<Mutations>(joiner);
         joiner.Ready.ShouldBeFalse();
         cluster.Run(1_500);
-        cluster.Replicas[0].Peers.ShouldAllBe(p => p.Acknowledged == 1);
+        cluster.Replicas[0].Status.Peers.ShouldAllBe(p => p.Acknowledged == 1);
     }
 
     [Fact]
@@ -197,7 +200,7 @@ public sealed class JoinTests
         cluster.Crash(gone);
         cluster.Remove(gone.Member);
         cluster.DeliverAll();
-        left.Peers.ShouldNotContain(p => p.Replica == gone.Incarnation);
+        left.Status.Peers.ShouldNotContain(p => p.Replica == gone.Incarnation);
         cluster.Run(10_000);
         joiner.Ready.ShouldBeTrue();
     }
@@ -264,9 +267,9 @@ public sealed class JoinTests
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(3_000);
         cluster.CheckIdentical();
-        cluster.Replicas[1].Counters.TransfersCompleted.ShouldBe(1);
-        cluster.Replicas[1].Counters.SyncSessionsCompleted.ShouldBeGreaterThan(1);
-        cluster.Replicas[1].Counters.Conflicts.ShouldBe(0);
+        cluster.Replicas[1].Status.Counters.TransfersCompleted.ShouldBe(1);
+        cluster.Replicas[1].Status.Counters.SyncSessionsCompleted.ShouldBeGreaterThan(1);
+        cluster.Replicas[1].Status.Counters.Conflicts.ShouldBe(0);
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class MemoryLimitTests
         var replica = cluster.Replicas[0];
         Write(replica, 0, 5_000);
         replica.Data.MakeRoom().ShouldBeTrue();
-        replica.Counters.Evicted.ShouldBe(0);
+        replica.Status.Counters.Evicted.ShouldBe(0);
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class MemoryLimitTests
         var replica = cluster.Replicas[0];
         Write(replica, 0, 2_000).ShouldBeLessThan(1_000);
         replica.Data.MakeRoom().ShouldBeFalse();
-        replica.Counters.Evicted.ShouldBe(0);
+        replica.Status.Counters.Evicted.ShouldBe(0);
         replica.Data.MemoryBytes.ShouldBeInRange(Limit, Limit + 2_000);
         replica.Data.Delete("k0"u8);
         replica.Data.Delete("k1"u8);
@@ -44,10 +44,10 @@ public sealed class MemoryLimitTests
         var replica = cluster.Replicas[0];
         cluster.Turn(replica, r => Write(r, 0, 3_000).ShouldBe(3_000));
         cluster.Run(2_000);
-        replica.Counters.Evicted.ShouldBeInRange(2_200, 2_600);
-        replica.Data.Count.ShouldBe(3_000 - replica.Counters.Evicted);
+        replica.Status.Counters.Evicted.ShouldBeInRange(2_200, 2_600);
+        replica.Data.Count.ShouldBe(3_000 - replica.Status.Counters.Evicted);
         replica.Data.MemoryBytes.ShouldBeLessThan(Limit + 2_000);
-        cluster.Replicas[1].Counters.Evicted.ShouldBe(0);
+        cluster.Replicas[1].Status.Counters.Evicted.ShouldBe(0);
         cluster.Replicas[1].Data.Count.ShouldBe(replica.Data.Count);
         cluster.Replicas[1].Data.Digest().ShouldBe(replica.Data.Digest());
     }
@@ -75,9 +75,9 @@ public sealed class MemoryLimitTests
         for (var i = 0; i < 15_000; i++)
             replica.Data.Set(Key(i), new byte[100]);
         replica.Data.MakeRoom().ShouldBeFalse();
-        replica.Counters.Evicted.ShouldBe(1_000);
+        replica.Status.Counters.Evicted.ShouldBe(1_000);
         replica.Data.MakeRoom().ShouldBeFalse();
-        replica.Counters.Evicted.ShouldBe(2_000);
+        replica.Status.Counters.Evicted.ShouldBe(2_000);
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class MemoryLimitTests
         for (var i = 0; i < 20; i++)
             replica.Data.MakeRoom().ShouldBeFalse();
         // An eighth of the limit in tombstones of 48 bytes, and one more.
-        replica.Counters.Evicted.ShouldBe((Limit / 8 / 48) + 1);
+        replica.Status.Counters.Evicted.ShouldBe((Limit / 8 / 48) + 1);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class MemoryLimitTests
             r.Flush();
             r.Data.MakeRoom().ShouldBeTrue();
         });
-        replica.Counters.Evicted.ShouldBe(1);
+        replica.Status.Counters.Evicted.ShouldBe(1);
         replica.Data.Count.ShouldBe(0);
         published.Count.ShouldBe(2);
         published[1].AsSpan().IndexOf("the key"u8).ShouldBeGreaterThan(0);

@@ -19,7 +19,7 @@ public sealed class RebuildTests
     {
         using var cluster = CollectionTests.Started(3, durable: durable);
         var (one, lost) = (cluster.Replicas[0], cluster.Replicas[2]);
-        var (name, member, start) = (lost.NameOf(lost.Incarnation), lost.Member, lost.Incarnation);
+        var (name, member, start) = (lost.Status.NameOf(lost.Incarnation), lost.Member, lost.Incarnation);
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.DeliverAll();
         Cut(cluster, lost);
@@ -28,7 +28,7 @@ public sealed class RebuildTests
         cluster.Turn(one, static r => r.Data.Delete("k"u8));
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "after", "v"));
         cluster.Run(5_000);
-        one.Forget(name).ShouldBeNull();
+        one.Administration.Forget(name).ShouldBeNull();
         cluster.Run(5_000);
         one.Data.Tombstones.ShouldBe(0);
         ReplicaCluster.Get(lost, "k").ShouldBe("v");
@@ -42,20 +42,20 @@ public sealed class RebuildTests
         Return(cluster, lost, member + "1");
         cluster.Run(10_000);
         lost.Ready.ShouldBeTrue();
-        lost.Counters.Rebuilds.ShouldBe(1);
-        lost.Counters.Lost.ShouldBe(2);
+        lost.Status.Counters.Rebuilds.ShouldBe(1);
+        lost.Status.Counters.Lost.ShouldBe(2);
         lost.Incarnation.ShouldNotBe(start);
         cluster.Replicas.ShouldAllBe(
             static r => ReplicaCluster.Get(r, "k") == null
                 && ReplicaCluster.Get(r, "alone") == null
                 && ReplicaCluster.Get(r, "after") == "v");
-        cluster.Replicas.ShouldAllBe(r => r.Replicas.Single(v => v.Name == name).State == ReplicaState.Live);
+        cluster.Replicas.ShouldAllBe(r => r.Status.Replicas.Single(v => v.Name == name).State == ReplicaState.Live);
         items.OfType<RebuildItem>().Count().ShouldBe(durable ? 1 : 0);
 
         cluster.Turn(lost, static r => ReplicaCluster.Set(r, "again", "v"));
         cluster.Run(2_000);
         cluster.CheckIdentical();
-        cluster.Replicas.ShouldAllBe(static r => r.Counters.BelowCollected == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Status.Counters.BelowCollected == 0);
     }
 
     [Fact]
@@ -63,11 +63,11 @@ public sealed class RebuildTests
     {
         using var cluster = CollectionTests.Started(2);
         var (one, other) = (cluster.Replicas[0], cluster.Replicas[1]);
-        one.Forget(one.NameOf(one.Incarnation))!.ShouldContain("live member");
-        one.Forget(other.NameOf(other.Incarnation))!.ShouldContain("live member");
-        one.Forget("nobody")!.ShouldContain("'nobody'");
+        one.Administration.Forget(one.Status.NameOf(one.Incarnation))!.ShouldContain("live member");
+        one.Administration.Forget(other.Status.NameOf(other.Incarnation))!.ShouldContain("live member");
+        one.Administration.Forget("nobody")!.ShouldContain("'nobody'");
         cluster.Turn(one, r => r.MemberUnreachable(other.Member));
-        one.Forget(other.NameOf(other.Incarnation)).ShouldBeNull();
+        one.Administration.Forget(other.Status.NameOf(other.Incarnation)).ShouldBeNull();
     }
 
     [Fact]
@@ -78,13 +78,13 @@ public sealed class RebuildTests
         cluster.Turn(other, static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.Run(1_000);
         cluster.Turn(one, r => r.MemberUnreachable(other.Member));
-        cluster.Turn(one, r => r.Forget(other.NameOf(other.Incarnation)));
+        cluster.Turn(one, r => r.Administration.Forget(other.Status.NameOf(other.Incarnation)));
         cluster.Turn(one, r => r.MemberUp(other.Member));
         cluster.Run(5_000);
-        other.Counters.Rebuilds.ShouldBe(1);
+        other.Status.Counters.Rebuilds.ShouldBe(1);
         cluster.Replicas.ShouldAllBe(static r => r.Ready && ReplicaCluster.Get(r, "k") == "v");
         cluster.Replicas.ShouldAllBe(
-            static r => r.Replicas.All(static v => v.State == ReplicaState.Live && v.Lag == 0));
+            static r => r.Status.Replicas.All(static v => v.State == ReplicaState.Live && v.Lag == 0));
     }
 
     [Fact]
@@ -102,14 +102,14 @@ public sealed class RebuildTests
         CollectionTests.SetAndDelete(large, cluster, "k");
         CollectionTests.SetAndDelete(small, cluster, "k");
         cluster.Run(5_000);
-        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.CollectedClock > 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Status.CollectedClock > 0);
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Introduce(large, small);
         cluster.Run(2_000);
-        cluster.Turn(large, static r => r.KeepGeneration().ShouldBeNull());
+        cluster.Turn(large, static r => r.Administration.KeepGeneration().ShouldBeNull());
         cluster.Run(10_000);
-        (large.Counters.Rebuilds, small.Counters.Rebuilds).ShouldBe((0, 1));
+        (large.Status.Counters.Rebuilds, small.Status.Counters.Rebuilds).ShouldBe((0, 1));
         cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Data.Count == 5);
         cluster.CheckIdentical();
     }
@@ -145,12 +145,12 @@ public sealed class RebuildTests
                     donor,
                     r =>
                         r.Receive(
-                            status with { Registry = r.Registry.Hash, Collected = third.Vector(), CollectedClock = third.Vector()[third.Incarnation].Clock }));
+                            status with { Registry = r.Status.Registry.Hash, Collected = third.Status.Vector(), CollectedClock = third.Status.Vector()[third.Incarnation].Clock }));
             cluster.Deliver(0);
         }
         joiner.Ready.ShouldBeTrue();
         transfers.Count.ShouldBe(2);
-        joiner.CollectedClock.ShouldBe(donor.CollectedClock);
+        joiner.Status.CollectedClock.ShouldBe(donor.Status.CollectedClock);
         joiner.Data.Digest().ShouldBe(donor.Data.Digest());
     }
 

@@ -17,8 +17,8 @@ public sealed class RefusalTests
         var wrong = cluster.Replicas[1];
         cluster.AheadMs[wrong] = aheadMs;
         cluster.Run(2_000);
-        wrong.Refusal!.ShouldContain("clock of this node");
-        cluster.Replicas.Where(r => r != wrong).ShouldAllBe(static r => r.Refusal == null);
+        wrong.Status.Refusal!.ShouldContain("clock of this node");
+        cluster.Replicas.Where(r => r != wrong).ShouldAllBe(static r => r.Status.Refusal == null);
 
         // What the others have accepted it takes all the same, and they what it had.
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "k", "v"));
@@ -28,7 +28,7 @@ public sealed class RefusalTests
 
         cluster.AheadMs[wrong] = 0;
         cluster.Run(3_000);
-        wrong.Refusal.ShouldBeNull();
+        wrong.Status.Refusal.ShouldBeNull();
     }
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class RefusalTests
         using var cluster = CollectionTests.Started(2);
         cluster.AheadMs[cluster.Replicas[1]] = 3_600_000;
         cluster.Run(3_000);
-        cluster.Replicas.ShouldAllBe(static r => r.Refusal == null);
+        cluster.Replicas.ShouldAllBe(static r => r.Status.Refusal == null);
     }
 
     [Fact]
@@ -45,16 +45,16 @@ public sealed class RefusalTests
     {
         using var cluster = CollectionTests.Started(3);
         var first = cluster.Replicas[0];
-        var later = cluster.Start(first.NameOf(first.Incarnation));
+        var later = cluster.Start(first.Status.NameOf(first.Incarnation));
         cluster.Run(5_000);
-        later.Refusal!.ShouldContain("both named 'n1'");
-        cluster.Replicas.Where(r => r != later).ShouldAllBe(static r => r.Refusal == null);
-        cluster.Replicas.ShouldAllBe(r => r.Registry.IsCurrent(first.Incarnation));
-        cluster.Replicas.ShouldAllBe(static r => r.Counters.Rebuilds == 0);
+        later.Status.Refusal!.ShouldContain("both named 'n1'");
+        cluster.Replicas.Where(r => r != later).ShouldAllBe(static r => r.Status.Refusal == null);
+        cluster.Replicas.ShouldAllBe(r => r.Status.Registry.IsCurrent(first.Incarnation));
+        cluster.Replicas.ShouldAllBe(static r => r.Status.Counters.Rebuilds == 0);
 
         cluster.Kill(first);
         cluster.Run(5_000);
-        later.Refusal.ShouldBeNull();
+        later.Status.Refusal.ShouldBeNull();
     }
 
     [Fact]
@@ -65,8 +65,8 @@ public sealed class RefusalTests
         cluster.Run(2_000);
         var copy = cluster.Join(cluster.StartUnseen("b", replicaId: new(9)));
         cluster.Run(5_000);
-        copy.Refusal!.ShouldContain("copies of one data folder");
-        original.Refusal.ShouldBeNull();
+        copy.Status.Refusal!.ShouldContain("copies of one data folder");
+        original.Status.Refusal.ShouldBeNull();
     }
 
     [Fact]
@@ -75,9 +75,9 @@ public sealed class RefusalTests
         using var cluster = CollectionTests.Started(3);
         var other = StartWith(cluster, static s => s with { MemoryLimitBytes = 1 << 20 });
         cluster.Run(3_000);
-        other.Refusal.ShouldBe(
+        other.Status.Refusal.ShouldBe(
             "kv.limits.memory is 1048576 on this node, and 0 on 'n1' and 2 more: writes are refused here until all nodes have the same.");
-        cluster.Replicas.Where(r => r != other).ShouldAllBe(static r => r.Refusal == null);
+        cluster.Replicas.Where(r => r != other).ShouldAllBe(static r => r.Status.Refusal == null);
 
         // What the others have accepted it takes all the same.
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "k", "v"));
@@ -100,12 +100,12 @@ public sealed class RefusalTests
         var first = cluster.Replicas[0];
         var later = StartWith(cluster, s => s with { Eviction = eviction, LongestBytes = (key, value) });
         cluster.Run(3_000);
-        later.Refusal!.ShouldStartWith(why);
-        first.Refusal.ShouldBeNull();
+        later.Status.Refusal!.ShouldStartWith(why);
+        first.Status.Refusal.ShouldBeNull();
 
         cluster.Kill(first);
         cluster.Run(500);
-        later.Refusal.ShouldBeNull("there is nobody it differs from");
+        later.Status.Refusal.ShouldBeNull("there is nobody it differs from");
     }
 
     [Theory]
@@ -126,7 +126,7 @@ public sealed class RefusalTests
             RunAccepting(cluster);
         }
         cluster.Replicas.Count.ShouldBe(nodes);
-        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Refusal == null);
+        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Status.Refusal == null);
     }
 
     [Fact]
@@ -140,12 +140,12 @@ public sealed class RefusalTests
             StartWith(cluster, static s => s with { MemoryLimitBytes = 1 << 20 });
         cluster.Run(3_000);
         cluster.Replicas.Count(static r => r.Ready).ShouldBe(1);
-        serving.Refusal.ShouldBeNull();
+        serving.Status.Refusal.ShouldBeNull();
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
-        serving.Refusal!.ShouldContain("kv.limits.memory is 0 on this node, and 1048576 on 'n2' and 1 more");
-        cluster.Replicas.Where(r => r != serving).ShouldAllBe(static r => r.Ready && r.Refusal == null);
+        serving.Status.Refusal!.ShouldContain("kv.limits.memory is 0 on this node, and 1048576 on 'n2' and 1 more");
+        cluster.Replicas.Where(r => r != serving).ShouldAllBe(static r => r.Ready && r.Status.Refusal == null);
     }
 
     [Fact]
@@ -160,13 +160,13 @@ public sealed class RefusalTests
         var late = cluster.UnderWay.Where(m => m.From == old.Incarnation && m.Message is ReplicaStatus).ToList();
         late.ShouldNotBeEmpty();
         cluster.Crash(old);
-        var next = cluster.Start(old.NameOf(old.Incarnation));
+        var next = cluster.Start(old.Status.NameOf(old.Incarnation));
         cluster.Turn(next, r => r.MemberUp(old.Member));
         cluster.UnderWay.AddRange(late.Select(m => (m.From, next.Incarnation, m.Message)));
         cluster.Run(100);
         cluster.UnderWay.AddRange(late.Select(m => (m.From, next.Incarnation, m.Message)));
         cluster.Run(1_000);
-        next.Refusal.ShouldBeNull();
+        next.Status.Refusal.ShouldBeNull();
     }
 
     private static Replica StartWith(ReplicaCluster cluster, Func<ReplicaSettings, ReplicaSettings> told)
@@ -181,7 +181,7 @@ public sealed class RefusalTests
         for (var (passed, refused) = (0, 0); passed < 5_000; passed += 100)
         {
             cluster.Run(100);
-            refused = cluster.Replicas.Any(static r => r.Ready && r.Refusal == null) ? 0 : refused + 100;
+            refused = cluster.Replicas.Any(static r => r.Ready && r.Status.Refusal == null) ? 0 : refused + 100;
             refused.ShouldBeLessThanOrEqualTo(500);
         }
     }

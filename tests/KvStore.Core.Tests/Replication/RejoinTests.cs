@@ -30,13 +30,13 @@ public sealed class RejoinTests
                     cluster.Run(100);
             }
             lost.Ready.ShouldBeTrue("it serves while it is out");
-            lost.Peers.ShouldBeEmpty();
+            lost.Status.Peers.ShouldBeEmpty();
 
             Return(cluster, lost, old + "1");
             cluster.Run(10_000);
             cluster.CheckIdentical();
             foreach (var replica in cluster.Replicas)
-                replica.Peers.Select(static p => p.Member)
+                replica.Status.Peers.Select(static p => p.Member)
                     .ShouldBe(
                         [
                             .. cluster.Replicas.Where(r => r != replica)
@@ -47,7 +47,7 @@ public sealed class RejoinTests
             // Later writes are acknowledged under the new member.
             cluster.Turn(lost, static r => ReplicaCluster.Set(r, "after", "1"));
             cluster.Run(1_500);
-            lost.Peers.ShouldAllBe(p => p.Acknowledged == lost.LastNumber);
+            lost.Status.Peers.ShouldAllBe(p => p.Acknowledged == lost.Status.LastNumber);
             cluster.CheckIdentical();
         }
     }
@@ -63,9 +63,9 @@ public sealed class RejoinTests
         cluster.Turn(one, r => r.MemberUp(other.Member));
         cluster.Turn(other, r => r.MemberUp(other.Member));
         cluster.Run(1_000);
-        one.Peers.Select(static p => p.Member).ShouldBe([other.Member]);
+        one.Status.Peers.Select(static p => p.Member).ShouldBe([other.Member]);
         cluster.Turn(one, r => r.MemberRemoved(old));
-        one.Peers.Select(static p => p.Member).ShouldBe([other.Member], "the peer is where it said last");
+        one.Status.Peers.Select(static p => p.Member).ShouldBe([other.Member], "the peer is where it said last");
     }
 
     [Fact]

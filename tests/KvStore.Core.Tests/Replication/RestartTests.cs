@@ -19,9 +19,9 @@ public sealed class RestartTests
         again.Ready.ShouldBeFalse("it has not caught up");
         cluster.Run(1_000);
         again.Ready.ShouldBeTrue();
-        again.Counters.Received.ShouldBeLessThan(60);
-        again.Counters.TransferredEntries.ShouldBe(0);
-        again.Counters.BackfillsRequested.ShouldBeGreaterThan(0);
+        again.Status.Counters.Received.ShouldBeLessThan(60);
+        again.Status.Counters.TransferredEntries.ShouldBe(0);
+        again.Status.Counters.BackfillsRequested.ShouldBeGreaterThan(0);
         cluster.CheckIdentical();
     }
 
@@ -32,7 +32,7 @@ public sealed class RestartTests
         var again = Restart(cluster, cluster.Replicas[2], missed: 0);
         cluster.DeliverAll();
         again.Ready.ShouldBeTrue("no time has passed");
-        again.Counters.SyncSessionsStarted.ShouldBe(0);
+        again.Status.Counters.SyncSessionsStarted.ShouldBe(0);
     }
 
     [Fact]
@@ -42,9 +42,9 @@ public sealed class RestartTests
         var again = Restart(cluster, cluster.Replicas[2], missed: 200);
         cluster.Run(300);
         again.Ready.ShouldBeTrue();
-        again.Counters.RepairedEntries.ShouldBeInRange(1, 200);
-        again.Counters.TransferredEntries.ShouldBeLessThan(500);
-        again.Counters.TransfersCompleted.ShouldBe(0);
+        again.Status.Counters.RepairedEntries.ShouldBeInRange(1, 200);
+        again.Status.Counters.TransferredEntries.ShouldBeLessThan(500);
+        again.Status.Counters.TransfersCompleted.ShouldBe(0);
         cluster.Run(2_000);
         cluster.CheckIdentical();
     }
@@ -64,7 +64,7 @@ public sealed class RestartTests
             cluster.Run(3_000);
             cluster.Replicas.ShouldAllBe(
                 static r => ReplicaCluster.Get(r, "mine:0") == "v" && ReplicaCluster.Get(r, "mine:29") == "v");
-            cluster.Replicas.ShouldAllBe(r => r.Vector()[victim.Incarnation].Number == 30);
+            cluster.Replicas.ShouldAllBe(r => r.Status.Vector()[victim.Incarnation].Number == 30);
             cluster.CheckIdentical();
         }
     }
@@ -91,7 +91,7 @@ public sealed class RestartTests
             foreach (var replica in cluster.Replicas)
                 cluster.Join(replica);
             cluster.Run(5_000);
-            cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Data.Count == 1_090 && r.OriginsWithGaps == 0);
+            cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Data.Count == 1_090 && r.Status.OriginsWithGaps == 0);
             cluster.CheckIdentical();
         }
     }
@@ -116,7 +116,7 @@ public sealed class RestartTests
         for (var i = 0; i < 100; i++)
             Plant(emptied, i);
         var complete = cluster.StartAgain(small.Incarnation);
-        (emptied.IsComplete, complete.IsComplete).ShouldBe((false, true));
+        (emptied.Status.IsComplete, complete.Status.IsComplete).ShouldBe((false, true));
         emptied.Data.EntryCount.ShouldBeGreaterThan(complete.Data.EntryCount);
         cluster.Introduce(emptied, complete);
         cluster.Turn(emptied, r => r.MemberUp(r.Member));
@@ -166,16 +166,16 @@ public sealed class RestartTests
         using var cluster = Filled(Durable);
         var joiner = cluster.Start();
         cluster.Turn(cluster.Replicas[0], static r => r.MemberUp(r.Member));
-        while (joiner.Counters.TransferredEntries < 300)
+        while (joiner.Status.Counters.TransferredEntries < 300)
             cluster.Deliver(0);
         cluster.Crash(joiner);
         cluster.Remove(joiner.Member);
         var again = cluster.StartAgain(joiner.Incarnation);
-        again.IsComplete.ShouldBeFalse();
+        again.Status.IsComplete.ShouldBeFalse();
         cluster.Join(again);
         cluster.Run(2_000);
         again.Ready.ShouldBeTrue();
-        again.Counters.TransferredEntries.ShouldBeLessThan(
+        again.Status.Counters.TransferredEntries.ShouldBeLessThan(
             1_000, "what the first process had received is compared, not sent again");
         cluster.CheckIdentical();
     }
@@ -185,18 +185,18 @@ public sealed class RestartTests
     {
         using var cluster = Filled(Durable);
         var replica = cluster.Replicas[0];
-        var registry = replica.Registry;
+        var registry = replica.Status.Registry;
         foreach (var entry in registry.Entries)
             registry = registry.With(entry with { Clock = ulong.MaxValue });
         var bytes = new byte[100];
         var record = new EntryRecord(
             RecordKind.Value, new(ulong.MaxValue, new(3)), default, 0, "key:1"u8, "for ever"u8);
         var length = record.Write(bytes, new(3));
-        replica.Restore(new RegistryItem(registry.Bytes));
-        replica.Restore(new ClockReservationItem(ulong.MaxValue));
-        replica.Restore(new FlushVersionItem(new(ulong.MaxValue, new(3))));
-        replica.Restore(new MutationsItem(new Mutations(new(3), 1, 1, bytes.AsMemory(0, length))));
-        replica.Counters.ImpossibleClocks.ShouldBe(registry.Entries.Count + 3);
+        replica.Persistence.Restore(new RegistryItem(registry.Bytes));
+        replica.Persistence.Restore(new ClockReservationItem(ulong.MaxValue));
+        replica.Persistence.Restore(new FlushVersionItem(new(ulong.MaxValue, new(3))));
+        replica.Persistence.Restore(new MutationsItem(new Mutations(new(3), 1, 1, bytes.AsMemory(0, length))));
+        replica.Status.Counters.ImpossibleClocks.ShouldBe(registry.Entries.Count + 3);
         cluster.Turn(replica, static r => ReplicaCluster.Set(r, "key:1", "after"));
         cluster.Run(2_000);
         cluster.CheckIdentical();
@@ -234,6 +234,6 @@ public sealed class RestartTests
         var bytes = new byte[100];
         var record = new EntryRecord(
             RecordKind.Value, new((ulong)number + 1, new(3)), default, 0, [(byte)number], "v"u8);
-        replica.Restore(new EntriesItem(1, bytes.AsMemory(0, record.Write(bytes, IncarnationId.None))));
+        replica.Persistence.Restore(new EntriesItem(1, bytes.AsMemory(0, record.Write(bytes, IncarnationId.None))));
     }
 }

@@ -44,30 +44,30 @@ internal sealed partial class ScriptStage
                 Unsafe.AsRef(in MemoryMarshal.GetReference(entry.Value)) ^= 1;
                 break;
             case ["suspects"]:
-                output.Append($"{replica.SuspectSlots.Count} slots\n");
+                output.Append($"{replica.Status.SuspectSlots.Count} slots\n");
                 break;
             case ["refusal"]:
-                output.Append($"{Readable(replica.Refusal ?? "accepts writes")}\n");
+                output.Append($"{Readable(replica.Status.Refusal ?? "accepts writes")}\n");
                 break;
             case ["replicas"]:
-                foreach (var registered in replica.Replicas)
+                foreach (var registered in replica.Status.Replicas)
                     output.Append($"{Describe(registered)}\n");
                 break;
             case ["awaits"]:
-                var awaited = replica.AwaitedForCollection.Select(static r => r.Name).ToList();
+                var awaited = replica.Status.AwaitedForCollection.Select(static r => r.Name).ToList();
                 output.Append($"{(awaited.Count == 0 ? "nobody" : string.Join(", ", awaited))}\n");
                 break;
             case ["users"]:
-                foreach (var user in replica.Users)
+                foreach (var user in replica.Administration.Users)
                     output.Append($"{user.Name} {user.Rules}\n");
                 break;
             case ["conflicts"]:
-                foreach (var conflict in replica.Conflicts.Last(10))
+                foreach (var conflict in replica.Status.Conflicts.Last(10))
                     output.Append($"{Describe(conflict)}\n");
                 break;
             case ["rebuilds"]:
-                var (rebuilds, lost) = (replica.Counters.Rebuilds, replica.Counters.Lost);
-                output.Append($"{rebuilds}, since {replica.RebuildReason}; lost {lost}\n");
+                var (rebuilds, lost) = (replica.Status.Counters.Rebuilds, replica.Status.Counters.Lost);
+                output.Append($"{rebuilds}, since {replica.Administration.RebuildReason}; lost {lost}\n");
                 break;
             case ["asks", "for", "k"]:
                 AskForKey(replica);
@@ -90,7 +90,7 @@ internal sealed partial class ScriptStage
     {
         var contention = _wanted.TryGetValue(replica, out var earlier) ? earlier.Contention
             : new Contention { AsksForPromise = true };
-        var round = replica.JoinBallot(contention)!;
+        var round = replica.Quorum.JoinBallot(contention)!;
         round.Add("k"u8.ToArray());
         round.Raise(ConsistencyLevel.Linearizable);
         _wanted[replica] = (contention, round);
@@ -104,18 +104,18 @@ internal sealed partial class ScriptStage
         {
             output.Append("waits for the voters\n");
         }
-        else if (r.AdmitToBallot(round, 1, 1))
+        else if (r.Quorum.Admit(round, 1, 1))
         {
             var value = ReplicaCluster.Get(r, "k") + text;
             ReplicaCluster.Set(r, "k", value);
             output.Append($"{value}\n");
-            _held[replica] = r.JoinBallotHold(round, 1, 1)!;
+            _held[replica] = r.Quorum.JoinBallotHold(round, 1, 1)!;
             _wanted.Remove(replica);
         }
         else
         {
             output.Append($"asks again: {round.DescribeRefusal()}\n");
-            r.GiveUpBallot(round, contention);
+            r.Quorum.GiveUp(round, contention);
         }
     });
 
@@ -129,9 +129,9 @@ internal sealed partial class ScriptStage
     private void Execute(Replica replica, string[] words, StringBuilder output)
     {
         var isWrite = words[0] is "set" or "del" or "fill" or "flushall";
-        if (isWrite && replica.Refusal is { } refusal)
+        if (isWrite && replica.Status.Refusal is { } refusal)
             output.Append($"refused: {Readable(refusal)}\n");
-        else if (isWrite && !replica.MayStamp)
+        else if (isWrite && !replica.Persistence.MayStamp)
             output.Append("waits for a clock reservation\n");
         else
             Client(replica, words, output);

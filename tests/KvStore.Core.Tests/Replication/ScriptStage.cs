@@ -44,8 +44,9 @@ internal sealed partial class ScriptStage : IDisposable
                 _cluster.Loses = static (_, _, _) => false;
                 break;
             case ["forget", var name, "at", var at]:
-                var gone = Named(name).NameOf(Named(name).Incarnation);
-                _cluster.Turn(Named(at), r => output.Append($"{r.Forget(gone) ?? $"{at} forgets {name}"}\n"));
+                var gone = Named(name).Status.NameOf(Named(name).Incarnation);
+                _cluster.Turn(
+                    Named(at), r => output.Append($"{r.Administration.Forget(gone) ?? $"{at} forgets {name}"}\n"));
                 break;
             case ["crash", var name]:
                 var member = Named(name).Member;
@@ -110,13 +111,13 @@ internal sealed partial class ScriptStage : IDisposable
                 Plant(replica, planted, value);
                 break;
             case ["user", var name, .. var rules]:
-                replica.PutUser(name, string.Join(' ', rules)).ShouldBeNull();
+                replica.Administration.PutUsers((name, string.Join(' ', rules))).ShouldBeNull();
                 break;
             case ["keep"]:
-                output.Append($"{replica.KeepGeneration() ?? "kept"}\n");
+                output.Append($"{replica.Administration.KeepGeneration() ?? "kept"}\n");
                 break;
             case ["repair"]:
-                replica.Repair();
+                replica.Administration.Repair();
                 break;
             case ["del", _]:
                 output.Append($"{replica.Data.Delete(key)}\n");
@@ -145,7 +146,7 @@ internal sealed partial class ScriptStage : IDisposable
 
     private void Show(Replica replica, StringBuilder output)
     {
-        var vector = Show(replica.Vector());
+        var vector = Show(replica.Status.Vector());
         output.Append(
             $"{Name(replica.Incarnation)} {(replica.Ready ? "serves" : "loads")} keys={replica.Data.Count} entries={replica.Data.EntryCount} vector=[{vector}]");
         if (replica.Data.Count <= 4)
@@ -164,7 +165,7 @@ internal sealed partial class ScriptStage : IDisposable
         var version = new VersionStamp((ulong)replica.NowMs << HybridClock.CounterBits, new(7));
         var record = new EntryRecord(
             RecordKind.Value, version, default, 0, Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value));
-        replica.Restore(new EntriesItem(1, bytes.AsMemory(0, record.Write(bytes, IncarnationId.None))));
+        replica.Persistence.Restore(new EntriesItem(1, bytes.AsMemory(0, record.Write(bytes, IncarnationId.None))));
     }
 
     private string Describe(PeerMessage message) => message switch

@@ -28,10 +28,10 @@ public sealed class StoreDiskTests : NodeSpec
         var operatorLog = new OperatorLog(Logging.GetLogger(Sys, "store"), replica, time);
         var log = StoreDisk.Open(disk, settings, replica, operatorLog, time, store.Ref, static _ => { });
         log.Start(timers: null!);
-        await RunUntilAsync(() => !replica.IsRecovering);
+        await RunUntilAsync(() => !replica.Persistence.IsRecovering);
         replica.Advance(1_795_000_000_000);
-        replica.ExtendClockReservation();
-        await RunUntilAsync(() => replica.MayStamp);
+        replica.Persistence.ExtendClockReservation();
+        await RunUntilAsync(() => replica.Persistence.MayStamp);
 
         replica.Advance(replica.NowMs + 60_000);
         replica.Data.Set("key"u8, "value"u8);
@@ -40,7 +40,7 @@ public sealed class StoreDiskTests : NodeSpec
         log.Answerable.ShouldBeLessThan(awaited);
 
         await RunUntilAsync(Write);
-        replica.MayStamp.ShouldBeTrue();
+        replica.Persistence.MayStamp.ShouldBeTrue();
         log.Answerable.ShouldBeGreaterThanOrEqualTo(awaited);
         log.Stop(isInOrder: true);
 

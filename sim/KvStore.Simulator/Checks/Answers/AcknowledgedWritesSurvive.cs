@@ -86,7 +86,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
         if (!IsInMemory || !machine.Process!.Replica!.Ready)
             return;
         var holding = _holdings[machine];
-        foreach (var (origin, mark) in machine.Process!.Replica!.Vector())
+        foreach (var (origin, mark) in machine.Process!.Replica!.Status.Vector())
         {
             if (!_accounts.TryGetValue(origin, out var account))
                 continue;

@@ -42,6 +42,6 @@ internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
 
     private bool HasFormed() =>
         View.Cluster.Running.Count(
-            m => m.Process!.Replica is { IsVoting: true } replica
-                && replica.Registry.Current.Count(static e => e.Votes) == View.Plan.Nodes) == View.Plan.Nodes;
+            m => m.Process!.Replica is { Quorum.IsVoting: true } replica
+                && replica.Status.Registry.Current.Count(static e => e.Votes) == View.Plan.Nodes) == View.Plan.Nodes;
 }

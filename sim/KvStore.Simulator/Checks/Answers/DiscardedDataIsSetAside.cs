@@ -38,7 +38,7 @@ internal sealed class DiscardedDataIsSetAside(RunView view) : Invariant(view)
 
     public override void AtCheckpoint(Machine machine)
     {
-        if (machine.Process!.Replica!.IsComplete)
+        if (machine.Process!.Replica!.Status.IsComplete)
             Check(machine);
     }
 

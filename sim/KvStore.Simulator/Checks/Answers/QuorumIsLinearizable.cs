@@ -53,7 +53,7 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
             : HasLostAny();
         if (_isOver || !AreSound(replicas))
             return;
-        (_voters, _soundAt) = ([.. replicas[0].Registry.Current.Select(static e => e.ReplicaId)], View.Now);
+        (_voters, _soundAt) = ([.. replicas[0].Status.Registry.Current.Select(static e => e.ReplicaId)], View.Now);
         _fewestVoters = CountVoters(replicas[0]);
         _gaveWay.Clear();
     }
@@ -88,16 +88,16 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
     /// <summary>Whether every voter is there, and has what the others have.</summary>
     private static bool AreSound(List<Replica> replicas) =>
         replicas.Count > 0
-        && replicas.TrueForAll(r => HasItsVote(r) && r.Registry.Hash == replicas[0].Registry.Hash)
-        && replicas[0].Registry.Current.Count() == replicas.Count;
+        && replicas.TrueForAll(r => HasItsVote(r) && r.Status.Registry.Hash == replicas[0].Status.Registry.Hash)
+        && replicas[0].Status.Registry.Current.Count() == replicas.Count;
 
-    private static bool HasItsVote(Replica replica) => replica.IsVoting || replica.HasLostVote;
+    private static bool HasItsVote(Replica replica) => replica.Quorum.IsVoting || replica.Quorum.HasLostVote;
 
-    private static int CountVoters(Replica replica) => replica.Registry.Current.Count(static e => e.Votes);
+    private static int CountVoters(Replica replica) => replica.Status.Registry.Current.Count(static e => e.Votes);
 
     private int CountLost(List<Replica> replicas)
     {
-        var registries = replicas.Select(static r => r.Registry).Where(static r => r.Entries.Count > 0).ToList();
+        var registries = replicas.Select(static r => r.Status.Registry).Where(static r => r.Entries.Count > 0).ToList();
         return _voters.Count(id => registries.Exists(r => r.Find(id) is null or { Forgotten: true }));
     }
 
@@ -105,7 +105,7 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
     {
         foreach (var machine in View.Cluster.Running.Where(static m => m.Process?.Replica is not null))
         {
-            var data = machine.Process!.Replica!.ReplicaId;
+            var data = machine.Process!.Replica!.Status.ReplicaId;
             if (_data.TryAdd(machine, data) || _data[machine] == data)
                 continue;
             return true;

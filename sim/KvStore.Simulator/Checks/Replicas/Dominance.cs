@@ -19,7 +19,7 @@ internal static class Dominance
         if (NodeInspection.KeyspaceOf(replica).TryGet(key.Bytes, out var entry))
             return entry.Version >= version;
         // What the ledger has missed may be what deleted the key.
-        return key.MayBeForgotten(version, replica.CollectedClock, view.LatestClockMs)
-            || (view.Ledger.Missed > 0 && version.Clock <= replica.CollectedClock);
+        return key.MayBeForgotten(version, replica.Status.CollectedClock, view.LatestClockMs)
+            || (view.Ledger.Missed > 0 && version.Clock <= replica.Status.CollectedClock);
     }
 }

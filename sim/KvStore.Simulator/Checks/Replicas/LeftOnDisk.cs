@@ -65,10 +65,10 @@ internal sealed class LeftOnDisk(RunView view, Action<string, Machine, Replica> 
             return;
         }
         View.Coverage.Hit("looked at a damaged end of the log");
-        var told = VersionVector.Max(machine.ReportedSynced, machine.Process!.Replica!.Synced);
-        if (told.Any(entry => replica.Vector()[entry.Key].Number < entry.Value.Number))
+        var told = VersionVector.Max(machine.ReportedSynced, machine.Process!.Replica!.Status.Synced);
+        if (told.Any(entry => replica.Status.Vector()[entry.Key].Number < entry.Value.Number))
             Fail(
-                $"{machine} has said that it synced {told}, and behind a power cut and one changed bit would start with {replica.Vector()}");
+                $"{machine} has said that it synced {told}, and behind a power cut and one changed bit would start with {replica.Status.Vector()}");
     }
 
     private bool FlipAtEnd(IDisk disk)
@@ -97,7 +97,7 @@ internal sealed class LeftOnDisk(RunView view, Action<string, Machine, Replica> 
             ScratchId,
             hashSeed: 1,
             "scratch",
-            machine.Process!.Replica!.Folder);
+            machine.Process!.Replica!.Persistence.Folder);
 
     private void Look(Machine machine, IDisk disk, string what, bool mayRefuse)
     {
@@ -122,7 +122,7 @@ internal sealed class LeftOnDisk(RunView view, Action<string, Machine, Replica> 
 
     private static void Recover(IDisk disk, Replica replica)
     {
-        using var recovery = new Recovery(disk, replica.Folder);
+        using var recovery = new Recovery(disk, replica.Persistence.Folder);
         while (!recovery.Step(StepBytes, new Sink(replica)))
         {
         }
@@ -130,6 +130,6 @@ internal sealed class LeftOnDisk(RunView view, Action<string, Machine, Replica> 
 
     private sealed class Sink(Replica replica) : LogItemSink
     {
-        public override void Apply(LogItem item) => replica.Restore(item);
+        public override void Apply(LogItem item) => replica.Persistence.Restore(item);
     }
 }

@@ -17,7 +17,7 @@ internal sealed class NoDefects(RunView view) : Invariant(view)
 
     private void Look(Machine machine)
     {
-        if (Judge(machine.Process!.Replica!.Counters, View.Ledger.Origins.Count()) is { } objection)
+        if (Judge(machine.Process!.Replica!.Status.Counters, View.Ledger.Origins.Count()) is { } objection)
             Fail($"{machine} {objection}");
     }
 

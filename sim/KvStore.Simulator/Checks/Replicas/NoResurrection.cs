@@ -72,7 +72,7 @@ internal sealed class NoResurrection(RunView view) : Invariant(view)
     // A keyspace that is not complete yet may be begun again.
     private Memory? MemoryOf(Machine machine)
     {
-        if (!machine.Process!.Replica!.IsComplete)
+        if (!machine.Process!.Replica!.Status.IsComplete)
         {
             _memories.Remove(machine.Process);
             return null;
@@ -95,7 +95,7 @@ internal sealed class NoResurrection(RunView view) : Invariant(view)
             entry,
             isThere,
             Covering.FloorOf(replica, key.Text),
-            replica.CollectedClock,
+            replica.Status.CollectedClock,
             View.LatestClockMs) is { } objection)
             Fail($"at {machine} {objection}");
     }

@@ -48,7 +48,7 @@ internal sealed class SessionHonesty(RunView view) : Invariant(view)
         _seen.RemoveAll(s => !s.IsKept && View.Now > s.At + Kept);
         foreach (var seen in _seen)
         {
-            if (seen.HeldBy.Contains(machine) || replica.StandingOf(seen.Token) != SessionStanding.Held)
+            if (seen.HeldBy.Contains(machine) || replica.Quorum.StandingOf(seen.Token) != SessionStanding.Held)
                 continue;
             seen.HeldBy.Add(machine);
             View.Coverage.Hit("check session went on at another node");
@@ -71,7 +71,7 @@ internal sealed class SessionHonesty(RunView view) : Invariant(view)
         var list = new Listing([]);
         NodeInspection.KeyspaceOf(replica).Scan(0, int.MaxValue, Keyspace.Everything, ref list);
         _seen.Add(
-            new Seen([machine], View.Now, Carried(replica.Session()), replica.Data.FlushVersion, list.Entries)
+            new Seen([machine], View.Now, Carried(replica.Quorum.Session()), replica.Data.FlushVersion, list.Entries)
             {
                 IsKept = ++_given % KeptToTheEnd == 0,
             });

@@ -27,7 +27,7 @@ internal sealed class StampsGrow(RunView view) : Invariant(view)
             || machine.IsDamaged
             || machine.Process!.Replica is not { } replica)
             return;
-        var key = (machine.Index, replica.ReplicaId);
+        var key = (machine.Index, replica.Status.ReplicaId);
         var isFirst = !_last.TryGetValue(key, out var before);
         // The ledger may come by a mutation later than by those behind it.
         if (!isFirst && before!.Origin == written.Origin && written.Number < before.Number)

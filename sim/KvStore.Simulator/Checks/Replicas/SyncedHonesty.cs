@@ -33,9 +33,9 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
             return;
         if (!machine.IsDamaged)
             Look(machine.ToString(), machine, machine.Process!.Replica!);
-        else if (machine.RottenBits == 1 && !Covers(machine.Process!.Replica!.Vector(), Known(machine)))
+        else if (machine.RottenBits == 1 && !Covers(machine.Process!.Replica!.Status.Vector(), Known(machine)))
             Fail(
-                $"{machine} has started from a damaged disk without what it is known to have synced, {Known(machine)}: it holds {machine.Process.Replica.Vector()}");
+                $"{machine} has started from a damaged disk without what it is known to have synced, {Known(machine)}: it holds {machine.Process.Replica.Status.Vector()}");
         machine.MayRefuseStart = machine.IsDamaged;
     }
 
@@ -53,8 +53,9 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
 
     private void Look(string what, Machine machine, Replica replica)
     {
-        if (!Covers(replica.Vector(), machine.ReportedSynced))
-            Fail($"{machine} has said that it synced {machine.ReportedSynced}, and {what} holds {replica.Vector()}");
+        if (!Covers(replica.Status.Vector(), machine.ReportedSynced))
+            Fail($"{machine} has said that it synced {machine.ReportedSynced}, "
+                + $"and {what} holds {replica.Status.Vector()}");
     }
 
     // But under Always, nothing is reported before a synced record says that it was synced.
@@ -63,7 +64,7 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
 
     private static void Report(Machine machine)
     {
-        var synced = VersionVector.Max(machine.ReportedSynced, machine.Process!.Replica!.Synced);
+        var synced = VersionVector.Max(machine.ReportedSynced, machine.Process!.Replica!.Status.Synced);
         if (!Covers(machine.ReportedSynced, synced))
             machine.ReportedEarlier = machine.ReportedSynced;
         machine.ReportedSynced = synced;

@@ -21,7 +21,7 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
     public override void AtCheckpoint(Machine machine)
     {
         var looked = LookedAt(machine.Process!);
-        foreach (var (origin, mark) in machine.Process!.Replica!.Vector())
+        foreach (var (origin, mark) in machine.Process!.Replica!.Status.Vector())
             looked[origin] = Look(machine, origin, looked.GetValueOrDefault(origin), mark.Number);
     }
 
@@ -54,7 +54,7 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
     private void LookAtAll(string who, Replica replica)
     {
         _newest.Clear();
-        foreach (var (origin, mark) in replica.Vector())
+        foreach (var (origin, mark) in replica.Status.Vector())
         {
             var written = View.Ledger.Of(origin);
             for (var number = 0; number < Math.Min(mark.Number, written.Count); number++)
@@ -94,7 +94,7 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
     {
         if (!Holds(replica, covered))
             Fail(
-                $"{who} claims {covered.Origin:x} up to {replica.Vector()[covered.Origin].Number}, and lacks {covered}; it holds {Describe(replica, covered.Key)}, its flush version is {replica.Data.FlushVersion}, collected up to {replica.CollectedClock >> 16}");
+                $"{who} claims {covered.Origin:x} up to {replica.Status.Vector()[covered.Origin].Number}, and lacks {covered}; it holds {Describe(replica, covered.Key)}, its flush version is {replica.Data.FlushVersion}, collected up to {replica.Status.CollectedClock >> 16}");
     }
 
     private bool Holds(Replica replica, Written covered) => covered.Kind == RecordKind.Flush

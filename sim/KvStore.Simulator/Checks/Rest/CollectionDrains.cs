@@ -14,7 +14,7 @@ internal sealed class CollectionDrains(RunView view) : Invariant(view)
         var replicas = View.Cluster.Running.Select(static m => (Machine: m, m.Process!.Replica!)).ToList();
         foreach (var (machine, replica) in replicas)
         {
-            if (replica.Replicas.FirstOrDefault(static r => r.State == ReplicaState.Away) is { } away)
+            if (replica.Status.Replicas.FirstOrDefault(static r => r.State == ReplicaState.Away) is { } away)
                 return $"{machine} waits for {away.Name}, which is away, with what it collects";
             if (replica.Data.Tombstones > 0)
                 return $"{machine} keeps {replica.Data.Tombstones} tombstones: {Progress.Describe(View)}";

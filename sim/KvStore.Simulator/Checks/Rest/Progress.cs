@@ -19,13 +19,13 @@ internal sealed class Progress(RunView view) : Invariant(view)
                 return $"{machine} does not run";
             if (machine.Process!.Replica is not { Ready: true } replica)
                 return $"{machine} does not serve: {Describe(View)}";
-            if (replica.OriginsWithGaps > 0)
+            if (replica.Status.OriginsWithGaps > 0)
                 return $"{machine} has gaps: {Describe(View)}";
         }
         var replicas = View.Cluster.Running.Select(static m => m.Process!.Replica!).ToList();
-        if (replicas.Exists(r => r.Peers.Count != replicas.Count - 1))
+        if (replicas.Exists(r => r.Status.Peers.Count != replicas.Count - 1))
             return $"not everyone knows everyone: {Describe(View)}";
-        if (replicas.Select(static r => r.Vector().ToString()).Distinct(StringComparer.Ordinal).Count() > 1)
+        if (replicas.Select(static r => r.Status.Vector().ToString()).Distinct(StringComparer.Ordinal).Count() > 1)
             return $"vectors differ: {Describe(View)}";
         return replicas.Select(static r => r.Data.Digest()).Distinct().Count() > 1
             ? $"contents differ: {Describe(View)}"
@@ -40,7 +40,7 @@ internal sealed class Progress(RunView view) : Invariant(view)
                 .Select(static m => Describe(m, m.Process!.Replica!)));
 
     private static string Describe(Machine machine, Replica r) =>
-        $"{machine} {r.Incarnation:x} {(r.Ready ? "serves" : "loads")} in {Describe(machine.Process!.Membership.State)}, entries {r.Data.EntryCount} tombstones {r.Data.Tombstones} rebuilds {r.Counters.Rebuilds} {r.RebuildReason} W {r.CollectedClock >> 16} G {r.Collected} synced {r.Synced} open {string.Join(',', r.OpenOrigins.Select(static o => $"{o:x}"))} registry {string.Join(',', r.Replicas.Select(static e => $"{e.Name}/{e.Incarnation:x}/{e.State}"))} session {r.CurrentSyncSession} gaps {r.OriginsWithGaps} vector {r.Vector()} peers {string.Join(',', r.Peers.Select(static p => $"{p.Name}/{p.Replica:x}/{(p.Ready ? "ready" : "loading")}/{(p.Reachable ? "" : "un")}reachable"))}";
+        $"{machine} {r.Incarnation:x} {(r.Ready ? "serves" : "loads")} in {Describe(machine.Process!.Membership.State)}, entries {r.Data.EntryCount} tombstones {r.Data.Tombstones} rebuilds {r.Status.Counters.Rebuilds} {r.Administration.RebuildReason} W {r.Status.CollectedClock >> 16} G {r.Status.Collected} synced {r.Status.Synced} open {string.Join(',', r.Status.OpenOrigins.Select(static o => $"{o:x}"))} registry {string.Join(',', r.Status.Replicas.Select(static e => $"{e.Name}/{e.Incarnation:x}/{e.State}"))} session {r.Status.CurrentSyncSession} gaps {r.Status.OriginsWithGaps} vector {r.Status.Vector()} peers {string.Join(',', r.Status.Peers.Select(static p => $"{p.Name}/{p.Replica:x}/{(p.Ready ? "ready" : "loading")}/{(p.Reachable ? "" : "un")}reachable"))}";
 
     private static string Describe(ClusterEvent.CurrentClusterState state) =>
         state.Members.Count == 0

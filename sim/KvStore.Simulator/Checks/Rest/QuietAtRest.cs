@@ -18,7 +18,7 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
         var traffic = _watch.Look(
             View.Now,
             changes: replicas.Exists(static r => r.Data.ExpiringCount > 0 || r.Data.Tombstones > 0),
-            compares: replicas.Exists(static r => r.CurrentSyncSession is not null),
+            compares: replicas.Exists(static r => r.Status.CurrentSyncSession is not null),
             View.Cluster.Network.StoreMessages());
         if (traffic is not null)
         {

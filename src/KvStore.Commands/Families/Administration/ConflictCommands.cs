@@ -37,7 +37,7 @@ internal static class ConflictCommands
             context.Reply.Error("ERR value is out of range, must be positive"u8);
             return;
         }
-        var conflicts = context.Conflicts.Journal.Last((int)Math.Min(count, int.MaxValue));
+        var conflicts = context.Replica.Status.Conflicts.Last((int)Math.Min(count, int.MaxValue));
         context.Reply.Array(conflicts.Count);
         foreach (var conflict in conflicts)
         {
@@ -70,14 +70,14 @@ internal static class ConflictCommands
 
     private static void WriteVersion(ref readonly CommandContext context, string field, VersionStamp version)
     {
-        context.Reply.Field(field, context.Conflicts.NameOf(version.Incarnation));
+        context.Reply.Field(field, context.Replica.Status.NameOf(version.Incarnation));
         context.Reply.Field(field + "-version", version.ToString());
     }
 
     private static void WriteLine(ref readonly CommandContext context, Conflict conflict)
     {
-        var winner = context.Conflicts.NameOf(conflict.Winner.Incarnation);
-        var loser = context.Conflicts.NameOf(conflict.Loser.Incarnation);
+        var winner = context.Replica.Status.NameOf(conflict.Winner.Incarnation);
+        var loser = context.Replica.Status.NameOf(conflict.Loser.Incarnation);
         var kind = conflict.IsPossible ? "possible" : "conflict";
         var line = Encoding.UTF8.GetBytes(
             $"{DateTimeOffset.FromUnixTimeMilliseconds(conflict.AtMs):yyyy-MM-ddTHH:mm:ss.fffZ} {kind} {winner} over {loser} ");

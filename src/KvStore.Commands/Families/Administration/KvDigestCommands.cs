@@ -52,7 +52,7 @@ internal static class KvDigestCommands
 
     private static void Whole(ref CommandContext context)
     {
-        var (keys, digests) = (context.KeyCount, context.Digests);
+        var (keys, digests) = (context.KeyCount, context.Replica.Data);
         var reply = context.Reply;
         if (reply.Format == ReplyFormat.Text)
         {
@@ -64,7 +64,7 @@ internal static class KvDigestCommands
             reply.Line($"entries: {digests.EntryCount}");
             reply.Line($"floor: {digests.FlushVersion}");
             reply.Line($"digest: {Hex(digests.Digest())}");
-            reply.Line($"vector: {digests.Vector()}");
+            reply.Line($"vector: {context.Replica.Status.Vector()}");
             return;
         }
         reply.Map(8);
@@ -75,14 +75,14 @@ internal static class KvDigestCommands
         reply.Field("entries", digests.EntryCount);
         reply.Field("floor", digests.FlushVersion.ToString());
         reply.Field("digest", Hex(digests.Digest()));
-        reply.Field("vector", digests.Vector().ToString());
+        reply.Field("vector", context.Replica.Status.Vector().ToString());
     }
 
     private static void Partitions(ref CommandContext context)
     {
         context.Reply.Array(Keyspace.Partitions);
         for (var partition = 0; partition < Keyspace.Partitions; partition++)
-            context.Reply.Bulk(Hex(context.Digests.PartitionDigest(partition)));
+            context.Reply.Bulk(Hex(context.Replica.Data.PartitionDigest(partition)));
     }
 
     private static void Slots(ref CommandContext context)
@@ -91,7 +91,7 @@ internal static class KvDigestCommands
             return;
         context.Reply.Array(SlotsPerPartition);
         for (var slot = 0; slot < SlotsPerPartition; slot++)
-            context.Reply.Bulk(Hex(context.Digests.SlotDigest((partition * SlotsPerPartition) + slot)));
+            context.Reply.Bulk(Hex(context.Replica.Data.SlotDigest((partition * SlotsPerPartition) + slot)));
     }
 
     private static void Keys(ref CommandContext context)
@@ -105,7 +105,7 @@ internal static class KvDigestCommands
         var passed = 0;
         do
         {
-            cursor = context.Digests.ScanSlot(slot, cursor, EntriesPerStep, ref page);
+            cursor = context.Replica.Data.ScanSlot(slot, cursor, EntriesPerStep, ref page);
             passed += EntriesPerStep;
         }
         while (cursor != 0

@@ -36,7 +36,7 @@ internal static class KvExportCommand
         {
             var steps = 0;
             do
-                cursor = context.Digests.Scan(cursor, budget: 1, ref page);
+                cursor = context.Replica.Data.Scan(cursor, budget: 1, ref page);
             while (cursor != 0 && page.Length < PageBytes && ++steps < EntriesPerCall);
             context.Reply.Array(3);
             context.Reply.Bulk($"{cursor}");

@@ -1,6 +1,7 @@
 using System.Globalization;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
@@ -55,7 +56,7 @@ public static class KvImportCommand
     {
         // One line for a whole restore. Entries are never logged.
         context.Server.OnAdministered(context.Session, "KVDATA IMPORT CHECK");
-        var (memoryBytes, eviction) = context.Digests.MemoryLimit;
+        var (memoryBytes, eviction) = context.Replica.Status.MemoryLimit;
         context.Reply.Map(5);
         context.Reply.Field("key-limit", context.Limits.MaxKeyBytes);
         context.Reply.Field("value-limit", context.Limits.MaxValueBytes);
@@ -72,7 +73,7 @@ public static class KvImportCommand
         {
             context.Reply.Error(refusal);
         }
-        else if (inBackup is { } version && context.Digests.NewestVersion(context[2]) >= version)
+        else if (inBackup is { } version && context.Replica.Data.NewestVersion(context[2]) >= version)
         {
             context.Reply.Integer(0);
         }
@@ -83,7 +84,8 @@ public static class KvImportCommand
         }
         else
         {
-            if (inBackup is { } older && LaterExpiryOfHash(context.Digests, context[2], older) is > 0 and var later)
+            if (inBackup is { } older
+                && LaterExpiryOfHash(context.Replica.Data, context[2], older) is > 0 and var later)
                 expiresAtMs = later;
             context.Data.Import(context[2], context[3], expiresAtMs);
             if (inBackup is null)
@@ -94,7 +96,7 @@ public static class KvImportCommand
     }
 
     // A field that came back without the expiry of its hash would keep the hash alive for ever. 0 for none.
-    private static long LaterExpiryOfHash(IDigestView data, ReadOnlySpan<byte> name, VersionStamp inBackup)
+    private static long LaterExpiryOfHash(ReplicaData data, ReadOnlySpan<byte> name, VersionStamp inBackup)
     {
         var parsed = StorageKey.Parse(name);
         if (parsed.Kind != StorageKeyKind.Field)

@@ -15,10 +15,10 @@ internal static class SessionCommand
 
     public static void Session(ref CommandContext context)
     {
-        var replication = context.Replication;
+        var quorum = context.Replica.Quorum;
         if (context.Count == 1)
         {
-            context.Reply.Bulk(replication.Session().ToString());
+            context.Reply.Bulk(quorum.Session().ToString());
             return;
         }
         if (SessionToken.Parse(context[1]) is not { } token)
@@ -30,9 +30,9 @@ internal static class SessionCommand
         if (context.Count > 2 && !context.TryTimeout(2, out timeoutMs))
             return;
         if (timeoutMs > 0 && !WaitCommand.MayAnswer(
-            ref context, timeoutMs, () => replication.StandingOf(token) != SessionStanding.Behind))
+            ref context, timeoutMs, () => quorum.StandingOf(token) != SessionStanding.Behind))
             return;
-        switch (replication.StandingOf(token, isLate: timeoutMs > 0))
+        switch (quorum.StandingOf(token, isLate: timeoutMs > 0))
         {
             case SessionStanding.Held:
                 context.Reply.Ok();

@@ -48,7 +48,7 @@ internal static class DebugCommand
 
     // 128 bits in the 40 digits that a SHA-1 would take, which is what clients expect.
     private static void Digest(ref CommandContext context) =>
-        context.Reply.Simple(Encoding.ASCII.GetBytes($"{context.Digests.Digest():x40}"));
+        context.Reply.Simple(Encoding.ASCII.GetBytes($"{context.Replica.Data.Digest():x40}"));
 
     private static void Help(ref CommandContext context)
     {

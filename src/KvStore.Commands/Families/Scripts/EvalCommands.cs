@@ -80,14 +80,14 @@ internal static class EvalCommands
             context.Scripts.Run(script, in call, context.Reply);
             return;
         }
-        context.Transactions.Begin();
+        context.Replica.Data.BeginTransaction();
         try
         {
             context.Scripts.Run(script, in call, context.Reply);
         }
         finally
         {
-            context.Transactions.End();
+            context.Replica.Data.EndTransaction();
         }
     }
 

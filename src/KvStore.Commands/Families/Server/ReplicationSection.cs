@@ -1,6 +1,8 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Facets;
 
 namespace KvStore.Commands.Families.Server;
 
@@ -11,21 +13,21 @@ internal static class ReplicationSection
 
     public static void Write(ref readonly CommandContext context, InfoText info)
     {
-        var replication = context.Replication;
+        var status = context.Replica.Status;
         info.Field("role", "master");
         // Replicas here are peers, none of which is the slave of another.
         info.Field("connected_slaves", 0);
         info.Field("master_failover_state", "no-failover");
         info.Field("master_replid", context.Server.RunId);
-        info.Field("master_repl_offset", replication.LastNumber);
-        WriteMutations(replication.Counters, info);
-        WriteIntegrity(replication, info);
-        WriteCollection(replication, info);
-        WriteGaps(replication, context.Server.LoadingMs, info);
-        WriteSessions(replication, info);
-        WriteBallots(replication, info);
-        info.Field("last_mutation", replication.LastNumber);
-        WritePeers(replication, info);
+        info.Field("master_repl_offset", status.LastNumber);
+        WriteMutations(status.Counters, info);
+        WriteIntegrity(status, info);
+        WriteCollection(context.Replica, info);
+        WriteGaps(status, context.Server.LoadingMs, info);
+        WriteSessions(context.Replica, info);
+        WriteBallots(context.Replica, info);
+        info.Field("last_mutation", status.LastNumber);
+        WritePeers(status, info);
     }
 
     private static void WriteMutations(ReplicaCounters counters, InfoText info)
@@ -37,46 +39,48 @@ internal static class ReplicationSection
         info.Field("acknowledgements_sent", counters.Acknowledgements);
     }
 
-    private static void WriteIntegrity(IReplicationView replication, InfoText info)
+    private static void WriteIntegrity(Status status, InfoText info)
     {
-        var counters = replication.Counters;
+        var counters = status.Counters;
         info.Field("digest_mismatches", counters.DigestMismatches);
-        info.Field("suspect_slots", replication.SuspectSlots);
+        info.Field("suspect_slots", status.SuspectSlots.Count);
         info.Field("suspect_slots_repaired", counters.SuspectSlotsRepaired);
         info.Field("rotten_entries", counters.RottenEntries);
         info.Field("conflicts", counters.Conflicts);
         info.Field("possible_conflicts", counters.PossibleConflicts);
     }
 
-    private static void WriteCollection(IReplicationView replication, InfoText info)
+    private static void WriteCollection(Replica replica, InfoText info)
     {
-        var counters = replication.Counters;
-        var awaited = replication.AwaitedForCollection.Select(static r => $"{r.Name}={r.AwayMs / 1000}");
-        info.Field("tombstones", replication.Tombstones);
+        var status = replica.Status;
+        var counters = status.Counters;
+        var awaited = status.AwaitedForCollection.Select(static r => $"{r.Name}={r.AwayMs / 1000}");
+        info.Field("tombstones", replica.Data.Tombstones);
         info.Field("tombstones_collected", counters.Collected);
         info.Field("entries_refused_as_collected", counters.Refused);
-        info.Field("origins_awaited_for_collection", replication.OpenOrigins);
+        info.Field("origins_awaited_for_collection", status.OpenOrigins.Count);
         info.Field("replicas_awaited_for_collection", string.Join(',', awaited));
         info.Field("discards", counters.Rebuilds);
         info.Field("mutations_lost_in_discards", counters.Lost);
-        info.Field("writes_refused_because", replication.Refusal ?? "");
+        info.Field("writes_refused_because", status.Refusal ?? "");
     }
 
-    private static void WriteGaps(IReplicationView replication, long loadingMs, InfoText info)
+    private static void WriteGaps(Status status, long loadingMs, InfoText info)
     {
-        var counters = replication.Counters;
+        var counters = status.Counters;
         info.Field("mutations_superseded", counters.Superseded);
         info.Field("mutations_dropped", counters.Dropped);
         info.Field("diverged", counters.Diverged);
         info.Field("refills_requested", counters.BackfillsRequested);
         info.Field("refills_sent", counters.BackfillsSent);
-        info.Field("origins_with_gaps", replication.OriginsWithGaps);
+        info.Field("origins_with_gaps", status.OriginsWithGaps);
         info.Field("loading_ms", loadingMs);
     }
 
-    private static void WriteSessions(IReplicationView replication, InfoText info)
+    private static void WriteSessions(Replica replica, InfoText info)
     {
-        var counters = replication.Counters;
+        var status = replica.Status;
+        var counters = status.Counters;
         info.Field("sessions_started", counters.SyncSessionsStarted);
         info.Field("sessions_completed", counters.SyncSessionsCompleted);
         info.Field("sessions_failed", counters.SyncSessionsFailed);
@@ -85,32 +89,33 @@ internal static class ReplicationSection
         info.Field("suspect_slots_shared", counters.SuspectSlotsShared);
         info.Field("entries_repaired", counters.RepairedEntries);
         info.Field("entries_sent", counters.EntriesSent);
-        info.Field("session", replication.CurrentSyncSession is { } s
+        info.Field("session", status.CurrentSyncSession is { } s
             ? $"member={s.Member},reason={s.Reason},percent={s.Percent},slots={s.Slots},entries={s.Entries}"
             : "none");
         info.Field("transfers_completed", counters.TransfersCompleted);
         info.Field("listed_entries", counters.ListedEntries);
         info.Field("transferred_entries", counters.TransferredEntries);
-        info.Field("entries_with_tombstones", replication.EntryCount);
+        info.Field("entries_with_tombstones", replica.Data.EntryCount);
     }
 
-    private static void WriteBallots(IReplicationView replication, InfoText info)
+    private static void WriteBallots(Replica replica, InfoText info)
     {
-        var counters = replication.Counters;
+        var status = replica.Status;
+        var counters = status.Counters;
         info.Field("linearizable_ballots_refused", counters.BallotsRefused);
         info.Field("linearizable_reads_written", counters.Confirmed);
-        info.Field("promises_open", replication.OpenPromises);
+        info.Field("promises_open", replica.Quorum.OpenPromises);
         info.Field("promises_dropped", counters.PromisesDropped);
     }
 
-    private static void WritePeers(IReplicationView replication, InfoText info)
+    private static void WritePeers(Status status, InfoText info)
     {
         var index = 0;
-        foreach (var peer in replication.Peers)
+        foreach (var peer in status.Peers)
         {
             var state = peer.Ready ? "ready" : "loading";
             var reachable = peer.Reachable ? "yes" : "no";
-            var lag = replication.LastNumber - peer.Acknowledged;
+            var lag = status.LastNumber - peer.Acknowledged;
             info.Field(
                 $"peer{index++}",
                 $"name={peer.Name},state={state},reachable={reachable},acknowledged={peer.Acknowledged},lag={lag}"

@@ -22,7 +22,7 @@ internal static class ServerCommands
     {
         context.Reply.Array(3);
         context.Reply.Bulk("master"u8);
-        context.Reply.Integer(context.Replication.LastNumber);
+        context.Reply.Integer(context.Replica.Status.LastNumber);
         context.Reply.Array(0);
     }
 

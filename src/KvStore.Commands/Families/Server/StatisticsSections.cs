@@ -18,7 +18,7 @@ internal static class StatisticsSections
         info.Field("keyspace_misses", counters.Misses);
         info.Field("quorum_commands", counters.AtQuorum);
         info.Field("linearizable_commands", counters.Linearizable);
-        info.Field("evicted_keys", context.Replication.Counters.Evicted);
+        info.Field("evicted_keys", context.Replica.Status.Counters.Evicted);
         info.Field("evicted_clients", 0);
         info.Field("pubsub_channels", context.Subscriptions.Names(SubscriptionKind.Channel).Count);
         info.Field("pubsub_patterns", context.Subscriptions.Names(SubscriptionKind.Pattern).Count);

@@ -1,20 +1,21 @@
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication;
 
 namespace KvStore.Commands.Families.Transactions;
 
 /// <summary>A command that waits for what other nodes have, or for what has come from them.</summary>
-/// <param name="replication">For the time.</param>
+/// <param name="replica">For the time.</param>
 /// <param name="session">The client that waits.</param>
 /// <param name="number">The last of this node's mutations that it is about.</param>
 /// <param name="timeoutMs">When it answers in any case; 0 for never.</param>
 /// <param name="isEnough">What it waits for.</param>
 internal sealed class ReplicationWait(
-    IReplicationView replication, ClientSession session, long number, long timeoutMs, Func<bool> isEnough) : ISuspension
+    Replica replica, ClientSession session, long number, long timeoutMs, Func<bool> isEnough) : ISuspension
 {
-    private readonly long _untilMs = timeoutMs == 0 || timeoutMs > long.MaxValue - replication.ElapsedMs
+    private readonly long _untilMs = timeoutMs == 0 || timeoutMs > long.MaxValue - replica.ElapsedMs
         ? long.MaxValue
-        : replication.ElapsedMs + timeoutMs;
+        : replica.ElapsedMs + timeoutMs;
 
     private bool _hasEnded;
 
@@ -26,9 +27,9 @@ internal sealed class ReplicationWait(
 
     /// <inheritdoc/>
     public bool IsOver => _hasEnded
-        || replication.ElapsedMs >= _untilMs
+        || replica.ElapsedMs >= _untilMs
         || isEnough()
-        || !session.MayWait(_untilMs - replication.ElapsedMs);
+        || !session.MayWait(_untilMs - replica.ElapsedMs);
 
     /// <inheritdoc/>
     public bool TryEnd(bool withError)

@@ -61,12 +61,12 @@ internal static class TransactionCommands
     {
         var reply = context.Reply;
         reply.Array(transaction.Count);
-        context.Transactions.Begin();
+        context.Replica.Data.BeginTransaction();
         var rest = transaction.Bytes;
         foreach (ref readonly var command in transaction.Commands)
         {
             rest -= command.Bytes;
-            context.Transactions.Continue(rest);
+            context.Replica.Data.ContinueTransaction(rest);
             // HELLO may have changed it.
             reply.SwitchTo(context.Session.Format);
             var arguments = transaction.ArgumentsOf(command);
@@ -76,7 +76,7 @@ internal static class TransactionCommands
             else
                 context.Executor.CallNested(spec, arguments, reply, context.Session);
         }
-        context.Transactions.End();
+        context.Replica.Data.EndTransaction();
         // What follows in the batch is for the database that a SELECT in the transaction may have chosen.
         context.Select(context.Session.Database);
     }

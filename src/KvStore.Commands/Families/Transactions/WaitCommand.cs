@@ -14,9 +14,9 @@ internal static class WaitCommand
     {
         if (!context.TryInteger(1, out var peers) || !context.TryTimeout(2, out var timeoutMs))
             return;
-        var (replication, number) = (context.Replication, NumberOf(in context));
-        if (MayAnswer(ref context, timeoutMs, () => replication.CountHolding(number) >= peers))
-            context.Reply.Integer(replication.CountHolding(number));
+        var (replica, number) = (context.Replica, NumberOf(in context));
+        if (MayAnswer(ref context, timeoutMs, () => replica.Quorum.CountHolding(number) >= peers))
+            context.Reply.Integer(replica.Quorum.CountHolding(number));
     }
 
     /// <summary>
@@ -33,18 +33,18 @@ internal static class WaitCommand
             context.Reply.Error("ERR value is out of range, value must between 0 and 1"u8);
             return;
         }
-        var (replication, number) = (context.Replication, NumberOf(in context));
-        if (local > 0 && replication.SyncedNumber is null)
+        var (replica, number) = (context.Replica, NumberOf(in context));
+        if (local > 0 && replica.Status.SyncedNumber is null)
         {
             context.Reply.Error("ERR WAITAOF cannot be used when numlocal is set but kv.durability is off.");
             return;
         }
-        int OwnDisk() => replication.SyncedNumber >= number ? 1 : 0;
-        if (!MayAnswer(ref context, timeoutMs, () => OwnDisk() >= local && replication.CountSynced(number) >= peers))
+        int OwnDisk() => replica.Status.SyncedNumber >= number ? 1 : 0;
+        if (!MayAnswer(ref context, timeoutMs, () => OwnDisk() >= local && replica.Quorum.CountSynced(number) >= peers))
             return;
         context.Reply.Array(2);
         context.Reply.Integer(OwnDisk());
-        context.Reply.Integer(replication.CountSynced(number));
+        context.Reply.Integer(replica.Quorum.CountSynced(number));
     }
 
     /// <summary>
@@ -54,10 +54,10 @@ internal static class WaitCommand
     internal static bool MayAnswer(ref CommandContext context, long timeoutMs, Func<bool> isEnough)
     {
         var wait = context.Session.Waiting as ReplicationWait
-            ?? new ReplicationWait(context.Replication, context.Session, NumberOf(in context), timeoutMs, isEnough);
+            ?? new ReplicationWait(context.Replica, context.Session, NumberOf(in context), timeoutMs, isEnough);
         if (!wait.IsOver && !context.IsNested)
         {
-            context.Replication.AskAcknowledgements();
+            context.Replica.Quorum.AskAcknowledgements();
             context.Suspend(wait);
             return false;
         }

@@ -1,3 +1,4 @@
+
 namespace KvStore.Core.Replication.Consistency;
 
 /// <summary>How many of the voters stand behind an answer.</summary>

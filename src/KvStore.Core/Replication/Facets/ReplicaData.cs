@@ -28,6 +28,9 @@ public sealed class ReplicaData
     /// <summary>The time of the current turn, in Unix milliseconds.</summary>
     public long NowMs => _context.NowMs;
 
+    /// <summary>The keyspace itself, for the simulator's invariants.</summary>
+    internal Keyspace Keyspace => _contents.Keyspace;
+
     /// <summary>Is told of every change of the keyspace; null for none.</summary>
     public IKeyspaceObserver? Observer
     {

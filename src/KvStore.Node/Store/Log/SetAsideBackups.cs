@@ -41,11 +41,11 @@ internal sealed class SetAsideBackups(
     {
         if (replica.ElapsedMs >= _listAtMs)
             List();
-        if (!replica.MustSetAside || _writer is not null || replica.ElapsedMs < _retryAtMs)
+        if (!replica.Persistence.MustSetAside || _writer is not null || replica.ElapsedMs < _retryAtMs)
             return;
         // Every rebuild has a new replica id, and its contents do not change until it loads. So this name is new, or
         // that of a backup of the same contents from before a restart.
-        _writer = new SetAsideWriter(disk, replica, $"{Prefix}{replica.ReplicaId:x16}{BackupFormat.Extension}");
+        _writer = new SetAsideWriter(disk, replica, $"{Prefix}{replica.Status.ReplicaId:x16}{BackupFormat.Extension}");
     }
 
     /// <summary>Writes the next part of the backup.</summary>
@@ -88,7 +88,7 @@ internal sealed class SetAsideBackups(
         else if (_writer is { IsPublished: true } written)
         {
             (_writer, Failure) = (null, null);
-            replica.CompleteSetAside();
+            replica.Persistence.CompleteSetAside();
             log.Written(Path.Combine(folder, written.Name), written.Entries);
             List();
         }

@@ -11,7 +11,7 @@ internal sealed partial class StoreDisk
         HasLog = true,
         LogFailure = _writer?.BlockedBy,
         LogBytes = _writer is null ? 0 : LogBytes,
-        ChangesSinceSnapshot = _replica.LastNumber - _numberAtSnapshot,
+        ChangesSinceSnapshot = _replica.Status.LastNumber - _numberAtSnapshot,
         LastSnapshotMs = SnapshotsEnded == 0 ? null : (long)_lastSnapshotTook.TotalMilliseconds,
         RunningSnapshotMs = _claims is null ? null : (long)_time.GetElapsedTime(_snapshotStarted).TotalMilliseconds,
         BufferedBytes = _writer?.BufferedBytes ?? 0,

@@ -29,7 +29,7 @@ internal sealed partial class StoreDisk
     {
         _timers = timers;
         _recoveryStarted = _time.GetTimestamp();
-        _recovery = new Recovery(_disk, _replica.Folder, _settings.AcceptDamage);
+        _recovery = new Recovery(_disk, _replica.Persistence.Folder, _settings.AcceptDamage);
         _store.Tell(RecoverStep.Instance, _store);
     }
 
@@ -48,7 +48,7 @@ internal sealed partial class StoreDisk
         _progress(1);
         Recovered = recovery.Report;
         RecoveryTime = _time.GetElapsedTime(_recoveryStarted);
-        _recoveredClock = _replica.ClockReading;
+        _recoveredClock = _replica.Status.ClockReading;
         _operatorLog.Recovered(recovery.Report, RecoveryTime, _settings.Folder);
         _writer = new LogWriter(_disk, recovery.Tail!, new LogSettings
         {
@@ -60,11 +60,11 @@ internal sealed partial class StoreDisk
         _isWanted = recovery.Report.AcceptedDamage;
         // Whoever says that damage is accepted may have put an older copy of the folder in its place, which shows none.
         if (_settings.AcceptDamage)
-            _replica.ForgetVote();
+            _replica.Persistence.ForgetVote();
         foreach (var item in _early)
             Append(_writer, item);
         _early.Clear();
-        _replica.IsRecovering = false;
+        _replica.Persistence.IsRecovering = false;
     }
 
     private bool Step(Recovery recovery)
@@ -85,6 +85,6 @@ internal sealed partial class StoreDisk
 
     private sealed class ReplicaSink(Replica replica) : LogItemSink
     {
-        public override void Apply(LogItem item) => replica.Restore(item);
+        public override void Apply(LogItem item) => replica.Persistence.Restore(item);
     }
 }

@@ -96,15 +96,15 @@ internal sealed partial class StoreDisk
         _isWanted |= _replica.Ready && IsDue(writer);
         // What the claims cover is before the position from which the log is replayed, or waits for the log and is
         // replayed from there if it ever gets in. That costs a start time, and is taken only where the disk is full.
-        if (!_isWanted || !writer.CanWrite || _replica.HasUnwritten || (IsBehind && !writer.IsBlocked))
+        if (!_isWanted || !writer.CanWrite || _replica.Persistence.HasUnwritten || (IsBehind && !writer.IsBlocked))
             return;
         _isWanted = false;
-        _claims = _replica.SnapshotClaims();
+        _claims = _replica.Persistence.BeginSnapshot();
         (_cursor, _chunks) = (0, 0);
         _isFed = false;
         _longestChunk = TimeSpan.Zero;
         _snapshotStarted = _time.GetTimestamp();
-        _numberAtBegin = _replica.LastNumber;
+        _numberAtBegin = _replica.Status.LastNumber;
         _logBytesBefore = writer.Counters.BytesWritten;
         _snapshots!.Begin(writer.Written);
         _timers!.StartPeriodicTimer(
@@ -147,7 +147,7 @@ internal sealed partial class StoreDisk
     {
         if (_claims is null || _isFed)
             return;
-        if (_replica.IsSnapshotVoid)
+        if (_replica.Persistence.IsSnapshotVoid)
         {
             _snapshots!.Abandon();
             _isVoid = true;
@@ -157,7 +157,7 @@ internal sealed partial class StoreDisk
         if (!_snapshots!.CanAppend)
             return;
         var began = _time.GetTimestamp();
-        _snapshots.Append(_replica.SnapshotChunk(ref _cursor, ChunkBytes));
+        _snapshots.Append(_replica.Persistence.SnapshotChunk(ref _cursor, ChunkBytes));
         _chunks++;
         var took = _time.GetElapsedTime(began);
         if (took > _longestChunk)
@@ -184,7 +184,7 @@ internal sealed partial class StoreDisk
             return;
         _claims = null;
         _isUrgent = false;
-        _replica.EndSnapshot();
+        _replica.Persistence.EndSnapshot();
         _timers!.Cancel(SnapshotStep.Instance);
         if (_isVoid)
         {

@@ -71,17 +71,17 @@ internal sealed partial class StoreDisk : IStoreLog
         _store = store;
         _progress = progress;
         _setAside = new SetAsideBackups(disk, settings.Folder, replica, operatorLog.SetAside, store);
-        _replica.IsRecovering = true;
+        _replica.Persistence.IsRecovering = true;
         _disk.Completed = done => _store.Tell(new DiskCompleted(done), ActorRefs.NoSender);
     }
 
     /// <inheritdoc/>
-    public long Awaited => (_writer?.ItemsAppended ?? 0) + (_replica.HasUnwritten ? 1 : 0);
+    public long Awaited => (_writer?.ItemsAppended ?? 0) + (_replica.Persistence.HasUnwritten ? 1 : 0);
 
     /// <inheritdoc/>
     /// <remarks>While the folder is being read nothing is promised.</remarks>
     public long Answerable => _writer is not { } writer ? long.MaxValue
-        : _replica.HasUnreservedVersions ? -1
+        : _replica.Persistence.HasUnreservedVersions ? -1
         : _settings.Fsync == FsyncPolicy.Always ? writer.ItemsSynced : writer.ItemsWritten;
 
     /// <inheritdoc/>
@@ -99,7 +99,8 @@ internal sealed partial class StoreDisk : IStoreLog
     /// what a read does not show may wait.
     /// </remarks>
     public bool AnswersReads => IsBlocked
-        && (_settings.Fsync != FsyncPolicy.Always || (!_replica.HasUnwritten && _writer!.ItemsSynced >= _dataItems));
+        && (_settings.Fsync != FsyncPolicy.Always
+            || (!_replica.Persistence.HasUnwritten && _writer!.ItemsSynced >= _dataItems));
 
     /// <inheritdoc/>
     public bool AnswersOnItsTurn => _settings.Fsync == FsyncPolicy.Always;
@@ -116,11 +117,12 @@ internal sealed partial class StoreDisk : IStoreLog
     /// It is due when the policy asks for it, or the replica waits for it, and everything so far is written.
     /// </remarks>
     public bool IsSyncDue =>
-        _syncing is null && _writer is { } writer && !IsBehind && !_replica.HasUnwritten && WantsSync(writer);
+        _syncing is null && _writer is { } writer && !IsBehind && !_replica.Persistence.HasUnwritten
+            && WantsSync(writer);
 
     private bool IsBehind => _writer is null ? _early.Count > 0 : _writer.BufferedBytes > 0;
 
-    private bool MayPublish => !IsBehind && !_replica.HasUnreservedVersions;
+    private bool MayPublish => !IsBehind && !_replica.Persistence.HasUnreservedVersions;
 
     /// <summary>
     /// The log of a node on its disk, which tells how much of the folder has been read, from 0 to 1; that of a node
@@ -163,7 +165,7 @@ internal sealed partial class StoreDisk : IStoreLog
     {
         if (!IsSyncDue || _writer is not { } writer)
             return;
-        _replica.SyncStarting();
+        _replica.Persistence.SyncStarting();
         _isSyncAwaited = false;
         _lastSync = _time.GetTimestamp();
         _syncing = writer.ItemsWritten;
@@ -227,7 +229,7 @@ internal sealed partial class StoreDisk : IStoreLog
     {
         if (_told == writer.ItemsWritten)
             return false;
-        return _isSyncAwaited || _replica.AwaitsSync || _settings.Fsync switch
+        return _isSyncAwaited || _replica.Quorum.AwaitsSync || _settings.Fsync switch
         {
             FsyncPolicy.Always => true,
             FsyncPolicy.Interval => _time.GetElapsedTime(_lastSync) >= _settings.FsyncInterval,
@@ -265,7 +267,7 @@ internal sealed partial class StoreDisk : IStoreLog
         (_syncing, _synced) = (null, items);
         _syncs++;
         _syncTime += _time.GetElapsedTime(_lastSync);
-        _replica.SyncDone();
+        _replica.Persistence.SyncDone();
         TellClaimed(writer);
     }
 
@@ -277,6 +279,6 @@ internal sealed partial class StoreDisk : IStoreLog
             || (_settings.Fsync == FsyncPolicy.Always ? writer.ItemsSynced : writer.ItemsClaimed) < _synced)
             return;
         _told = _synced;
-        _replica.SyncClaimed();
+        _replica.Persistence.SyncClaimed();
     }
 }

@@ -22,7 +22,7 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
 
     private void ObserveWaiting()
     {
-        if (replica.AwaitedMajority is not { } reason)
+        if (replica.Administration.AwaitedMajority is not { } reason)
         {
             _waitingWarningAtMs = null;
             return;
@@ -39,7 +39,7 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
 
     private void ObserveRival()
     {
-        if (replica.Rival is not { } rival)
+        if (replica.Administration.Rival is not { } rival)
         {
             _rivalErrorAtMs = null;
             return;

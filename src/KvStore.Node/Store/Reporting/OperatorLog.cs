@@ -108,10 +108,10 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     {
         foreach (var cut in report.Cuts)
             log.Warning("log truncated: {0}", cut);
-        if (replica.Counters.ImpossibleClocks > 0)
+        if (replica.Status.Counters.ImpossibleClocks > 0)
             log.Warning(
                 "repaired: ignored {0} invalid timestamps in the data, originally received from a peer",
-                replica.Counters.ImpossibleClocks);
+                replica.Status.Counters.ImpossibleClocks);
         if (report.WasEmpty)
         {
             log.Info("recovered: nothing, {0} is new", folder);
@@ -128,7 +128,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                 report.Mutations,
                 report.Bytes,
                 (long)took.TotalMilliseconds,
-                replica.ClockReading,
+                replica.Status.ClockReading,
                 report.StoppedCleanly ? "last shutdown was clean" : "last shutdown was not clean",
             ]);
     }
@@ -155,7 +155,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     /// <summary>Says what has changed since it last looked.</summary>
     public void Observe()
     {
-        if (replica.IsTransferring && !_wasTransferring)
+        if (replica.Status.IsTransferring && !_wasTransferring)
         {
             _startedMs = replica.NowMs;
             log.Info(
@@ -163,38 +163,38 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                     ? "catching up: receiving missed writes from a peer"
                     : "loading: receiving the data set from a peer");
         }
-        _wasTransferring = replica.IsTransferring;
+        _wasTransferring = replica.Status.IsTransferring;
         if (replica.Ready && !_wasReady)
         {
             LoadingMs = replica.NowMs - _startedMs;
             log.Info("ready: serving {0} keys after {1} ms of loading", replica.Data.Count, LoadingMs);
         }
-        if (replica.Counters.Rebuilds > _rebuilds)
+        if (replica.Status.Counters.Rebuilds > _rebuilds)
         {
             log.Warning(
                 "discarding local data and loading a peer's, because {0}; {1} of its writes had reached no peer; {2}",
-                replica.RebuildReason ?? "it was forgotten",
-                replica.Counters.Lost - _lost,
-                replica.IsDurable
+                replica.Administration.RebuildReason ?? "it was forgotten",
+                replica.Status.Counters.Lost - _lost,
+                replica.Persistence.IsDurable
                     ? "its keys, if it has any, are set aside in a backup first"
                     : "with kv.durability = off nothing is set aside");
-            (_rebuilds, _lost) = (replica.Counters.Rebuilds, replica.Counters.Lost);
+            (_rebuilds, _lost) = (replica.Status.Counters.Rebuilds, replica.Status.Counters.Lost);
         }
         _wasReady = replica.Ready;
-        if (replica.Counters.Diverged > _diverged)
+        if (replica.Status.Counters.Diverged > _diverged)
         {
-            _diverged = replica.Counters.Diverged;
+            _diverged = replica.Status.Counters.Diverged;
             log.Error(
                 "{0} entries had the same version but different contents; this is a bug, please report it",
                 _diverged);
         }
-        if (replica.Counters.DigestMismatches > _mismatches)
+        if (replica.Status.Counters.DigestMismatches > _mismatches)
         {
-            _mismatches = replica.Counters.DigestMismatches;
+            _mismatches = replica.Status.Counters.DigestMismatches;
             log.Error(
                 "memory corruption detected in {0} slots, most recently slot {1}: check this machine's memory",
                 _mismatches,
-                replica.LastMismatchedSlot);
+                replica.Status.LastMismatchedSlot);
         }
         SuspectSlots(replica);
         AwayForLong();
@@ -207,7 +207,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     private void AwayForLong()
     {
-        foreach (var away in replica.AwaitedForCollection)
+        foreach (var away in replica.Status.AwaitedForCollection)
         {
             if (away.State != ReplicaState.Away
                 || away.AwayMs < LongAway.TotalMilliseconds
@@ -223,14 +223,14 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                     away.ReplicaId,
                     away.AwayMs / 60_000,
                     replica.Data.Tombstones,
-                    replica.Gateway.Length > 0 ? " --at " + replica.Gateway : "",
+                    replica.Administration.Gateway.Length > 0 ? " --at " + replica.Administration.Gateway : "",
                 ]);
         }
     }
 
     private void SuspectSlots(Replica replica)
     {
-        var counters = replica.Counters;
+        var counters = replica.Status.Counters;
         if (counters.SuspectSlotsRepaired > _repaired)
         {
             _repaired = counters.SuspectSlotsRepaired;
@@ -238,16 +238,16 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                 "repaired {0} corrupt slots from a peer, correcting or removing {1} entries; {2} suspect slots remain",
                 _repaired,
                 counters.RottenEntries,
-                replica.SuspectSlots.Count);
+                replica.Status.SuspectSlots.Count);
         }
-        var isShared = replica.SuspectSlots.Count > 0 && counters.SuspectSlotsShared > _shared;
+        var isShared = replica.Status.SuspectSlots.Count > 0 && counters.SuspectSlotsShared > _shared;
         if (isShared && !_isShared)
             log.Error(
                 "cannot repair corrupt slots from a peer where they are also suspect; {0} remain, starting with slot {1}",
-                replica.SuspectSlots.Count,
-                replica.SuspectSlots[0]);
+                replica.Status.SuspectSlots.Count,
+                replica.Status.SuspectSlots[0]);
         _isShared |= isShared;
-        if (replica.SuspectSlots.Count == 0)
+        if (replica.Status.SuspectSlots.Count == 0)
             (_isShared, _shared) = (false, counters.SuspectSlotsShared);
     }
 }

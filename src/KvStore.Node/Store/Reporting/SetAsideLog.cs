@@ -30,6 +30,7 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
     }
 
     private string Advice(string path) =>
-        $"to merge it back: kv restore --newer {path}{(replica.Gateway.Length > 0 ? " --at " + replica.Gateway : "")}; "
+        $"to merge it back: kv restore --newer {path}"
+        + (replica.Administration.Gateway is { Length: > 0 } gateway ? $" --at {gateway}; " : "; ")
             + "then, or to drop it, delete the file";
 }

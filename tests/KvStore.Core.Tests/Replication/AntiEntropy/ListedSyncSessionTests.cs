@@ -18,13 +18,13 @@ public sealed class ListedSyncSessionTests
         for (var i = 0; i < 300; i++)
             cluster.Turn(one, r => ReplicaCluster.Set(r, "key:" + (i * 61), "again"));
         cluster.Loses = static (_, _, _) => false;
-        var (sent, repaired) = (one.Counters.EntriesSent, other.Counters.RepairedEntries);
+        var (sent, repaired) = (one.Status.Counters.EntriesSent, other.Status.Counters.RepairedEntries);
         cluster.Run(3_000);
         cluster.CheckIdentical();
         // What the backfill brings comes by the stream.
-        (other.Counters.RepairedEntries - repaired).ShouldBeInRange(200, 300);
-        (one.Counters.EntriesSent - sent).ShouldBeInRange(200, 300);
-        other.Counters.ListedEntries.ShouldBe(0);
+        (other.Status.Counters.RepairedEntries - repaired).ShouldBeInRange(200, 300);
+        (one.Status.Counters.EntriesSent - sent).ShouldBeInRange(200, 300);
+        other.Status.Counters.ListedEntries.ShouldBe(0);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class ListedSyncSessionTests
             cluster.Turn(other, r => ReplicaCluster.Set(r, "key:" + i, "newer here"));
         var stream = cluster.UnderWay.Where(static m => m.Message is Mutations).ToList();
         cluster.UnderWay.Clear();
-        cluster.Turn(other, static r => r.Repair());
+        cluster.Turn(other, static r => r.Administration.Repair());
         var seen = new List<PeerMessage>();
         while (cluster.UnderWay.Count > 0)
         {
@@ -51,7 +51,7 @@ public sealed class ListedSyncSessionTests
         stream.ShouldBeEmpty();
         seen.ShouldNotContain(static m => m is TransferRequest || m is RepairInvite);
         cluster.CheckIdentical();
-        one.Counters.EntriesSent.ShouldBe(0);
+        one.Status.Counters.EntriesSent.ShouldBe(0);
     }
 
     [Fact]
@@ -66,8 +66,8 @@ public sealed class ListedSyncSessionTests
             for (var i = 0; i < 60; i++)
                 ReplicaCluster.Plant(one, $"{{s}}{i}", new string('v', random.Next(300)), i);
             cluster.Loses = (_, _, m) => m is TransferRequest or TransferChunk && random.Next(10) == 0;
-            cluster.Turn(other, static r => r.Repair());
-            for (var steps = 0; steps < 20_000 && other.CurrentSyncSession is not null; steps++)
+            cluster.Turn(other, static r => r.Administration.Repair());
+            for (var steps = 0; steps < 20_000 && other.Status.CurrentSyncSession is not null; steps++)
             {
                 if (cluster.UnderWay.Count == 0)
                     cluster.Tick();
@@ -77,7 +77,7 @@ public sealed class ListedSyncSessionTests
             cluster.Loses = static (_, _, _) => false;
             cluster.Run(10_000);
             cluster.CheckIdentical();
-            other.Counters.ListedEntries.ShouldBeGreaterThanOrEqualTo(60);
+            other.Status.Counters.ListedEntries.ShouldBeGreaterThanOrEqualTo(60);
         }
     }
 
@@ -90,7 +90,7 @@ public sealed class ListedSyncSessionTests
         for (var i = 0; i < 200; i++)
             ReplicaCluster.Plant(one, $"{{s}}{i}", "planted", i);
         var grown = 0;
-        cluster.Turn(other, static r => r.Repair());
+        cluster.Turn(other, static r => r.Administration.Repair());
         while (cluster.UnderWay.Count > 0)
         {
             if (cluster.UnderWay[0].Message is TransferRequest { Step: TransferStep.Wanted } && grown < 3_000)

@@ -23,11 +23,11 @@ public sealed class ScrubbingReplicaTests
         // The session that would repair it.
         cluster.Loses = static (_, _, m) => m is DigestRequest;
         cluster.Run(2_000);
-        replica.Counters.DigestMismatches.ShouldBe(1);
-        replica.LastMismatchedSlot.ShouldBe(Slot.Of("k"u8));
+        replica.Status.Counters.DigestMismatches.ShouldBe(1);
+        replica.Status.LastMismatchedSlot.ShouldBe(Slot.Of("k"u8));
         replica.Data.SlotDigest(Slot.Of("k"u8)).ShouldNotBe(sound);
         replica.Data.PartitionDigest(Slot.Of("k"u8) >> 8)
             .ShouldNotBe(cluster.Replicas[0].Data.PartitionDigest(Slot.Of("k"u8) >> 8));
-        cluster.Replicas[0].Counters.DigestMismatches.ShouldBe(0);
+        cluster.Replicas[0].Status.Counters.DigestMismatches.ShouldBe(0);
     }
 }

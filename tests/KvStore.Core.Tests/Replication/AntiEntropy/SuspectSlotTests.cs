@@ -35,16 +35,16 @@ public sealed class SuspectSlotTests
             // on.
             cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "later", "1"));
             cluster.Run(15_000);
-            rotten.Counters.DigestMismatches.ShouldBeGreaterThan(0, $"run {run}");
+            rotten.Status.Counters.DigestMismatches.ShouldBeGreaterThan(0, $"run {run}");
             cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("later"u8));
             cluster.Run(6_000);
             foreach (var replica in cluster.Replicas)
             {
-                replica.SuspectSlots.ShouldBeEmpty($"run {run}");
+                replica.Status.SuspectSlots.ShouldBeEmpty($"run {run}");
                 Contents(replica).ShouldBe(written, $"run {run}");
-                replica.Counters.Diverged.ShouldBe(0);
+                replica.Status.Counters.Diverged.ShouldBe(0);
             }
-            rotten.Counters.SuspectSlotsRepaired.ShouldBeGreaterThan(0);
+            rotten.Status.Counters.SuspectSlotsRepaired.ShouldBeGreaterThan(0);
             cluster.CheckIdentical();
         }
     }
@@ -59,14 +59,14 @@ public sealed class SuspectSlotTests
         for (var i = 0; i < 40; i++)
             Flip(rotten, $"key:{i}", 10, i % 8);
         cluster.Run(3_000);
-        rotten.SuspectSlots.Count.ShouldBe(40);
-        cluster.Turn(sound, static r => r.Repair());
-        var before = sound.Vector();
+        rotten.Status.SuspectSlots.Count.ShouldBe(40);
+        cluster.Turn(sound, static r => r.Administration.Repair());
+        var before = sound.Status.Vector();
         cluster.Run(3_000);
-        sound.Counters.SyncSessionsCompleted.ShouldBeGreaterThan(0);
-        sound.Counters.SlotsSkipped.ShouldBe(40);
-        (sound.Counters.Diverged, sound.Counters.RepairedEntries).ShouldBe((0, 0));
-        sound.Vector().ShouldBe(before, "nothing is claimed");
+        sound.Status.Counters.SyncSessionsCompleted.ShouldBeGreaterThan(0);
+        sound.Status.Counters.SlotsSkipped.ShouldBe(40);
+        (sound.Status.Counters.Diverged, sound.Status.Counters.RepairedEntries).ShouldBe((0, 0));
+        sound.Status.Vector().ShouldBe(before, "nothing is claimed");
         for (var i = 0; i < 40; i++)
             ReplicaCluster.Get(sound, $"key:{i}").ShouldBe(Value(i));
         cluster.Loses = static (_, _, _) => false;
@@ -86,14 +86,14 @@ public sealed class SuspectSlotTests
         Flip(rotten, "key:2", 10, 0);
         Flip(rotten, "key:3", 2, 0);
         cluster.Run(3_000);
-        rotten.SuspectSlots.Count.ShouldBeGreaterThanOrEqualTo(3);
+        rotten.Status.SuspectSlots.Count.ShouldBeGreaterThanOrEqualTo(3);
         cluster.Turn(rotten, static r => ReplicaCluster.Set(r, "key:1", "new here"));
         cluster.Turn(other, static r => r.Data.Delete("key:2"u8).ShouldBeTrue());
         cluster.Turn(rotten, static r => ReplicaCluster.Set(r, "key:3", "new for a key that was not found"));
         cluster.Turn(rotten, static r => ReplicaCluster.Set(r, "{key:3}", "another key of the slot"));
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(15_000);
-        rotten.SuspectSlots.ShouldBeEmpty();
+        rotten.Status.SuspectSlots.ShouldBeEmpty();
         cluster.CheckIdentical();
         foreach (var replica in cluster.Replicas)
         {
@@ -118,11 +118,11 @@ public sealed class SuspectSlotTests
                 || (m is DigestRequest r && r.Replica == other.Incarnation);
         cluster.Run(4_000);
         ReplicaCluster.Get(rotten, "key:1").ShouldBe(Value(1));
-        rotten.SuspectSlots.ShouldBe([Slot.Of("key:1"u8)], "what is in doubt might have rotted");
+        rotten.Status.SuspectSlots.ShouldBe([Slot.Of("key:1"u8)], "what is in doubt might have rotted");
         ReplicaCluster.Get(rotten, "{key:1}").ShouldBe("no other has it");
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(30_000);
-        rotten.SuspectSlots.ShouldBeEmpty();
+        rotten.Status.SuspectSlots.ShouldBeEmpty();
         cluster.CheckIdentical();
         ReplicaCluster.Get(other, "{key:1}").ShouldBe("no other has it");
     }
@@ -135,14 +135,14 @@ public sealed class SuspectSlotTests
         cluster.Run(1_000);
         cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("gone"u8).ShouldBeTrue());
         cluster.Run(5_000);
-        cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 0 && r.CollectedClock > 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 0 && r.Status.CollectedClock > 0);
         Flip(cluster.Replicas[1], "key:7", 4, 1);
         ReplicaCluster.Get(cluster.Replicas[1], "key:7").ShouldBeNull();
         cluster.Run(15_000);
         ReplicaCluster.Get(cluster.Replicas[1], "key:7").ShouldBe(Value(7));
         ReplicaCluster.Get(cluster.Replicas[1], "gone").ShouldBeNull();
         cluster.CheckIdentical();
-        cluster.Replicas.ShouldAllBe(static r => r.SuspectSlots.Count == 0 && r.Data.Count == Keys);
+        cluster.Replicas.ShouldAllBe(static r => r.Status.SuspectSlots.Count == 0 && r.Data.Count == Keys);
     }
 
     [Fact]
@@ -152,7 +152,8 @@ public sealed class SuspectSlotTests
         Flip(cluster.Replicas[0], "key:1", 10, 0);
         Flip(cluster.Replicas[1], "key:1", 11, 0);
         cluster.Run(25_000);
-        cluster.Replicas.ShouldAllBe(static r => r.SuspectSlots.Count == 1 && r.Counters.SuspectSlotsShared > 0);
+        cluster.Replicas.ShouldAllBe(
+            static r => r.Status.SuspectSlots.Count == 1 && r.Status.Counters.SuspectSlotsShared > 0);
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "{key:1}", "writes go on"));
         cluster.Run(1_000);
         ReplicaCluster.Get(cluster.Replicas[1], "{key:1}").ShouldBe("writes go on");
@@ -162,7 +163,8 @@ public sealed class SuspectSlotTests
         Flip(three.Replicas[1], "key:1", 11, 0);
         three.Run(40_000);
         three.CheckIdentical();
-        three.Replicas.ShouldAllBe(static r => r.SuspectSlots.Count == 0 && ReplicaCluster.Get(r, "key:1") == Value(1));
+        three.Replicas.ShouldAllBe(
+            static r => r.Status.SuspectSlots.Count == 0 && ReplicaCluster.Get(r, "key:1") == Value(1));
     }
 
     [Fact]
@@ -174,11 +176,11 @@ public sealed class SuspectSlotTests
         Flip(rotten, "key:1", 10, 0);
         Flip(rotten, "key:2", 4, 1);
         cluster.Run(3_000);
-        rotten.SuspectSlots.Count.ShouldBeGreaterThanOrEqualTo(2);
+        rotten.Status.SuspectSlots.Count.ShouldBeGreaterThanOrEqualTo(2);
         var joiner = cluster.Start();
         cluster.Run(3_000);
         joiner.Ready.ShouldBeTrue();
-        joiner.SuspectSlots.ShouldContain(Slot.Of("key:1"u8));
+        joiner.Status.SuspectSlots.ShouldContain(Slot.Of("key:1"u8));
         joiner.Data.Count.ShouldBe(Keys - 1);
         cluster.Turn(joiner, static r => ReplicaCluster.Set(r, "key:2", "written anew"));
         cluster.Run(3_000);
@@ -194,7 +196,7 @@ public sealed class SuspectSlotTests
         cluster.Turn(rotten, static r => ReplicaCluster.Set(r, "missed", "1"));
         Flip(rotten, "key:1", 10, 0);
         cluster.Run(3_000);
-        rotten.SuspectSlots.ShouldBe([Slot.Of("key:1"u8)]);
+        rotten.Status.SuspectSlots.ShouldBe([Slot.Of("key:1"u8)]);
 
         var again = cluster.Join(cluster.StartAgain(away));
         cluster.Run(3_000);
@@ -203,7 +205,7 @@ public sealed class SuspectSlotTests
         ReplicaCluster.Get(again, "key:1").ShouldBe(Value(1));
         cluster.Run(20_000);
         ReplicaCluster.Get(rotten, "key:1").ShouldBe(Value(1));
-        cluster.Replicas.ShouldAllBe(static r => r.SuspectSlots.Count == 0);
+        cluster.Replicas.ShouldAllBe(static r => r.Status.SuspectSlots.Count == 0);
         cluster.CheckIdentical();
     }
 

@@ -14,15 +14,15 @@ public sealed class SyncSchedulerTests
         using var cluster = ReplicaCluster.Filled(2, 10);
         var (one, other) = (cluster.Replicas[0], cluster.Replicas[1]);
         cluster.Loses = (from, _, _) => from == other.Incarnation;
-        cluster.Turn(one, static r => r.Repair().ShouldBe(1));
+        cluster.Turn(one, static r => r.Administration.Repair().ShouldBe(1));
         cluster.Run(500);
-        one.Repairs.Single().Phase.ShouldBe("comparing");
+        one.Administration.Repairs.Single().Phase.ShouldBe("comparing");
         cluster.Run(new ReplicaSettings().SilenceMs + (4 * new ReplicaSettings().RequestTimeoutMs));
-        one.Repairs.Single().Phase.ShouldBe("failed");
+        one.Administration.Repairs.Single().Phase.ShouldBe("failed");
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
-        one.Repairs.Single().Phase.ShouldBe("done");
+        one.Administration.Repairs.Single().Phase.ShouldBe("done");
     }
 
     [Fact]
@@ -50,9 +50,9 @@ public sealed class SyncSchedulerTests
     public void No_interval_means_no_sessions()
     {
         using var cluster = ReplicaCluster.Filled(2, 10, new ReplicaSettings { AntiEntropyIntervalMs = 0 });
-        var before = cluster.Replicas[0].Counters.SyncSessionsStarted;
+        var before = cluster.Replicas[0].Status.Counters.SyncSessionsStarted;
         cluster.Run(300_000);
-        cluster.Replicas[0].Counters.SyncSessionsStarted.ShouldBe(before);
+        cluster.Replicas[0].Status.Counters.SyncSessionsStarted.ShouldBe(before);
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class SyncSchedulerTests
         var (one, other) = (cluster.Replicas[0], cluster.Replicas[1]);
         for (var i = 0; i < 1_000; i++)
             ReplicaCluster.Plant(one, "more:" + i, "v", i);
-        cluster.Turn(other, static r => r.Repair());
+        cluster.Turn(other, static r => r.Administration.Repair());
         cluster.DeliverSeen()
             .OfType<TransferRequest>()
             .Select(static m => m.Step)
@@ -96,17 +96,17 @@ public sealed class SyncSchedulerTests
         var asked = cluster.Replicas[0];
         ReplicaCluster.Plant(cluster.Replicas[1], "at one", "1", 1);
         ReplicaCluster.Plant(cluster.Replicas[2], "at another", "2", 2);
-        var before = asked.Counters.SyncSessionsCompleted;
-        cluster.Turn(asked, static r => r.Repair().ShouldBe(2));
-        var session = asked.CurrentSyncSession.ShouldNotBeNull();
-        (session.Reason, session.Percent, session.IsWhole, asked.SyncSessionsDue)
+        var before = asked.Status.Counters.SyncSessionsCompleted;
+        cluster.Turn(asked, static r => r.Administration.Repair().ShouldBe(2));
+        var session = asked.Status.CurrentSyncSession.ShouldNotBeNull();
+        (session.Reason, session.Percent, session.IsWhole, asked.Status.SyncSessionsDue)
             .ShouldBe((SyncSessionReason.Requested, 0, false, 1));
-        while (asked.CurrentSyncSession is not null)
+        while (asked.Status.CurrentSyncSession is not null)
         {
-            asked.CurrentSyncSession.Percent.ShouldBeInRange(0, 100);
+            asked.Status.CurrentSyncSession.Percent.ShouldBeInRange(0, 100);
             cluster.Deliver(0);
         }
-        asked.Counters.SyncSessionsCompleted.ShouldBe(before + 2);
+        asked.Status.Counters.SyncSessionsCompleted.ShouldBe(before + 2);
         (ReplicaCluster.Get(asked, "at one"), ReplicaCluster.Get(asked, "at another")).ShouldBe(("1", "2"));
     }
 

@@ -18,7 +18,7 @@ public sealed class SyncSessionTests
         using var cluster = ReplicaCluster.Filled(2, 10_000);
         var (one, other) = (cluster.Replicas[0], cluster.Replicas[1]);
         ReplicaCluster.Plant(one, "key:77", "newer", 1 << 20);
-        cluster.Turn(other, static r => r.Repair().ShouldBe(1));
+        cluster.Turn(other, static r => r.Administration.Repair().ShouldBe(1));
         var seen = cluster.DeliverSeen();
         ReplicaCluster.Get(other, "key:77").ShouldBe("newer");
         cluster.CheckIdentical();
@@ -31,7 +31,7 @@ public sealed class SyncSessionTests
         seen.OfType<TransferChunk>().First().Count.ShouldBeLessThan(10);
         seen.OfType<TransferChunk>().Last().Count.ShouldBe(1);
         seen.OfType<RepairInvite>().ShouldBeEmpty();
-        (other.Counters.SlotsDiffering, other.Counters.RepairedEntries).ShouldBe((1, 1));
+        (other.Status.Counters.SlotsDiffering, other.Status.Counters.RepairedEntries).ShouldBe((1, 1));
     }
 
     [Fact]
@@ -41,13 +41,13 @@ public sealed class SyncSessionTests
         var (one, other) = (cluster.Replicas[0], cluster.Replicas[1]);
         ReplicaCluster.Plant(one, "from one", "1", 1);
         ReplicaCluster.Plant(other, "from other", "2", 2);
-        cluster.Turn(other, static r => r.Repair());
+        cluster.Turn(other, static r => r.Administration.Repair());
         var seen = cluster.DeliverSeen();
         ReplicaCluster.Get(one, "from other").ShouldBe("2");
         ReplicaCluster.Get(other, "from one").ShouldBe("1");
         cluster.CheckIdentical();
         seen.OfType<RepairInvite>().ShouldHaveSingleItem();
-        (one.Counters.RepairedEntries, other.Counters.RepairedEntries).ShouldBe((1, 1));
+        (one.Status.Counters.RepairedEntries, other.Status.Counters.RepairedEntries).ShouldBe((1, 1));
     }
 
     [Fact]
@@ -56,11 +56,11 @@ public sealed class SyncSessionTests
         using var cluster = ReplicaCluster.Filled(2, 100);
         var (one, other) = (cluster.Replicas[0], cluster.Replicas[1]);
         ReplicaCluster.Plant(other, "from other", "2", 2);
-        cluster.Turn(other, static r => r.Repair());
-        while (one.CurrentSyncSession is not { Reason: SyncSessionReason.Invited })
+        cluster.Turn(other, static r => r.Administration.Repair());
+        while (one.Status.CurrentSyncSession is not { Reason: SyncSessionReason.Invited })
             cluster.Deliver(0);
         // In the slot that is being received, so that it differs afterwards.
-        for (var more = 0; one.CurrentSyncSession is not null; more++)
+        for (var more = 0; one.Status.CurrentSyncSession is not null; more++)
         {
             ReplicaCluster.Plant(one, "{from other}" + more, "v", more);
             cluster.Deliver(0);
@@ -74,8 +74,8 @@ public sealed class SyncSessionTests
         foreach (var (receiver, keys) in new[] { (0, 100), (1, 100), (0, 0), (1, 0) })
         {
             using var cluster = ReplicaCluster.Filled(2, keys);
-            cluster.Replicas[0].Restore(new FlushVersionItem(new VersionStamp(ulong.MaxValue / 2, new(1))));
-            cluster.Turn(cluster.Replicas[receiver], static r => r.Repair());
+            cluster.Replicas[0].Persistence.Restore(new FlushVersionItem(new VersionStamp(ulong.MaxValue / 2, new(1))));
+            cluster.Turn(cluster.Replicas[receiver], static r => r.Administration.Repair());
             cluster.DeliverSeen();
             cluster.Replicas.ShouldAllBe(static r => r.Data.Count == 0);
             cluster.CheckIdentical();
@@ -90,12 +90,12 @@ public sealed class SyncSessionTests
             using var cluster = ReplicaCluster.Filled(2, 1_000);
             ReplicaCluster.Plant(cluster.Replicas[0], "rotten", "one", 5);
             ReplicaCluster.Plant(cluster.Replicas[1], "rotten", "other", 5);
-            cluster.Turn(cluster.Replicas[receiver], static r => r.Repair());
+            cluster.Turn(cluster.Replicas[receiver], static r => r.Administration.Repair());
             cluster.DeliverSeen();
             cluster.CheckIdentical();
             ReplicaCluster.Get(cluster.Replicas[0], "rotten")
                 .ShouldBe(ReplicaCluster.Get(cluster.Replicas[1], "rotten"));
-            cluster.Replicas.Sum(static r => r.Counters.Diverged).ShouldBeGreaterThan(0);
+            cluster.Replicas.Sum(static r => r.Status.Counters.Diverged).ShouldBeGreaterThan(0);
         }
     }
 
@@ -108,9 +108,9 @@ public sealed class SyncSessionTests
         var random = new Random(4);
         for (var i = 0; i < 300; i++)
             ReplicaCluster.Plant(one, "more:" + i, "v", i);
-        cluster.Turn(other, static r => r.Repair());
+        cluster.Turn(other, static r => r.Administration.Repair());
         var deliveries = 0;
-        while (other.CurrentSyncSession is not null)
+        while (other.Status.CurrentSyncSession is not null)
         {
             deliveries++.ShouldBeLessThan(20_000);
             foreach (var replica in cluster.Replicas)
@@ -122,7 +122,7 @@ public sealed class SyncSessionTests
         }
         cluster.Run(2_000);
         cluster.CheckIdentical();
-        cluster.Replicas.Sum(static r => r.Counters.SyncSessionsCompleted).ShouldBeLessThan(12);
+        cluster.Replicas.Sum(static r => r.Status.Counters.SyncSessionsCompleted).ShouldBeLessThan(12);
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public sealed class SyncSessionTests
             if (replica == other && item is not (ClockReservationItem or VoterItem))
                 written.Add(item);
         };
-        cluster.Turn(other, static r => r.Repair());
+        cluster.Turn(other, static r => r.Administration.Repair());
         cluster.DeliverSeen();
         written.ShouldBeEmpty();
 
@@ -145,13 +145,13 @@ public sealed class SyncSessionTests
         for (var i = 0; i < 100; i++)
             cluster.Turn(one, r => ReplicaCluster.Set(r, "key:" + i, "again"));
         cluster.Loses = static (_, _, _) => false;
-        var repaired = other.Counters.RepairedEntries;
+        var repaired = other.Status.Counters.RepairedEntries;
         cluster.Run(2_000);
         cluster.CheckIdentical();
-        other.Counters.RepairedEntries.ShouldBe(repaired + 100);
+        other.Status.Counters.RepairedEntries.ShouldBe(repaired + 100);
         written[..^1].ShouldAllBe(static i => i is EntriesItem);
         written.OfType<EntriesItem>().Sum(static i => i.Count).ShouldBe(100, "no more than what was new");
-        written[^1].ShouldBeOfType<CoveredItem>().Vector[one.Incarnation].Number.ShouldBe(one.LastNumber);
+        written[^1].ShouldBeOfType<CoveredItem>().Vector[one.Incarnation].Number.ShouldBe(one.Status.LastNumber);
     }
 
     [Fact]
@@ -177,7 +177,7 @@ public sealed class SyncSessionTests
             cluster.Deliver(at);
         joiner.Ready.ShouldBeTrue();
         ReplicaCluster.Get(joiner, "key:" + first).ShouldBe("v");
-        joiner.Vector()[donor.Incarnation].Number.ShouldBe(200);
+        joiner.Status.Vector()[donor.Incarnation].Number.ShouldBe(200);
         cluster.Run(2_000);
         cluster.CheckIdentical();
     }
@@ -187,7 +187,7 @@ public sealed class SyncSessionTests
     {
         using var cluster = ReplicaCluster.Filled(3, 10);
         var (away, lucky, unlucky) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
-        var before = away.LastNumber;
+        var before = away.Status.LastNumber;
         cluster.Turn(away, static r => ReplicaCluster.Set(r, "lost", "to all"));
         cluster.UnderWay.Clear();
         cluster.Turn(away, static r => ReplicaCluster.Set(r, "reaches", "one"));
@@ -197,13 +197,13 @@ public sealed class SyncSessionTests
         cluster.Remove(away.Member);
         cluster.Run(3_000);
         ReplicaCluster.Get(unlucky, "reaches").ShouldBe("one");
-        lucky.Vector()[away.Incarnation].Number.ShouldBe(before, "it may not claim what it does not hold");
+        lucky.Status.Vector()[away.Incarnation].Number.ShouldBe(before, "it may not claim what it does not hold");
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Join(away);
         cluster.Run(3_000);
         cluster.Replicas.ShouldAllBe(r => ReplicaCluster.Get(r, "lost") == "to all");
-        cluster.Replicas.ShouldAllBe(r => r.Vector()[away.Incarnation].Number == before + 2);
+        cluster.Replicas.ShouldAllBe(r => r.Status.Vector()[away.Incarnation].Number == before + 2);
         cluster.CheckIdentical();
     }
 }

@@ -30,7 +30,7 @@ internal sealed class BallotClient(ReplicaCluster cluster, byte[]? field = null)
     /// <summary>Asks the voters for the key; null when its time is up. What they are sent is under way.</summary>
     public QuorumRound? Ask(Replica replica, Contention contention)
     {
-        if (replica.JoinBallot(contention) is not { } round)
+        if (replica.Quorum.JoinBallot(contention) is not { } round)
             return null;
         round.Add(Encoding.UTF8.GetBytes(Key));
         if (field is not null)
@@ -59,9 +59,9 @@ internal sealed class BallotClient(ReplicaCluster cluster, byte[]? field = null)
         QuorumRound? hold = null;
         cluster.Turn(replica, r =>
         {
-            r.AdmitToBallot(round, 1, round.Count - 1).ShouldBeTrue();
+            r.Quorum.Admit(round, 1, round.Count - 1).ShouldBeTrue();
             answer = command(r);
-            hold = r.JoinBallotHold(round, 1, round.Count - 1);
+            hold = r.Quorum.JoinBallotHold(round, 1, round.Count - 1);
         });
         if (hold is null)
             return answer;
@@ -76,7 +76,7 @@ internal sealed class BallotClient(ReplicaCluster cluster, byte[]? field = null)
     {
         var round = Ask(late, new Contention { AsksForPromise = true })!;
         Await(round);
-        for (var tries = 0; !late.AdmitToBallot(round, 1, round.Count - 1); tries++)
+        for (var tries = 0; !late.Quorum.Admit(round, 1, round.Count - 1); tries++)
         {
             tries.ShouldBeLessThan(20);
             cluster.Tick();
@@ -113,9 +113,9 @@ internal sealed class BallotClient(ReplicaCluster cluster, byte[]? field = null)
             if (Ask(replica, contention) is not { } round)
                 return "NOQUORUM";
             Await(round);
-            if (replica.AdmitToBallot(round, 1, round.Count - 1))
+            if (replica.Quorum.Admit(round, 1, round.Count - 1))
                 return Finish(replica, round, command);
-            cluster.Turn(replica, r => r.GiveUpBallot(round, contention));
+            cluster.Turn(replica, r => r.Quorum.GiveUp(round, contention));
         }
     }
 }

@@ -19,7 +19,7 @@ public sealed class ContentionTests
         var second = Promise(cluster, node, "k");
 
         client.Finish(node, first, static r => BallotClient.AppendHere(r, "a")).ShouldBe("a");
-        node.AdmitToBallot(second, 1, 1).ShouldBeFalse();
+        node.Quorum.Admit(second, 1, 1).ShouldBeFalse();
         client.Append(node, "b").ShouldBe("ab");
     }
 
@@ -36,11 +36,11 @@ public sealed class ContentionTests
         QuorumRound? hold = null;
         cluster.Turn(node, r =>
         {
-            (r.AdmitToBallot(second, 1, 1), r.AdmitToBallot(second, 2, 1), r.AdmitToBallot(second, 3, 1))
+            (r.Quorum.Admit(second, 1, 1), r.Quorum.Admit(second, 2, 1), r.Quorum.Admit(second, 3, 1))
                 .ShouldBe((true, false, true));
             ReplicaCluster.Set(r, "a", "v");
             ReplicaCluster.Set(r, "b", "v");
-            hold = r.JoinBallotHold(second, 1, 3);
+            hold = r.Quorum.JoinBallotHold(second, 1, 3);
         });
 
         new BallotClient(cluster).Await(hold!, ConsistencyLevel.Quorum);
@@ -57,7 +57,7 @@ public sealed class ContentionTests
         for (var ballot = 0; ballot < 5; ballot++)
             Ask(cluster, node, [.. Enumerable.Range(0, 16_000).Select(i => $"{ballot}:{i}")]);
 
-        node.OpenPromises.ShouldBe(64 * 1024);
+        node.Quorum.OpenPromises.ShouldBe(64 * 1024);
         client.Finish(node, first, static r => BallotClient.AppendHere(r, "a")).ShouldBe("a");
     }
 
@@ -66,14 +66,14 @@ public sealed class ContentionTests
     {
         using var cluster = LinearizableTests.Formed();
         var (writer, reader) = (cluster.Replicas[0], cluster.Replicas[1]);
-        cluster.Turn(reader, static r => r.JoinQuorumRead().Add("k"u8.ToArray()));
+        cluster.Turn(reader, static r => r.Quorum.JoinRead().Add("k"u8.ToArray()));
         var question = cluster.UnderWay.First(m => m.To == writer.Incarnation && m.Message is QuorumRead).Message;
 
         writer.Advance(cluster.NowMs + 5_000);
         ReplicaCluster.Set(writer, "k", "v");
         writer.Receive(question);
 
-        writer.HasUnreservedVersions.ShouldBeTrue();
+        writer.Persistence.HasUnreservedVersions.ShouldBeTrue();
         writer.Outbox.Effects.Single(static e => e.Message is QuorumReport).AfterWrite.ShouldBeTrue();
     }
 
@@ -92,7 +92,7 @@ public sealed class ContentionTests
 
         new BallotClient(cluster).Await(hold, ConsistencyLevel.Quorum);
         hold.Failure.ShouldBeNull();
-        other.AdmitToBallot(rival, 1, 1).ShouldBeFalse();
+        other.Quorum.Admit(rival, 1, 1).ShouldBeFalse();
     }
 
     [Fact]
@@ -157,7 +157,7 @@ public sealed class ContentionTests
 
     private static QuorumRound Ask(ReplicaCluster cluster, Replica replica, params string[] keys)
     {
-        var round = replica.JoinBallot(new Contention { AsksForPromise = true })!;
+        var round = replica.Quorum.JoinBallot(new Contention { AsksForPromise = true })!;
         foreach (var key in keys)
             round.Add(System.Text.Encoding.UTF8.GetBytes(key));
         round.Raise(ConsistencyLevel.Linearizable);
@@ -177,10 +177,10 @@ public sealed class ContentionTests
         QuorumRound? hold = null;
         cluster.Turn(replica, r =>
         {
-            r.AdmitToBallot(round, 1, keys.Length).ShouldBeTrue();
+            r.Quorum.Admit(round, 1, keys.Length).ShouldBeTrue();
             foreach (var key in keys)
                 ReplicaCluster.Set(r, key, "v");
-            hold = r.JoinBallotHold(round, 1, keys.Length);
+            hold = r.Quorum.JoinBallotHold(round, 1, keys.Length);
         });
         cluster.DeliverAll();
         return hold.ShouldNotBeNull();

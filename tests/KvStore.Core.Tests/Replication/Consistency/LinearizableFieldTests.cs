@@ -57,9 +57,9 @@ public sealed class LinearizableFieldTests : IDisposable
         _cluster.Loses = (from, _, message) => from == N1.Incarnation && message is not QuorumHold;
         _cluster.Turn(N1, r =>
         {
-            r.AdmitToBallot(round, 1, 2).ShouldBeTrue();
+            r.Quorum.Admit(round, 1, 2).ShouldBeTrue();
             AppendHere(r, F).ShouldBe("xx");
-            r.JoinBallotHold(round, 1, 2);
+            r.Quorum.JoinBallotHold(round, 1, 2);
         });
         _cluster.DeliverAll();
         new BallotClient(_cluster).Execute(N2, writes: true, Delete).ShouldBe("1");
@@ -81,7 +81,7 @@ public sealed class LinearizableFieldTests : IDisposable
         var whole = new BallotClient(_cluster);
         var round = whole.Ask(N3, new Contention { AsksForPromise = true })!;
         whole.Await(round);
-        N3.AdmitToBallot(round, 1, 1).ShouldBeFalse();
+        N3.Quorum.Admit(round, 1, 1).ShouldBeFalse();
         _cluster.Loses = static (_, _, _) => false;
         whole.Execute(N3, writes: true, Delete).ShouldBe("1");
     }
@@ -94,13 +94,13 @@ public sealed class LinearizableFieldTests : IDisposable
         var client = new BallotClient(_cluster);
         client.Get(N1).ShouldBe("(nil)");
         var round = client.Promised(N1);
-        var before = N1.LastNumber;
+        var before = N1.Status.LastNumber;
         _cluster.Turn(N1, r =>
         {
-            r.AdmitToBallot(round, 1, 1, deletes).ShouldBeTrue();
-            r.JoinBallotHold(round, 1, 1);
+            r.Quorum.Admit(round, 1, 1, deletes).ShouldBeTrue();
+            r.Quorum.JoinBallotHold(round, 1, 1);
         });
-        (N1.LastNumber - before).ShouldBe(written);
+        (N1.Status.LastNumber - before).ShouldBe(written);
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class LinearizableFieldTests : IDisposable
         var client = new BallotClient(_cluster, F);
         var round = client.Ask(N2, new Contention { AsksForPromise = true })!;
         client.Await(round);
-        _cluster.Turn(N2, r => r.JoinBallotHold(round, 1, 2).ShouldBeNull());
+        _cluster.Turn(N2, r => r.Quorum.JoinBallotHold(round, 1, 2).ShouldBeNull());
     }
 
     [Theory]
@@ -127,7 +127,7 @@ public sealed class LinearizableFieldTests : IDisposable
             r.Data.Set(F, new byte[300_000]);
         });
         _cluster.DeliverAll();
-        N2.JoinBallot(new Contention())!.Add("k"u8.ToArray());
+        N2.Quorum.JoinBallot(new Contention())!.Add("k"u8.ToArray());
         var reports = 0;
         _cluster.Loses = (_, _, message) => message is QuorumReport && ++reports > 10;
         new BallotClient(_cluster).Ask(N2, new Contention());

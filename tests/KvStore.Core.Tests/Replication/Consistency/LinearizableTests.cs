@@ -33,11 +33,11 @@ public sealed class LinearizableTests
         var client = new BallotClient(cluster);
         client.Append(cluster.Replicas[0], "a").ShouldBe("a");
         cluster.Run(1_000);
-        var (holds, number) = (0, cluster.Replicas[1].LastNumber);
+        var (holds, number) = (0, cluster.Replicas[1].Status.LastNumber);
         cluster.Loses = (_, _, message) => message is QuorumHold && ++holds < 0;
         client.Get(cluster.Replicas[1]).ShouldBe("a");
         holds.ShouldBe(0);
-        cluster.Replicas[1].LastNumber.ShouldBe(number);
+        cluster.Replicas[1].Status.LastNumber.ShouldBe(number);
     }
 
     [Fact]
@@ -70,9 +70,9 @@ public sealed class LinearizableTests
         cluster.Loses = (_, _, message) => message is QuorumHold hold && Note(hold);
         cluster.Turn(writer, r =>
         {
-            r.AdmitToBallot(round, 1, 1).ShouldBeTrue();
+            r.Quorum.Admit(round, 1, 1).ShouldBeTrue();
             BallotClient.AppendHere(r, "v");
-            r.JoinBallotHold(round, 1, 1).ShouldNotBeNull();
+            r.Quorum.JoinBallotHold(round, 1, 1).ShouldNotBeNull();
             r.Receive(newer);
         });
         held.ShouldNotBeEmpty();
@@ -95,7 +95,7 @@ public sealed class LinearizableTests
         client.Await(round);
         cluster.Run(1_000);
         client.Append(other, "other").ShouldBe("other");
-        late.AdmitToBallot(round, 1, 1).ShouldBeFalse();
+        late.Quorum.Admit(round, 1, 1).ShouldBeFalse();
         client.Append(late, "!").ShouldBe("other!");
     }
 
@@ -116,7 +116,7 @@ public sealed class LinearizableTests
         cluster.Turn(first, r =>
         {
             BallotClient.AppendHere(r, "first");
-            r.JoinBallotHold(asked, 1, 1);
+            r.Quorum.JoinBallotHold(asked, 1, 1);
         });
         var round = client.Promised(late);
         isCutOff = false;
@@ -210,7 +210,7 @@ public sealed class LinearizableTests
 
         void Change(string added, string? removed)
         {
-            cluster.Turn(node, r => r.ChangeVoters(added, removed).ShouldBeNull());
+            cluster.Turn(node, r => r.Administration.ChangeVoters(added, removed).ShouldBeNull());
             cluster.Run(7_000);
         }
     }
@@ -265,7 +265,7 @@ public sealed class LinearizableTests
         cluster.Turn(slow, r =>
         {
             BallotClient.AppendHere(r, "slow");
-            hold = r.JoinBallotHold(round, 1, 1);
+            hold = r.Quorum.JoinBallotHold(round, 1, 1);
         });
         cluster.DeliverAll();
         client.Append(other, "!").ShouldBe("slow!");
@@ -294,8 +294,8 @@ public sealed class LinearizableTests
     {
         var contention = new Contention { AsksForPromise = true };
         for (var refusals = 0; refusals < 5; refusals++)
-            node.GiveUpBallot(node.JoinBallot(contention)!, contention);
-        var round = node.JoinBallot(contention)!;
+            node.Quorum.GiveUp(node.Quorum.JoinBallot(contention)!, contention);
+        var round = node.Quorum.JoinBallot(contention)!;
         round.Raise(ConsistencyLevel.Linearizable);
         return round;
     }
@@ -304,7 +304,7 @@ public sealed class LinearizableTests
     {
         var cluster = new ReplicaCluster(3, new ReplicaSettings { Durable = isDurable });
         cluster.Run(10_000);
-        cluster.Replicas.ShouldAllBe(static r => r.IsVoting);
+        cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting);
         return cluster;
     }
 }

@@ -31,7 +31,7 @@ internal sealed class QuorumClient(ReplicaCluster cluster, ConsistencyLevel leve
     /// <summary>Asks the voters for what they hold.</summary>
     public QuorumRound Ask(Replica replica, string key, params byte[][] fields)
     {
-        var round = replica.JoinQuorumRead();
+        var round = replica.Quorum.JoinRead();
         round.Add(Encoding.UTF8.GetBytes(key));
         foreach (var field in fields)
             round.Add(field);
@@ -63,7 +63,7 @@ internal sealed class QuorumClient(ReplicaCluster cluster, ConsistencyLevel leve
         cluster.Turn(replica, r =>
         {
             answer = command();
-            hold = r.JoinQuorumHold(read, 1, 1, level, hasWritten);
+            hold = r.Quorum.JoinHold(read, 1, 1, level, hasWritten);
         });
         if (hold is null)
             return answer;

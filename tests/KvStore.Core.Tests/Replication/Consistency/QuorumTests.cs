@@ -209,7 +209,7 @@ public sealed class QuorumTests
             && !(hearsAll && message is ReplicaStatus or RegistryUpdate);
         cluster.Kill(emptied);
         var another = cluster.Start("n2");
-        cluster.Turn(behind, static r => r.Forget("n2").ShouldBeNull());
+        cluster.Turn(behind, static r => r.Administration.Forget("n2").ShouldBeNull());
         cluster.Run(30_000);
         another.Ready.ShouldBeTrue();
         client.Get(behind, "k").ShouldStartWith(
@@ -217,7 +217,7 @@ public sealed class QuorumTests
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
-        cluster.Replicas.ShouldAllBe(static r => r.IsVoting);
+        cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting);
         client.Get(behind, "k").ShouldBe("1");
     }
 
@@ -236,13 +236,13 @@ public sealed class QuorumTests
         cluster.Turn(writer, r =>
         {
             ReplicaCluster.Set(r, "k", "1");
-            hold = r.JoinQuorumHold(read, 1, 1, ConsistencyLevel.Quorum, hasWritten: true)!;
+            hold = r.Quorum.JoinHold(read, 1, 1, ConsistencyLevel.Quorum, hasWritten: true)!;
         });
         cluster.Run(500);
 
         cluster.Kill(emptied);
         cluster.Start("n2");
-        cluster.Turn(writer, static r => r.Forget("n2").ShouldBeNull());
+        cluster.Turn(writer, static r => r.Administration.Forget("n2").ShouldBeNull());
         cluster.Run(500);
         asked = late.Incarnation;
         client.Await(hold);
@@ -271,22 +271,22 @@ public sealed class QuorumTests
     {
         using var cluster = Formed(3);
         cluster.Run(10_000);
-        cluster.Replicas.ShouldAllBe(static r => r.IsVoting);
+        cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting);
         var away = cluster.Replicas[2];
         var fourth = cluster.Start("n4");
         cluster.Run(10_000);
-        fourth.IsVoting.ShouldBeTrue();
+        fourth.Quorum.IsVoting.ShouldBeTrue();
         cluster.Loses = (from, to, _) => from == away.Incarnation || to == away.Incarnation;
         cluster.Kill(fourth);
-        cluster.Turn(cluster.Replicas[0], static r => r.Forget("n4").ShouldBeNull());
+        cluster.Turn(cluster.Replicas[0], static r => r.Administration.Forget("n4").ShouldBeNull());
 
         // It has missed what the four decided.
         cluster.Loses = (_, to, message) => message is DigestReply && to == away.Incarnation;
         cluster.Run(10_000);
-        away.IsVoting.ShouldBeFalse();
+        away.Quorum.IsVoting.ShouldBeFalse();
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
-        cluster.Replicas.ShouldAllBe(static r => r.IsVoting);
+        cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting);
     }
 
     [Fact]
@@ -308,7 +308,7 @@ public sealed class QuorumTests
         string? Hold(params string[] keys)
         {
             var client = new QuorumClient(cluster);
-            var read = reader.JoinQuorumRead();
+            var read = reader.Quorum.JoinRead();
             foreach (var key in keys)
                 read.Add(Encoding.UTF8.GetBytes(key));
             read.Raise(ConsistencyLevel.Quorum);
@@ -317,7 +317,7 @@ public sealed class QuorumTests
             QuorumRound? hold = null;
             cluster.Turn(
                 reader,
-                r => hold = r.JoinQuorumHold(read, 1, keys.Length, ConsistencyLevel.Quorum, hasWritten: false));
+                r => hold = r.Quorum.JoinHold(read, 1, keys.Length, ConsistencyLevel.Quorum, hasWritten: false));
             client.Await(hold!);
             return hold!.Failure;
         }

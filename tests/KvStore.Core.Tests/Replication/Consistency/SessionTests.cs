@@ -14,10 +14,10 @@ public sealed class SessionTests
         using var cluster = CollectionTests.Started(3);
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "k", "v"));
         var session = Taken(cluster.Replicas[0]);
-        cluster.Replicas[1].StandingOf(session).ShouldBe(SessionStanding.Behind);
+        cluster.Replicas[1].Quorum.StandingOf(session).ShouldBe(SessionStanding.Behind);
 
         cluster.DeliverAll();
-        cluster.Replicas[1].StandingOf(session).ShouldBe(SessionStanding.Held);
+        cluster.Replicas[1].Quorum.StandingOf(session).ShouldBe(SessionStanding.Held);
         ReplicaCluster.Get(cluster.Replicas[1], "k").ShouldBe("v");
     }
 
@@ -34,7 +34,7 @@ public sealed class SessionTests
         cluster.DeliverAll();
         ReplicaCluster.Get(reader, "two").ShouldBe("2");
 
-        other.StandingOf(Taken(reader)).ShouldBe(SessionStanding.Behind);
+        other.Quorum.StandingOf(Taken(reader)).ShouldBe(SessionStanding.Behind);
     }
 
     [Fact]
@@ -49,11 +49,11 @@ public sealed class SessionTests
         var session = Taken(dead);
         cluster.Kill(dead);
         cluster.Run(2_000);
-        other.StandingOf(session).ShouldBe(SessionStanding.Behind, "it may come back");
+        other.Quorum.StandingOf(session).ShouldBe(SessionStanding.Behind, "it may come back");
 
-        cluster.Turn(other, r => r.Forget(r.NameOf(dead.Incarnation)).ShouldBeNull());
+        cluster.Turn(other, r => r.Administration.Forget(r.Status.NameOf(dead.Incarnation)).ShouldBeNull());
         cluster.Run(5_000);
-        other.StandingOf(session).ShouldBe(SessionStanding.Lost);
+        other.Quorum.StandingOf(session).ShouldBe(SessionStanding.Lost);
     }
 
     [Fact]
@@ -72,13 +72,15 @@ public sealed class SessionTests
         var (writer, reader) = (Taken(dead), Taken(holder));
         ReplicaCluster.Get(holder, "three").ShouldBe("3");
         cluster.Kill(dead);
-        cluster.Turn(holder, r => r.Forget(r.NameOf(dead.Incarnation)).ShouldBeNull());
+        cluster.Turn(holder, r => r.Administration.Forget(r.Status.NameOf(dead.Incarnation)).ShouldBeNull());
         cluster.Run(10_000);
 
         ReplicaCluster.Get(other, "three").ShouldBe("3");
-        cluster.Replicas.Where(r => r != dead).ShouldAllBe(r => r.StandingOf(writer, true) == SessionStanding.Lost);
+        cluster.Replicas.Where(r => r != dead).ShouldAllBe(
+            r => r.Quorum.StandingOf(writer, true) == SessionStanding.Lost);
         // They have all that it had seen, and could not tell if they had not.
-        cluster.Replicas.Where(r => r != dead).ShouldAllBe(r => r.StandingOf(reader, true) == SessionStanding.Lost);
+        cluster.Replicas.Where(r => r != dead).ShouldAllBe(
+            r => r.Quorum.StandingOf(reader, true) == SessionStanding.Lost);
     }
 
     [Fact]
@@ -90,9 +92,9 @@ public sealed class SessionTests
         cluster.Turn(dead, static r => ReplicaCluster.Set(r, "k", "v"));
         var session = Taken(dead);
         cluster.Kill(dead);
-        cluster.Turn(other, r => r.Forget(r.NameOf(dead.Incarnation)).ShouldBeNull());
+        cluster.Turn(other, r => r.Administration.Forget(r.Status.NameOf(dead.Incarnation)).ShouldBeNull());
         cluster.Run(5_000);
-        other.StandingOf(session, isLate: true).ShouldBe(SessionStanding.Lost);
+        other.Quorum.StandingOf(session, isLate: true).ShouldBe(SessionStanding.Lost);
     }
 
     [Fact]
@@ -107,13 +109,13 @@ public sealed class SessionTests
         // Tombstones, so that there is something to collect.
         cluster.Turn(writer, static r => ReplicaCluster.Set(r, "gone", "v"));
         cluster.Turn(writer, static r => r.Data.Delete("gone"u8));
-        cluster.Turn(reader, r => r.Forget(r.NameOf(away.Incarnation)).ShouldBeNull());
+        cluster.Turn(reader, r => r.Administration.Forget(r.Status.NameOf(away.Incarnation)).ShouldBeNull());
         cluster.Run(10_000);
 
         var session = Taken(reader);
         session.Seen.ShouldNotContain(s => s.Origin == writer.Incarnation, "both have it");
-        away.StandingOf(session).ShouldBe(SessionStanding.Behind);
-        writer.StandingOf(session).ShouldBe(SessionStanding.Held);
+        away.Quorum.StandingOf(session).ShouldBe(SessionStanding.Behind);
+        writer.Quorum.StandingOf(session).ShouldBe(SessionStanding.Held);
     }
 
     [Fact]
@@ -122,8 +124,8 @@ public sealed class SessionTests
         using var cluster = CollectionTests.Started(2);
         var session = Taken(cluster.Replicas[0]);
         session = session with { Generation = session.Generation + 1 };
-        cluster.Replicas[0].StandingOf(session).ShouldBe(SessionStanding.Behind);
-        cluster.Replicas[0].StandingOf(session, isLate: true).ShouldBe(SessionStanding.Lost);
+        cluster.Replicas[0].Quorum.StandingOf(session).ShouldBe(SessionStanding.Behind);
+        cluster.Replicas[0].Quorum.StandingOf(session, isLate: true).ShouldBe(SessionStanding.Lost);
     }
 
     [Theory]
@@ -137,5 +139,5 @@ public sealed class SessionTests
 
     // As a client carries it.
     private static SessionToken Taken(Replica replica) =>
-        SessionToken.Parse(Encoding.ASCII.GetBytes(replica.Session().ToString()))!;
+        SessionToken.Parse(Encoding.ASCII.GetBytes(replica.Quorum.Session().ToString()))!;
 }

@@ -29,7 +29,7 @@ public sealed class VoterChangeTests
             client.Get(survivor, "k").ShouldBe("1");
         new BallotClient(cluster).Increment(cluster.Replicas[^1]).ShouldBe("2");
         cluster.Run(3_000);
-        writer.PendingVoters.ShouldBeNull();
+        writer.Quorum.PendingVoters.ShouldBeNull();
     }
 
     [Theory]
@@ -83,12 +83,12 @@ public sealed class VoterChangeTests
         new QuorumClient(cluster).Set(first, "k", "1").ShouldBe(
             $"NOQUORUM needed replies from 2 of 3 voters, got: none; {pending}; not applied");
         new QuorumClient(cluster).Set(third, "k", "2").ShouldStartWith("NOQUORUM");
-        first.PendingVoters.ShouldBe(pending);
+        first.Quorum.PendingVoters.ShouldBe(pending);
         var ballots = new BallotClient(cluster);
         var contention = new Contention { AsksForPromise = true };
         var round = ballots.Ask(first, contention)!;
         ballots.Await(round);
-        cluster.Turn(first, r => r.GiveUpBallot(round, contention));
+        cluster.Turn(first, r => r.Quorum.GiveUp(round, contention));
         round.DescribeRefusal().ShouldEndWith(pending);
     }
 
@@ -101,13 +101,13 @@ public sealed class VoterChangeTests
         cluster.Start("n4");
         cluster.Start("n5");
         cluster.Run(30_000);
-        cluster.Replicas.Count(static r => r.IsVoting).ShouldBe(4);
+        cluster.Replicas.Count(static r => r.Quorum.IsVoting).ShouldBe(4);
 
         // n2, n4 and n5 are a majority of the five, and may acknowledge writes that n1 and n3 never see.
         Split(cluster, first, behind);
         Change(cluster, first, null, "n5");
         cluster.Run(30_000);
-        (first.IsVoting, behind.IsVoting).ShouldBe((false, false));
+        (first.Quorum.IsVoting, behind.Quorum.IsVoting).ShouldBe((false, false));
     }
 
     [Fact]
@@ -116,20 +116,20 @@ public sealed class VoterChangeTests
         using var cluster = Formed(3);
         var (first, damaged, third) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
         Split(cluster, third);
-        cluster.Turn(damaged, static r => r.ForgetVote());
+        cluster.Turn(damaged, static r => r.Persistence.ForgetVote());
         damaged = Restart(cluster, damaged);
         cluster.Loses = (from, to, message) =>
             (from == third.Incarnation || to == third.Incarnation) && message is DigestReply;
         cluster.Run(30_000);
-        damaged.IsVoting.ShouldBeFalse();
-        first.PendingVoters.ShouldBe("n2 lost data and must sync with all other voters before voting");
+        damaged.Quorum.IsVoting.ShouldBeFalse();
+        first.Quorum.PendingVoters.ShouldBe("n2 lost data and must sync with all other voters before voting");
 
         Change(cluster, first, null, "n3");
         cluster.Run(30_000);
-        first.IsVoting.ShouldBeFalse();
+        first.Quorum.IsVoting.ShouldBeFalse();
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
-        (first.IsVoting, damaged.IsVoting).ShouldBe((true, true));
+        (first.Quorum.IsVoting, damaged.Quorum.IsVoting).ShouldBe((true, true));
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class VoterChangeTests
         cluster.Loses = static (_, _, message) => message is DigestReply;
         cluster.Kill(third);
         cluster.Run(1_000);
-        first.IsVoting.ShouldBeFalse();
+        first.Quorum.IsVoting.ShouldBeFalse();
         Restart(cluster, first);
         Restart(cluster, second);
 
@@ -188,7 +188,7 @@ public sealed class VoterChangeTests
     {
         var cluster = new ReplicaCluster(nodes, ThreeVoters);
         cluster.Run(10_000);
-        cluster.Replicas.ShouldAllBe(static r => r.IsVoting);
+        cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting);
         return cluster;
     }
 
@@ -196,7 +196,7 @@ public sealed class VoterChangeTests
     private static Replica JoinUntilItTakesTheVote(ReplicaCluster cluster)
     {
         var fourth = cluster.Start("n4");
-        RunUntil(cluster, () => fourth.Registry.Find(fourth.ReplicaId) is { Votes: true });
+        RunUntil(cluster, () => fourth.Status.Registry.Find(fourth.Status.ReplicaId) is { Votes: true });
         return fourth;
     }
 
@@ -213,7 +213,7 @@ public sealed class VoterChangeTests
     }
 
     private static void Change(ReplicaCluster cluster, Replica at, string? added, string? removed) =>
-        cluster.Turn(at, r => r.ChangeVoters(added, removed).ShouldBeNull());
+        cluster.Turn(at, r => r.Administration.ChangeVoters(added, removed).ShouldBeNull());
 
     private static void Split(ReplicaCluster cluster, params Replica[] side)
     {

@@ -18,14 +18,14 @@ public sealed class VoterRollTests : IDisposable
         Isolate(away);
         var fourth = _cluster.Start("n4");
         _cluster.Run(30_000);
-        (fourth.Ready, fourth.IsVoting).ShouldBe((true, false));
+        (fourth.Ready, fourth.Quorum.IsVoting).ShouldBe((true, false));
         new QuorumClient(_cluster).Set(_cluster.Replicas[0], "k", "1").ShouldBe("OK");
         // It asks the voters as any other.
         new QuorumClient(_cluster).Get(fourth, "k").ShouldBe("1");
 
         Heal(away);
         _cluster.Run(10_000);
-        _cluster.Replicas.ShouldAllBe(static r => r.IsVoting);
+        _cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting);
         VotersOf(away).ShouldBe(["n1", "n2", "n3", "n4"]);
     }
 
@@ -42,7 +42,7 @@ public sealed class VoterRollTests : IDisposable
 
         Change(reader, "n4", "n1");
         _cluster.Run(10_000);
-        (removed.IsVoting, removed.HasLostVote, fourth.IsVoting).ShouldBe((false, true, true));
+        (removed.Quorum.IsVoting, removed.Quorum.HasLostVote, fourth.Quorum.IsVoting).ShouldBe((false, true, true));
         _cluster.Kill(removed);
         client.Get(reader, "k").ShouldBe("1");
         client.Set(fourth, "k", "2").ShouldBe("OK");
@@ -57,10 +57,10 @@ public sealed class VoterRollTests : IDisposable
         _cluster.Loses = static (_, _, message) => message is DigestReply;
         Change(reader, "n3", null);
         _cluster.Run(5_000);
-        _cluster.Replicas.ShouldAllBe(static r => !r.IsVoting);
+        _cluster.Replicas.ShouldAllBe(static r => !r.Quorum.IsVoting);
         _cluster.Loses = static (_, _, _) => false;
         _cluster.Run(10_000);
-        (reader.IsVoting, other.IsVoting).ShouldBe((true, true));
+        (reader.Quorum.IsVoting, other.Quorum.IsVoting).ShouldBe((true, true));
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class VoterRollTests : IDisposable
         Replace("n1", "n4");
         Replace("n2", "n5");
         cluster.Run(30_000);
-        cluster.Replicas.ShouldAllBe(static r => !r.IsVoting);
+        cluster.Replicas.ShouldAllBe(static r => !r.Quorum.IsVoting);
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
         cluster.Kill(first);
@@ -89,7 +89,7 @@ public sealed class VoterRollTests : IDisposable
 
         void Replace(string? removed, string added)
         {
-            cluster.Turn(third, r => r.ChangeVoters(added, removed).ShouldBeNull());
+            cluster.Turn(third, r => r.Administration.ChangeVoters(added, removed).ShouldBeNull());
             cluster.Run(5_000);
         }
     }
@@ -98,15 +98,15 @@ public sealed class VoterRollTests : IDisposable
     public void What_can_not_be_is_refused_with_the_reason()
     {
         var one = _cluster.Replicas[0];
-        one.ChangeVoters("n9", null).ShouldBe("No replica is registered as 'n9'.");
-        one.ChangeVoters("n2", null).ShouldBe("'n2' is already a voter, or is still loading.");
+        one.Administration.ChangeVoters("n9", null).ShouldBe("No replica is registered as 'n9'.");
+        one.Administration.ChangeVoters("n2", null).ShouldBe("'n2' is already a voter, or is still loading.");
         Change(one, null, "n2");
-        one.ChangeVoters(null, "n2").ShouldBe("'n2' is not a voter.");
+        one.Administration.ChangeVoters(null, "n2").ShouldBe("'n2' is not a voter.");
         _cluster.Run(5_000);
-        one.ChangeVoters(null, "n3").ShouldBe(
+        one.Administration.ChangeVoters(null, "n3").ShouldBe(
             "Only 1 would remain, which is not a majority of 3 (kv.consistency.voters).");
         Isolate(_cluster.Replicas[2]);
-        one.ChangeVoters("n2", null).ShouldBe(
+        one.Administration.ChangeVoters("n2", null).ShouldBe(
             "Changing the voters requires all of them to be reachable, and 'n3' is not: "
             + "'kv forget n3' if it is gone for good.");
     }
@@ -117,7 +117,7 @@ public sealed class VoterRollTests : IDisposable
         using var cluster = Formed(new ReplicaSettings { Durable = true, TakesVote = false });
         VotersOf(cluster.Replicas[0]).ShouldBe(["n1"]);
         cluster.Kill(cluster.Replicas[0]);
-        cluster.Turn(cluster.Replicas[0], static r => r.Forget("n1").ShouldBeNull());
+        cluster.Turn(cluster.Replicas[0], static r => r.Administration.Forget("n1").ShouldBeNull());
         cluster.Run(10_000);
         VotersOf(cluster.Replicas[0]).Count.ShouldBe(1);
         new QuorumClient(cluster).Set(cluster.Replicas[1], "k", "1").ShouldBe("OK");
@@ -127,9 +127,9 @@ public sealed class VoterRollTests : IDisposable
     public void Voters_are_added_one_by_one_where_most_were_forgotten()
     {
         using var cluster = Formed(new ReplicaSettings { Durable = true, TakesVote = false, LeastVoters = 5 });
-        cluster.Turn(cluster.Replicas[0], static r => r.ChangeVoters("n2", null).ShouldBeNull());
+        cluster.Turn(cluster.Replicas[0], static r => r.Administration.ChangeVoters("n2", null).ShouldBeNull());
         cluster.Run(5_000);
-        cluster.Turn(cluster.Replicas[0], static r => r.ChangeVoters("n3", null).ShouldBeNull());
+        cluster.Turn(cluster.Replicas[0], static r => r.Administration.ChangeVoters("n3", null).ShouldBeNull());
         cluster.Run(5_000);
         new QuorumClient(cluster).Set(cluster.Replicas[1], "k", "1").ShouldBe("OK");
     }
@@ -143,10 +143,10 @@ public sealed class VoterRollTests : IDisposable
     }
 
     private static List<string> VotersOf(Replica replica) =>
-        [.. replica.Replicas.Where(static r => r.Votes).Select(static r => r.Name)];
+        [.. replica.Status.Replicas.Where(static r => r.Votes).Select(static r => r.Name)];
 
     private void Change(Replica replica, string? added, string? removed) =>
-        _cluster.Turn(replica, r => r.ChangeVoters(added, removed).ShouldBeNull());
+        _cluster.Turn(replica, r => r.Administration.ChangeVoters(added, removed).ShouldBeNull());
 
     private void Isolate(Replica replica)
     {

@@ -18,7 +18,7 @@ public sealed class ForgottenDonorTests
         cluster.Turn(joiner, static r => r.MemberUp(r.Member));
         cluster.Run(5_000);
         cluster.Write(joiner, "joiner", 100);
-        cluster.Turn(majority[0], static r => r.Forget("n1").ShouldBeNull());
+        cluster.Turn(majority[0], static r => r.Administration.Forget("n1").ShouldBeNull());
         cluster.Run(2_000);
 
         cluster.Loses = static (_, _, _) => false;

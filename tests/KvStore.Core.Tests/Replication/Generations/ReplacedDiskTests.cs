@@ -20,7 +20,7 @@ public sealed class ReplacedDiskTests
 
         cluster.ShouldAllServe("old", 100);
         cluster.ShouldHaveSetAside(newcomer, "new", 200);
-        cluster.Replicas.Where(r => r != newcomer).ShouldAllBe(static r => r.Counters.Rebuilds == 0);
+        cluster.Replicas.Where(r => r != newcomer).ShouldAllBe(static r => r.Status.Counters.Rebuilds == 0);
     }
 
     [Theory]
@@ -30,22 +30,22 @@ public sealed class ReplacedDiskTests
     {
         using var cluster = Started(voters: 3);
         var newcomer = ReplaceFirstDisks(cluster, replaced: 2);
-        var survivor = cluster.Replicas.Single(static r => r.NameOf(r.Incarnation) == "n3");
+        var survivor = cluster.Replicas.Single(static r => r.Status.NameOf(r.Incarnation) == "n3");
         cluster.Run(60_000);
 
-        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Counters.Rebuilds == 0);
-        newcomer.Rival.ShouldNotBeNull().Nodes.ShouldBe(["n3"]);
-        newcomer.Rival.IsPreferred.ShouldBeFalse();
-        survivor.Rival.ShouldNotBeNull().Nodes.ShouldBe(["n1", "n2"]);
-        survivor.Rival.IsPreferred.ShouldBeTrue("more nodes serve it");
+        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Status.Counters.Rebuilds == 0);
+        newcomer.Administration.Rival.ShouldNotBeNull().Nodes.ShouldBe(["n3"]);
+        newcomer.Administration.Rival.IsPreferred.ShouldBeFalse();
+        survivor.Administration.Rival.ShouldNotBeNull().Nodes.ShouldBe(["n1", "n2"]);
+        survivor.Administration.Rival.IsPreferred.ShouldBeTrue("more nodes serve it");
 
-        cluster.Turn(keepsOld ? survivor : newcomer, static r => r.KeepGeneration().ShouldBeNull());
+        cluster.Turn(keepsOld ? survivor : newcomer, static r => r.Administration.KeepGeneration().ShouldBeNull());
         cluster.Run(10_000);
 
         cluster.ShouldAllServe(keepsOld ? "old" : "new", keepsOld ? 100 : 200);
         cluster.ShouldHaveSetAside(keepsOld ? newcomer : survivor, keepsOld ? "new" : "old", keepsOld ? 200 : 100);
-        cluster.Replicas.ShouldAllBe(static r => r.Rival == null);
-        survivor.KeepGeneration().ShouldNotBeNull().ShouldContain("nothing to choose");
+        cluster.Replicas.ShouldAllBe(static r => r.Administration.Rival == null);
+        survivor.Administration.KeepGeneration().ShouldNotBeNull().ShouldContain("nothing to choose");
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class ReplacedDiskTests
         cluster.Turn(cluster.Replicas.First(static r => r.Ready), static r => r.Data.FlushAll());
         cluster.Run(60_000);
 
-        (newcomer.Ready, newcomer.MustSetAside, newcomer.Data.Digest()).ShouldBe((false, true, digest));
+        (newcomer.Ready, newcomer.Persistence.MustSetAside, newcomer.Data.Digest()).ShouldBe((false, true, digest));
 
         cluster.SetsAside = static _ => true;
         cluster.Run(10_000);
@@ -134,10 +134,10 @@ public sealed class ReplacedDiskTests
         cluster.Introduce(bridge, winners[0]);
         cluster.Run(20_000);
 
-        bridge.Registry.Generation.ShouldBe(0UL);
+        bridge.Status.Registry.Generation.ShouldBe(0UL);
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
-        (bridge.Ready, bridge.Data.Count, bridge.Counters.Rebuilds).ShouldBe((true, 10, 1));
+        (bridge.Ready, bridge.Data.Count, bridge.Status.Counters.Rebuilds).ShouldBe((true, 10, 1));
     }
 
     private static ReplicaCluster Started(int voters)

@@ -16,12 +16,13 @@ public sealed class WaitForMajorityTests
         using var cluster = new ReplicaCluster(1, Waiting);
         cluster.Run(60_000);
         cluster.Replicas[0].Ready.ShouldBeFalse();
-        cluster.Replicas[0].AwaitedMajority.ShouldNotBeNull().ShouldContain("a majority of 3 voters and sees 1");
+        cluster.Replicas[0].Administration.AwaitedMajority.ShouldNotBeNull().ShouldContain(
+            "a majority of 3 voters and sees 1");
 
         cluster.Start();
         cluster.Run(3_000);
 
-        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.AwaitedMajority == null);
+        cluster.Replicas.ShouldAllBe(static r => r.Ready && r.Administration.AwaitedMajority == null);
     }
 
     [Fact]
@@ -80,7 +81,7 @@ public sealed class WaitForMajorityTests
         cluster.Run(5_000);
 
         cluster.ShouldAllServe("old", 10);
-        replaced.Counters.Rebuilds.ShouldBe(0);
+        replaced.Status.Counters.Rebuilds.ShouldBe(0);
     }
 
     [Fact]
@@ -102,6 +103,6 @@ public sealed class WaitForMajorityTests
         cluster.Run(60_000);
 
         cluster.Replicas.ShouldAllBe(static r => !r.Ready);
-        loader.AwaitedMajority.ShouldNotBeNull().ShouldContain("only incomplete data");
+        loader.Administration.AwaitedMajority.ShouldNotBeNull().ShouldContain("only incomplete data");
     }
 }

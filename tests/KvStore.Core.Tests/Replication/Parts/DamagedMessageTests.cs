@@ -56,19 +56,19 @@ public sealed class DamagedMessageTests
 
     private static void Act(ReplicaCluster cluster, Replica replica, Random random) => cluster.Turn(replica, r =>
     {
-        if (!r.Ready || r.Refusal is not null)
+        if (!r.Ready || r.Status.Refusal is not null)
             return;
         var key = Encoding.UTF8.GetBytes($"key{random.Next(20)}");
         switch (random.Next(20))
         {
             case 0:
-                r.Forget("n1");
+                r.Administration.Forget("n1");
                 break;
             case 1:
-                r.Repair();
+                r.Administration.Repair();
                 break;
             case < 6:
-                var round = r.JoinQuorumRead();
+                var round = r.Quorum.JoinRead();
                 round.Add(key);
                 round.Raise(ConsistencyLevel.Quorum);
                 break;

@@ -12,7 +12,7 @@ public sealed class FounderTests
     {
         using var cluster = new ReplicaCluster(1, new ReplicaSettings { Durable = true });
         cluster.Run(2_000);
-        var (alone, store) = (cluster.Replicas[0].Incarnation, cluster.Replicas[0].ReplicaId);
+        var (alone, store) = (cluster.Replicas[0].Incarnation, cluster.Replicas[0].Status.ReplicaId);
         cluster.Kill(cluster.Replicas[0]);
         var holder = cluster.Start();
         cluster.Run(2_000);
@@ -23,7 +23,7 @@ public sealed class FounderTests
         cluster.Run(10_000);
 
         cluster.Replicas.ShouldAllBe(static r => r.Ready && ReplicaCluster.Get(r, "k") == "v");
-        holder.Registry.Find(store).ShouldBeNull("it comes as another store");
+        holder.Status.Registry.Find(store).ShouldBeNull("it comes as another store");
     }
 
     [Fact]
@@ -34,9 +34,9 @@ public sealed class FounderTests
         var second = new RegisteredReplica(
             new(7), "second", new(7), Clock: 1, ReplicaId.None, Durable: true, Complete: true, Forgotten: false);
 
-        cluster.Turn(holder, r => r.Receive(new RegistryUpdate(second.Incarnation, r.Registry.With(second))));
+        cluster.Turn(holder, r => r.Receive(new RegistryUpdate(second.Incarnation, r.Status.Registry.With(second))));
 
         holder.Ready.ShouldBeTrue();
-        holder.Registry.Find(second.ReplicaId)!.Forgotten.ShouldBeTrue();
+        holder.Status.Registry.Find(second.ReplicaId)!.Forgotten.ShouldBeTrue();
     }
 }

@@ -27,7 +27,7 @@ public sealed class HashReplicaTests
         for (var i = 0; i < Hashes; i++)
             ReplicaCluster.Plant(one, Field(i), "v", i);
         cluster.Loses = static (_, _, m) => m is Mutations;
-        cluster.Turn(other, static r => r.Repair());
+        cluster.Turn(other, static r => r.Administration.Repair());
         while (!cluster.UnderWay.Exists(static m => m.Message is TransferRequest { Step: TransferStep.Wanted }))
             cluster.Deliver(0);
         cluster.Turn(one, static r =>
@@ -37,10 +37,10 @@ public sealed class HashReplicaTests
         });
         cluster.DeliverAll();
 
-        other.CurrentSyncSession.ShouldBeNull();
+        other.Status.CurrentSyncSession.ShouldBeNull();
         for (var i = 0; i < Hashes; i++)
         {
-            (other.Keyspace.TryGet(Field(i), out _) || other.Keyspace.TryGet(Key(i), out _))
+            (other.Data.Keyspace.TryGet(Field(i), out _) || other.Data.Keyspace.TryGet(Key(i), out _))
                 .ShouldBeTrue($"hash {i} is neither there nor deleted");
         }
     }
@@ -54,7 +54,7 @@ public sealed class HashReplicaTests
         replica.Advance(1_200);
         replica.Data.TryGet(Key(1), out _, out var isHash).ShouldBeFalse();
         isHash.ShouldBeFalse();
-        (replica.Data.ExpiryOfHash(Key(1)), replica.Counters.Expired).ShouldBe((0, 1));
+        (replica.Data.ExpiryOfHash(Key(1)), replica.Status.Counters.Expired).ShouldBe((0, 1));
         replica.Advance(1_000);
         replica.Data.TryGet(Field(1), out _).ShouldBeFalse("a clock that is set back shows it to no client again");
     }
@@ -67,7 +67,7 @@ public sealed class HashReplicaTests
         cluster.Turn(replica, static r => r.Data.Set("key"u8, "v"u8));
         replica.Advance(cluster.NowMs + 5000);
         replica.Data.FlushDatabase(0);
-        replica.HasUnreservedVersions.ShouldBeTrue();
+        replica.Persistence.HasUnreservedVersions.ShouldBeTrue();
         replica.Data.TryGet("key"u8, out _).ShouldBeFalse();
     }
 

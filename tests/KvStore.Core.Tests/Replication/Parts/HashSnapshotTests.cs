@@ -19,23 +19,23 @@ public sealed class HashSnapshotTests
         for (var i = 0; i < Hashes; i++)
             cluster.Turn(one, r => r.Data.Set(Name(StorageKeyKind.Field, i), "v"u8));
         cluster.Run(1_000);
-        one.SnapshotClaims();
+        one.Persistence.BeginSnapshot();
         ulong cursor = 0;
-        var chunks = new List<EntriesItem> { Copy(one.SnapshotChunk(ref cursor, maxBytes: 1)) };
+        var chunks = new List<EntriesItem> { Copy(one.Persistence.SnapshotChunk(ref cursor, maxBytes: 1)) };
 
         for (var i = 0; i < Hashes; i++)
             cluster.Turn(one, r => r.Data.Delete(Name(StorageKeyKind.Key, i)));
         while (cursor != 0)
-            chunks.Add(Copy(one.SnapshotChunk(ref cursor, maxBytes: 5_000)));
+            chunks.Add(Copy(one.Persistence.SnapshotChunk(ref cursor, maxBytes: 5_000)));
 
-        one.IsSnapshotVoid.ShouldBeFalse();
+        one.Persistence.IsSnapshotVoid.ShouldBeFalse();
         using var restored = new Replica(new ReplicaSettings(), incarnation: new(99), hashSeed: 1, member: "restored");
         foreach (var chunk in chunks)
-            restored.Restore(chunk);
+            restored.Persistence.Restore(chunk);
         for (var i = 0; i < Hashes; i++)
         {
-            var hasField = restored.Keyspace.TryGet(Name(StorageKeyKind.Field, i), out _);
-            (hasField || restored.Keyspace.TryGet(Name(StorageKeyKind.Key, i), out _)).ShouldBeTrue($"hash {i}");
+            var hasField = restored.Data.Keyspace.TryGet(Name(StorageKeyKind.Field, i), out _);
+            (hasField || restored.Data.Keyspace.TryGet(Name(StorageKeyKind.Key, i), out _)).ShouldBeTrue($"hash {i}");
         }
     }
 
@@ -45,7 +45,7 @@ public sealed class HashSnapshotTests
         using var cluster = CollectionTests.Started(1, durable: true);
         ulong cursor = 0;
         do
-            cluster.Replicas[0].SnapshotChunk(ref cursor, maxBytes: 100);
+            cluster.Replicas[0].Persistence.SnapshotChunk(ref cursor, maxBytes: 100);
         while (cursor != 0);
     }
 

@@ -47,7 +47,7 @@ public sealed class TransactionTests
         replica.Data.ContinueTransaction(reservedBytes: 5_000);
         Should.Throw<TransactionTooLongException>(() => ReplicaCluster.Set(replica, "old", new string('v', 5_000)));
         ReplicaCluster.Get(replica, "old").ShouldBe("old");
-        replica.LastNumber.ShouldBe(1);
+        replica.Status.LastNumber.ShouldBe(1);
         replica.Data.ContinueTransaction(reservedBytes: 0);
         ReplicaCluster.Set(replica, "new", new string('v', 5_000));
         replica.Data.EndTransaction();

@@ -78,7 +78,7 @@ public sealed class NoLogTests
             static _ => Assert.Fail());
         log.ShouldBeOfType<NoLog>();
         log.Start(null!);
-        replica.IsRecovering.ShouldBeFalse();
+        replica.Persistence.IsRecovering.ShouldBeFalse();
         log.Stop(isInOrder: true);
     }
 }

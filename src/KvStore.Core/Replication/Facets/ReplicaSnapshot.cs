@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Control;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
@@ -7,7 +8,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 using KvStore.Core.Storage;
 
-namespace KvStore.Core.Replication;
+namespace KvStore.Core.Replication.Facets;
 
 /// <summary>
 /// Snapshots, taken chunk by chunk between batches. What changes meanwhile is in the log behind the snapshot's
@@ -35,7 +36,7 @@ internal sealed class ReplicaSnapshot(
 
     private byte[] _chunk = [];
 
-    /// <inheritdoc cref="Replica.SnapshotClaims"/>
+    /// <inheritdoc cref="Persistence.BeginSnapshot"/>
     public IReadOnlyList<LogItem> Begin()
     {
         // While chunks are taken nothing goes that the claims do not name as collected: the log is replayed from before
@@ -68,7 +69,7 @@ internal sealed class ReplicaSnapshot(
         return claims;
     }
 
-    /// <inheritdoc cref="Replica.SnapshotChunk"/>
+    /// <inheritdoc cref="Persistence.SnapshotChunk"/>
     public EntriesItem Next(ref ulong cursor, int maxBytes)
     {
         var writer = new ChunkWriter(this);
@@ -81,7 +82,7 @@ internal sealed class ReplicaSnapshot(
         return new EntriesItem(writer.Count, _chunk.AsMemory(0, writer.Length));
     }
 
-    /// <inheritdoc cref="Replica.EndSnapshot"/>
+    /// <inheritdoc cref="Persistence.EndSnapshot"/>
     public void End() => watermark.SnapshotClock = OriginMark.ClosedClock;
 
     private struct ChunkWriter(ReplicaSnapshot snapshot) : IEntryVisitor

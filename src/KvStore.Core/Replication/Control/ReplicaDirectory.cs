@@ -3,7 +3,7 @@ using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 
-namespace KvStore.Core.Replication;
+namespace KvStore.Core.Replication.Control;
 
 /// <summary>The registered replicas and the peers, described for people.</summary>
 internal sealed class ReplicaDirectory(

@@ -6,7 +6,7 @@ using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 
-namespace KvStore.Core.Replication;
+namespace KvStore.Core.Replication.Control;
 
 /// <summary>
 /// Registers this replica, and keeps the registry one with the others': every status carries a hash of it, and where
@@ -38,7 +38,7 @@ internal sealed class Registrar(
         || registrations.Registry.Find(context.Identity.ReplicaId) is not null
         || rebuild.HasContents;
 
-    /// <inheritdoc cref="Replica.Forget"/>
+    /// <inheritdoc cref="Facets.Administration.Forget"/>
     public string? Forget(string name)
     {
         var named = registrations.Registry.Current.Where(e => e.Name == name).ToList();
@@ -51,7 +51,7 @@ internal sealed class Registrar(
         return null;
     }
 
-    /// <inheritdoc cref="Replica.ChangeVoters"/>
+    /// <inheritdoc cref="Facets.Administration.ChangeVoters"/>
     public string? ChangeVoters(string? added, string? removed)
     {
         if (voters.Change(added, removed, out var changed) is { } refusal)

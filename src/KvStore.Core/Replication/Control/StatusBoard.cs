@@ -4,7 +4,7 @@ using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 
-namespace KvStore.Core.Replication;
+namespace KvStore.Core.Replication.Control;
 
 /// <summary>What this replica tells the others of itself, twice a second, and at once where they wait for it.</summary>
 internal sealed class StatusBoard(

@@ -6,7 +6,7 @@ using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 
-namespace KvStore.Core.Replication;
+namespace KvStore.Core.Replication.Control;
 
 /// <summary>
 /// From the start of the process to its first answer. A replica without data receives a peer's keyspace. One that has
@@ -34,7 +34,7 @@ internal sealed class Bootstrap(
     private VersionVector _target = VersionVector.Empty;
     private long _readsFromMs;
 
-    /// <inheritdoc cref="Replica.AwaitedMajority"/>
+    /// <inheritdoc cref="Facets.Administration.AwaitedMajority"/>
     public string? AwaitedMajority { get; private set; }
 
     /// <summary>Goes on towards the first answer, as far as what the peers have said allows.</summary>

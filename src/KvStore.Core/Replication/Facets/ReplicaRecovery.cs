@@ -1,12 +1,13 @@
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Control;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 
-namespace KvStore.Core.Replication;
+namespace KvStore.Core.Replication.Facets;
 
 /// <summary>What an earlier process of this node remembered, taken back before the first turn.</summary>
 internal sealed class ReplicaRecovery(

@@ -4,7 +4,7 @@ using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 
-namespace KvStore.Core.Replication;
+namespace KvStore.Core.Replication.Control;
 
 /// <summary>
 /// The users, one with the others': every status carries a hash of them, and where two differ, those who have complete
@@ -18,7 +18,7 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
     /// <summary>Is called when they have changed.</summary>
     public Action? Changed { get; set; }
 
-    /// <inheritdoc cref="Replica.PutUsers"/>
+    /// <inheritdoc cref="Facets.Administration.PutUsers"/>
     public string? Put(IReadOnlyList<(string Name, string Rules)> changes)
     {
         var next = Registry;

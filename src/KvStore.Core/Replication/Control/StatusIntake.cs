@@ -3,7 +3,7 @@ using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 
-namespace KvStore.Core.Replication;
+namespace KvStore.Core.Replication.Control;
 
 /// <summary>
 /// Tells every part what a peer's status says for it, in the order in which they build on each other.

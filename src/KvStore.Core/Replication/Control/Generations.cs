@@ -3,7 +3,7 @@ using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 
-namespace KvStore.Core.Replication;
+namespace KvStore.Core.Replication.Control;
 
 /// <summary>
 /// Handles peers of another generation: exchanges standings with them, leaves this generation if it loses
@@ -22,7 +22,7 @@ internal sealed class Generations(
     // In memory only: a choice that is lost before it takes effect is asked for again.
     private (ulong Kept, ulong Replaced) _choice;
 
-    /// <inheritdoc cref="Replica.Rival"/>
+    /// <inheritdoc cref="Facets.Administration.Rival"/>
     public RivalDatabase? Rival
     {
         get
@@ -83,7 +83,7 @@ internal sealed class Generations(
             registrar.LeaveGeneration($"'{peer.Name}' serves a separately founded database that takes precedence");
     }
 
-    /// <inheritdoc cref="Replica.KeepGeneration"/>
+    /// <inheritdoc cref="Facets.Administration.KeepGeneration"/>
     public string? Keep()
     {
         if (FindRival() is not { } theirs)

@@ -1,0 +1,111 @@
+using KvStore.Core.Replication.AntiEntropy;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Control;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Core.Replication.Facets;
+
+/// <summary>
+/// Operator actions on a replica (settings, users, voters, repair), and the states that call for one.
+/// </summary>
+public sealed class Administration
+{
+    private readonly ReplicaContext _context;
+    private readonly Lifecycle _lifecycle;
+    private readonly ReplicatedUsers _users;
+    private readonly StatusBoard _board;
+    private readonly Registrar _registrar;
+    private readonly Generations _generations;
+    private readonly Bootstrap _bootstrap;
+    private readonly SyncScheduler _scheduler;
+
+    internal Administration(
+        ReplicaContext context,
+        Lifecycle lifecycle,
+        ReplicatedUsers users,
+        StatusBoard board,
+        Registrar registrar,
+        Generations generations,
+        Bootstrap bootstrap,
+        SyncScheduler scheduler)
+    {
+        _context = context;
+        _lifecycle = lifecycle;
+        _users = users;
+        _board = board;
+        _registrar = registrar;
+        _generations = generations;
+        _bootstrap = bootstrap;
+        _scheduler = scheduler;
+    }
+
+    /// <summary>The current limits and intervals.</summary>
+    public ReplicaSettings Settings => _context.Settings;
+
+    /// <summary>The address that this node advertises for clients; empty if it has none.</summary>
+    public string Gateway
+    {
+        get => _board.Gateway;
+        set => _board.Gateway = value;
+    }
+
+    /// <summary>The users that were created at run time.</summary>
+    public IEnumerable<RegisteredUser> Users => _users.Registry.Users;
+
+    /// <summary>Called when <see cref="Users"/> changes, on this node or another.</summary>
+    public Action? UsersChanged
+    {
+        get => _users.Changed;
+        set => _users.Changed = value;
+    }
+
+    /// <summary>The latest requested repair for each peer, ordered by name.</summary>
+    public IReadOnlyList<RepairView> Repairs => _scheduler.Repairs;
+
+    /// <summary>A second established database in this cluster; null if there is none.</summary>
+    public RivalDatabase? Rival => _generations.Rival;
+
+    /// <summary>Why <c>kv.cluster.wait-for-majority</c> keeps this replica from serving; null if it does not.</summary>
+    public string? AwaitedMajority => _lifecycle.IsServing ? null : _bootstrap.AwaitedMajority;
+
+    /// <summary>Why this replica last discarded its data; null if it never has.</summary>
+    public string? RebuildReason => _registrar.RebuildReason;
+
+    /// <summary>
+    /// Changes the memory limit until the process ends. Peers are told at once: while limits differ, the nodes in the
+    /// minority reject writes.
+    /// </summary>
+    /// <param name="bytes">0 for no limit.</param>
+    /// <param name="eviction">How a write behaves when the limit is exceeded.</param>
+    public void ChangeMemoryLimit(long bytes, EvictionPolicy eviction)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(bytes);
+        _context.Settings = _context.Settings with { MemoryLimitBytes = bytes, Eviction = eviction };
+        _context.NextStatusMs = 0;
+    }
+
+    /// <summary>Creates or changes users on all replicas, all or none. Empty rules delete a user.</summary>
+    /// <returns>Null on success, otherwise a complete error line.</returns>
+    public string? PutUsers(params IReadOnlyList<(string Name, string Rules)> changes) => _users.Put(changes);
+
+    /// <summary>Schedules anti-entropy with every serving peer, one at a time. Returns their number.</summary>
+    public int Repair() => _scheduler.Repair();
+
+    /// <summary>
+    /// Removes a dead replica for good, so that tombstones no longer wait for it. If it returns, it discards its data,
+    /// unreplicated writes included, and joins again.
+    /// </summary>
+    /// <returns>Null on success, otherwise the reason.</returns>
+    public string? Forget(string name) => _registrar.Forget(name);
+
+    /// <summary>Keeps this replica's database, and makes the nodes of the <see cref="Rival"/> discard theirs.</summary>
+    /// <returns>Null on success, otherwise the reason.</returns>
+    public string? KeepGeneration() => _generations.Keep();
+
+    /// <summary>Adds a voter, removes one, or both in one step. All present and past voters must be live.</summary>
+    /// <param name="added">The name of the new voter; null for none.</param>
+    /// <param name="removed">The name of the voter to remove; null for none.</param>
+    /// <returns>Null on success, otherwise the reason.</returns>
+    public string? ChangeVoters(string? added, string? removed) => _registrar.ChangeVoters(added, removed);
+}

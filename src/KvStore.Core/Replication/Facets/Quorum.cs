@@ -1,0 +1,179 @@
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Streams;
+
+namespace KvStore.Core.Replication.Facets;
+
+/// <summary>
+/// Everything for which a client waits on other replicas: quorum rounds, linearizable ballots, acknowledgements (WAIT)
+/// and session tokens.
+/// </summary>
+public sealed class Quorum
+{
+    private readonly ReplicaContext _context;
+    private readonly Registrations _registrations;
+    private readonly Peers _peers;
+    private readonly MutationStream _stream;
+    private readonly ClientSessions _sessions;
+    private readonly VoterPromises _promises;
+    private readonly Voter _voter;
+    private readonly Coordinator _coordinator;
+    private readonly Proposer _proposer;
+
+    internal Quorum(
+        ReplicaContext context,
+        Lifecycle lifecycle,
+        LogQueue log,
+        ClockReservation clock,
+        Durability durability,
+        Registrations registrations,
+        Peers peers,
+        Watermark watermark,
+        Contents contents,
+        Origins origins,
+        MutationStream stream,
+        ClientWrites writes)
+    {
+        (_context, _registrations, _peers, _stream) = (context, registrations, peers, stream);
+        _sessions = new(context, registrations, watermark, contents, origins);
+        Electorate = new(context, lifecycle, log, clock, registrations, peers);
+        var entries = new QuorumEntries(log, contents, stream);
+        _promises = new(context, clock, Electorate, registrations, peers, origins);
+        _voter = new(context, log, durability, Electorate, entries, origins, _promises);
+        _coordinator = new(context, Electorate, entries, _voter, origins);
+        _proposer = new(context, clock, Electorate, entries, _voter, _coordinator, writes);
+    }
+
+    /// <summary>Whether this replica votes at the levels above one.</summary>
+    public bool IsVoting => Electorate.IsVoting;
+
+    /// <summary>Which running voters cannot vote yet, and for whom they wait; null if all of them can.</summary>
+    public string? PendingVoters => Electorate.Pending;
+
+    /// <summary>True while a request to the voters waits for the next flush.</summary>
+    public bool NeedsFlush => _coordinator.NeedsFlush || _proposer.NeedsFlush;
+
+    /// <summary>True while this voter's answer waits for a sync, whatever the fsync policy is.</summary>
+    public bool AwaitsSync => _voter.AwaitsSync;
+
+    /// <summary>The number of keys promised to ballots that have not ended.</summary>
+    public int OpenPromises => _promises.Open;
+
+    /// <summary>The delay until <see cref="CheckBallots"/> is due; null if the next tick is soon enough.</summary>
+    public long? BallotsDueMs => _proposer.DueMs;
+
+    /// <summary>Whether an operator removed this replica from the voters.</summary>
+    internal bool HasLostVote =>
+        _registrations.Registry.Find(_context.Identity.ReplicaId) is { VoteChanges: > 0, Votes: false };
+
+    internal Electorate Electorate { get; }
+
+    /// <summary>Returns the read phase that the next flush sends, to which a command adds its keys.</summary>
+    public QuorumRound JoinRead() => _coordinator.JoinRead();
+
+    /// <inheritdoc cref="Coordinator.JoinHold"/>
+    public QuorumRound? JoinHold(QuorumRound read, int first, int count, ConsistencyLevel level, bool hasWritten) =>
+        _coordinator.JoinHold(read, first, count, level, hasWritten);
+
+    /// <inheritdoc cref="Proposer.Join(Contention)"/>
+    public QuorumRound? JoinBallot(Contention contention) => _proposer.Join(contention);
+
+    /// <inheritdoc cref="Proposer.Admit"/>
+    public bool Admit(QuorumRound round, int first, int count, bool deletes = false) =>
+        _proposer.Admit(round, first, count, deletes);
+
+    /// <inheritdoc cref="Proposer.GiveUp"/>
+    public void GiveUp(QuorumRound round, Contention contention) => _proposer.GiveUp(round, contention);
+
+    /// <inheritdoc cref="Proposer.JoinHold"/>
+    public QuorumRound? JoinBallotHold(QuorumRound round, int first, int count) =>
+        _proposer.JoinHold(round, first, count);
+
+    /// <summary>Handles the ballot deadlines that <see cref="BallotsDueMs"/> announced.</summary>
+    public void CheckBallots() => _proposer.Check();
+
+    /// <summary>Asks peers to acknowledge with the next flush, instead of at most ten times a second.</summary>
+    public void AskAcknowledgements() => _stream.AskAcknowledgements();
+
+    /// <summary>
+    /// Counts the serving peers that have applied and logged this replica's mutations up to a number.
+    /// </summary>
+    public int CountHolding(long number) => CountPeers(number, onDisk: false);
+
+    /// <summary>Counts the serving peers that have synced them. Peers report this twice a second.</summary>
+    public int CountSynced(long number) => CountPeers(number, onDisk: true);
+
+    /// <summary>Returns a token for everything that a client of this node may have seen so far.</summary>
+    public SessionToken Session() => _sessions.Current();
+
+    /// <summary>Tells whether this replica has everything that a client saw on another.</summary>
+    /// <param name="token">The client's token.</param>
+    /// <param name="isLate">Whether the client's timeout has passed.</param>
+    public SessionStanding StandingOf(SessionToken token, bool isLate = false) => _sessions.StandingOf(token, isLate);
+
+    internal void Check()
+    {
+        Electorate.Check();
+        _promises.Check();
+        _coordinator.Check();
+        _proposer.Check();
+    }
+
+    /// <summary>Sends the waiting requests. The mutations that they refer to must be published first.</summary>
+    internal void Flush()
+    {
+        _voter.NoteApplied();
+        _proposer.EndBallots();
+        _coordinator.Flush();
+        _proposer.Ask();
+    }
+
+    internal void Receive(PeerMessage message)
+    {
+        switch (message)
+        {
+            case QuorumRead question:
+                if (_voter.Report(question) is { } answer)
+                    _context.Outbox.SendAtOnce(question.Replica, answer);
+                break;
+            case QuorumReport report:
+                _coordinator.OnReport(report);
+                _proposer.OnReport(report);
+                break;
+            case QuorumHold question:
+                _voter.Hold(question);
+                break;
+            case QuorumHeld held:
+                _coordinator.OnHeld(held);
+                break;
+            default:
+                break;
+        }
+    }
+
+    internal void SyncStarting() => _voter.SyncStarting();
+
+    internal void SyncDone() => _voter.SyncDone();
+
+    internal void SyncClaimed()
+    {
+        _voter.SyncClaimed();
+        _coordinator.TakeOwn();
+        _proposer.AnswerPromisable();
+    }
+
+    private int CountPeers(long number, bool onDisk)
+    {
+        var count = 0;
+        foreach (var peer in _peers.All)
+        {
+            var reached = onDisk ? peer.Synced[_context.Identity.Incarnation].Number : peer.Acknowledged;
+            if (peer.Ready && reached >= number && _peers.IsReachable(peer))
+                count++;
+        }
+        return count;
+    }
+}
