@@ -1,0 +1,120 @@
+using NetArchTest.Rules;
+
+namespace KvStore.Architecture.Tests;
+
+/// <summary>Dependencies point inward, as docs/internals/architecture.md describes.</summary>
+public sealed class LayerTests
+{
+    private static readonly string[] BelowTheNode =
+        ["KvStore.Commands", "KvStore.Core", "KvStore.Hocon", "KvStore.Loop", "KvStore.Protocol", "KvStore.Scripting"];
+
+    private static readonly Dictionary<string, string[]> AllowedReferences = new(StringComparer.Ordinal)
+    {
+        ["KvStore.Client"] = [],
+        ["KvStore.Core"] = [],
+        ["KvStore.Core.TestKit"] = ["KvStore.Core"],
+        ["KvStore.Hocon"] = [],
+        ["KvStore.Loop"] = [],
+        ["KvStore.Protocol"] = ["KvStore.Core"],
+        ["KvStore.Commands"] = ["KvStore.Core", "KvStore.Protocol"],
+        ["KvStore.Scripting"] = ["KvStore.Commands", "KvStore.Protocol"],
+        ["KvStore.Actors"] = ["KvStore.Hocon", "KvStore.Loop"],
+        ["KvStore.Actors.Remoting"] = ["KvStore.Actors"],
+        ["KvStore.Actors.Cluster"] = ["KvStore.Actors.Remoting"],
+        ["KvStore.Actors.TestKit"] = ["KvStore.Actors"],
+        ["KvStore.Engine"] = ["KvStore.Hocon", "KvStore.Loop"],
+        ["KvStore.Engine.Embedded"] = ["KvStore.Actors.Cluster"],
+        ["KvStore.Node"] = ["KvStore.Engine", .. BelowTheNode],
+        ["KvStore.Node.Simulated"] = ["KvStore.Engine.Embedded", .. BelowTheNode],
+        ["KvStore.Host"] = ["KvStore.Engine", "KvStore.Node", "KvStore.Hocon"],
+        ["KvStore.Simulator"] =
+            ["KvStore.Engine.Embedded", "KvStore.Client", "KvStore.Core.TestKit", "KvStore.Node.Simulated"],
+        ["KvStore.Cli"] = ["KvStore.Client", "KvStore.Commands", "KvStore.Protocol"],
+    };
+
+    public static TheoryData<string> Projects() => [.. Project.All.Select(static project => project.Name)];
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void A_project_references_only_the_layers_below_it(string project)
+    {
+        AllowedReferences.ShouldContainKey(project, "a new project needs its place in the layers");
+        References(Project.Named(project)).Except(AllowedReferences[project]).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("KvStore.Core")]
+    [InlineData("KvStore.Hocon")]
+    [InlineData("KvStore.Loop")]
+    [InlineData("KvStore.Protocol")]
+    [InlineData("KvStore.Commands")]
+    [InlineData("KvStore.Actors")]
+    [InlineData("KvStore.Actors.Remoting")]
+    [InlineData("KvStore.Actors.Cluster")]
+    public void An_inner_layer_uses_only_the_base_framework(string project)
+    {
+        Project.Named(project).Elements("PackageReference").ShouldBeEmpty();
+        Project.Named(project).Elements("FrameworkReference").ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("KvStore.Core")]
+    [InlineData("KvStore.Protocol")]
+    [InlineData("KvStore.Commands")]
+    public void A_pure_layer_uses_no_tasks_sockets_or_files(string project)
+    {
+        var users = Project.Named(project).LoadTypes().That().HaveDependencyOnAny(
+            "System.Threading.Tasks",
+            "System.Net.Sockets",
+            "System.IO.Directory",
+            "System.IO.File",
+            "System.IO.FileStream",
+            "System.IO.RandomAccess");
+        Names(users).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Commands_use_a_replica_only_through_their_own_interfaces()
+    {
+        var users = Project.Named("KvStore.Commands").LoadTypes()
+            .That().HaveDependencyOnAny("KvStore.Core.Replication.Replica");
+        Names(users).ShouldNotBeEmpty("the rule must name the replica's type");
+        Names(users).Where(static name => !name.Contains(".Replicas.", StringComparison.Ordinal)).ShouldBeEmpty();
+    }
+
+    // Checked in the source, because the compiled code always names one engine.
+    [Theory]
+    [InlineData("src/KvStore.Node")]
+    [InlineData("src/KvStore.Host")]
+    [InlineData("tests/KvStore.Node.Tests")]
+    [InlineData("tests/KvStore.Host.Tests")]
+    [InlineData("tests/KvStore.MultiNode.Tests")]
+    [InlineData("tests/KvStore.Conformance.Tests")]
+    public void Code_for_both_engines_names_neither_and_compiles_unconditionally(string folder)
+    {
+        string[] banned = ["#if", "using KvStore.Actors", "using Akka"];
+        var offenders =
+            from file in Repository.SourceFiles(Path.Combine(Repository.Root, folder))
+            where Path.GetFileName(Path.GetDirectoryName(file)) is not ("Akka" or "Embedded")
+            from line in File.ReadLines(file)
+            where banned.Any(text => line.Contains(text, StringComparison.Ordinal))
+            select $"{file}: {line}";
+        offenders.ShouldBeEmpty();
+    }
+
+    private static IEnumerable<string> Names(PredicateList types) =>
+        types.GetTypes().Select(static type => type.FullName);
+
+    private static IEnumerable<string> References(Project project)
+    {
+        // A reference without its assembly only orders the build.
+        var direct =
+            from reference in project.Elements("ProjectReference")
+            where (string?)reference.Attribute("ReferenceOutputAssembly") != "false"
+            select Path.GetFileNameWithoutExtension((string)reference.Attribute("Include")!);
+        var engine =
+            from uses in project.Elements("UsesActors")
+            select uses.Value == "Embedded" ? "KvStore.Engine.Embedded" : "KvStore.Engine";
+        return direct.Concat(engine);
+    }
+}

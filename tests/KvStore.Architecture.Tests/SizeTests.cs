@@ -1,0 +1,115 @@
+using System.Text.RegularExpressions;
+
+namespace KvStore.Architecture.Tests;
+
+/// <summary>Size limits that no analyzer checks. Method length and naming are in <c>.editorconfig</c>.</summary>
+public sealed partial class SizeTests
+{
+    private const int MaxColumns = 120;
+    private const int MaxFilesPerFolder = 20;
+    private const int MaxFilesPerType = 5;
+
+    /// <summary>A literal of this length is not counted: a message in one piece can be searched for.</summary>
+    private const int LongLiteralColumns = 30;
+
+    private static readonly string[] Roots = ["src", "sim", "tests", "bench"];
+
+    /// <summary>Paths from the root of the repository.</summary>
+    private static readonly string[] Sources =
+    [
+        .. from root in Roots
+           from file in Repository.SourceFiles(Path.Combine(Repository.Root, root))
+           select Path.GetRelativePath(Repository.Root, file).Replace('\\', '/'),
+    ];
+
+    /// <summary>The number of long lines that are older than the rule, by project. Never raise a number.</summary>
+    private static readonly Dictionary<string, int> OldLongLines = new()
+    {
+        ["KvStore.Actors"] = 3,
+        ["KvStore.Actors.Bench"] = 3,
+        ["KvStore.Actors.Cluster"] = 3,
+        ["KvStore.Actors.Remoting"] = 1,
+        ["KvStore.Actors.Tests"] = 8,
+        ["KvStore.Cli"] = 7,
+        ["KvStore.Cli.Tests"] = 3,
+        ["KvStore.Commands.Tests"] = 12,
+        ["KvStore.Core"] = 4,
+        ["KvStore.Core.Tests"] = 4,
+        ["KvStore.EndToEnd.Tests"] = 4,
+        ["KvStore.Engine"] = 2,
+        ["KvStore.Hocon.Tests"] = 3,
+        ["KvStore.Host"] = 2,
+        ["KvStore.Host.Tests"] = 2,
+        ["KvStore.MultiNode.Tests"] = 1,
+        ["KvStore.Node"] = 5,
+        ["KvStore.Node.Tests"] = 6,
+        ["KvStore.Protocol.Tests"] = 7,
+        ["KvStore.Simulator"] = 16,
+        ["KvStore.Simulator.Tests"] = 6,
+        ["KvStore.SyncSessions.Bench"] = 3,
+    };
+
+    /// <summary>Folders and types that are older than the rules, with their numbers of files.</summary>
+    private static readonly Dictionary<string, int> OldFileCounts = new()
+    {
+        ["tests/KvStore.Core.Tests/Replication"] = 21,
+        ["sim/KvStore.Actors.Cluster/Machine/MembershipMachine"] = 6,
+    };
+
+    [GeneratedRegex("""
+        "(?:[^"\\]|\\.)*"
+        """, RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex StringLiteral { get; }
+
+    [Fact]
+    public void A_line_of_code_has_at_most_120_columns_apart_from_long_string_literals()
+    {
+        var offenders =
+            from file in Sources
+            from line in LongLines(file, fence: "\"\"\"")
+            where StringLiteral.Replace(line.Text, static m => m.Length < LongLiteralColumns ? m.Value : "").Length
+                > MaxColumns
+            group $"{file}:{line.Number}" by file.Split('/')[1] into project
+            let allowed = OldLongLines.GetValueOrDefault(project.Key)
+            where project.Skip(allowed).Any()
+            select $"\n{project.Key} may have {allowed} long lines:\n{string.Join('\n', project)}";
+        offenders.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_line_of_prose_has_at_most_120_columns()
+    {
+        var docs = Directory.GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories);
+        var offenders =
+            from page in Directory.GetFiles(Repository.Root, "*.md").Concat(docs)
+            from line in LongLines(page, fence: "```")
+            where !line.Text.TrimStart().StartsWith('|')
+            select $"{page}:{line.Number}";
+        offenders.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_folder_has_at_most_20_source_files() =>
+        LargeGroups(static file => file[..file.LastIndexOf('/')], MaxFilesPerFolder).ShouldBeEmpty();
+
+    // The parts of a type are named Type.cs and Type.Aspect.cs.
+    [Fact]
+    public void A_type_has_at_most_5_files() =>
+        LargeGroups(static file => file[..file.IndexOf('.', file.LastIndexOf('/'))], MaxFilesPerType).ShouldBeEmpty();
+
+    private static IEnumerable<KeyValuePair<string, int>> LargeGroups(Func<string, string> groupOf, int limit) =>
+        Sources.CountBy(groupOf).Where(group => group.Value > OldFileCounts.GetValueOrDefault(group.Key, limit));
+
+    /// <summary>Skips the text between fences, which cannot be wrapped.</summary>
+    private static IEnumerable<(int Number, string Text)> LongLines(string file, string fence)
+    {
+        var isFenced = false;
+        foreach (var (index, line) in File.ReadLines(Path.Combine(Repository.Root, file)).Index())
+        {
+            if (line.AsSpan().Count(fence) % 2 == 1)
+                isFenced = !isFenced;
+            else if (!isFenced && line.Length > MaxColumns)
+                yield return (index + 1, line);
+        }
+    }
+}
