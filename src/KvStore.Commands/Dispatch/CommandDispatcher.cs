@@ -109,7 +109,8 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         return BatchStatus.Done;
     }
 
-    private void Dispatch(CommandBatch batch, CommandSpec spec, ref CommandContext context, ref readonly NodeState state)
+    private void Dispatch(
+        CommandBatch batch, CommandSpec spec, ref CommandContext context, ref readonly NodeState state)
     {
         if (spec.Subcommands.Count > 0 && context.Count > 1)
         {

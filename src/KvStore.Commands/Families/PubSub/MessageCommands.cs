@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Messaging;
 using KvStore.Commands.Patterns;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
