@@ -73,13 +73,13 @@ public sealed class LayerTests
         Names(users).ShouldBeEmpty();
     }
 
-    [Fact]
-    public void Commands_use_a_replica_only_through_their_own_interfaces()
+    [Theory]
+    [InlineData("Outbox")]
+    [InlineData("Persistence")]
+    public void Commands_leave_the_effects_of_a_replica_to_the_node(string name)
     {
-        var users = Project.Named("KvStore.Commands").LoadTypes()
-            .That().HaveDependencyOnAny("KvStore.Core.Replication.Replica");
-        Names(users).ShouldNotBeEmpty("the rule must name the replica's type");
-        Names(users).Where(static name => !name.Contains(".Replicas.", StringComparison.Ordinal)).ShouldBeEmpty();
+        var type = Project.Named("KvStore.Core").LoadTypes().GetTypes().Single(type => type.Name == name);
+        Names(Project.Named("KvStore.Commands").LoadTypes().That().HaveDependencyOnAny(type.FullName)).ShouldBeEmpty();
     }
 
     // Checked in the source, because the compiled code always names one engine.

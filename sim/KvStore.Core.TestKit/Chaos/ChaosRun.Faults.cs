@@ -62,7 +62,9 @@ internal sealed partial class ChaosRun
     /// <summary>An operator chooses between established databases until one is left.</summary>
     private void ChooseDatabase()
     {
-        for (var i = 0; i < _wanted && Any(static r => r is { Ready: true, Administration.Rival: not null }) is { } kept; i++)
+        for (var i = 0;
+            i < _wanted && Any(static r => r is { Ready: true, Administration.Rival: not null }) is { } kept;
+            i++)
         {
             _cluster.Turn(kept, static r => r.Administration.KeepGeneration());
             _cluster.Run(20_000);
