@@ -47,5 +47,8 @@ public static class StoreCommands
             .. ClusterTable.Commands,
             .. AdministrationTable.Commands,
         ],
-        [("delete", "del"), ("exit", "quit")]);
+        [("delete", "del"), ("exit", "quit")])
+    {
+        Types = new(new HashType()),
+    };
 }

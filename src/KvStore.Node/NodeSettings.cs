@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using KvStore.Commands.Access;
 using KvStore.Commands.Accounts;
-using KvStore.Commands.Messaging;
+using KvStore.Commands.Notifications;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication.Consistency;

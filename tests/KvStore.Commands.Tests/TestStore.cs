@@ -4,6 +4,7 @@ using KvStore.Commands.Accounts;
 using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
+using KvStore.Commands.Notifications;
 using KvStore.Commands.Replicas;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;

@@ -13,7 +13,7 @@ internal sealed partial class ChaosRun
     {
         var database = _random.Next(5) == 0 ? 1 : 0;
         var key = "key:" + _random.Next(_keys / 4);
-        var field = Name(StorageKeyKind.Field, database, key, "f" + _random.Next(Fields));
+        var field = Name(KeyType.Hash, database, key, "f" + _random.Next(Fields));
         var expiresAtMs = _random.Next(4) == 0 ? replica.NowMs + _random.Next(4_000) : 0;
         switch (_random.Next(100))
         {
@@ -21,13 +21,13 @@ internal sealed partial class ChaosRun
                 replica.Data.FlushDatabase(database);
                 break;
             case < 15:
-                replica.Data.Delete(Name(StorageKeyKind.Key, database, key));
+                replica.Data.Delete(Name(KeyType.None, database, key));
                 break;
             case < 20:
-                replica.Data.Set(Name(StorageKeyKind.Key, database, key), "text"u8, expiresAtMs);
+                replica.Data.Set(Name(KeyType.None, database, key), "text"u8, expiresAtMs);
                 break;
             case < 25:
-                replica.Data.SetExpiry(Name(StorageKeyKind.Key, database, key), expiresAtMs);
+                replica.Data.SetExpiry(Name(KeyType.None, database, key), expiresAtMs);
                 break;
             case < 40:
                 replica.Data.Delete(field);
@@ -43,8 +43,8 @@ internal sealed partial class ChaosRun
     {
         var name = StorageKey.Parse(Encoding.Latin1.GetBytes(written.Key));
         var key = Encoding.Latin1.GetString(
-            Name(StorageKeyKind.Key, name.Database, Encoding.Latin1.GetString(name.Key)));
-        return name.Kind == StorageKeyKind.Field && Covers(key);
+            Name(KeyType.None, name.Database, Encoding.Latin1.GetString(name.Key)));
+        return name.IsMember && Covers(key);
 
         // One that was collected had been everywhere before.
         bool Covers(string by) =>
@@ -53,6 +53,6 @@ internal sealed partial class ChaosRun
                 w.Key == by && w.Version > written.Version && w.Version.Clock <= replica.Status.CollectedClock));
     }
 
-    private static byte[] Name(StorageKeyKind kind, int database, string key, string field = "") =>
-        StorageKey.ToArray(kind, database, Encoding.Latin1.GetBytes(key), Encoding.Latin1.GetBytes(field));
+    private static byte[] Name(KeyType kind, int database, string key, string field = "") =>
+        new StorageKey(database, Encoding.Latin1.GetBytes(key), kind, Encoding.Latin1.GetBytes(field)).ToArray();
 }

@@ -29,7 +29,7 @@ internal static class ScriptedCommand
 
     /// <summary>Whether a command is about one key, and nothing else.</summary>
     public static bool HasOneKey(string[] command) =>
-        Find(command[0]) is { Fields.First: 0 } spec && spec.Keys.Count(command.Length) == 1;
+        Find(command[0]) is { Members.Positions.First: 0 } spec && spec.Keys.Count(command.Length) == 1;
 
     private static bool IsForScripts(string name) =>
         Find(name) is { Subcommands.Count: 0 } spec

@@ -16,12 +16,12 @@ internal static class Covering
     public static IEnumerable<string> NamesFor(string name)
     {
         var entry = StorageKey.Parse(Encoding.Latin1.GetBytes(name));
-        return entry.Kind == StorageKeyKind.Field ? [Name(StorageKeyKind.Key, entry.Database, entry.Key)] : [];
+        return entry.IsMember ? [Name(entry.Owner)] : [];
     }
 
     /// <summary>The name of a field of a hash in the first database.</summary>
     public static string NameOfField(string key, string field) =>
-        Name(StorageKeyKind.Field, 0, Encoding.Latin1.GetBytes(key), Encoding.Latin1.GetBytes(field));
+        Name(new StorageKey(0, Encoding.Latin1.GetBytes(key), KeyType.Hash, Encoding.Latin1.GetBytes(field)));
 
     /// <summary>The key that clients know an entry by: of a field that of its hash.</summary>
     public static string KeyOf(string name) =>
@@ -44,10 +44,5 @@ internal static class Covering
         return floor;
     }
 
-    private static string Name(
-        StorageKeyKind kind, int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> field = default)
-    {
-        var name = new byte[key.Length + field.Length + StorageKey.MaxOverhead];
-        return Encoding.Latin1.GetString(name, 0, StorageKey.Write(name, kind, database, key, field));
-    }
+    private static string Name(StorageKey name) => Encoding.Latin1.GetString(name.ToArray());
 }

@@ -169,9 +169,9 @@ internal sealed class QuorumPhases(CommandExecutor executor)
         for (var i = 1; i < arguments.Count; i++)
         {
             if (spec.Keys.Contains(i, arguments.Count))
-                round.Add(StorageKey.ToArray(StorageKeyKind.Key, database, arguments[i]));
-            else if (spec.Fields.Contains(i, arguments.Count))
-                round.Add(StorageKey.ToArray(StorageKeyKind.Field, database, arguments[1], arguments[i]));
+                round.Add(new StorageKey(database, arguments[i]).ToArray());
+            else if (spec.Members.Positions.Contains(i, arguments.Count))
+                round.Add(new StorageKey(database, arguments[1], spec.Members.Collection, arguments[i]).ToArray());
         }
     }
 

@@ -1,7 +1,10 @@
+using System.Text;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Statistics;
+using KvStore.Commands.Types;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -10,7 +13,8 @@ namespace KvStore.Commands.Execution;
 /// Decides whether a command runs, is refused or waits, whether a connection sent it, EXEC runs it or a script calls
 /// it. The order of the checks and their errors are those of Redis. Used on the store's turn.
 /// </summary>
-internal sealed class Admission(CommandViews views, RequestLimits limits, ClientPause pause, CommandCounters counters)
+internal sealed class Admission(
+    CommandViews views, CollectionTypes types, RequestLimits limits, ClientPause pause, CommandCounters counters)
 {
     /// <summary>Reads the node's state for a run of a batch.</summary>
     /// <param name="hasStarted">True for a command that has already started: a stopping node lets it finish.</param>
@@ -89,8 +93,8 @@ internal sealed class Admission(CommandViews views, RequestLimits limits, Client
             return spec.Has(CommandFlags.OnlyLinearizable) ? Errors.OnlyLinearizable(spec) : null;
         // A ballot covers the key's own entry, not those of its members.
         return spec.Has(CommandFlags.WritesAllMembers)
-            && views.Databases[session.Database].TypeOf(arguments[1]) is not (KeyType.None or KeyType.String)
-            ? Errors.NoHashAtThisLevel(spec)
+            && views.Databases[session.Database].TypeOf(arguments[1]) is var type && type.IsCollection()
+            ? Errors.NoCollectionAtThisLevel(spec, Encoding.ASCII.GetString(types.NameOf(type)))
             : null;
     }
 

@@ -30,7 +30,7 @@ public sealed partial class CommandExecutor
         Limits = limits;
         Watched = new WatchedKeys(views.Observers);
         Pause = new ClientPause(views.Time);
-        Admission = new Admission(views, limits, Pause, Counters);
+        Admission = new Admission(views, table.Types, limits, Pause, Counters);
         Settings = new SettingTable([.. CommonSettings.Of(SlowLog), .. views.Settings]);
         SlowLog.ThresholdChanged = TimeNextCalls;
         Statistics = [.. table.WithSubcommands.Select(static c => new CommandStatistics(c.Name))];

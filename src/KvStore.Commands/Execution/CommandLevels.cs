@@ -42,9 +42,8 @@ internal static class CommandLevels
             return null;
         if (!IsLinearizable(spec))
             return Errors.NotAtThisLevel(spec);
-        return spec.Keys.Count(arguments.Count) + spec.Fields.Count(arguments.Count) > QuorumRound.MaxKeys
-            ? Errors.TooManyKeysForVoters(spec)
-            : null;
+        var entries = spec.Keys.Count(arguments.Count) + spec.Members.Positions.Count(arguments.Count);
+        return entries > QuorumRound.MaxKeys ? Errors.TooManyKeysForVoters(spec) : null;
     }
 
     // The writes that level quorum supports are exactly the blind ones.

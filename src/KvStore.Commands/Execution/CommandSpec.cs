@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -70,9 +71,10 @@ public sealed class CommandSpec : CommandShape
     public KeyPositions Keys { get; }
 
     /// <summary>
-    /// Which of its arguments are fields of the hash under its key, where the voters are asked about those.
+    /// Which arguments name members of the collection under its key, and the type of that collection. The voters are
+    /// asked about these members.
     /// </summary>
-    public KeyPositions Fields { get; init; }
+    public (KeyPositions Positions, KeyType Collection) Members { get; init; }
 
     /// <summary>Its arguments as help prints them.</summary>
     public string Syntax { get; init; } = "";

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
+using KvStore.Commands.Types;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -41,6 +42,9 @@ public sealed class CommandTable : ICommandLookup
 
     /// <summary>The commands, each with its subcommands behind it.</summary>
     public ImmutableArray<CommandSpec> WithSubcommands { get; }
+
+    /// <summary>The types of collections that its commands create.</summary>
+    internal CollectionTypes Types { get; init; } = new();
 
     /// <summary>The command of this name or alias, in any case; null when there is none.</summary>
     public CommandSpec? Find(ReadOnlySpan<byte> name)

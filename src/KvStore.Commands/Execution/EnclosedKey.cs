@@ -37,7 +37,7 @@ internal readonly record struct EnclosedKey(byte[]? Key, bool Writes, string? Re
         var key = context[FirstScriptKey];
         return key.Length > context.Limits.MaxKeyBytes
             ? Refused(RequestError.KeyTooLong(key.Length, context.Limits).Message)
-            : new(StorageKey.ToArray(StorageKeyKind.Key, context.Session.Database, key), context.Spec.MayWrite, null);
+            : new(new StorageKey(context.Session.Database, key).ToArray(), context.Spec.MayWrite, null);
     }
 
     /// <summary>The key of all queued commands and of the watch.</summary>
@@ -54,8 +54,8 @@ internal readonly record struct EnclosedKey(byte[]? Key, bool Writes, string? Re
             var spec = (CommandSpec)command.Command;
             if (!CommandLevels.IsLinearizable(spec))
                 return Refused(Errors.NotAtThisLevel(spec));
-            if (spec.Fields.First > 0)
-                return Refused(Errors.FieldsInTransaction(spec));
+            if (spec.Members.Positions.First > 0)
+                return Refused(Errors.MembersInTransaction(spec));
             var arguments = transaction.ArgumentsOf(command);
             key ??= arguments[1].ToArray();
             if (!IsAllOf(spec, arguments, key))
@@ -72,14 +72,14 @@ internal readonly record struct EnclosedKey(byte[]? Key, bool Writes, string? Re
             if (spec.Keys.Contains(i, arguments.Count) && !arguments[i].SequenceEqual(key))
                 return false;
         }
-        return CommandLevels.IsLinearizable(spec) && spec.Fields.First == 0;
+        return CommandLevels.IsLinearizable(spec) && spec.Members.Positions.First == 0;
     }
 
     // The voters are not asked whether any other key has changed.
     private static EnclosedKey WithWatch(byte[]? key, Transaction transaction, ClientSession session)
     {
         var watched = session.Watch?.Keys ?? [];
-        var name = key is not null ? StorageKey.ToArray(StorageKeyKind.Key, session.Database, key)
+        var name = key is not null ? new StorageKey(session.Database, key).ToArray()
             : watched.Count > 0 ? watched[0]
             : null;
         return watched.TrueForAll(k => k.AsSpan().SequenceEqual(name))

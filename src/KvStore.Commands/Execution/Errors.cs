@@ -71,7 +71,7 @@ internal static class Errors
         "ERR a transaction at level linearizable can use only one key, but this one names or watches others; "
         + "CONSISTENCY one allows it, with single-node guarantees";
 
-    public static string FieldsInTransaction(CommandSpec spec) =>
+    public static string MembersInTransaction(CommandSpec spec) =>
         $"ERR a transaction at level linearizable can use only one string key; send '{spec.Name}' outside it";
 
     public static string TooManyInBallot =>
@@ -81,8 +81,8 @@ internal static class Errors
         "ERR a script at level linearizable can use only one string key, passed in KEYS; "
         + "CONSISTENCY one allows it, with single-node guarantees";
 
-    public static string NoHashAtThisLevel(CommandSpec spec) =>
-        $"ERR '{spec.Name}' on a hash is not supported at level linearizable; use CONSISTENCY one "
+    public static string NoCollectionAtThisLevel(CommandSpec spec, string type) =>
+        $"ERR '{spec.Name}' on a {type} is not supported at level linearizable; use CONSISTENCY one "
         + "for single-node guarantees";
 
     public static string OnlyLinearizable(CommandSpec spec) =>

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text;
 using KvStore.Commands.Views;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Execution;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Notifications;
 using KvStore.Commands.Views;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication;
@@ -27,6 +28,12 @@ public sealed class KeyspaceNotifier(
 
     private readonly List<KeyChange> _changes = [];
     private readonly HashSet<byte[]> _absent = new(BytesComparer.Instance);
+
+    private readonly Dictionary<string, CommandEvents> _eventsByCommand = executor.Table.Types.All
+        .SelectMany(static type => type.Events)
+        .Concat(CommandEvents.Common.Select(static common => (common.Key, common.Value)))
+        .ToDictionary(StringComparer.Ordinal);
+
     private int _depth;
     private long _evicted;
 
@@ -63,7 +70,7 @@ public sealed class KeyspaceNotifier(
         _depth--;
         if (_changes.Count == 0)
             return;
-        var events = CommandEvents.All.GetValueOrDefault(context.Spec.Name);
+        var events = _eventsByCommand.GetValueOrDefault(context.Spec.Name);
         if (events is { Moves: true })
             PublishMove(events);
         else
@@ -84,13 +91,13 @@ public sealed class KeyspaceNotifier(
         else if (_depth > 0)
             Remember(name, entry);
         else
-            Publish(EventOf(entry.Kind == EntryKind.Value, name.Kind == StorageKeyKind.Field), name.Database, name.Key);
+            Publish(EventOf(entry.Kind == EntryKind.Value, name.Collection), name.Database, name.Key);
     }
 
     void IKeyspaceObserver.OnExpired(ReadOnlySpan<byte> key)
     {
         var name = StorageKey.Parse(key);
-        if (!IsLoading && (name.Kind == StorageKeyKind.Key || IsLastField(name)))
+        if (!IsLoading && (!name.IsMember || IsLastMember(name)))
             Publish(KeyEvent.Expired, name.Database, name.Key);
     }
 
@@ -99,12 +106,12 @@ public sealed class KeyspaceNotifier(
         // Redis says nothing of it either.
     }
 
-    private static KeyEvent EventOf(bool isWritten, bool isField) => (isWritten, isField) switch
+    private KeyEvent EventOf(bool isWritten, KeyType collection) => (isWritten, collection) switch
     {
-        (true, false) => KeyEvent.Set,
-        (true, true) => KeyEvent.SetField,
-        (false, false) => KeyEvent.Delete,
-        (false, true) => KeyEvent.DeleteField,
+        (true, KeyType.None) => KeyEvent.Set,
+        (false, KeyType.None) => KeyEvent.Delete,
+        (true, _) => executor.Table.Types[collection].MemberWritten,
+        (false, _) => executor.Table.Types[collection].MemberRemoved,
     };
 
     // Each eviction is counted, and then deletes its key.
@@ -117,15 +124,9 @@ public sealed class KeyspaceNotifier(
         return true;
     }
 
-    // The fields of a hash expire one by one.
-    private bool IsLastField(StorageKey field)
-    {
-        if (subscriptions.IsSilent)
-            return false;
-        var hash = new byte[field.Key.Length + StorageKey.MaxOverhead];
-        var length = StorageKey.Write(hash, StorageKeyKind.Key, field.Database, field.Key);
-        return replica.Data.CountFields(hash.AsSpan(0, length), out _) == 0;
-    }
+    // The members of a collection expire one by one.
+    private bool IsLastMember(StorageKey name) =>
+        !subscriptions.IsSilent && replica.Data.CountMembers(name.Owner.ToArray()).Live == 0;
 
     // What a command looks for and does not find: Redis says so at once where it reads, and of what it then writes that
     // it is new.
@@ -143,19 +144,19 @@ public sealed class KeyspaceNotifier(
         }
     }
 
-    // The fields of a hash are entries of their own, and their changes within one command one change of the hash. A key
-    // that a command removes to write it anew was written; one that it writes twice, as MSET may, was written twice.
+    // The members of a collection are entries of their own, and their changes within one command one change of the
+    // collection. A key that a command removes to write it again was written; one that it writes twice, as MSET may,
+    // was written twice.
     private void Remember(StorageKey name, in EntryView entry)
     {
-        var isField = name.Kind == StorageKeyKind.Field;
         var isWritten = entry.Kind == EntryKind.Value;
         var change = Find(name);
-        if (change is null || (isWritten && change.IsWritten && !isField && !change.IsField))
+        if (change is null || (isWritten && change.IsWritten && !name.IsMember && change.Collection == KeyType.None))
         {
-            change = new KeyChange(name.Database, name.Key.ToArray(), isField);
+            change = new KeyChange(name.Database, name.Key.ToArray(), name.Collection);
             _changes.Add(change);
         }
-        change.IsWritten = isWritten || (isField && change.IsWritten);
+        change.IsWritten = isWritten || (name.IsMember && change.IsWritten);
         change.HasExpiry = entry.ExpiresAtMs != 0;
     }
 
@@ -185,7 +186,7 @@ public sealed class KeyspaceNotifier(
         {
             if (change.IsWritten && _absent.Remove(change.Key))
                 Publish(KeyEvent.New, change.Database, change.Key);
-            var said = events is null ? EventOf(change.IsWritten, change.IsField)
+            var said = events is null ? EventOf(change.IsWritten, change.Collection)
                 : !change.IsWritten ? events.Removed
                 : !change.HasExpiry && events.WrittenWithoutExpiry is { } without ? without
                 : events.Written;
@@ -193,7 +194,7 @@ public sealed class KeyspaceNotifier(
             if (change is { IsWritten: true, HasExpiry: true } && events is { SetsExpiry: true }
                 && !KeepsExpiry(in context))
                 Publish(KeyEvent.Expire, change.Database, change.Key);
-            if (said == KeyEvent.DeleteField && context.Keyspace.TypeOf(change.Key) == KeyType.None)
+            if (said is { RemovesMembers: true } && context.Keyspace.TypeOf(change.Key) == KeyType.None)
                 Publish(KeyEvent.Delete, change.Database, change.Key);
         }
     }
@@ -223,13 +224,13 @@ public sealed class KeyspaceNotifier(
         [.. Encoding.ASCII.GetBytes($"__{kind}@{database}__:"), .. name];
 
     /// <summary>What became of a key within one command.</summary>
-    private sealed class KeyChange(int database, byte[] key, bool isField)
+    private sealed class KeyChange(int database, byte[] key, KeyType collection)
     {
         public int Database => database;
 
         public byte[] Key => key;
 
-        public bool IsField => isField;
+        public KeyType Collection => collection;
 
         public bool IsWritten { get; set; }
 

@@ -1,3 +1,4 @@
+using KvStore.Commands.Notifications;
 using KvStore.Commands.Settings;
 
 namespace KvStore.Commands.Messaging;

@@ -8,9 +8,15 @@ namespace KvStore.Commands.Replicas;
 /// One database of a replica. Entries of all databases are in one keyspace, and a <see cref="StorageKey"/> says which
 /// of them a key is in.
 /// </summary>
-internal sealed partial class DatabaseView(ReplicaData data, int database) : IKeyspace
+internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
 {
-    private byte[] _name = new byte[256];
+    // Indexed by KeyType.
+    private readonly CollectionsView?[] _collections =
+    [
+        .. Enum.GetValues<KeyType>().Select(t => t.IsCollection() ? new CollectionsView(data, database, t) : null),
+    ];
+
+    private byte[] _name = [];
 
     /// <inheritdoc/>
     public long NowMs => data.NowMs;
@@ -28,7 +34,8 @@ internal sealed partial class DatabaseView(ReplicaData data, int database) : IKe
     public long MemoryBytes => data.MemoryBytes;
 
     /// <inheritdoc/>
-    public IHashes Hashes => this;
+    public ICollections Collections(KeyType type) =>
+        _collections[(int)type] ?? throw new ArgumentOutOfRangeException(nameof(type), type, "Not a collection.");
 
     /// <inheritdoc/>
     public void FetchAhead(ReadOnlySpan<byte> key) => data.FetchAhead(Name(key));
@@ -46,18 +53,14 @@ internal sealed partial class DatabaseView(ReplicaData data, int database) : IKe
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry)
     {
-        if (data.TryGet(Name(key), out entry, out var isHash))
+        if (data.TryGet(Name(key), out entry, out var type))
             return true;
-        return isHash ? throw new WrongTypeException() : false;
+        return type != KeyType.None ? throw new WrongTypeException() : false;
     }
 
     /// <inheritdoc/>
-    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type)
-    {
-        var isString = data.TryGet(Name(key), out entry, out var isHash);
-        type = isString ? KeyType.String : isHash ? KeyType.Hash : KeyType.None;
-        return isString;
-    }
+    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type) =>
+        data.TryGet(Name(key), out entry, out type);
 
     /// <inheritdoc/>
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0) =>
@@ -67,27 +70,18 @@ internal sealed partial class DatabaseView(ReplicaData data, int database) : IKe
     public bool CopyTo(ReadOnlySpan<byte> source, IKeyspace target, ReadOnlySpan<byte> destination)
     {
         ArgumentNullException.ThrowIfNull(target);
-        if (data.TryGet(Name(source), out var entry, out var isHash))
+        if (data.TryGet(Name(source), out var entry, out var type))
         {
             target.Set(destination, entry.Value, entry.ExpiresAtMs);
             return true;
         }
-        if (!isHash)
+        if (type == KeyType.None)
             return false;
-        var expiresAtMs = data.ExpiryOfHash(Name(source));
-        var fields = new FieldCopies();
-        data.VisitFields(Name(source), ref fields);
-        target.Hashes.Replace(destination, fields.All, expiresAtMs);
+        var expiresAtMs = data.ExpiryOfCollection(Name(source));
+        var members = new MemberCopies();
+        data.VisitMembers(Name(source), ref members);
+        target.Collections(type).Replace(destination, members.All, expiresAtMs);
         return true;
-    }
-
-    /// <inheritdoc/>
-    void IHashes.Replace(
-        ReadOnlySpan<byte> key, IEnumerable<(byte[] Field, byte[] Value)> fields, long expiresAtMs)
-    {
-        Delete(key);
-        foreach (var (field, value) in fields)
-            data.Set(Name(StorageKeyKind.Field, key, field), value, expiresAtMs);
     }
 
     /// <inheritdoc/>
@@ -96,9 +90,9 @@ internal sealed partial class DatabaseView(ReplicaData data, int database) : IKe
     /// <inheritdoc/>
     public bool TryGetExpiry(ReadOnlySpan<byte> key, out long expiresAtMs)
     {
-        var isString = data.TryGet(Name(key), out var entry, out var isHash);
-        expiresAtMs = isHash ? data.ExpiryOfHash(Name(key)) : entry.ExpiresAtMs;
-        return isString || isHash;
+        data.TryGet(Name(key), out var entry, out var type);
+        expiresAtMs = type.IsCollection() ? data.ExpiryOfCollection(Name(key)) : entry.ExpiresAtMs;
+        return type != KeyType.None;
     }
 
     /// <inheritdoc/>
@@ -144,20 +138,14 @@ internal sealed partial class DatabaseView(ReplicaData data, int database) : IKe
 
     /// <summary>The storage key of a key, valid until the next name is made.</summary>
     private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key) =>
-        StorageKey.IsPlain(database, key) ? key : Name(StorageKeyKind.Key, key, []);
+        StorageKey.IsPlain(database, key) ? key : EncodedName(key);
 
-    private ReadOnlySpan<byte> Name(StorageKeyKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> field)
-    {
-        var size = key.Length + field.Length + StorageKey.MaxOverhead;
-        if (_name.Length < size)
-            _name = new byte[size];
-        return _name.AsSpan(0, StorageKey.Write(_name, kind, database, key, field));
-    }
+    private ReadOnlySpan<byte> EncodedName(ReadOnlySpan<byte> key) => new StorageKey(database, key).In(ref _name);
 
     private struct FirstKey : IKeyVisitor
     {
         public byte[]? Key { get; private set; }
 
-        public void Visit(ReadOnlySpan<byte> key, bool isHash) => Key ??= key.ToArray();
+        public void Visit(ReadOnlySpan<byte> key, KeyType type) => Key ??= key.ToArray();
     }
 }

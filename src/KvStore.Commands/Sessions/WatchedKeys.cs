@@ -65,7 +65,7 @@ internal sealed class WatchedKeys(KeyspaceObservers observers) : IKeyspaceObserv
     {
         var name = StorageKey.Parse(key);
         var isGone = entry.Kind != EntryKind.Value;
-        Break(name.Kind == StorageKeyKind.Key ? key : NameOf(name.Database, name.Key), isGone);
+        Break(name.IsMember ? name.Owner.In(ref _name) : key, isGone);
     }
 
     /// <inheritdoc/>
@@ -98,10 +98,6 @@ internal sealed class WatchedKeys(KeyspaceObservers observers) : IKeyspaceObserv
     }
 
     // Valid until the next call.
-    private ReadOnlySpan<byte> NameOf(int database, ReadOnlySpan<byte> key)
-    {
-        if (_name.Length < key.Length + StorageKey.MaxOverhead)
-            _name = new byte[key.Length + StorageKey.MaxOverhead];
-        return _name.AsSpan(0, StorageKey.Write(_name, StorageKeyKind.Key, database, key));
-    }
+    private ReadOnlySpan<byte> NameOf(int database, ReadOnlySpan<byte> key) =>
+        new StorageKey(database, key).In(ref _name);
 }

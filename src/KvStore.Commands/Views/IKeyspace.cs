@@ -23,8 +23,8 @@ public interface IKeyspace
     /// <summary>Bytes that the entries of all databases take, as the limit of memory counts them.</summary>
     long MemoryBytes { get; }
 
-    /// <summary>The hashes among the keys.</summary>
-    IHashes Hashes { get; }
+    /// <summary>The keys of one type of collection.</summary>
+    ICollections Collections(KeyType type);
 
     /// <summary>
     /// A hint that costs little: commands with this key come soon. For up to 16 keys, and then
@@ -74,7 +74,9 @@ public interface IKeyspace
     /// see it.
     /// </summary>
     /// <param name="key">The key.</param>
-    /// <param name="samples">How many fields of a hash are looked at; the others are taken to be like them.</param>
+    /// <param name="samples">
+    /// How many members of a collection are looked at; the others are taken to be like them.
+    /// </param>
     /// <param name="usage">What was found.</param>
     bool TryMeasure(ReadOnlySpan<byte> key, int samples, out KeyUsage usage);
 

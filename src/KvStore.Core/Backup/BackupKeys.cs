@@ -6,10 +6,10 @@ namespace KvStore.Core.Backup;
 /// <summary>How the names in a backup are to be read. The two differ only for names that begin with 0xFF.</summary>
 public enum KeyEncoding
 {
-    /// <summary>Names are <see cref="StorageKey"/>s, with databases and fields of hashes.</summary>
+    /// <summary>Names are <see cref="StorageKey"/>s, with databases and members of collections.</summary>
     Encoded,
 
-    /// <summary>Names are keys of database 0 as clients gave them, from a release without hashes.</summary>
+    /// <summary>Names are keys of database 0 as clients gave them, from a release without collections.</summary>
     Plain,
 }
 
@@ -45,7 +45,7 @@ public sealed class BackupKeys(uint version)
         // A name that no encoder produces is a plain key that an earlier upgrade did not convert.
         encoding == KeyEncoding.Encoded && IsEncoded(name, ref buffer)
             ? name
-            : StorageKey.In(ref buffer, StorageKeyKind.Key, 0, name);
+            : new StorageKey(0, name).In(ref buffer);
 
     /// <summary>Converts records that a node with plain keys has exported.</summary>
     public static ReadOnlyMemory<byte> FromPlain(ReadOnlySpan<byte> records) =>
@@ -61,11 +61,8 @@ public sealed class BackupKeys(uint version)
         Follow(ref _plainPartition, StorageKeyOf(name, KeyEncoding.Plain, ref _name));
     }
 
-    private static bool IsEncoded(ReadOnlySpan<byte> name, ref byte[] buffer)
-    {
-        var parsed = StorageKey.Parse(name);
-        return StorageKey.In(ref buffer, parsed.Kind, parsed.Database, parsed.Key, parsed.Field).SequenceEqual(name);
-    }
+    private static bool IsEncoded(ReadOnlySpan<byte> name, ref byte[] buffer) =>
+        StorageKey.Parse(name).In(ref buffer).SequenceEqual(name);
 
     private static void Follow(ref int? last, ReadOnlySpan<byte> storageKey)
     {

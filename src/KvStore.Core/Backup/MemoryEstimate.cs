@@ -12,8 +12,8 @@ public sealed class MemoryEstimate
 {
     private readonly long[] _records = new long[Keyspace.Partitions];
 
-    // The hashes seen in the current partition. A scan finishes one partition before it starts the next.
-    private readonly HashSet<ulong> _hashes = [];
+    // The collections seen in the current partition. A scan finishes one partition before it starts the next.
+    private readonly HashSet<ulong> _collections = [];
     private int _partition;
     private byte[] _name = [];
 
@@ -25,16 +25,16 @@ public sealed class MemoryEstimate
     {
         var partition = Slot.Of(name) / Keyspace.SlotsPerPartition;
         if (partition != _partition)
-            _hashes.Clear();
+            _collections.Clear();
         _partition = partition;
         var parsed = StorageKey.Parse(name);
-        var isField = parsed.Kind == StorageKeyKind.Field;
-        AddRecord(Record.SizeOf(name.Length, valueLength, hasExpiry, isField ? RecordForm.Field : RecordForm.Plain));
-        if (!isField)
+        var form = parsed.IsMember ? RecordForm.Member : RecordForm.Plain;
+        AddRecord(Record.SizeOf(name.Length, valueLength, hasExpiry, form));
+        if (!parsed.IsMember)
             return;
-        var hash = StorageKey.In(ref _name, StorageKeyKind.Key, parsed.Database, parsed.Key);
-        if (_hashes.Add(ByteHash.Of(hash, 0)))
-            AddRecord(Record.SizeOf(hash.Length, 0, hasExpiry: false, RecordForm.Hash));
+        var key = parsed.Owner.In(ref _name);
+        if (_collections.Add(ByteHash.Of(key, 0)))
+            AddRecord(Record.SizeOf(key.Length, 0, hasExpiry: false, RecordForm.Collection));
     }
 
     private static long BucketBytes(long records) =>

@@ -2,7 +2,7 @@ namespace KvStore.Core.Storage;
 
 /// <summary>What a key costs, and since when clients have not used it.</summary>
 /// <param name="IdleMs">
-/// Milliseconds since a client last read or wrote it, or the field of a hash that was used last.
+/// Milliseconds since a client last read or wrote it, or the member of a collection that was used last.
 /// </param>
 /// <param name="Bytes">What its records take, after rounding up.</param>
 public readonly record struct KeyUsage(long IdleMs, long Bytes);
@@ -42,23 +42,23 @@ public sealed unsafe partial class Keyspace
     public void Advance(long nowMs) => _accessTime = (uint)(nowMs >> AccessUnitShift);
 
     /// <summary>
-    /// As <see cref="TryGet"/>, and notes that the key was used. Fields are newer than what their key itself has, which
-    /// is not shown then.
+    /// As <see cref="TryGet"/>, and notes that the key was used. Members are newer than what their key itself has,
+    /// which is not shown then.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="entry">What it has.</param>
-    /// <param name="hasFields">Whether it has fields instead; expired ones count until they are found.</param>
-    public bool TryRead(ReadOnlySpan<byte> key, out EntryView entry, out bool hasFields)
+    /// <param name="hasMembers">Whether it has members instead; expired ones count until they are found.</param>
+    public bool TryRead(ReadOnlySpan<byte> key, out EntryView entry, out bool hasMembers)
     {
         var partition = PartitionOf(Slot.Of(key));
         var record = partition.FindAny(key, ByteHash.Of(key, _seed));
-        hasFields = false;
+        hasMembers = false;
         entry = default;
         if (record == null)
             return false;
         partition.Touch(record, _accessTime);
-        hasFields = record->IsHash && Record.Links(record).Live > 0;
-        if (hasFields || record->IsBare)
+        hasMembers = partition.RingOf(record).Live > 0;
+        if (hasMembers || record->IsBare)
             return false;
         entry = Record.View(record, _incarnationIds);
         return true;
@@ -67,10 +67,10 @@ public sealed unsafe partial class Keyspace
     /// <summary>
     /// What a key costs, and since when it was not used: this does not use it. False when clients do not see it.
     /// </summary>
-    /// <param name="key">The key, or that of a hash.</param>
+    /// <param name="key">The key, or that of a collection.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
     /// <param name="samples">
-    /// How many fields of a hash are looked at, from 1; the others are taken to be like them.
+    /// How many members of a collection are looked at, from 1; the others are taken to be like them.
     /// </param>
     /// <param name="usage">What was found.</param>
     public bool TryMeasure(ReadOnlySpan<byte> key, long nowMs, int samples, out KeyUsage usage)

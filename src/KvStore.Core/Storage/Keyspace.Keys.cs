@@ -7,32 +7,39 @@ namespace KvStore.Core.Storage;
 [StructLayout(LayoutKind.Auto)]
 public record struct DatabaseCounts
 {
-    /// <summary>Keys of any type: a hash is one, however many fields it has.</summary>
+    /// <summary>Keys of any type: a collection is one, however many members it has.</summary>
     public long Keys { get; set; }
 
     /// <summary>Those with an expiry.</summary>
     public long Expiring { get; set; }
 }
 
+/// <summary>The members of a collection that have a value, including expired ones not found yet.</summary>
+/// <param name="Type">The type of the collection; <see cref="KeyType.None"/> if there are no such members.</param>
+/// <param name="Live">How many there are.</param>
+/// <param name="Expiring">How many of them have an expiry.</param>
+[StructLayout(LayoutKind.Auto)]
+public readonly record struct MemberCounts(KeyType Type, int Live, int Expiring);
+
 /// <summary>Receives the keys of a database from a walk. It must not change the keyspace meanwhile.</summary>
 public interface IKeyVisitor
 {
     /// <summary>Called once for each key that clients see, as they gave it; the span is good during the call.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="isHash">Whether it has fields instead of a value.</param>
-    void Visit(ReadOnlySpan<byte> key, bool isHash);
+    /// <param name="type">Its type.</param>
+    void Visit(ReadOnlySpan<byte> key, KeyType type);
 }
 
 /// <content>
-/// What clients see of the entries: 16 databases of keys, and hashes. The entry of a key, a string or a deletion,
-/// covers the older fields of the hash that it replaced: these are absent and do not come back, in whatever order they
-/// arrive.
+/// What clients see of the entries: 16 databases of keys, and collections. The entry of a key, a string or a deletion,
+/// covers the older members of the collection that it replaced: these are absent and do not come back, in whatever
+/// order they arrive.
 /// </content>
 public sealed unsafe partial class Keyspace
 {
     /// <summary>
-    /// A walk over keys may pass this many buckets, whatever its budget: the fields of a large hash, or the keys of
-    /// other databases, lie between. They take well under a millisecond.
+    /// A walk over keys may pass this many buckets, whatever its budget: the members of a large collection, or the keys
+    /// of other databases, lie between. They take well under a millisecond.
     /// </summary>
     private const long MinBucketsOfKeys = 4_096;
 
@@ -49,19 +56,14 @@ public sealed unsafe partial class Keyspace
         return sum;
     }
 
-    /// <summary>True when clients see a hash under a key.</summary>
-    /// <param name="key">The storage key of the hash.</param>
+    /// <summary>The type of the collection under a key; <see cref="KeyType.None"/> if it has no live member.</summary>
+    /// <param name="key">The storage key.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
-    public bool IsHash(ReadOnlySpan<byte> key, long nowMs)
-    {
-        var partition = PartitionOf(Slot.Of(key));
-        var record = partition.FindAny(key, ByteHash.Of(key, _seed));
-        return record != null && partition.HasLiveField(record, nowMs);
-    }
+    public KeyType TypeOfCollection(ReadOnlySpan<byte> key, long nowMs) => RingOf(key).TypeAt(nowMs);
 
     /// <summary>
     /// The latest version that conflicts with an entry of this storage key: its own entry or tombstone, the flush
-    /// version, for a field the entry of its key, and for a key the fields that a write to it would remove.
+    /// version, for a member the entry of its key, and for a key the members that a write to it would remove.
     /// </summary>
     public VersionStamp NewestVersion(ReadOnlySpan<byte> name)
     {
@@ -69,59 +71,40 @@ public sealed unsafe partial class Keyspace
         var record = partition.FindAny(name, ByteHash.Of(name, _seed));
         // An entry that is here is later than anything that covers it.
         var newest = record != null ? partition.NewestVersion(record)
-            : StorageKey.IsField(name) ? partition.CoveringVersion(name)
+            : StorageKey.NamesMember(name) ? partition.CoveringVersion(name)
             : VersionStamp.None;
         return newest > FlushVersion ? newest : FlushVersion;
     }
 
-    /// <summary>When a hash expires, in Unix milliseconds; 0 for never.</summary>
-    /// <param name="key">The storage key of the hash.</param>
-    public long ExpiryOfHash(ReadOnlySpan<byte> key)
+    /// <summary>When the collection under a storage key expires, in Unix milliseconds; 0 for never.</summary>
+    public long ExpiryOfCollection(ReadOnlySpan<byte> key) => RingOf(key).ExpiresAtMs();
+
+    /// <summary>Counts the members under a storage key, in constant time.</summary>
+    public MemberCounts CountMembers(ReadOnlySpan<byte> key)
     {
-        var partition = PartitionOf(Slot.Of(key));
-        var record = partition.FindAny(key, ByteHash.Of(key, _seed));
-        return record == null || !record->IsHash ? 0 : partition.ExpiryOf(record);
+        var members = RingOf(key);
+        return new(members.Type, members.Live, members.Expiring);
     }
 
     /// <summary>
-    /// How many fields of a hash have a value. Expired ones count until they are found, as <paramref name="expiring"/>.
+    /// Visits the live members of a collection by name, in the order in which they arrived. Expired ones become
+    /// tombstones.
     /// </summary>
-    public int CountFields(ReadOnlySpan<byte> key, out int expiring)
-    {
-        expiring = 0;
-        var record = PartitionOf(Slot.Of(key)).FindAny(key, ByteHash.Of(key, _seed));
-        if (record == null || !record->IsHash)
-            return 0;
-        var links = Record.Links(record);
-        expiring = links.Expiring;
-        return links.Live;
-    }
-
-    /// <summary>
-    /// Shows the fields of a hash that have a value, by their names and in the order in which they came. Those that
-    /// have expired become tombstones then.
-    /// </summary>
-    /// <param name="key">The storage key of the hash.</param>
+    /// <param name="key">The storage key of the collection.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
     /// <param name="visitor">Must not change the keyspace.</param>
-    /// <returns>How many were found to have expired.</returns>
-    public int VisitFields<TVisitor>(ReadOnlySpan<byte> key, long nowMs, ref TVisitor visitor)
-        where TVisitor : IEntryVisitor, allows ref struct
-    {
-        var partition = PartitionOf(Slot.Of(key));
-        var record = partition.FindAny(key, ByteHash.Of(key, _seed));
-        if (record == null || !record->IsHash || partition.VisitFields(record, nowMs, ref visitor))
-            return 0;
-        return partition.ExpireFields(record, nowMs);
-    }
+    /// <returns>How many had expired.</returns>
+    public int VisitMembers<TVisitor>(ReadOnlySpan<byte> key, long nowMs, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct =>
+        RingOf(key).Visit(nowMs, ref visitor) ? 0 : ExpireMembers(key, nowMs);
 
-    /// <summary>Turns the fields of a hash that have expired into tombstones of the same version; how many.</summary>
-    /// <param name="key">The storage key of the hash.</param>
+    /// <summary>Turns expired members into tombstones of the same version, and returns how many.</summary>
+    /// <param name="key">The storage key of the collection.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
-    public int ExpireFields(ReadOnlySpan<byte> key, long nowMs)
+    public int ExpireMembers(ReadOnlySpan<byte> key, long nowMs)
     {
         var partition = PartitionOf(Slot.Of(key));
-        return partition.ExpireFields(partition.FindAny(key, ByteHash.Of(key, _seed)), nowMs);
+        return partition.ExpireMembers(partition.FindAny(key, ByteHash.Of(key, _seed)), nowMs);
     }
 
     /// <summary>
@@ -146,15 +129,21 @@ public sealed unsafe partial class Keyspace
         return (within << PartitionBits) | (uint)partition;
     }
 
-    /// <summary>Whether a new field is older than what its key was given since.</summary>
+    private MemberRing RingOf(ReadOnlySpan<byte> key)
+    {
+        var partition = PartitionOf(Slot.Of(key));
+        return partition.RingOf(partition.FindAny(key, ByteHash.Of(key, _seed)));
+    }
+
+    /// <summary>Whether a new member is older than what its key was given since.</summary>
     /// <param name="partition">Where both are.</param>
-    /// <param name="key">The storage key of the field, or any other.</param>
-    /// <param name="version">Of the field.</param>
-    /// <param name="covering">The version of what the hash's key itself has; None where it has nothing.</param>
+    /// <param name="key">The storage key of the member, or any other.</param>
+    /// <param name="version">Of the member.</param>
+    /// <param name="covering">The version of what the collection's key itself has; None where it has nothing.</param>
     private static bool IsCovered(
         Partition partition, ReadOnlySpan<byte> key, VersionStamp version, out VersionStamp covering)
     {
-        covering = StorageKey.IsField(key) ? partition.CoveringVersion(key) : VersionStamp.None;
+        covering = StorageKey.NamesMember(key) ? partition.CoveringVersion(key) : VersionStamp.None;
         return version <= covering;
     }
 }

@@ -8,8 +8,8 @@ namespace KvStore.Core.Storage;
 /// </content>
 public sealed unsafe partial class Keyspace
 {
-    /// <summary>A cursor within a partition: its fields were shown, and none of its keys.</summary>
-    public const ulong BehindFields = 1;
+    /// <summary>A cursor within a partition: its members were shown, and none of its keys.</summary>
+    public const ulong AfterMembers = 1;
 
     /// <summary>
     /// A walk passes this many buckets for each entry of its budget: a keyspace that was emptied is all empty buckets.
@@ -69,15 +69,15 @@ public sealed unsafe partial class Keyspace
     }
 
     /// <summary>
-    /// Walks on through one partition, and shows the entries of any kind in some of its slots: first the fields of all
-    /// hashes, then the keys. So an entry that was there from the first call on is shown, or what has covered it: a key
-    /// that covers a field, which the first pass would have come to later, is shown by the second one.
+    /// Walks on through one partition, and shows the entries of any kind in some of its slots: first the members of all
+    /// collections, then the keys. So an entry that was there from the first call on is shown, or what has covered it:
+    /// a key that covers a member, which the first pass would have come to later, is shown by the second one.
     /// </summary>
     /// <param name="partition">From 0 to 63.</param>
     /// <param name="slots">Which slots.</param>
     /// <param name="cursor">
     /// 0, or what the last call for this partition returned. Its lowest bit is the pass, and <see cref="BucketCursor"/>
-    /// stands above it. <see cref="BehindFields"/> lies between the passes.
+    /// stands above it. <see cref="AfterMembers"/> lies between the passes.
     /// </param>
     /// <param name="budget">Entries, those of other slots included.</param>
     /// <param name="visitor">Must not change the keyspace.</param>
@@ -87,17 +87,17 @@ public sealed unsafe partial class Keyspace
     {
         ArgumentNullException.ThrowIfNull(slots);
         var walked = _partitions[partition];
-        if (cursor == 0 && walked.Fields == 0)
-            cursor = BehindFields;
-        var isOfFields = (cursor & 1) == 0;
+        if (cursor == 0 && walked.Members == 0)
+            cursor = AfterMembers;
+        var isOfMembers = (cursor & 1) == 0;
         var within = cursor >> 1;
         var buckets = Math.Max(budget, 1) * BucketsPerEntry;
         var filter = slots.IsFull ? null : slots;
         while (budget > 0 && buckets-- > 0)
         {
-            within = walked.VisitSlots(within, filter, isOfFields, ref visitor, out var visited);
+            within = walked.VisitSlots(within, filter, isOfMembers, ref visitor, out var visited);
             if (within == 0)
-                return isOfFields ? BehindFields : 0;
+                return isOfMembers ? AfterMembers : 0;
             budget -= visited;
         }
         return (within << 1) | (cursor & 1);

@@ -35,8 +35,8 @@ public enum ApplyOutcome
 /// </summary>
 /// <remarks>
 /// By aspect: this file finds and changes one entry; Keys is what clients see of the entries: databases, keys, and the
-/// fields of hashes; Walks goes over all; Digests tells keyspaces apart, and which slots can't be trusted; Eviction
-/// says which key to give up when there is too little memory.
+/// members of collections; Walks goes over all; Digests tells keyspaces apart, and which slots can't be trusted;
+/// Eviction says which key to give up when there is too little memory.
 /// </remarks>
 public sealed unsafe partial class Keyspace : IDisposable
 {
@@ -203,7 +203,7 @@ public sealed unsafe partial class Keyspace : IDisposable
         VersionStamp version,
         scoped ref VersionStamp previous)
     {
-        if (record->IsHash && partition.DropFields(record, version) is var newest && newest > previous)
+        if (record->IsCollection && partition.DropMembers(record, version) is var newest && newest > previous)
             previous = newest;
         partition.Touch(record, _accessTime);
         var stored = Record.View(record, _incarnationIds);

@@ -41,42 +41,39 @@ internal sealed unsafe partial class Partition
     {
         idleUnits = IdleUnits(key, accessTime);
         bytes = Arena.Capacity(key->Size);
-        if (!key->IsHash || Record.Links(key).Live == 0)
+        var members = RingOf(key);
+        if (members.Live == 0)
             return !key->IsBare && Record.View(key, incarnations).IsLive(nowMs);
-        if (!HasLiveField(key, nowMs))
+        if (!members.HasLiveMember(nowMs))
             return false;
-        var live = Record.Links(key).Live;
-        var looked = Math.Min(live, samples);
-        var sum = 0L;
-        var field = NewestValue(key);
-        for (var left = looked; left > 0; left--, field = Record.Links(field).Previous)
-            sum += Arena.Capacity(field->Size);
-        bytes += sum * live / looked;
+        bytes += members.EstimateBytes(samples);
         return true;
     }
 
-    /// <summary>Notes that a client used a record, and with a field its hash, which is evicted as a whole.</summary>
+    /// <summary>
+    /// Notes that a client used a record, and with a member its collection, which is evicted as a whole.
+    /// </summary>
     public void Touch(Record* record, uint accessTime)
     {
         // A line of memory that is not written to need not be written back.
         if (record->LastAccess == accessTime)
             return;
         record->LastAccess = accessTime;
-        if (record->IsField)
-            KeyOf(record)->LastAccess = accessTime;
+        if (record->IsMember)
+            OwnerOf(record)->LastAccess = accessTime;
     }
 
     /// <summary>
-    /// For how long a record was not used, or the hash of a field. Of a clock that was set back since, it counts as
-    /// just used.
+    /// For how long a record was not used, or the collection of a member. Of a clock that was set back since, it counts
+    /// as just used.
     /// </summary>
     public int IdleUnits(Record* record, uint accessTime)
     {
-        var used = record->IsField ? KeyOf(record) : record;
+        var used = record->IsMember ? OwnerOf(record) : record;
         return Math.Max((int)(accessTime - used->LastAccess), 0);
     }
 
-    // A field goes with its whole hash, which leaves one tombstone.
+    // A member goes with its whole collection, which leaves one tombstone.
     private static bool FreesMemory(Record* record) =>
-        record->IsField || Arena.Capacity(record->TombstoneSize) < Arena.Capacity(record->Size);
+        record->IsMember || Arena.Capacity(record->TombstoneSize) < Arena.Capacity(record->Size);
 }

@@ -27,7 +27,8 @@ internal sealed unsafe partial class Partition
             if (RecordAt(link)->IsBare)
                 continue;
             var entry = Record.View(RecordAt(link), incarnations);
-            if (liveAtMs == Keyspace.Everything || (entry.IsLive(liveAtMs) && !HasLiveField(RecordAt(link), liveAtMs)))
+            if (liveAtMs == Keyspace.Everything
+                || (entry.IsLive(liveAtMs) && !RingOf(RecordAt(link)).HasLiveMember(liveAtMs)))
                 visitor.Visit(Record.Key(RecordAt(link)), entry);
         }
         return BucketCursor.Next(cursor, mask);
@@ -42,23 +43,24 @@ internal sealed unsafe partial class Partition
         for (var link = _buckets[cursor & mask]; link != 0; link = RecordAt(link)->Next)
         {
             var record = RecordAt(link);
-            if (record->IsField || StorageKey.DatabaseOf(Record.Key(record)) != database)
+            if (record->IsMember || StorageKey.DatabaseOf(Record.Key(record)) != database)
                 continue;
-            var isHash = HasLiveField(record, nowMs);
-            if (!isHash && (record->IsBare || !Record.View(record, incarnations).IsLive(nowMs)))
+            var collection = RingOf(record).TypeAt(nowMs);
+            if (collection == KeyType.None && (record->IsBare || !Record.View(record, incarnations).IsLive(nowMs)))
                 continue;
-            visitor.Visit(StorageKey.ClientKey(Record.Key(record)), isHash);
+            var type = collection == KeyType.None ? KeyType.String : collection;
+            visitor.Visit(StorageKey.ClientKey(Record.Key(record)), type);
             shown++;
         }
         return BucketCursor.Next(cursor, mask);
     }
 
     /// <summary>
-    /// As <see cref="Visit"/>, for entries of any kind in some of the slots, null for all: either fields of hashes, or
-    /// the others.
+    /// As <see cref="Visit"/>, for entries of any kind in some of the slots, null for all: either members of
+    /// collections, or the others.
     /// </summary>
     public ulong VisitSlots<TVisitor>(
-        ulong cursor, SlotSet? slots, bool isOfFields, ref TVisitor visitor, out int visited)
+        ulong cursor, SlotSet? slots, bool isOfMembers, ref TVisitor visitor, out int visited)
         where TVisitor : IEntryVisitor, allows ref struct
     {
         visited = 0;
@@ -67,7 +69,7 @@ internal sealed unsafe partial class Partition
         {
             visited++;
             var record = RecordAt(link);
-            if (record->IsBare || record->IsField != isOfFields)
+            if (record->IsBare || record->IsMember != isOfMembers)
                 continue;
             var key = Record.Key(record);
             if (slots == null || slots.Contains(Slot.Of(key)))
@@ -228,7 +230,7 @@ internal sealed unsafe partial class Partition
         _isSifting = false;
         if (removed > 0)
         {
-            HangAnew();
+            RebuildRings();
             Digests.RestartScrub();
         }
         CountAnew();
@@ -237,7 +239,7 @@ internal sealed unsafe partial class Partition
 
     private void CountAnew()
     {
-        (Tombstones, TombstoneBytes, Expiring, Fields) = (0, 0, 0, 0);
+        (Tombstones, TombstoneBytes, Expiring, Members) = (0, 0, 0, 0);
         Array.Clear(_databases);
         foreach (var head in _buckets)
         {

@@ -10,7 +10,7 @@ namespace KvStore.Core.Storage;
 /// <remarks>
 /// A keyspace of millions of keys that doubled at once would stop the store for tens of milliseconds; the
 /// <see cref="Keyspace"/> has 64 of these, each of which doubles on its own.
-/// By aspect: this file finds and changes one record; Fields are those of a hash, and FieldRing keeps them together;
+/// By aspect: this file finds and changes one record; Members keeps the rings of collections up to date;
 /// Walks goes over all of them; Eviction picks one at random.
 /// </remarks>
 /// <param name="arena">Where records lie.</param>
@@ -47,8 +47,8 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
     /// <summary>What clients see of each database.</summary>
     public ReadOnlySpan<DatabaseCounts> Databases => _databases;
 
-    /// <summary>How many of the entries are fields of hashes.</summary>
-    public int Fields { get; private set; }
+    /// <summary>How many of the entries are members of collections.</summary>
+    public int Members { get; private set; }
 
     /// <summary>Finds the entry of a key.</summary>
     public Record* Find(ReadOnlySpan<byte> key, ulong hash)
@@ -58,7 +58,7 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
     }
 
     /// <summary>
-    /// As <see cref="Find(ReadOnlySpan{byte}, ulong)"/>, or the record on which the fields of a key without an entry
+    /// As <see cref="Find(ReadOnlySpan{byte}, ulong)"/>, or the record on which the members of a key without an entry
     /// hang.
     /// </summary>
     public Record* FindAny(ReadOnlySpan<byte> key, ulong hash)
@@ -88,11 +88,11 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
     /// <summary>Adds a record for a key that has none. When it was last accessed is for the caller to say.</summary>
     public Record* Insert(ReadOnlySpan<byte> key, ulong hash, int slot, in EntryView entry)
     {
-        var form = StorageKey.IsField(key) ? RecordForm.Field : RecordForm.Plain;
+        var form = StorageKey.NamesMember(key) ? RecordForm.Member : RecordForm.Plain;
         var record = Allocate(key, entry.Value.Length, entry.ExpiresAtMs != 0, form);
         Record.SetEntry(record, entry, incarnations.IndexOf(entry.Version.Incarnation));
         AddToBucket(record, hash);
-        if (form == RecordForm.Field)
+        if (form == RecordForm.Member)
             Attach(record);
         Count++;
         Tally(record, +1);
@@ -100,7 +100,7 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
         return record;
     }
 
-    /// <summary>Gives an entry to a record that had none, on which fields hang.</summary>
+    /// <summary>Gives an entry to a record that had none, on which members hang.</summary>
     public Record* Fill(Record* record, ulong hash, int slot, in EntryView entry)
     {
         _bare--;
@@ -132,7 +132,7 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
         Tombstones = 0;
         TombstoneBytes = 0;
         Expiring = 0;
-        Fields = 0;
+        Members = 0;
         _bare = 0;
         Array.Clear(_databases);
         Digests.Clear();
@@ -146,7 +146,7 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
         var startIndex = incarnations.IndexOf(entry.Version.Incarnation);
         var isPlain = record->Form == RecordForm.Plain;
         var links = isPlain ? default : Record.Links(record);
-        var (wasLive, wasExpiring) = FieldState(record);
+        var before = MemberRing.StateOf(record);
         Tally(record, -1);
         var written = record;
         if (Arena.Capacity(size) != Arena.Capacity(record->Size))
@@ -163,18 +163,18 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
         if (written != record)
         {
             LinkTo(record, hash) = Link(written, hash);
-            if (record->IsField)
-                OnMoved(record, written);
+            if (record->IsMember)
+                RingOf(OwnerOf(written)).OnMoved(record, written);
             arena.Free((byte*)record, oldSize);
         }
-        if (FieldState(written) != (wasLive, wasExpiring))
-            CountField(written, wasLive, wasExpiring);
+        if (MemberRing.StateOf(written) != before)
+            OnMemberChanged(written, before);
         Tally(written, +1);
         return written;
     }
 
     /// <summary>
-    /// Takes out the entry of the record that <paramref name="link"/> leads to. Where fields hang on its key, a bare
+    /// Takes out the entry of the record that <paramref name="link"/> leads to. Where members hang on its key, a bare
     /// record takes its place, and the link leads to that.
     /// </summary>
     private void Remove(ref ulong link)
@@ -185,9 +185,9 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
         Digests.Add(Slot.Of(key), hash, -ContentHash.DigestTerm(key, Record.View(record, incarnations)));
         Tally(record, -1);
         Count--;
-        if (record->IsField && !_isSifting)
+        if (record->IsMember && !_isSifting)
             Detach(record);
-        if (record->IsHash && Record.Links(record).First != null)
+        if (RingOf(record).First != null)
         {
             var bare = Strip(record);
             bare->Next = record->Next;
@@ -255,16 +255,16 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
                 Expiring += by;
             }
         }
-        if (record->IsField)
-            Fields += by;
+        if (record->IsMember)
+            Members += by;
         else
             TallyKey(record, by);
     }
 
-    /// <summary>Counts a key that clients see: one with a value, or with fields that have one.</summary>
+    /// <summary>Counts a key that clients see: one with a value, or with members that have one.</summary>
     private void TallyKey(Record* record, int by)
     {
-        var links = record->IsHash ? Record.Links(record) : default;
+        var links = record->IsCollection ? Record.Links(record) : default;
         var hasValue = !record->IsBare && record->Kind == EntryKind.Value;
         if (links.Live == 0 && !hasValue)
             return;

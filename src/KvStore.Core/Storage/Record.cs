@@ -14,7 +14,7 @@ namespace KvStore.Core.Storage;
 ///  20  4  key length
 ///  24  4  value length
 ///  28  4  when a client last read or wrote it, in the units of <see cref="Keyspace.Advance"/>
-///  32     key, value, 8 bytes of expiry where the flag says so, 16 bytes of links of hashes and their fields
+///  32     key, value, 8 bytes of expiry where the flag says so, 16 bytes of links of collections and their members
 /// </code>
 /// The incarnation id is an index because 8 bytes a key are worth saving; what few keys have stands last.
 /// </summary>
@@ -26,7 +26,7 @@ internal unsafe struct Record
 
     private const uint KindMask = 0x3;
     private const uint ExpiryFlag = 0x4;
-    private const uint FormMask = (uint)(RecordForm.Field | RecordForm.Hash);
+    private const uint FormMask = (uint)(RecordForm.Member | RecordForm.Collection);
     private const int StartIndexShift = 8;
 
     /// <summary>The next record of the same bucket, as <see cref="Partition"/> encodes links; 0 for none.</summary>
@@ -38,7 +38,7 @@ internal unsafe struct Record
     private int _valueLength;
 
     /// <summary>
-    /// Wraps around: only the difference to now has a meaning. That of a hash's key counts for all its fields.
+    /// Wraps around: only the difference to now has a meaning. That of a collection's key counts for all its members.
     /// </summary>
     public uint LastAccess;
 
@@ -48,16 +48,16 @@ internal unsafe struct Record
 
     public readonly bool HasExpiry => (_startIndexAndFlags & ExpiryFlag) != 0;
 
-    /// <summary>Whether it is a field of a hash, and whether fields hang on it.</summary>
+    /// <summary>Whether it is a member of a collection, and whether members hang on it.</summary>
     public readonly RecordForm Form =>
-        (RecordForm)_startIndexAndFlags & (RecordForm.Field | RecordForm.Hash | RecordForm.Bare);
+        (RecordForm)_startIndexAndFlags & (RecordForm.Member | RecordForm.Collection | RecordForm.Bare);
 
-    public readonly bool IsField => (Form & RecordForm.Field) != RecordForm.Plain;
+    public readonly bool IsMember => (Form & RecordForm.Member) != RecordForm.Plain;
 
-    /// <summary>True when fields hang on it, or did.</summary>
-    public readonly bool IsHash => (Form & RecordForm.Hash) != RecordForm.Plain;
+    /// <summary>True when members hang on it, or did.</summary>
+    public readonly bool IsCollection => (Form & RecordForm.Collection) != RecordForm.Plain;
 
-    /// <summary>True when there is no entry for the key, only fields.</summary>
+    /// <summary>True when there is no entry for the key, only members.</summary>
     public readonly bool IsBare => (Form & RecordForm.Bare) != RecordForm.Plain;
 
     public readonly int Size => SizeOf(_keyLength, _valueLength, HasExpiry, Form);
@@ -97,11 +97,11 @@ internal unsafe struct Record
         key.CopyTo(new Span<byte>((byte*)record + HeaderBytes, key.Length));
     }
 
-    /// <summary>Has the record hold no entry, only what fields hang on.</summary>
+    /// <summary>Has the record hold no entry, only what members hang on.</summary>
     public static void SetBare(Record* record)
     {
         record->_clock = 0;
-        record->_startIndexAndFlags = (uint)(RecordForm.Hash | RecordForm.Bare);
+        record->_startIndexAndFlags = (uint)(RecordForm.Collection | RecordForm.Bare);
         record->_valueLength = 0;
     }
 

@@ -2,37 +2,34 @@ using System.Runtime.InteropServices;
 
 namespace KvStore.Core.Storage;
 
-/// <summary>What a record is in a hash. The values are flags in its header.</summary>
+/// <summary>A record's role in a collection. The values are flags in its header.</summary>
 [Flags]
 internal enum RecordForm : uint
 {
-    /// <summary>No part of one.</summary>
+    /// <summary>Not part of a collection.</summary>
     Plain = 0,
 
-    /// <summary>A field: it ends with links to the fields before and behind it.</summary>
-    Field = 0x08,
+    /// <summary>A member: it ends with links to its neighbours in the <see cref="MemberRing"/>.</summary>
+    Member = 0x08,
 
-    /// <summary>The key of a hash: it ends with what its fields hang on.</summary>
-    Hash = 0x10,
+    /// <summary>The key of a collection: it ends with the head of the <see cref="MemberRing"/>.</summary>
+    Collection = 0x10,
 
-    /// <summary>There is no entry for the key itself: the record is not counted, digested or shown.</summary>
+    /// <summary>The key has no entry of its own: the record is not counted, digested or shown.</summary>
     Bare = 0x20,
 }
 
-/// <summary>
-/// The end of a record that is part of a hash. The fields of a hash are a ring, and the key of the hash knows the
-/// first.
-/// </summary>
+/// <summary>The end of a record that is part of a collection: the head of a ring, or a member's links in it.</summary>
 [StructLayout(LayoutKind.Explicit, Size = SizeBytes)]
 internal unsafe struct RecordLinks
 {
     public const int SizeBytes = 16;
 
-    /// <summary>Of a key: its first field; null without any.</summary>
+    /// <summary>Of a key: its first member; null if it has none.</summary>
     [FieldOffset(0)]
     public Record* First;
 
-    /// <summary>Of a key: how many fields have a value; expired ones count until they are found.</summary>
+    /// <summary>Of a key: how many members have a value, including expired ones that have not been found yet.</summary>
     [FieldOffset(8)]
     public int Live;
 
@@ -40,11 +37,11 @@ internal unsafe struct RecordLinks
     [FieldOffset(12)]
     public int Expiring;
 
-    /// <summary>Of a field: the next of the ring.</summary>
+    /// <summary>Of a member: the next one in the ring.</summary>
     [FieldOffset(0)]
     public Record* Next;
 
-    /// <summary>Of a field: the one before it in the ring.</summary>
+    /// <summary>Of a member: the previous one in the ring.</summary>
     [FieldOffset(8)]
     public Record* Previous;
 }

@@ -2,48 +2,40 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace KvStore.Core.Storage;
 
-/// <summary>What a <see cref="StorageKey"/> names.</summary>
-public enum StorageKeyKind : byte
-{
-    /// <summary>A key as clients know it.</summary>
-    Key = 0x00,
-
-    /// <summary>A field of the hash under a key.</summary>
-    Field = 0x10,
-}
-
 /// <summary>
-/// What the keyspace calls a key: the name of an entry. Clients have 16 databases, and hashes whose fields are entries
-/// of their own; entries have one flat space of names, so that versions, digests, sessions and the log need not know of
-/// either.
+/// The name of an entry. Clients see 16 databases, and collections whose members are entries of their own. Entries
+/// have one flat namespace, so that versions, digests, sessions and the log need to know about neither.
 /// <code>
-///   key                        a key of database 0 that does not begin with FF: as the client gave it
+///   key                        a key of database 0 that does not begin with FF, as the client gave it
 ///   FF 0d key                  any other key, of database d
-///   FF 1d length key field     a field of the hash under a key of database d; the length of the key is a varint
+///   FF td length key member    a member of the collection under a key of database d; the key's length is a varint
 /// </code>
+/// The half byte t is the collection's <see cref="KeyType"/> minus 1.
 /// </summary>
 public readonly ref struct StorageKey
 {
     /// <summary>How many databases there are.</summary>
     public const int Databases = 16;
 
-    /// <summary>What <see cref="Write"/> adds to a key and a field at most, in bytes.</summary>
-    public const int MaxOverhead = 2 + MaxVarintBytes;
-
     private const byte Marker = 0xFF;
     private const byte DatabaseMask = 0x0F;
+    private const int TypeShift = 4;
     private const int MaxVarintBytes = 5;
+    private const int MaxOverheadBytes = 2 + MaxVarintBytes;
 
-    private StorageKey(StorageKeyKind kind, int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> field)
+    /// <summary>Names a key, or one member of the collection under it.</summary>
+    /// <param name="database">From 0 to 15.</param>
+    /// <param name="key">The key as the client gave it.</param>
+    /// <param name="collection">The type of the collection; <see cref="KeyType.None"/> to name the key itself.</param>
+    /// <param name="member">The name of the member; empty to name the key itself.</param>
+    public StorageKey(
+        int database, ReadOnlySpan<byte> key, KeyType collection = KeyType.None, ReadOnlySpan<byte> member = default)
     {
-        Kind = kind;
         Database = database;
         Key = key;
-        Field = field;
+        Collection = collection;
+        Member = member;
     }
-
-    /// <summary>What it names.</summary>
-    public StorageKeyKind Kind { get; }
 
     /// <summary>From 0 to 15.</summary>
     public int Database { get; }
@@ -51,105 +43,87 @@ public readonly ref struct StorageKey
     /// <summary>The key as the client gave it.</summary>
     public ReadOnlySpan<byte> Key { get; }
 
-    /// <summary>The field of the hash; empty for the others.</summary>
-    public ReadOnlySpan<byte> Field { get; }
+    /// <summary>The type of the collection that a member belongs to; <see cref="KeyType.None"/> for a key.</summary>
+    public KeyType Collection { get; }
 
-    /// <summary>True when a key of this database is its own storage key.</summary>
+    /// <summary>The name of a member; empty for a key.</summary>
+    public ReadOnlySpan<byte> Member { get; }
+
+    /// <summary>Whether this names a member of a collection rather than a key.</summary>
+    public bool IsMember => Collection != KeyType.None;
+
+    /// <summary>The name of the key: for a member that of its collection, otherwise this name itself.</summary>
+    public StorageKey Owner => new(Database, Key);
+
+    /// <summary>Whether a key of this database is its own storage key.</summary>
     public static bool IsPlain(int database, ReadOnlySpan<byte> key) =>
         database == 0 && (key.IsEmpty || key[0] != Marker);
 
-    /// <summary>True when it names a field of a hash.</summary>
-    public static bool IsField(ReadOnlySpan<byte> name) =>
-        name.Length >= 2 && name[0] == Marker && Parse(name).Kind == StorageKeyKind.Field;
+    /// <summary>Whether an encoded storage key names a member of a collection.</summary>
+    public static bool NamesMember(ReadOnlySpan<byte> name) =>
+        name.Length >= 2 && name[0] == Marker && Parse(name).IsMember;
 
     /// <summary>The database of an entry, from 0 to 15.</summary>
     public static int DatabaseOf(ReadOnlySpan<byte> name) =>
         name.Length < 2 || name[0] != Marker ? 0 : Parse(name).Database;
 
-    /// <summary>Takes a storage key apart. Bytes that none of the forms produces are a key of database 0.</summary>
+    /// <summary>Decodes a storage key. Bytes that match none of the forms are a key of database 0.</summary>
     public static StorageKey Parse(ReadOnlySpan<byte> name)
     {
         if (name.Length < 2 || name[0] != Marker)
-            return new StorageKey(StorageKeyKind.Key, 0, name, []);
-        var kind = (StorageKeyKind)(name[1] & ~DatabaseMask);
+            return new StorageKey(0, name);
+        var type = KeyType.String + (byte)(name[1] >> TypeShift);
         var database = name[1] & DatabaseMask;
         var rest = name[2..];
-        if (kind == StorageKeyKind.Key)
-            return new StorageKey(kind, database, rest, []);
-        return kind == StorageKeyKind.Field && TryReadLength(ref rest, out var length)
-            ? new StorageKey(kind, database, rest[..length], rest[length..])
-            : new StorageKey(StorageKeyKind.Key, 0, name, []);
-    }
-
-    /// <summary>Writes a storage key; how many bytes.</summary>
-    /// <param name="destination">Room for key, field and <see cref="MaxOverhead"/>.</param>
-    /// <param name="kind">What it names.</param>
-    /// <param name="database">From 0 to 15.</param>
-    /// <param name="key">The key.</param>
-    /// <param name="field">The field of a hash.</param>
-    public static int Write(
-        Span<byte> destination,
-        StorageKeyKind kind,
-        int database,
-        ReadOnlySpan<byte> key,
-        ReadOnlySpan<byte> field = default)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative(database);
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(database, Databases);
-        var at = 0;
-        if (kind != StorageKeyKind.Key || !IsPlain(database, key))
-        {
-            destination[at++] = Marker;
-            destination[at++] = (byte)((int)kind | database);
-        }
-        if (kind == StorageKeyKind.Field)
-            at += WriteLength(destination[at..], key.Length);
-        key.CopyTo(destination[at..]);
-        at += key.Length;
-        field.CopyTo(destination[at..]);
-        return at + field.Length;
+        if (type == KeyType.String)
+            return new StorageKey(database, rest);
+        return type.IsCollection() && TryReadLength(ref rest, out var length)
+            ? new StorageKey(database, rest[..length], type, rest[length..])
+            : new StorageKey(0, name);
     }
 
     /// <summary>
-    /// A storage key that lies in a buffer until that is used again, or in <paramref name="key"/> itself, where that is
-    /// its own. The buffer grows as needed.
+    /// Encodes the name. The result is <see cref="Key"/> itself if that is plain, else in the buffer.
     /// </summary>
-    /// <param name="buffer">The caller's; it may be empty.</param>
-    /// <param name="kind">What the storage key names.</param>
-    /// <param name="database">From 0 to 15.</param>
-    /// <param name="key">The key; not from the buffer.</param>
-    /// <param name="field">The field of a hash.</param>
-    public static ReadOnlySpan<byte> In(
-        ref byte[] buffer,
-        StorageKeyKind kind,
-        int database,
-        ReadOnlySpan<byte> key,
-        ReadOnlySpan<byte> field = default)
+    /// <param name="buffer">Grows as needed, and may be empty. The key and the member must not point into it.</param>
+    public ReadOnlySpan<byte> In(scoped ref byte[] buffer)
     {
         ArgumentNullException.ThrowIfNull(buffer);
-        if (kind == StorageKeyKind.Key && IsPlain(database, key))
-            return key;
-        var size = key.Length + field.Length + MaxOverhead;
+        if (!IsMember && IsPlain(Database, Key))
+            return Key;
+        var size = Key.Length + Member.Length + MaxOverheadBytes;
         if (buffer.Length < size)
             buffer = new byte[size];
-        return buffer.AsSpan(0, Write(buffer, kind, database, key, field));
+        return buffer.AsSpan(0, WriteMarked(buffer));
     }
 
-    /// <summary>A storage key in an array of its own.</summary>
-    /// <param name="kind">What it names.</param>
-    /// <param name="database">From 0 to 15.</param>
-    /// <param name="key">The key.</param>
-    /// <param name="field">The field of a hash.</param>
-    public static byte[] ToArray(
-        StorageKeyKind kind, int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> field = default)
+    /// <summary>Encodes the name into a new array.</summary>
+    public byte[] ToArray()
     {
         byte[] buffer = [];
-        return In(ref buffer, kind, database, key, field).ToArray();
+        return In(ref buffer).ToArray();
     }
 
-    /// <summary>The key as the client gave it, which says where the entry lies: fields lie beside their hash.</summary>
+    /// <summary>
+    /// The key as the client gave it. It decides the slot, so members are in their collection's slot.
+    /// </summary>
     internal static ReadOnlySpan<byte> ClientKey(ReadOnlySpan<byte> name) =>
         name.Length < 2 || name[0] != Marker ? name : Parse(name).Key;
+
+    private int WriteMarked(Span<byte> destination)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(Database);
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(Database, Databases);
+        if (IsMember && !Collection.IsCollection())
+            throw new InvalidOperationException($"A key of type {Collection} has no members.");
+        destination[0] = Marker;
+        destination[1] = (byte)((IsMember ? (Collection - KeyType.String) << TypeShift : 0) | Database);
+        var at = IsMember ? 2 + WriteLength(destination[2..], Key.Length) : 2;
+        Key.CopyTo(destination[at..]);
+        at += Key.Length;
+        Member.CopyTo(destination[at..]);
+        return at + Member.Length;
+    }
 
     private static int WriteLength(Span<byte> destination, int length)
     {

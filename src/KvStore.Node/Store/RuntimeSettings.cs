@@ -1,4 +1,5 @@
 using KvStore.Commands.Messaging;
+using KvStore.Commands.Notifications;
 using KvStore.Commands.Settings;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;

@@ -16,11 +16,7 @@ public static class EntryText
     public static string Of(ReadOnlySpan<byte> name)
     {
         var entry = StorageKey.Parse(name);
-        var text = entry.Kind switch
-        {
-            StorageKeyKind.Field => $"{Quoted(entry.Key)} field {Quoted(entry.Field)}",
-            _ => Quoted(entry.Key),
-        };
+        var text = entry.IsMember ? $"{Quoted(entry.Key)} field {Quoted(entry.Member)}" : Quoted(entry.Key);
         return entry.Database == 0 ? text : $"{text} in database {entry.Database}";
     }
 

@@ -221,7 +221,7 @@ public sealed class BackupTests : IDisposable
             var value = i switch { 7 => new byte[count > 1000 ? 1_000_000 : 1000], _ when i % 10 == 0 => [], _ => [
                 .. Enumerable.Repeat((byte)i, 100),
             ] };
-            var name = StorageKey.ToArray(StorageKeyKind.Key, 0, key);
+            var name = new StorageKey(0, key).ToArray();
             replica.Data.Set(name, value, i % 3 == 0 ? FakeNode.StartMs + 1_000_000 + i : 0);
         }
     }

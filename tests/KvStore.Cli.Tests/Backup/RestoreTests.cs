@@ -165,7 +165,7 @@ public sealed class RestoreTests : IDisposable
 
         (await RestoreAsync("--newer")).ShouldBe(ExitCode.Ok, _kv.Error);
 
-        (Get(FieldOfH), _node.Replica.Data.ExpiryOfHash("h"u8)).ShouldBe(("backup", FakeNode.StartMs + 60_000));
+        (Get(FieldOfH), _node.Replica.Data.ExpiryOfCollection("h"u8)).ShouldBe(("backup", FakeNode.StartMs + 60_000));
     }
 
     [Theory]

@@ -1,4 +1,4 @@
-using KvStore.Commands.Messaging;
+using KvStore.Commands.Notifications;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
@@ -86,13 +86,13 @@ public sealed class KeyspaceEventTests : IDisposable
     {
         _store.SendAs(_listener, "PSUBSCRIBE *\n");
         _store.Notify("EA");
-        Change(StorageKeyKind.Key, 0, EntryKind.Value);
-        Change(StorageKeyKind.Key, 2, EntryKind.Deleted);
-        Change(StorageKeyKind.Key, 0, EntryKind.Expired);
-        Change(StorageKeyKind.Field, 0, EntryKind.Value);
-        Change(StorageKeyKind.Field, 3, EntryKind.Deleted);
+        Change(KeyType.None, 0, EntryKind.Value);
+        Change(KeyType.None, 2, EntryKind.Deleted);
+        Change(KeyType.None, 0, EntryKind.Expired);
+        Change(KeyType.Hash, 0, EntryKind.Value);
+        Change(KeyType.Hash, 3, EntryKind.Deleted);
         _store.ServerInfo.Loading = true;
-        Change(StorageKeyKind.Key, 0, EntryKind.Value);
+        Change(KeyType.None, 0, EntryKind.Value);
         Read().ShouldBe(
             """
             pmessage * __keyevent@0__:set key
@@ -131,13 +131,12 @@ public sealed class KeyspaceEventTests : IDisposable
     }
 
     // As the keyspace tells of an entry that it has taken in.
-    private void Change(StorageKeyKind kind, int database, EntryKind entry)
+    private void Change(KeyType kind, int database, EntryKind entry)
     {
-        Span<byte> name = stackalloc byte[64];
-        var field = kind == StorageKeyKind.Field ? "field"u8 : default;
-        var length = StorageKey.Write(name, kind, database, "key"u8, field);
+        var field = kind == KeyType.Hash ? "field"u8 : default;
+        var name = new StorageKey(database, "key"u8, kind, field).ToArray();
         ((IKeyspaceObserver)_store.Notifier).OnChanged(
-            name[..length], new EntryView(new VersionStamp(1, new(8)), entry, 0, []));
+            name, new EntryView(new VersionStamp(1, new(8)), entry, 0, []));
     }
 
     private string Read() => ((TestPushes)_listener.Pushes!).Take();

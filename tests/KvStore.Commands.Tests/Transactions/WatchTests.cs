@@ -79,11 +79,11 @@ public sealed class WatchTests : IDisposable
     public void A_change_of_a_field_is_one_of_its_key()
     {
         _store.Send("WATCH h\n");
-        Write(StorageKeyKind.Field, database: 1, "h", "field");
-        Write(StorageKeyKind.Field, database: 0, "hh", "field");
+        Write(KeyType.Hash, database: 1, "h", "field");
+        Write(KeyType.Hash, database: 0, "hh", "field");
         Transact().ShouldBe(Executed, "that was another database, and another hash");
         _store.Send("WATCH h\n");
-        Write(StorageKeyKind.Field, database: 0, "h", "field");
+        Write(KeyType.Hash, database: 0, "h", "field");
         Transact().ShouldBe(NotExecuted);
     }
 
@@ -172,12 +172,10 @@ public sealed class WatchTests : IDisposable
 
     private string Transact() => _store.Send("MULTI\nPING\nEXEC\n");
 
-    private void Write(StorageKeyKind kind, int database, string key, string field)
+    private void Write(KeyType kind, int database, string key, string field)
     {
-        var name = new byte[100];
         var (keyBytes, fieldBytes) = (Encoding.ASCII.GetBytes(key), Encoding.ASCII.GetBytes(field));
-        var length = StorageKey.Write(name, kind, database, keyBytes, fieldBytes);
-        _store.Replica.Data.Set(name.AsSpan(0, length), "v"u8);
+        _store.Replica.Data.Set(new StorageKey(database, keyBytes, kind, fieldBytes).ToArray(), "v"u8);
     }
 
     private void Receive(RecordKind kind, string key, int ahead)

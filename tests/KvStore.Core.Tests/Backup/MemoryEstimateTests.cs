@@ -16,8 +16,8 @@ public sealed class MemoryEstimateTests
         for (var i = 0; i < count; i++)
         {
             var name = i % 3 == 0
-                ? StorageKey.ToArray(StorageKeyKind.Field, i % 2, Bytes($"hash{i % 100}"), Bytes($"{i}"))
-                : StorageKey.ToArray(StorageKeyKind.Key, i % 2, Bytes($"key{i}"));
+                ? new StorageKey(i % 2, Bytes($"hash{i % 100}"), KeyType.Hash, Bytes($"{i}")).ToArray()
+                : new StorageKey(i % 2, Bytes($"key{i}")).ToArray();
             var entry = new EntryView(new((ulong)i + 1, new(7)), EntryKind.Value, i % 5 * 1000, new byte[i]);
             keyspace.Apply(name, entry, out _, out _);
         }

@@ -54,7 +54,7 @@ public sealed class EvictionTests : IDisposable
         for (var i = 0; i < 1_000; i++)
         {
             _keyspace.SampleLeastRecentlyUsed(StartMs + 10_000, mustFree: false, out var key).ShouldBeTrue();
-            fields += StorageKey.IsField(key) ? 1 : 0;
+            fields += StorageKey.NamesMember(key) ? 1 : 0;
         }
         fields.ShouldBeLessThan(60, "one of 32 times all five that are drawn are fields");
     }
@@ -160,5 +160,5 @@ public sealed class EvictionTests : IDisposable
     }
 
     private static byte[] Field(int number) =>
-        StorageKey.ToArray(StorageKeyKind.Field, 0, "hash"u8, Encoding.UTF8.GetBytes("f" + number));
+        new StorageKey(0, "hash"u8, KeyType.Hash, Encoding.UTF8.GetBytes("f" + number)).ToArray();
 }

@@ -20,7 +20,7 @@ public sealed class HashTests : IDisposable
             Apply(Field("user", field), 1, field.ToUpperInvariant());
 
         Fields("user").ShouldBe(["name=NAME", "mail=MAIL", "age=AGE"]);
-        _keyspace.CountFields("user"u8, out _).ShouldBe(3);
+        _keyspace.CountMembers("user"u8).Live.ShouldBe(3);
         _keyspace.CountsOf(0).Keys.ShouldBe(1);
         _keyspace.Count.ShouldBe(3);
         _keyspace.TryGet("user"u8, out _).ShouldBeFalse();
@@ -34,7 +34,7 @@ public sealed class HashTests : IDisposable
         Apply(Field("user", "f1"), 5, kind: EntryKind.Deleted);
         Apply(Field("user", "f3"), 6, kind: EntryKind.Deleted);
         Fields("user").ShouldBe(["f2=v", "f4=v"]);
-        _keyspace.CountFields("user"u8, out _).ShouldBe(2);
+        _keyspace.CountMembers("user"u8).Live.ShouldBe(2);
 
         Apply(Field("user", "f1"), 7, "again");
         Fields("user").ShouldBe(["f2=v", "f4=v", "f1=again"]);
@@ -73,12 +73,12 @@ public sealed class HashTests : IDisposable
     {
         Apply(Field("k", "f"), 1);
         Apply("k"u8.ToArray(), 2, "text");
-        _keyspace.IsHash("k"u8, 0).ShouldBeFalse();
+        _keyspace.TypeOfCollection("k"u8, 0).ShouldBe(KeyType.None);
         _keyspace.TryRead("k"u8, out _, out _).ShouldBeTrue();
 
         Apply(Field("k", "f"), 3);
 
-        _keyspace.IsHash("k"u8, 0).ShouldBeTrue();
+        _keyspace.TypeOfCollection("k"u8, 0).ShouldBe(KeyType.Hash);
         _keyspace.TryRead("k"u8, out _, out _).ShouldBeFalse();
         _keyspace.CountsOf(0).Keys.ShouldBe(1);
     }
@@ -89,9 +89,9 @@ public sealed class HashTests : IDisposable
         Apply(Field("k", "a"), 1, expiresAtMs: 100);
         Apply(Field("k", "b"), 2, expiresAtMs: 200);
 
-        _keyspace.IsHash("k"u8, 150).ShouldBeTrue();
+        _keyspace.TypeOfCollection("k"u8, 150).ShouldBe(KeyType.Hash);
         Fields("k", nowMs: 150).ShouldBe(["b=v"]);
-        _keyspace.IsHash("k"u8, 200).ShouldBeFalse();
+        _keyspace.TypeOfCollection("k"u8, 200).ShouldBe(KeyType.None);
         var expired = 0;
         for (var cursor = _keyspace.Expire(0, 1000, 200, ref expired); cursor != 0;)
             cursor = _keyspace.Expire(cursor, 1000, 200, ref expired);
@@ -188,7 +188,7 @@ public sealed class HashTests : IDisposable
     private List<string> Fields(string key, long nowMs = 0)
     {
         var fields = new FieldTexts();
-        _keyspace.VisitFields(Encoding.ASCII.GetBytes(key), nowMs, ref fields);
+        _keyspace.VisitMembers(Encoding.ASCII.GetBytes(key), nowMs, ref fields);
         return fields.Texts;
     }
 
@@ -206,13 +206,13 @@ public sealed class HashTests : IDisposable
         return keyspace.Apply(entry.Name, view, out _, out _);
     }
 
-    private static byte[] Key(int database, string key) => Name(StorageKeyKind.Key, database, key, "");
+    private static byte[] Key(int database, string key) => Name(KeyType.None, database, key, "");
 
     private static byte[] Field(string key, string field, int database = 0) =>
-        Name(StorageKeyKind.Field, database, key, field);
+        Name(KeyType.Hash, database, key, field);
 
-    private static byte[] Name(StorageKeyKind kind, int database, string key, string field) =>
-        StorageKey.ToArray(kind, database, Encoding.ASCII.GetBytes(key), Encoding.ASCII.GetBytes(field));
+    private static byte[] Name(KeyType kind, int database, string key, string field) =>
+        new StorageKey(database, Encoding.ASCII.GetBytes(key), kind, Encoding.ASCII.GetBytes(field)).ToArray();
 
     private sealed record Entry(byte[] Name, EntryKind Kind, byte[] Value, long ExpiresAtMs, ulong Clock);
 
@@ -228,6 +228,6 @@ public sealed class HashTests : IDisposable
     {
         public List<string> Names { get; } = [];
 
-        public void Visit(ReadOnlySpan<byte> key, bool isHash) => Names.Add(Encoding.ASCII.GetString(key));
+        public void Visit(ReadOnlySpan<byte> key, KeyType type) => Names.Add(Encoding.ASCII.GetString(key));
     }
 }

@@ -6,23 +6,23 @@ namespace KvStore.Core.Tests.Storage;
 public sealed class StorageKeyTests
 {
     [Theory]
-    [InlineData(StorageKeyKind.Key, 0, "name", "")]
-    [InlineData(StorageKeyKind.Key, 0, "", "")]
-    [InlineData(StorageKeyKind.Key, 0, "\u00ff", "")]
-    [InlineData(StorageKeyKind.Key, 0, "\u00ff\u0010name", "")]
-    [InlineData(StorageKeyKind.Key, 15, "name", "")]
-    [InlineData(StorageKeyKind.Key, 3, "", "")]
-    [InlineData(StorageKeyKind.Field, 0, "user:1", "name")]
-    [InlineData(StorageKeyKind.Field, 7, "", "")]
-    [InlineData(StorageKeyKind.Field, 7, "\u00ff", "\u00ff")]
-    public void What_was_written_is_read_again(StorageKeyKind kind, int database, string key, string field)
+    [InlineData(KeyType.None, 0, "name", "")]
+    [InlineData(KeyType.None, 0, "", "")]
+    [InlineData(KeyType.None, 0, "\u00ff", "")]
+    [InlineData(KeyType.None, 0, "\u00ff\u0010name", "")]
+    [InlineData(KeyType.None, 15, "name", "")]
+    [InlineData(KeyType.None, 3, "", "")]
+    [InlineData(KeyType.Hash, 0, "user:1", "name")]
+    [InlineData(KeyType.Hash, 7, "", "")]
+    [InlineData(KeyType.Hash, 7, "\u00ff", "\u00ff")]
+    public void What_was_written_is_read_again(KeyType kind, int database, string key, string field)
     {
         var read = StorageKey.Parse(Write(kind, database, key, field));
 
-        read.Kind.ShouldBe(kind);
+        read.Collection.ShouldBe(kind);
         read.Database.ShouldBe(database);
         Encoding.Latin1.GetString(read.Key).ShouldBe(key);
-        Encoding.Latin1.GetString(read.Field).ShouldBe(field);
+        Encoding.Latin1.GetString(read.Member).ShouldBe(field);
     }
 
     [Fact]
@@ -30,15 +30,26 @@ public sealed class StorageKeyTests
     {
         var key = new string('k', 70_000);
 
-        var read = StorageKey.Parse(Write(StorageKeyKind.Field, 1, key, "f"));
+        var read = StorageKey.Parse(Write(KeyType.Hash, 1, key, "f"));
 
         read.Key.Length.ShouldBe(key.Length);
-        read.Field.Length.ShouldBe(1);
+        read.Member.Length.ShouldBe(1);
     }
 
     [Fact]
     public void An_ordinary_key_is_its_own_name() =>
-        Write(StorageKeyKind.Key, 0, "name", "").ShouldBe("name"u8.ToArray());
+        Write(KeyType.None, 0, "name", "").ShouldBe("name"u8.ToArray());
+
+    [Fact]
+    public void The_stored_bytes_of_a_name_carry_its_type_and_database()
+    {
+        Write(KeyType.None, 3, "k", "").ShouldBe([0xFF, 0x03, (byte)'k']);
+        Write(KeyType.Hash, 3, "k", "f").ShouldBe([0xFF, 0x13, 1, (byte)'k', (byte)'f']);
+    }
+
+    [Fact]
+    public void A_string_has_no_members() =>
+        Should.Throw<InvalidOperationException>(static () => Write(KeyType.String, 0, "k", "f"));
 
     [Theory]
     [InlineData("\u00ff")]
@@ -47,11 +58,12 @@ public sealed class StorageKeyTests
     [InlineData("\u00ff\u0010\u00ff\u00ff\u00ff\u00ff\u00ff")]
     [InlineData("\u00ff\u0020")]
     [InlineData("\u00ff\u0090x")]
+    [InlineData("\u00ff\u00f0\u0001kf")]
     public void Bytes_that_nothing_writes_are_a_key_of_the_first_database(string name)
     {
         var read = StorageKey.Parse(Encoding.Latin1.GetBytes(name));
 
-        read.Kind.ShouldBe(StorageKeyKind.Key);
+        read.Collection.ShouldBe(KeyType.None);
         read.Database.ShouldBe(0);
         Encoding.Latin1.GetString(read.Key).ShouldBe(name);
     }
@@ -61,15 +73,10 @@ public sealed class StorageKeyTests
     {
         var slot = Slot.Of("user:1"u8);
 
-        Slot.Of(Write(StorageKeyKind.Field, 0, "user:1", "name")).ShouldBe(slot);
-        Slot.Of(Write(StorageKeyKind.Key, 4, "user:1", "")).ShouldBe(slot);
+        Slot.Of(Write(KeyType.Hash, 0, "user:1", "name")).ShouldBe(slot);
+        Slot.Of(Write(KeyType.None, 4, "user:1", "")).ShouldBe(slot);
     }
 
-    private static byte[] Write(StorageKeyKind kind, int database, string key, string field)
-    {
-        var name = new byte[key.Length + field.Length + StorageKey.MaxOverhead];
-        var length = StorageKey.Write(
-            name, kind, database, Encoding.Latin1.GetBytes(key), Encoding.Latin1.GetBytes(field));
-        return name[..length];
-    }
+    private static byte[] Write(KeyType kind, int database, string key, string field) =>
+        new StorageKey(database, Encoding.Latin1.GetBytes(key), kind, Encoding.Latin1.GetBytes(field)).ToArray();
 }

@@ -56,8 +56,8 @@ internal static class ConflictCommands
         reply.Bulk("key"u8);
         reply.Bulk(entry.Key);
         reply.Bulk("field"u8);
-        if (entry.Kind == StorageKeyKind.Field)
-            reply.Bulk(entry.Field);
+        if (entry.IsMember)
+            reply.Bulk(entry.Member);
         else
             reply.Null();
         reply.Field("database", entry.Database);

@@ -28,11 +28,11 @@ public static class KvImportCommand
     {
         ArgumentNullException.ThrowIfNull(limits);
         var parsed = StorageKey.Parse(name);
-        var withField = (long)parsed.Field.Length + valueLength;
+        var withMember = (long)parsed.Member.Length + valueLength;
         var request = (long)name.Length + valueLength + FramingBytes;
         var error = parsed.Key.Length > limits.MaxKeyBytes ? RequestError.KeyTooLong(parsed.Key.Length, limits)
             : RequestError.OfArgument(command: null, 0, 0, Math.Max(name.Length, valueLength), limits)
-            ?? (withField > limits.MaxValueBytes ? RequestError.FieldTooLong(withField, limits)
+            ?? (withMember > limits.MaxValueBytes ? RequestError.FieldTooLong(withMember, limits)
                 : request > limits.MaxRequestBytes ? RequestError.RequestTooLong(request, limits)
                 : null);
         return error?.Message;
@@ -84,8 +84,7 @@ public static class KvImportCommand
         }
         else
         {
-            if (inBackup is { } older
-                && LaterExpiryOfHash(context.Replica.Data, context[2], older) is > 0 and var later)
+            if (inBackup is { } older && LaterExpiry(context.Replica.Data, context[2], older) is > 0 and var later)
                 expiresAtMs = later;
             context.Data.Import(context[2], context[3], expiresAtMs);
             if (inBackup is null)
@@ -95,14 +94,14 @@ public static class KvImportCommand
         }
     }
 
-    // A field that came back without the expiry of its hash would keep the hash alive for ever. 0 for none.
-    private static long LaterExpiryOfHash(ReplicaData data, ReadOnlySpan<byte> name, VersionStamp inBackup)
+    // A member that came back without the expiry of its collection would keep that alive for ever. 0 for none.
+    private static long LaterExpiry(ReplicaData data, ReadOnlySpan<byte> name, VersionStamp inBackup)
     {
         var parsed = StorageKey.Parse(name);
-        if (parsed.Kind != StorageKeyKind.Field)
+        if (!parsed.IsMember)
             return 0;
-        var hash = StorageKey.ToArray(StorageKeyKind.Key, parsed.Database, parsed.Key);
-        return data.ExpiryOfHash(hash) is > 0 and var expiresAtMs && data.NewestVersion(hash) > inBackup
+        var key = parsed.Owner.ToArray();
+        return data.ExpiryOfCollection(key) is > 0 and var expiresAtMs && data.NewestVersion(key) > inBackup
             ? expiresAtMs
             : 0;
     }

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Storage;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
 
@@ -10,9 +11,9 @@ internal static class HashTable
     private const string Group = "hash";
     private const string Since2 = "2.0.0";
 
-    private static readonly KeyPositions OneField = new(2, 2, 1);
-    private static readonly KeyPositions AllFields = new(2, -1, 1);
-    private static readonly KeyPositions FieldsAndValues = new(2, -1, 2);
+    private static readonly (KeyPositions, KeyType) OneField = (new(2, 2, 1), KeyType.Hash);
+    private static readonly (KeyPositions, KeyType) AllFields = (new(2, -1, 1), KeyType.Hash);
+    private static readonly (KeyPositions, KeyType) FieldsAndValues = (new(2, -1, 2), KeyType.Hash);
 
     public static CommandSpec[] Commands { get; } = [.. OnFields(), .. OnNumbers(), .. OnWholes()];
 
@@ -20,7 +21,7 @@ internal static class HashTable
     [
         new(Group, "hset", -4, Write | DenyOom | Fast | Quorum, OneKey, HashCommands.Set)
         {
-            Fields = FieldsAndValues,
+            Members = FieldsAndValues,
             Syntax = "key field value [field value ...]",
             Summary = "Set the string value of a hash field",
             Since = Since2,
@@ -28,7 +29,7 @@ internal static class HashTable
         },
         new(Group, "hmset", -4, Write | DenyOom | Fast | Quorum, OneKey, HashCommands.MultiSet)
         {
-            Fields = FieldsAndValues,
+            Members = FieldsAndValues,
             Syntax = "key field value [field value ...]",
             Summary = "Set multiple hash fields to multiple values",
             Since = Since2,
@@ -36,21 +37,21 @@ internal static class HashTable
         },
         new(Group, "hsetnx", 4, Write | DenyOom | Fast | Linearizable, OneKey, HashCommands.SetIfAbsent)
         {
-            Fields = OneField,
+            Members = OneField,
             Syntax = "key field value",
             Summary = "Set the value of a hash field, only if the field does not exist",
             Since = Since2,
         },
         new(Group, "hget", 3, ReadOnly | Fast | CountsKeys | Quorum, OneKey, HashCommands.Get)
         {
-            Fields = OneField,
+            Members = OneField,
             Syntax = "key field",
             Summary = "Get the value of a hash field",
             Since = Since2,
         },
         new(Group, "hmget", -3, ReadOnly | Fast | Quorum, OneKey, HashCommands.MultiGet)
         {
-            Fields = AllFields,
+            Members = AllFields,
             Syntax = "key field [field ...]",
             Summary = "Get the values of all the given hash fields",
             Since = Since2,
@@ -58,14 +59,14 @@ internal static class HashTable
         },
         new(Group, "hexists", 3, ReadOnly | Fast | Quorum, OneKey, HashCommands.Exists)
         {
-            Fields = OneField,
+            Members = OneField,
             Syntax = "key field",
             Summary = "Determine if a hash field exists",
             Since = Since2,
         },
         new(Group, "hdel", -3, Write | Fast | Quorum, OneKey, HashCommands.Delete)
         {
-            Fields = AllFields,
+            Members = AllFields,
             Syntax = "key field [field ...]",
             Summary = "Delete one or more hash fields",
             Since = Since2,
@@ -73,7 +74,7 @@ internal static class HashTable
         },
         new(Group, "hstrlen", 3, ReadOnly | Fast | Quorum, OneKey, HashCommands.StringLength)
         {
-            Fields = OneField,
+            Members = OneField,
             Syntax = "key field",
             Summary = "Get the length of the value of a hash field",
             Since = "3.2.0",
@@ -84,14 +85,14 @@ internal static class HashTable
     [
         new(Group, "hincrby", 4, Write | DenyOom | Fast | Linearizable, OneKey, HashCommands.IncrementBy)
         {
-            Fields = OneField,
+            Members = OneField,
             Syntax = "key field increment",
             Summary = "Increment the integer value of a hash field by the given number",
             Since = Since2,
         },
         new(Group, "hincrbyfloat", 4, Write | DenyOom | Fast | Linearizable, OneKey, HashCommands.IncrementByFloat)
         {
-            Fields = OneField,
+            Members = OneField,
             Syntax = "key field increment",
             Summary = "Increment the float value of a hash field by the given amount",
             Since = "2.6.0",

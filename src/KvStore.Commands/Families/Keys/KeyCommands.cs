@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Keys;
 
@@ -32,10 +33,5 @@ internal static class KeyCommands
     }
 
     public static void Type(ref CommandContext context) =>
-        context.Reply.Simple(context.Keyspace.TypeOf(context[1]) switch
-        {
-            KeyType.String => "string"u8,
-            KeyType.Hash => "hash"u8,
-            _ => "none"u8,
-        });
+        context.Reply.Simple(context.Table.Types.NameOf(context.Keyspace.TypeOf(context[1])));
 }

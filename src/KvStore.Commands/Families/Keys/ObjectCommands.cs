@@ -11,10 +11,8 @@ namespace KvStore.Commands.Families.Keys;
 /// </summary>
 internal static class ObjectCommands
 {
-    // Redis keeps strings up to here beside their header, and hashes up to here as listpacks.
+    // Redis keeps strings up to here beside their header.
     private const int MaxEmbeddedBytes = 44;
-    private const int MaxListpackFields = 512;
-    private const int MaxListpackBytes = 64;
 
     // Redis shares the integers below this one between all keys that have them.
     private const int SharedIntegers = 10_000;
@@ -28,7 +26,7 @@ internal static class ObjectCommands
         else if (type == KeyType.None)
             context.Reply.Null();
         else
-            context.Reply.Bulk(EncodingOfHash(ref context));
+            context.Reply.Bulk(context.Table.Types[type].EncodingOf(context.Keyspace.Collections(type), context[2]));
     }
 
     public static void References(ref CommandContext context)
@@ -88,21 +86,4 @@ internal static class ObjectCommands
         AsciiInteger.TryParse(value, out _) ? "int"u8
         : value.Length <= MaxEmbeddedBytes ? "embstr"u8
         : "raw"u8;
-
-    private static ReadOnlySpan<byte> EncodingOfHash(ref CommandContext context)
-    {
-        if (context.Keyspace.Hashes.Count(context[2]) > MaxListpackFields)
-            return "hashtable"u8;
-        var longest = new LongestPart();
-        context.Keyspace.Hashes.Visit(context[2], ref longest);
-        return longest.Bytes > MaxListpackBytes ? "hashtable"u8 : "listpack"u8;
-    }
-
-    private struct LongestPart : IEntryVisitor
-    {
-        public int Bytes { get; private set; }
-
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
-            Bytes = Math.Max(Bytes, Math.Max(key.Length, entry.Value.Length));
-    }
 }

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Keys;
 
@@ -48,9 +49,7 @@ internal ref struct ScanOptions
             }
             else if (hasValue && hasType && context.Is(i, "TYPE"u8))
             {
-                options.Type = context.Is(i + 1, "string"u8) ? KeyType.String
-                    : context.Is(i + 1, "hash"u8) ? KeyType.Hash
-                    : KeyType.None;
+                options.Type = context.Table.Types.Find(context[i + 1]);
             }
             else
             {

@@ -77,7 +77,7 @@ internal static class WalkCommands
     }
 
     /// <summary>Writes the keys that match as they are visited.</summary>
-    private ref struct KeyCollector(ReplyWriter reply, ReadOnlySpan<byte> pattern, KeyType? type, ReplyMeter meter)
+    private ref struct KeyCollector(ReplyWriter reply, ReadOnlySpan<byte> pattern, KeyType? only, ReplyMeter meter)
         : IKeyVisitor
     {
         private readonly ReadOnlySpan<byte> _pattern = pattern;
@@ -98,10 +98,10 @@ internal static class WalkCommands
             return true;
         }
 
-        public void Visit(ReadOnlySpan<byte> key, bool isHash)
+        public void Visit(ReadOnlySpan<byte> key, KeyType type)
         {
             Visited++;
-            if (type is { } only && only != (isHash ? KeyType.Hash : KeyType.String))
+            if (only is not null && only != type)
                 return;
             if (!_takesAll && !GlobPattern.IsMatch(_pattern, key))
                 return;

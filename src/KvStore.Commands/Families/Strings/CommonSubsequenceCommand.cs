@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Strings;

@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Expiry;
 using KvStore.Commands.Views;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Strings;

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Expiry;
 using KvStore.Commands.Views;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Strings;
@@ -86,9 +87,9 @@ internal static class SetCommand
             return;
         context.Keyspace.TryGet(context[1], out var entry, out var type);
         var found = type != KeyType.None;
-        // What is absent has version 0; a hash has none.
+        // What is absent has version 0; a collection has none.
         var isOther = options.Version > 0
-            && (type == KeyType.Hash || version != (found ? (long)entry.Version.Clock : 0));
+            && (type.IsCollection() || version != (found ? (long)entry.Version.Clock : 0));
         if (options.Get)
             GetCommands.Get(ref context);
         if ((options.IfAbsent && found) || (options.IfPresent && !found) || isOther)

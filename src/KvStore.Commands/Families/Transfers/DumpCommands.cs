@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 
@@ -12,22 +13,11 @@ internal static class DumpCommands
     public static void Dump(ref CommandContext context)
     {
         if (context.Keyspace.TryGet(context[1], out var entry, out var type))
-        {
             context.Reply.Bulk(DumpPayload.OfString(entry.Value));
-        }
-        else if (type == KeyType.Hash)
-        {
-            var size = default(DumpSize);
-            context.Keyspace.Hashes.Visit(context[1], ref size);
-            context.Reply.ThrowIfTooLong(size.MinBytes);
-            var fields = new FieldCopies();
-            context.Keyspace.Hashes.Visit(context[1], ref fields);
-            context.Reply.Bulk(DumpPayload.OfHash(fields.All));
-        }
-        else
-        {
+        else if (type == KeyType.None)
             context.Reply.Null();
-        }
+        else
+            context.Table.Types[type].Dump(context.Keyspace.Collections(type), context[1], context.Reply);
     }
 
     /// <summary>
@@ -55,7 +45,7 @@ internal static class DumpCommands
             context.Reply.Error("ERR DUMP payload version or checksum are wrong"u8);
             return;
         }
-        var value = new DumpedValue(context[3], context.Limits.MaxValueBytes);
+        var value = new DumpedValue(context[3], context.Table.Types, context.Limits.MaxValueBytes);
         if (value.Unsupported is { } reason)
         {
             context.Reply.Error($"ERR Bad data format: {reason}");
@@ -70,11 +60,10 @@ internal static class DumpCommands
         var expiresAtMs = timeToLive == 0 || isAbsolute ? timeToLive : unchecked(timeToLive + context.Keyspace.NowMs);
         if (timeToLive != 0 && expiresAtMs <= context.Keyspace.NowMs)
             context.Keyspace.Delete(context[1]);
-        else if (value.Fields is null)
+        else if (value.Type == KeyType.String)
             context.Keyspace.Set(context[1], value.Text, expiresAtMs);
         else
-            context.Keyspace.Hashes.Replace(
-                context[1], value.Fields.Chunk(2).Select(static pair => (pair[0], pair[1])), expiresAtMs);
+            context.Keyspace.Collections(value.Type).Replace(context[1], value.Members, expiresAtMs);
         context.Reply.Ok();
     }
 
@@ -124,13 +113,5 @@ internal static class DumpCommands
             return true;
         context.Reply.Error(error);
         return false;
-    }
-
-    private struct DumpSize : IEntryVisitor
-    {
-        public long MinBytes { get; private set; }
-
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
-            MinBytes += RdbText.MinSize(key) + RdbText.MinSize(entry.Value);
     }
 }

@@ -109,8 +109,8 @@ internal sealed class SuspectRepair(
             }
             Keyspace.Restore(record.Key, record.Entry);
             context.Counters.RottenEntries++;
-            // What had rotted may have covered the key's fields when they came: the next session brings them.
-            if (!StorageKey.IsField(record.Key))
+            // What had rotted may have covered the key's members when they came: the next session brings them.
+            if (!StorageKey.NamesMember(record.Key))
                 repair.InDoubt.Add(slot);
             return true;
         }

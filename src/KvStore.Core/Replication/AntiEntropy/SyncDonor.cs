@@ -114,13 +114,13 @@ internal sealed class SyncDonor(
     }
 
     /// <summary>
-    /// Whether the answer ends here. A list has no fields and keys of one partition: a field may be gone, and the key
+    /// Whether the answer ends here. A list has no members and keys of one partition: a member may be gone, and the key
     /// that has covered it be there, before the receiver asks for what it wants of the list. So that key is in the next
     /// one.
     /// </summary>
     private static bool IsComplete(TransferRequest request, ulong cursor) =>
         cursor == 0 || IsBehind(request, cursor)
-        || (request.Step == TransferStep.List && cursor >> PartitionBits == Keyspace.BehindFields);
+        || (request.Step == TransferStep.List && cursor >> PartitionBits == Keyspace.AfterMembers);
 
     /// <summary>
     /// Whether the walk has passed the chunk in which something is wanted. Cursors of a partition compare as

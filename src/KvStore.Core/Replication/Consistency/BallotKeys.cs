@@ -7,8 +7,9 @@ namespace KvStore.Core.Replication.Consistency;
 
 /// <summary>
 /// Compares the keys of a round at level linearizable with this replica's keyspace: which are decided, which were
-/// written, and which have to be written again. In a round the fields of a command stand behind the key of their hash,
-/// whose promise keeps a deletion of the hash from coming between what the command reads and what it writes.
+/// written, and which have to be written again. In a round the members of a command stand behind the key of their
+/// collection, whose promise keeps its deletion from coming between what the command reads and what it
+/// writes.
 /// </summary>
 internal sealed class BallotKeys(ReplicaContext context, QuorumEntries entries, ClientWrites writes)
 {
@@ -28,21 +29,21 @@ internal sealed class BallotKeys(ReplicaContext context, QuorumEntries entries, 
         && version.Clock > round.Ballot.Clock;
 
     /// <summary>
-    /// Whether the voters may hold fields of a key that is no hash here. A voter sends one field at most beside those
-    /// that it is asked for, and that may be one which this replica knows to be deleted.
+    /// Whether the voters may hold members of a key that is no collection here. A voter sends one member at most beside
+    /// those that it is asked for, and that may be one which this replica knows to be deleted.
     /// </summary>
-    public bool MayLackFields(QuorumRound round, byte[] key) =>
-        round.Hashes.Contains(key) && !entries.IsHash(key) && !IsWritten(round, key);
+    public bool MayLackMembers(QuorumRound round, byte[] key) =>
+        round.Collections.Contains(key) && !entries.IsCollection(key) && !IsWritten(round, key);
 
-    /// <summary>Notes the hashes of which a voter has sent a field.</summary>
-    public static void NoteHashes(QuorumRound round, QuorumReport report)
+    /// <summary>Notes the collections of which a voter has sent a member.</summary>
+    public static void NoteCollections(QuorumRound round, QuorumReport report)
     {
         var rest = report.Records.Span;
         for (var i = 0; i < report.Count; i++)
         {
             var record = EntryRecord.Read(ref rest, IncarnationId.None);
-            if (record.Kind == RecordKind.Value && StorageKey.IsField(record.Key))
-                round.Hashes.Add(QuorumEntries.HashOf(record.Key));
+            if (record.Kind == RecordKind.Value && StorageKey.NamesMember(record.Key))
+                round.Collections.Add(QuorumEntries.OwnerOf(record.Key));
         }
     }
 
@@ -56,14 +57,14 @@ internal sealed class BallotKeys(ReplicaContext context, QuorumEntries entries, 
         for (var i = first; i < first + count; i++)
         {
             var key = round.Keys[i]!;
-            if (!StorageKey.IsField(key))
+            if (!StorageKey.NamesMember(key))
                 keyAt = i;
             // Among the keys may be those of commands that were refused before they were admitted.
             if (IsWritten(round, key) || !round.IsPromised(keyAt) || !round.IsPromised(i))
                 continue;
-            // A write under way may flush the key, or delete the hash of the field.
+            // A write under way may flush the key, or delete the collection of the member.
             var isDecided = IsDecided(round, 0) && IsDecided(round, keyAt) && IsDecided(round, i);
-            if (isDecided || (i == keyAt && MayHaveFields(round, i)))
+            if (isDecided || (i == keyAt && MayHaveMembers(round, i)))
                 continue;
             writes.Confirm(key);
             context.Counters.Confirmed++;
@@ -72,13 +73,13 @@ internal sealed class BallotKeys(ReplicaContext context, QuorumEntries entries, 
 
     /// <summary>
     /// Writes a tombstone for each absent key of a command that deletes them. The voters were not asked about the
-    /// fields of a hash that was there: the deletion of the last one may be on a minority alone.
+    /// members of a collection that was there: the deletion of the last one may be on a minority alone.
     /// </summary>
     public void ConfirmAbsence(QuorumRound round, int first, int count)
     {
         for (var i = first; i < first + count; i++)
         {
-            if (round.Keys[i] is { } key && !entries.IsString(key) && !entries.IsHash(key))
+            if (round.Keys[i] is { } key && !entries.IsString(key) && !entries.IsCollection(key))
                 writes.Confirm(key);
         }
     }
@@ -86,17 +87,17 @@ internal sealed class BallotKeys(ReplicaContext context, QuorumEntries entries, 
     /// <summary>The keys that other coordinators may have at once when a ballot ends.</summary>
     public static IEnumerable<byte[]> Unwritten(QuorumRound round)
     {
-        // A hash stays promised until a voter holds its fields: the next deletion is then stamped above them.
-        var fields = round.Executed.Where(static key => StorageKey.IsField(key)).ToList();
-        round.Executed.UnionWith(fields.Select(static field => QuorumEntries.HashOf(field)));
+        // A collection stays promised until a voter holds its members: the next deletion is then stamped above them.
+        var members = round.Executed.Where(static key => StorageKey.NamesMember(key)).ToList();
+        round.Executed.UnionWith(members.Select(static member => QuorumEntries.OwnerOf(member)));
         return round.Keys.OfType<byte[]>().Where(key => !round.Executed.Contains(key));
     }
 
-    // A new version of the key would take them along. A command on fields has said nothing of the others.
-    private bool MayHaveFields(QuorumRound round, int at)
+    // A new version of the key would take them along. A command on members has said nothing of the others.
+    private bool MayHaveMembers(QuorumRound round, int at)
     {
         var key = round.Keys[at]!;
-        var isForFields = at + 1 < round.Count && StorageKey.IsField(round.Keys[at + 1]);
-        return round.Hashes.Contains(key) || entries.IsHash(key) || (isForFields && !entries.IsString(key));
+        var isForMembers = at + 1 < round.Count && StorageKey.NamesMember(round.Keys[at + 1]);
+        return round.Collections.Contains(key) || entries.IsCollection(key) || (isForMembers && !entries.IsString(key));
     }
 }

@@ -121,7 +121,7 @@ internal sealed class Coordinator(
             || electorate.Find(report.Replica) is not { } replica
             || report.Versions.Count != round.Count)
             return;
-        // Also above what the question did not name, such as the fields of a hash that a string replaces.
+        // Also above what the question did not name, such as the members of a collection that a string replaces.
         context.Clock.Observe(report.Clock);
         entries.Merge(report.Count, report.Records);
         if (report.HasMore)

@@ -99,7 +99,7 @@ internal sealed class Proposer(
     {
         if (round.Epoch != electorate.Epoch || round.Origin != context.Identity.Incarnation)
             return false;
-        if (round.Hashes.Count > 0 && !All(first, count, i => !_keys.MayLackFields(round, round.Keys[i]!)))
+        if (round.Collections.Count > 0 && !All(first, count, i => !_keys.MayLackMembers(round, round.Keys[i]!)))
             return false;
         if (!round.AsksForPromise)
             return _keys.IsDecided(round, 0) && All(first, count, i => _keys.IsDecided(round, i));
@@ -159,8 +159,8 @@ internal sealed class Proposer(
             round.Executed.Add(key);
             round.Hold ??= coordinator.JoinEnd(round);
             round.Hold.AddOnce(key, valueBytes: 0);
-            if (StorageKey.IsField(key))
-                round.Hold.AddOnce(QuorumEntries.HashOf(key), valueBytes: 0);
+            if (StorageKey.NamesMember(key))
+                round.Hold.AddOnce(QuorumEntries.OwnerOf(key), valueBytes: 0);
         }
         return isWaiting ? round.Hold : null;
     }
@@ -230,7 +230,7 @@ internal sealed class Proposer(
             return;
         context.Clock.Observe(report.Clock);
         entries.Merge(report.Count, report.Records);
-        BallotKeys.NoteHashes(round, report);
+        BallotKeys.NoteCollections(round, report);
         if (report.HasMore)
         {
             Ask(report.Replica, Compose(round));
@@ -320,8 +320,8 @@ internal sealed class Proposer(
         foreach (var key in round.Keys)
         {
             entries.AddQuestion(ref buffer, isFlush: key is null, key);
-            if (key is not null && entries.IsHash(key))
-                round.Hashes.Add(key);
+            if (key is not null && entries.IsCollection(key))
+                round.Collections.Add(key);
         }
         return new QuorumRead(round.Origin, round.Registry, round.Id, buffer.Count, buffer.Written)
         {

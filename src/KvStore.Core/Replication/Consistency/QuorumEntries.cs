@@ -30,18 +30,14 @@ internal sealed class QuorumEntries(LogQueue log, Contents contents, MutationStr
     public bool HasExpired(ReadOnlySpan<byte> key, long nowMs) =>
         contents.Keyspace.TryGet(key, out var entry) && entry.Kind != EntryKind.Deleted && !entry.IsLive(nowMs);
 
-    /// <inheritdoc cref="Contents.IsHash"/>
-    public bool IsHash(ReadOnlySpan<byte> key) => contents.IsHash(key);
+    /// <inheritdoc cref="Contents.IsCollection"/>
+    public bool IsCollection(ReadOnlySpan<byte> key) => contents.IsCollection(key);
 
     /// <summary>Whether clients see a string under a key.</summary>
     public bool IsString(ReadOnlySpan<byte> key) => contents.TryGet(key, out _);
 
-    /// <summary>The key of the hash that a field belongs to; both are names in the keyspace.</summary>
-    public static byte[] HashOf(ReadOnlySpan<byte> field)
-    {
-        var name = StorageKey.Parse(field);
-        return StorageKey.ToArray(StorageKeyKind.Key, name.Database, name.Key);
-    }
+    /// <summary>The key of the collection that a member belongs to; both are names in the keyspace.</summary>
+    public static byte[] OwnerOf(ReadOnlySpan<byte> member) => StorageKey.Parse(member).Owner.ToArray();
 
     /// <inheritdoc cref="Keyspace.NextRandom"/>
     public ulong NextRandom() => contents.Keyspace.NextRandom();
@@ -52,14 +48,14 @@ internal sealed class QuorumEntries(LogQueue log, Contents contents, MutationStr
 
     /// <summary>
     /// Adds the question for a key: its name, and the version that is held here. Of one that is absent, what is older
-    /// than the deletions that were forgotten here is not wanted: it would be refused. One that is a hash here is named
-    /// as a value: no field of it is wanted to learn that there is one. But for a hash that hides a string, which is
-    /// deleted with the last field: it must be the last one everywhere.
+    /// than the deletions that were forgotten here is not wanted: it would be refused. One that is a collection here is
+    /// named as a value: no member of it is wanted to learn that there is one. But for a collection that hides a
+    /// string, which is deleted with the last member: it must be the last one everywhere.
     /// </summary>
     public void AddQuestion(ref RecordBuffer buffer, bool isFlush, ReadOnlySpan<byte> key)
     {
         var kind = isFlush ? RecordKind.Flush
-            : contents.IsHash(key) && !HidesString(key) ? RecordKind.Value
+            : contents.IsCollection(key) && !HidesString(key) ? RecordKind.Value
             : RecordKind.Deleted;
         var version = VersionOf(isFlush, key);
         if (version == VersionStamp.None && !isFlush)
@@ -81,11 +77,12 @@ internal sealed class QuorumEntries(LogQueue log, Contents contents, MutationStr
     }
 
     /// <summary>
-    /// Adds a field of each hash that the asker does not see: it must know of the hash, to delete it for instance. The
-    /// next question may draw the same fields again, so they are bounded by a whole frame and come after all else.
+    /// Adds a member of each collection that the asker does not see: it must know of the key, to delete it for
+    /// instance. The next question may draw the same members again, so they are bounded by a whole frame and come after
+    /// all else.
     /// </summary>
     /// <returns>False where the buffer would pass <paramref name="limitBytes"/>.</returns>
-    public bool TryAddUnseenHashes(ref RecordBuffer buffer, QuorumRead question, int limitBytes)
+    public bool TryAddUnseenCollections(ref RecordBuffer buffer, QuorumRead question, int limitBytes)
     {
         HashSet<byte[]>? told = null;
         var rest = question.Records.Span;
@@ -93,33 +90,34 @@ internal sealed class QuorumEntries(LogQueue log, Contents contents, MutationStr
         {
             var asked = EntryRecord.Read(ref rest, IncarnationId.None);
             if (asked.Kind != RecordKind.Deleted
-                || !contents.IsHash(asked.Key)
+                || !contents.IsCollection(asked.Key)
                 || !(told ??= new(BytesComparer.Instance)).Add(asked.Key.ToArray())
-                || (NewestField(asked.Key, question) is var (field, version) && version <= asked.Version))
+                || (NewestMember(asked.Key, question) is var (member, version) && version <= asked.Version))
                 continue;
-            if (buffer.Count > 0 && (long)buffer.Length + field.Length + SizeOf(field) > limitBytes)
+            if (buffer.Count > 0 && (long)buffer.Length + member.Length + SizeOf(member) > limitBytes)
                 return false;
-            AddEntry(ref buffer, isFlush: false, field);
+            AddEntry(ref buffer, isFlush: false, member);
         }
         return true;
     }
 
     // Of those that clients see and that the question does not name; version None where there is none.
-    private (byte[] Name, VersionStamp Version) NewestField(ReadOnlySpan<byte> key, QuorumRead question)
+    private (byte[] Name, VersionStamp Version) NewestMember(ReadOnlySpan<byte> key, QuorumRead question)
     {
-        var hash = StorageKey.Parse(key);
+        var owner = StorageKey.Parse(key);
+        var type = contents.Keyspace.CountMembers(key).Type;
         var named = new HashSet<byte[]>(BytesComparer.Instance);
         var rest = question.Records.Span;
         for (var i = 0; i < question.Count; i++)
         {
             var name = StorageKey.Parse(EntryRecord.Read(ref rest, IncarnationId.None).Key);
-            if (name.Kind == StorageKeyKind.Field && name.Database == hash.Database && name.Key.SequenceEqual(hash.Key))
-                named.Add(name.Field.ToArray());
+            if (name.Collection == type && name.Database == owner.Database && name.Key.SequenceEqual(owner.Key))
+                named.Add(name.Member.ToArray());
         }
         var newest = new NewestVisitor(named);
-        contents.VisitFields(key, ref newest);
-        return newest.Field is { } field
-            ? (StorageKey.ToArray(StorageKeyKind.Field, hash.Database, hash.Key, field), newest.Version)
+        contents.VisitMembers(key, ref newest);
+        return newest.Member is { } member
+            ? (new StorageKey(owner.Database, owner.Key, type, member).ToArray(), newest.Version)
             : ([], VersionStamp.None);
     }
 
@@ -149,24 +147,24 @@ internal sealed class QuorumEntries(LogQueue log, Contents contents, MutationStr
             log.Persist(new EntriesItem(changed.Count, changed.Written));
     }
 
-    private bool HidesString(ReadOnlySpan<byte> hash) =>
-        contents.Keyspace.TryGet(hash, out var entry) && entry.Kind == EntryKind.Value;
+    private bool HidesString(ReadOnlySpan<byte> key) =>
+        contents.Keyspace.TryGet(key, out var entry) && entry.Kind == EntryKind.Value;
 
     private VersionStamp RefusedUpTo(ReadOnlySpan<byte> absent) =>
-        StorageKey.IsField(absent) && VersionOf(isFlush: false, HashOf(absent)) is var hash && hash > Absent
-            ? hash
+        StorageKey.NamesMember(absent) && VersionOf(isFlush: false, OwnerOf(absent)) is var owner && owner > Absent
+            ? owner
             : Absent;
 
     private struct NewestVisitor(HashSet<byte[]> named) : IEntryVisitor
     {
-        public byte[]? Field { get; private set; }
+        public byte[]? Member { get; private set; }
 
         public VersionStamp Version { get; private set; }
 
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
             if (entry.Version > Version && (named.Count == 0 || !named.Contains(key.ToArray())))
-                (Field, Version) = (key.ToArray(), entry.Version);
+                (Member, Version) = (key.ToArray(), entry.Version);
         }
     }
 }

@@ -47,8 +47,10 @@ public sealed partial class QuorumRound
     /// </summary>
     internal HashSet<byte[]> Executed { get; } = new(BytesComparer.Instance);
 
-    /// <summary>Keys that were hashes here when the voters were asked, or of which a voter has sent a field.</summary>
-    internal HashSet<byte[]> Hashes { get; } = new(BytesComparer.Instance);
+    /// <summary>
+    /// Keys that were collections here when the voters were asked, or of which a voter has sent a member.
+    /// </summary>
+    internal HashSet<byte[]> Collections { get; } = new(BytesComparer.Instance);
 
     internal int Answers => _answers.Count;
 

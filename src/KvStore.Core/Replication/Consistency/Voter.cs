@@ -81,7 +81,7 @@ internal sealed class Voter(
                 hasMore = true;
         }
         if (!hasMore && question.Replica != context.Identity.Incarnation)
-            hasMore = !entries.TryAddUnseenHashes(ref newer, question, context.Settings.LongestMessageBytes);
+            hasMore = !entries.TryAddUnseenCollections(ref newer, question, context.Settings.LongestMessageBytes);
         return new QuorumReport(
             context.Identity.Incarnation,
             question.Round,

@@ -113,7 +113,7 @@ internal sealed class VoterPromises(
                 continue;
             var hash = Hash(record.Key);
             if (_byKey.TryGetValue(hash, out var promise) && promise.Is(question.Replica, question.Ballot))
-                // A key of which only fields were written is not above what earlier ballots may have left.
+                // A key of which only members were written is not above what earlier ballots may have left.
                 _byKey[hash] = promise with { HasEnded = true, Limit = promise.Before };
             else if (promise.Held != (question.Replica, question.Ballot))
                 refused.Add(i);

@@ -65,20 +65,20 @@ internal sealed class Contents : IDisposable
     /// </summary>
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry) => TryGet(key, out entry, out _);
 
-    /// <summary>As above, and says whether clients see a hash under the key.</summary>
-    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out bool isHash)
+    /// <summary>As above, and gives the type of the key. The entry of a collection's key is never returned.</summary>
+    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type)
     {
-        if (!Keyspace.TryRead(key, out entry, out isHash))
+        if (!Keyspace.TryRead(key, out entry, out var hasMembers))
         {
-            if (isHash && !Keyspace.IsHash(key, _context.NowMs))
-            {
-                isHash = false;
-                Expiry.NoteFound(Keyspace.ExpireFields(key, _context.NowMs));
-            }
+            type = hasMembers ? Keyspace.TypeOfCollection(key, _context.NowMs) : KeyType.None;
+            if (hasMembers && type == KeyType.None)
+                Expiry.NoteFound(Keyspace.ExpireMembers(key, _context.NowMs));
             return false;
         }
+        type = KeyType.String;
         if (entry.IsLive(_context.NowMs))
             return true;
+        type = KeyType.None;
         if (entry.Kind == EntryKind.Value)
             Expiry.ExpireRead(key);
         entry = default;
@@ -136,18 +136,18 @@ internal sealed class Contents : IDisposable
         ReadOnlySpan<byte> key, in EntryView entry, out VersionStamp replaced, out EntryView stored)
     {
         var outcome = Keyspace.Apply(key, entry, out replaced, out stored);
-        // A deletion that was forgotten here may still be known to the others: of the key, of a field that it covers,
-        // or of the key of a field.
+        // A deletion that was forgotten here may still be known to the others: of the key, of a member that it covers,
+        // or of the key of a member.
         if (replaced < Absent)
             replaced = Absent;
         return outcome;
     }
 
-    /// <summary>Whether clients see a key: a string, a field, or a hash.</summary>
-    public bool Exists(ReadOnlySpan<byte> key) => TryGet(key, out _, out var isHash) || isHash;
+    /// <summary>Whether clients see a key: a string, a member, or a collection.</summary>
+    public bool Exists(ReadOnlySpan<byte> key) => TryGet(key, out _, out var type) || type != KeyType.None;
 
-    /// <summary>Whether clients see a hash under a key.</summary>
-    public bool IsHash(ReadOnlySpan<byte> key) => Keyspace.IsHash(key, _context.NowMs);
+    /// <summary>Whether clients see a collection under a key.</summary>
+    public bool IsCollection(ReadOnlySpan<byte> key) => Keyspace.TypeOfCollection(key, _context.NowMs) != KeyType.None;
 
     /// <summary>As <see cref="Keyspace.TryMeasure"/>.</summary>
     public bool TryMeasure(ReadOnlySpan<byte> key, int samples, out KeyUsage usage)
@@ -159,11 +159,11 @@ internal sealed class Contents : IDisposable
         return isSeen;
     }
 
-    /// <summary>Shows the fields of a hash that clients see.</summary>
-    public void VisitFields<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
+    /// <summary>Shows the members of a collection that clients see.</summary>
+    public void VisitMembers<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct
     {
-        if (Keyspace.VisitFields(key, _context.NowMs, ref visitor) is > 0 and var expired)
+        if (Keyspace.VisitMembers(key, _context.NowMs, ref visitor) is > 0 and var expired)
             Expiry.NoteFound(expired);
     }
 

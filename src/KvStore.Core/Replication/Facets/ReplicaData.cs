@@ -58,7 +58,7 @@ public sealed class ReplicaData
     /// <summary>Bytes in records, and bytes reserved from the system for them.</summary>
     public (long Used, long Reserved) Memory => _contents.Keyspace.Memory;
 
-    /// <summary>Bytes in records, hash tables and digests. The memory limit applies to this number.</summary>
+    /// <summary>Bytes in records, buckets and digests. The memory limit applies to this number.</summary>
     public long MemoryBytes => _contents.Keyspace.MemoryBytes;
 
     /// <summary>Every entry at or below this version is absent.</summary>
@@ -71,10 +71,11 @@ public sealed class ReplicaData
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry) => _contents.TryGet(key, out entry);
 
     /// <summary>
-    /// As <see cref="TryGet(ReadOnlySpan{byte}, out EntryView)"/>, and says whether clients see a hash under the key.
+    /// As <see cref="TryGet(ReadOnlySpan{byte}, out EntryView)"/>, and gives the type of the key. False for a
+    /// collection.
     /// </summary>
-    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out bool isHash) =>
-        _contents.TryGet(key, out entry, out isHash);
+    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type) =>
+        _contents.TryGet(key, out entry, out type);
 
     /// <inheritdoc cref="Keyspace.FetchAhead"/>
     public void FetchAhead(ReadOnlySpan<byte> key) => _contents.Keyspace.FetchAhead(key);
@@ -84,7 +85,7 @@ public sealed class ReplicaData
 
     /// <summary>Measures a key's size and idle time, without counting as a use. False if the key is absent.</summary>
     /// <param name="key">The storage key.</param>
-    /// <param name="samples">How many fields of a hash to measure, from 1; the rest are extrapolated.</param>
+    /// <param name="samples">How many members of a collection to measure, from 1; the rest are extrapolated.</param>
     /// <param name="usage">The result.</param>
     public bool TryMeasure(ReadOnlySpan<byte> key, int samples, out KeyUsage usage) =>
         _contents.TryMeasure(key, samples, out usage);
@@ -92,19 +93,18 @@ public sealed class ReplicaData
     /// <inheritdoc cref="Keyspace.NewestVersion"/>
     public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _contents.Keyspace.NewestVersion(name);
 
-    /// <inheritdoc cref="Keyspace.ExpiryOfHash"/>
-    public long ExpiryOfHash(ReadOnlySpan<byte> key) => _contents.Keyspace.ExpiryOfHash(key);
+    /// <inheritdoc cref="Keyspace.ExpiryOfCollection"/>
+    public long ExpiryOfCollection(ReadOnlySpan<byte> key) => _contents.Keyspace.ExpiryOfCollection(key);
 
-    /// <inheritdoc cref="Keyspace.CountFields"/>
-    public int CountFields(ReadOnlySpan<byte> key, out int expiring) =>
-        _contents.Keyspace.CountFields(key, out expiring);
+    /// <inheritdoc cref="Keyspace.CountMembers"/>
+    public MemberCounts CountMembers(ReadOnlySpan<byte> key) => _contents.Keyspace.CountMembers(key);
 
-    /// <summary>Visits the live fields of a hash, in the order in which they arrived at this replica.</summary>
+    /// <summary>Visits the live members of a collection, in the order in which they arrived at this replica.</summary>
     /// <param name="key">The storage key of the hash.</param>
     /// <param name="visitor">Must not change the replica.</param>
-    public void VisitFields<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
+    public void VisitMembers<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct =>
-        _contents.VisitFields(key, ref visitor);
+        _contents.VisitMembers(key, ref visitor);
 
     /// <inheritdoc cref="Keyspace.CountsOf"/>
     public DatabaseCounts CountsOf(int database) => _contents.Keyspace.CountsOf(database);
@@ -165,8 +165,8 @@ public sealed class ReplicaData
     public bool Delete(ReadOnlySpan<byte> key) => _writes.Delete(key);
 
     /// <summary>
-    /// Changes a key's expiry (0 for none) by writing its entry, or all fields of a hash, again. A time in the past
-    /// deletes the key. False if the key is absent.
+    /// Changes a key's expiry (0 for none) by writing its entry, or all members of a collection, again. A time in the
+    /// past deletes the key. False if the key is absent.
     /// </summary>
     public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => _writes.SetExpiry(key, expiresAtMs);
 

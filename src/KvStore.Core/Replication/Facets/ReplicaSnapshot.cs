@@ -30,7 +30,7 @@ internal sealed class ReplicaSnapshot(
     private const int EntriesPerStep = 64;
 
     /// <summary>
-    /// A chunk ends after as many, for instance where a walk over fields meets few: about a millisecond.
+    /// A chunk ends after as many, for instance where a walk over members meets few: about a millisecond.
     /// </summary>
     private const int MaxStepsPerChunk = 200;
 

@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.LogItems;
 
 /// <summary>
 /// Converts items from files of log format 1. There an entry's name is the key as the client gave it, so a key that
-/// begins with 0xFF would be misread as a <see cref="StorageKey"/> of another database or of a hash.
+/// begins with 0xFF would be misread as a <see cref="StorageKey"/> of another database or of a collection.
 /// </summary>
 internal static class FirstFormat
 {
@@ -29,7 +29,7 @@ internal static class FirstFormat
     /// </summary>
     public static bool IsUnconverted(ReadOnlySpan<byte> name) =>
         !StorageKey.IsPlain(0, name)
-        && StorageKey.Parse(name) is { Kind: StorageKeyKind.Key, Database: 0 } parsed
+        && StorageKey.Parse(name) is { IsMember: false, Database: 0 } parsed
         && (parsed.Key.Length == name.Length || StorageKey.IsPlain(0, parsed.Key));
 
     /// <summary>The record under the storage key of its name.</summary>
@@ -38,7 +38,7 @@ internal static class FirstFormat
         old.Version,
         old.Replaced,
         old.ExpiresAtMs,
-        StorageKey.ToArray(StorageKeyKind.Key, 0, old.Key),
+        new StorageKey(0, old.Key).ToArray(),
         old.Value);
 
     /// <summary>The records with storage keys as names.</summary>
@@ -49,7 +49,7 @@ internal static class FirstFormat
         while (!records.IsEmpty)
         {
             var old = EntryRecord.Read(ref records, origin);
-            var name = StorageKey.In(ref buffer, StorageKeyKind.Key, 0, old.Key);
+            var name = new StorageKey(0, old.Key).In(ref buffer);
             var record = new EntryRecord(old.Kind, old.Version, old.Replaced, old.ExpiresAtMs, name, old.Value);
             converted.Advance(
                 record.Write(converted.GetSpan(EntryRecord.MaxSize(name.Length, old.Value.Length)), origin));

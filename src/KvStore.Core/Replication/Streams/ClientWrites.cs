@@ -20,8 +20,8 @@ internal sealed class ClientWrites(
     MutationStream stream)
 {
     /// <summary>
-    /// Keys and fields that one command may evict: about two milliseconds of the owner's turn. A command that this does
-    /// not make room for is refused, and the next goes on.
+    /// Keys and members that one command may evict: about two milliseconds of the owner's turn. A command that this
+    /// does not make room for is refused, and the next goes on.
     /// </summary>
     private const int MaxEvictionsPerCommand = 1_000;
 
@@ -50,13 +50,14 @@ internal sealed class ClientWrites(
     }
 
     /// <summary>
-    /// Writes again, under a new version, what clients see of a key: its value, or that there is none. Not of a hash.
+    /// Writes again, under a new version, what clients see of a key: its value, or that there is none. Not of a
+    /// collection.
     /// </summary>
     public void Confirm(ReadOnlySpan<byte> key)
     {
-        if (contents.TryGet(key, out var entry, out var isHash))
+        if (contents.TryGet(key, out var entry, out var type))
             Set(key, entry.Value, entry.ExpiresAtMs);
-        else if (!isHash)
+        else if (type == KeyType.None)
             Write(key, new EntryView(clock.Stamp(), EntryKind.Deleted, 0, []));
     }
 
@@ -64,19 +65,19 @@ internal sealed class ClientWrites(
     {
         if (expiresAtMs != 0 && expiresAtMs <= context.NowMs)
             return Delete(key);
-        if (contents.TryGet(key, out var entry, out var isHash))
+        if (contents.TryGet(key, out var entry, out var type))
         {
             Set(key, entry.Value, expiresAtMs);
             return true;
         }
-        if (!isHash)
+        if (type == KeyType.None)
             return false;
-        var fields = new FieldNames(key);
-        contents.VisitFields(key, ref fields);
-        foreach (var field in fields.Names)
+        var members = new MemberNames(StorageKey.Parse(key), type);
+        contents.VisitMembers(key, ref members);
+        foreach (var member in members.Names)
         {
-            if (contents.TryGet(field, out entry))
-                Set(field, entry.Value, expiresAtMs);
+            if (contents.TryGet(member, out entry))
+                Set(member, entry.Value, expiresAtMs);
         }
         return true;
     }
@@ -137,7 +138,7 @@ internal sealed class ClientWrites(
             // Counted first, so that an observer of the keyspace can tell an eviction from a client's deletion.
             context.Counters.Evicted++;
             Delete(KeyOf(key));
-            // A key leaves a tombstone, and its fields leave nothing.
+            // A key leaves a tombstone, and its members leave nothing.
             evicted += 1 + before - contents.Keyspace.Count;
             if (contents.Keyspace.MemoryBytes <= limit)
                 return true;
@@ -146,39 +147,39 @@ internal sealed class ClientWrites(
     }
 
     /// <summary>
-    /// A copy of the key that an entry belongs to, for a field its hash. The entry lies in the keyspace: a delete moves
-    /// the record, and queues the key after that.
+    /// A copy of the key that an entry belongs to, for a member its collection. The entry lies in the keyspace: a
+    /// delete moves the record, and queues the key after that.
     /// </summary>
     private ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> entry)
     {
         if (_evicted.Length < entry.Length)
             _evicted = new byte[entry.Length];
-        var name = StorageKey.Parse(entry);
-        return _evicted.AsSpan(0, StorageKey.Write(_evicted, StorageKeyKind.Key, name.Database, name.Key));
+        // A name that is not plain is in the buffer already, and is copied onto itself.
+        var key = StorageKey.Parse(entry).Owner.In(ref _evicted);
+        key.CopyTo(_evicted);
+        return _evicted.AsSpan(0, key.Length);
     }
 
-    /// <summary>The storage keys of a database's keys, for the same reason as <see cref="FieldNames"/>.</summary>
+    /// <summary>The storage keys of a database's keys, for the same reason as <see cref="MemberNames"/>.</summary>
     private readonly struct KeyNames(int database) : IKeyVisitor
     {
         public List<byte[]> Names { get; } = [];
 
-        public void Visit(ReadOnlySpan<byte> key, bool isHash) =>
-            Names.Add(StorageKey.ToArray(StorageKeyKind.Key, database, key));
+        public void Visit(ReadOnlySpan<byte> key, KeyType type) =>
+            Names.Add(new StorageKey(database, key).ToArray());
     }
 
     /// <summary>
-    /// The storage keys of a hash's fields: they are written one by one, which a walk over them would not survive.
+    /// The storage keys of a collection's members: they are written one by one, which a walk over them would not
+    /// survive.
     /// </summary>
-    private readonly ref struct FieldNames(ReadOnlySpan<byte> hash) : IEntryVisitor
+    private readonly ref struct MemberNames(StorageKey owner, KeyType type) : IEntryVisitor
     {
-        private readonly ReadOnlySpan<byte> _hash = hash;
+        private readonly StorageKey _owner = owner;
 
         public List<byte[]> Names { get; } = [];
 
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
-        {
-            var owner = StorageKey.Parse(_hash);
-            Names.Add(StorageKey.ToArray(StorageKeyKind.Field, owner.Database, owner.Key, key));
-        }
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
+            Names.Add(new StorageKey(_owner.Database, _owner.Key, type, key).ToArray());
     }
 }

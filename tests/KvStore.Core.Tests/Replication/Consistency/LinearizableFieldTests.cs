@@ -10,8 +10,8 @@ namespace KvStore.Core.Tests.Replication.Consistency;
 /// <summary>Stories of the fields <c>f</c> and <c>g</c> of one hash, and of commands on its key.</summary>
 public sealed class LinearizableFieldTests : IDisposable
 {
-    private static readonly byte[] F = StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, "f"u8);
-    private static readonly byte[] G = StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, "g"u8);
+    private static readonly byte[] F = new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray();
+    private static readonly byte[] G = new StorageKey(0, "k"u8, KeyType.Hash, "g"u8).ToArray();
 
     private readonly ReplicaCluster _cluster = LinearizableTests.Formed();
 

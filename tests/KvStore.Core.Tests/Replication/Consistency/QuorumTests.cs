@@ -43,17 +43,17 @@ public sealed class QuorumTests
         using var cluster = Formed(3);
         var (ahead, setter) = (cluster.Replicas[0], cluster.Replicas[2]);
         // It knows of the hash, so the voters send it no field: only their clocks tell of the newer one.
-        cluster.Turn(setter, static r => r.Data.Set(StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, "g"u8), "v"u8));
+        cluster.Turn(setter, static r => r.Data.Set(new StorageKey(0, "k"u8, KeyType.Hash, "g"u8).ToArray(), "v"u8));
         cluster.DeliverAll();
         cluster.AheadMs[ahead] = 30_000;
         cluster.Loses = (_, to, message) => message is Mutations && to == setter.Incarnation;
-        cluster.Turn(ahead, static r => r.Data.Set(StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, "f"u8), "v"u8));
+        cluster.Turn(ahead, static r => r.Data.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), "v"u8));
         cluster.DeliverAll();
         new QuorumClient(cluster).Set(setter, "k", "string").ShouldBe("OK");
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
         cluster.CheckIdentical();
-        ahead.Data.CountFields("k"u8, out _).ShouldBe(0);
+        ahead.Data.CountMembers("k"u8).Live.ShouldBe(0);
     }
 
     [Fact]
@@ -63,13 +63,13 @@ public sealed class QuorumTests
         var (writer, deleter) = (cluster.Replicas[0], cluster.Replicas[2]);
         cluster.AheadMs[writer] = 30_000;
         cluster.Loses = (_, to, message) => message is Mutations && to == deleter.Incarnation;
-        cluster.Turn(writer, static r => r.Data.Set(StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, "f"u8), "v"u8));
+        cluster.Turn(writer, static r => r.Data.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), "v"u8));
         cluster.DeliverAll();
         new QuorumClient(cluster).Delete(deleter, "k").ShouldBe("1");
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
         cluster.CheckIdentical();
-        writer.Data.CountFields("k"u8, out _).ShouldBe(0);
+        writer.Data.CountMembers("k"u8).Live.ShouldBe(0);
     }
 
     [Fact]
@@ -86,13 +86,13 @@ public sealed class QuorumTests
         cluster.Loses = (_, to, message) => message is Mutations && to == deleter.Incarnation;
         cluster.Turn(writer, static r => r.Data.Set(Field("f2"), "v"u8));
         cluster.DeliverAll();
-        deleter.Data.CountFields("k"u8, out _).ShouldBe(1);
+        deleter.Data.CountMembers("k"u8).Live.ShouldBe(1);
         var client = new QuorumClient(cluster);
         client.Await(client.Ask(deleter, "k", Field("f1")));
-        deleter.Data.CountFields("k"u8, out _).ShouldBe(2);
+        deleter.Data.CountMembers("k"u8).Live.ShouldBe(2);
 
         static byte[] Field(string name) =>
-            StorageKey.ToArray(StorageKeyKind.Field, 0, "k"u8, Encoding.UTF8.GetBytes(name));
+            new StorageKey(0, "k"u8, KeyType.Hash, Encoding.UTF8.GetBytes(name)).ToArray();
     }
 
     [Fact]

@@ -52,9 +52,9 @@ public sealed class HashReplicaTests
         replica.Advance(1_000);
         replica.Data.Set(Field(1), "v"u8, expiresAtMs: 1_100);
         replica.Advance(1_200);
-        replica.Data.TryGet(Key(1), out _, out var isHash).ShouldBeFalse();
-        isHash.ShouldBeFalse();
-        (replica.Data.ExpiryOfHash(Key(1)), replica.Status.Counters.Expired).ShouldBe((0, 1));
+        replica.Data.TryGet(Key(1), out _, out var type).ShouldBeFalse();
+        type.ShouldBe(KeyType.None);
+        (replica.Data.ExpiryOfCollection(Key(1)), replica.Status.Counters.Expired).ShouldBe((0, 1));
         replica.Advance(1_000);
         replica.Data.TryGet(Field(1), out _).ShouldBeFalse("a clock that is set back shows it to no client again");
     }
@@ -72,8 +72,8 @@ public sealed class HashReplicaTests
     }
 
     private static byte[] Key(int hash) =>
-        StorageKey.ToArray(StorageKeyKind.Key, 0, Encoding.ASCII.GetBytes($"{{same}}{hash}"));
+        new StorageKey(0, Encoding.ASCII.GetBytes($"{{same}}{hash}")).ToArray();
 
     private static byte[] Field(int hash) =>
-        StorageKey.ToArray(StorageKeyKind.Field, 0, Encoding.ASCII.GetBytes($"{{same}}{hash}"), "f"u8);
+        new StorageKey(0, Encoding.ASCII.GetBytes($"{{same}}{hash}"), KeyType.Hash, "f"u8).ToArray();
 }

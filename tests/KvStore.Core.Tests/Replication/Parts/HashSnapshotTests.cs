@@ -17,14 +17,14 @@ public sealed class HashSnapshotTests
         using var cluster = CollectionTests.Started(2, durable: true);
         var one = cluster.Replicas[0];
         for (var i = 0; i < Hashes; i++)
-            cluster.Turn(one, r => r.Data.Set(Name(StorageKeyKind.Field, i), "v"u8));
+            cluster.Turn(one, r => r.Data.Set(Name(KeyType.Hash, i), "v"u8));
         cluster.Run(1_000);
         one.Persistence.BeginSnapshot();
         ulong cursor = 0;
         var chunks = new List<EntriesItem> { Copy(one.Persistence.SnapshotChunk(ref cursor, maxBytes: 1)) };
 
         for (var i = 0; i < Hashes; i++)
-            cluster.Turn(one, r => r.Data.Delete(Name(StorageKeyKind.Key, i)));
+            cluster.Turn(one, r => r.Data.Delete(Name(KeyType.None, i)));
         while (cursor != 0)
             chunks.Add(Copy(one.Persistence.SnapshotChunk(ref cursor, maxBytes: 5_000)));
 
@@ -34,8 +34,8 @@ public sealed class HashSnapshotTests
             restored.Persistence.Restore(chunk);
         for (var i = 0; i < Hashes; i++)
         {
-            var hasField = restored.Data.Keyspace.TryGet(Name(StorageKeyKind.Field, i), out _);
-            (hasField || restored.Data.Keyspace.TryGet(Name(StorageKeyKind.Key, i), out _)).ShouldBeTrue($"hash {i}");
+            var hasField = restored.Data.Keyspace.TryGet(Name(KeyType.Hash, i), out _);
+            (hasField || restored.Data.Keyspace.TryGet(Name(KeyType.None, i), out _)).ShouldBeTrue($"hash {i}");
         }
     }
 
@@ -52,9 +52,9 @@ public sealed class HashSnapshotTests
     // A chunk is valid until the next.
     private static EntriesItem Copy(EntriesItem chunk) => new(chunk.Count, chunk.Records.ToArray());
 
-    private static byte[] Name(StorageKeyKind kind, int hash)
+    private static byte[] Name(KeyType kind, int hash)
     {
-        var field = kind == StorageKeyKind.Field ? "f"u8 : default;
-        return StorageKey.ToArray(kind, 0, Encoding.ASCII.GetBytes($"hash:{hash}"), field);
+        var field = kind == KeyType.Hash ? "f"u8 : default;
+        return new StorageKey(0, Encoding.ASCII.GetBytes($"hash:{hash}"), kind, field).ToArray();
     }
 }

@@ -1,6 +1,6 @@
-using Classes = KvStore.Commands.Messaging.KeyspaceEventClasses;
+using Classes = KvStore.Commands.Notifications.KeyspaceEventClasses;
 
-namespace KvStore.Commands.Messaging;
+namespace KvStore.Commands.Notifications;
 
 /// <summary>One event of a key: its name, and what it is about.</summary>
 internal readonly record struct KeyEvent(Classes Class, string Name)
@@ -11,10 +11,6 @@ internal readonly record struct KeyEvent(Classes Class, string Name)
 
     public static KeyEvent Expire { get; } = new(Classes.Generic, "expire");
 
-    public static KeyEvent SetField { get; } = new(Classes.Hashes, "hset");
-
-    public static KeyEvent DeleteField { get; } = new(Classes.Hashes, "hdel");
-
     public static KeyEvent Expired { get; } = new(Classes.Expired, "expired");
 
     public static KeyEvent Evicted { get; } = new(Classes.Evicted, "evicted");
@@ -22,11 +18,14 @@ internal readonly record struct KeyEvent(Classes Class, string Name)
     public static KeyEvent Miss { get; } = new(Classes.Misses, "keymiss");
 
     public static KeyEvent New { get; } = new(Classes.New, "new");
+
+    /// <summary>Whether members were removed. If they were the last ones, <see cref="Delete"/> follows.</summary>
+    public bool RemovesMembers { get; init; }
 }
 
 /// <summary>What Redis says of the keys that a command has changed.</summary>
 /// <param name="Written">Of a key that has a value now; null for nothing.</param>
-/// <param name="Removed">Of a key that lost its value, or fields of it; null for nothing.</param>
+/// <param name="Removed">Of a key that lost its value, or members; null for nothing.</param>
 internal sealed record CommandEvents(KeyEvent? Written, KeyEvent? Removed)
 {
     /// <summary>Of a key that was written without an expiry, where that is another event.</summary>
@@ -43,9 +42,10 @@ internal sealed record CommandEvents(KeyEvent? Written, KeyEvent? Removed)
     public bool Moves { get; init; }
 
     /// <summary>
-    /// The commands by name. What is missing says <c>set</c>, <c>del</c>, <c>hset</c> and <c>hdel</c>.
+    /// The commands on strings and on keys of any type, by name. A type of collection adds its own. Any other command
+    /// gets the events that a peer's write gets.
     /// </summary>
-    public static IReadOnlyDictionary<string, CommandEvents> All { get; } = Table();
+    public static IReadOnlyDictionary<string, CommandEvents> Common { get; } = Table();
 
     private static Dictionary<string, CommandEvents> Table()
     {
@@ -55,7 +55,6 @@ internal sealed record CommandEvents(KeyEvent? Written, KeyEvent? Removed)
             {
                 WrittenWithoutExpiry = new(Classes.Generic, "persist"),
             },
-            ["hdel"] = new(KeyEvent.DeleteField, KeyEvent.DeleteField),
             ["bitfield"] = new(new(Classes.Strings, "setbit"), KeyEvent.Delete),
             ["flushall"] = new(null, null),
             ["flushdb"] = new(null, null),
@@ -75,10 +74,6 @@ internal sealed record CommandEvents(KeyEvent? Written, KeyEvent? Removed)
             table[name] = new(new(Classes.Strings, name), KeyEvent.Delete);
         foreach (var name in (string[])["persist", "restore"])
             table[name] = new(new(Classes.Generic, name), KeyEvent.Delete);
-        foreach (var name in (string[])["hset", "hsetnx", "hmset"])
-            table[name] = new(KeyEvent.SetField, KeyEvent.DeleteField);
-        foreach (var name in (string[])["hincrby", "hincrbyfloat"])
-            table[name] = new(new(Classes.Hashes, name), KeyEvent.DeleteField);
         return table;
     }
 }

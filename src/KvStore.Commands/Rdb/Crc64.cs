@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace KvStore.Commands.Families.Transfers;
+namespace KvStore.Commands.Rdb;
 
 /// <summary>
 /// The checksum of Redis's dumps: CRC-64 with the polynomial of David Jones, reflected, from 0 and without a last

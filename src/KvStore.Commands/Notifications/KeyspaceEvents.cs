@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 
-namespace KvStore.Commands.Messaging;
+namespace KvStore.Commands.Notifications;
 
 /// <summary>What events of keys are about, and on which of two channels they are published.</summary>
 [Flags]

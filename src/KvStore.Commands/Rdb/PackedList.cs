@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Families.Transfers;
+namespace KvStore.Commands.Rdb;
 
 /// <summary>
 /// Redis's small lists, in which it dumps hashes of few fields: listpacks since version 7, ziplists before.

@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Families.Transfers;
+namespace KvStore.Commands.Rdb;
 
 /// <summary>
 /// Reads bytes from the front. One that is asked for more than there is has failed, and gives nothing from then on:

@@ -1,14 +1,15 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using KvStore.Commands.Families.Transfers;
 
-namespace KvStore.Commands.Families.Transfers;
+namespace KvStore.Commands.Rdb;
 
 /// <summary>
 /// What DUMP answers and RESTORE takes, between this store and Redis in either direction:
 /// <code>
 /// payload = type (1 byte), value, version of the format (2), checksum of all before it (8)      the lowest byte first
 /// </code>
-/// Strings and hashes are known; of hashes Redis has a form for few fields and one for many.
 /// </summary>
 internal static class DumpPayload
 {
@@ -19,24 +20,14 @@ internal static class DumpPayload
     /// <summary>What stands behind the value, in bytes.</summary>
     public const int FooterBytes = VersionBytes + sizeof(ulong);
 
+    /// <summary>The RDB type of a string.</summary>
+    public const byte StringType = 0;
+
     /// <summary>Writes a string.</summary>
     public static ReadOnlySpan<byte> OfString(ReadOnlySpan<byte> value)
     {
-        var output = Begin(DumpedType.String, value.Length);
+        var output = Begin(StringType, value.Length);
         RdbText.Write(output, value);
-        return Seal(output);
-    }
-
-    /// <summary>Writes a hash.</summary>
-    public static ReadOnlySpan<byte> OfHash(IReadOnlyCollection<(byte[] Field, byte[] Value)> fields)
-    {
-        var output = Begin(DumpedType.Hash, 0);
-        RdbText.WriteLength(output, fields.Count);
-        foreach (var (field, value) in fields)
-        {
-            RdbText.Write(output, field);
-            RdbText.Write(output, value);
-        }
         return Seal(output);
     }
 
@@ -52,14 +43,16 @@ internal static class DumpPayload
         payload.Length >= FooterBytes
         && BinaryPrimitives.ReadUInt64LittleEndian(payload[^sizeof(ulong)..]) == Crc64.Of(payload[..^sizeof(ulong)]);
 
-    private static ArrayBufferWriter<byte> Begin(DumpedType type, int length)
+    /// <summary>Starts a payload of an RDB type. Write the value, then call <see cref="Seal"/>.</summary>
+    public static ArrayBufferWriter<byte> Begin(byte type, int length = 0)
     {
         var output = new ArrayBufferWriter<byte>(length + 64);
-        output.Write([(byte)type]);
+        output.Write([type]);
         return output;
     }
 
-    private static ReadOnlySpan<byte> Seal(ArrayBufferWriter<byte> output)
+    /// <summary>Appends the version and the checksum, and returns the payload.</summary>
+    public static ReadOnlySpan<byte> Seal(ArrayBufferWriter<byte> output)
     {
         BinaryPrimitives.WriteUInt16LittleEndian(output.GetSpan(VersionBytes), FormatVersion);
         output.Advance(VersionBytes);
@@ -68,4 +61,16 @@ internal static class DumpPayload
         output.Advance(sizeof(ulong));
         return output.WrittenSpan;
     }
+}
+
+/// <summary>How the value in a payload is encoded.</summary>
+/// <param name="Type">The RDB type.</param>
+/// <param name="Version">The version of the RDB format.</param>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct DumpFormat(byte Type, int Version)
+{
+    private const int FirstValkeyVersion = 80;
+
+    /// <summary>Whether Valkey 9 or later wrote it. Its types above 21 differ from those of Redis.</summary>
+    public bool IsValkey => Version >= FirstValkeyVersion;
 }

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using KvStore.Protocol.Resp;
 
-namespace KvStore.Commands.Families.Transfers;
+namespace KvStore.Commands.Rdb;
 
 /// <summary>
 /// Strings and lengths as Redis's RDB files have them:

@@ -1,18 +1,5 @@
 namespace KvStore.Commands.Views;
 
-/// <summary>What kind of value a key has.</summary>
-public enum KeyType
-{
-    /// <summary>The key is not there.</summary>
-    None,
-
-    /// <summary>A byte string.</summary>
-    String,
-
-    /// <summary>A hash: fields with a value each.</summary>
-    Hash,
-}
-
 /// <summary>
 /// A command for one type of value met a key of another. The keyspace throws it, and the executor answers Redis's
 /// <c>WRONGTYPE</c>, so that no command has to ask.

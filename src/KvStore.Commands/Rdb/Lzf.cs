@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Families.Transfers;
+namespace KvStore.Commands.Rdb;
 
 /// <summary>
 /// The LZF compression of Marc Lehmann, in which Redis dumps longer strings:

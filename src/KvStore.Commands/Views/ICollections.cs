@@ -1,0 +1,46 @@
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Views;
+
+/// <summary>
+/// The collections of one type in one database. Each member is an entry with its own version, so nodes that write
+/// different members at the same time both keep theirs. Call it on the store's turn only. Every method but
+/// <see cref="Replace"/> throws <see cref="WrongTypeException"/> for a key of another type, and then writes nothing.
+/// </summary>
+public interface ICollections
+{
+    /// <summary>How many members a collection has; 0 if the key does not exist.</summary>
+    int Count(ReadOnlySpan<byte> key);
+
+    /// <summary>Finds a member. Its value is valid until the next write.</summary>
+    bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry);
+
+    /// <summary>Sets a member, which expires with the others. True if it is new.</summary>
+    bool Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value);
+
+    /// <summary>
+    /// Deletes a member; false if there is none. The collection ends with its last member, which uncovers a string
+    /// that had lost a conflict with it.
+    /// </summary>
+    bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member);
+
+    /// <summary>Visits all members by name, in the order in which they arrived at this node.</summary>
+    /// <param name="key">The collection; nothing is visited if it does not exist.</param>
+    /// <param name="visitor">Must not write.</param>
+    void Visit<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct;
+
+    /// <summary>Replaces a key of any type with a collection.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="members">At least one, each with its value.</param>
+    /// <param name="expiresAtMs">When it expires, in Unix milliseconds; 0 for never.</param>
+    void Replace(ReadOnlySpan<byte> key, IEnumerable<(byte[] Name, byte[] Value)> members, long expiresAtMs);
+}
+
+/// <summary>Copies the members that a walk visits, because nothing may be written during the walk.</summary>
+internal readonly struct MemberCopies() : IEntryVisitor
+{
+    public List<(byte[] Name, byte[] Value)> All { get; } = [];
+
+    public void Visit(ReadOnlySpan<byte> key, in EntryView entry) => All.Add((key.ToArray(), entry.Value.ToArray()));
+}
