@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Streams;
 using KvStore.Core.Storage;
@@ -32,10 +31,6 @@ internal static class NodeInspection
 
     /// <summary>The log of a store; null in memory.</summary>
     public static StoreDisk? DiskOf(StoreActor store) => LogOf(store) as StoreDisk;
-
-    /// <summary>The writer of a log; null before the folder has been read.</summary>
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_writer")]
-    public static extern ref LogWriter? WriterOf(StoreDisk disk);
 
     /// <summary>The membership events that a store has seen.</summary>
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_events")]

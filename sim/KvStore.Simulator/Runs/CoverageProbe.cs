@@ -30,7 +30,7 @@ internal sealed class CoverageProbe
             return;
         counted.Replica = replica.Status.Counters;
         if (process.Disk is { } disk)
-            (counted.Log, counted.Report) = (NodeInspection.WriterOf(disk)?.Counters, disk.Recovered);
+            (counted.Log, counted.Report) = (disk.Log.Writer?.Counters, disk.Recovery.Report);
         foreach (var change in process.MembershipEvents!.Since(counted.EventsSeen))
             _view.Coverage.Hit($"member {change.Event}");
         counted.EventsSeen = process.MembershipEvents.Last;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
