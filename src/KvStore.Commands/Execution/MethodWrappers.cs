@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using System.Text;
-using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Execution;

@@ -1,7 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Notifications;
-using KvStore.Commands.Views;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication;
 using KvStore.Core.Storage;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using KvStore.Commands.Families.Transfers;
 
 namespace KvStore.Commands.Rdb;
 

@@ -112,8 +112,8 @@ public readonly ref struct StorageKey
 
     private int WriteMarked(Span<byte> destination)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(Database);
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(Database, Databases);
+        if (Database is < 0 or >= Databases)
+            throw new InvalidOperationException($"There is no database {Database}.");
         if (IsMember && !Collection.IsCollection())
             throw new InvalidOperationException($"A key of type {Collection} has no members.");
         destination[0] = Marker;

@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Keys;

@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Patterns;
 using KvStore.Commands.Slices;
-using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Expiry;
-using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -1,6 +1,5 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Keys;
-using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Transfers;

@@ -100,7 +100,7 @@ public sealed class ReplicaData
     public MemberCounts CountMembers(ReadOnlySpan<byte> key) => _contents.Keyspace.CountMembers(key);
 
     /// <summary>Visits the live members of a collection, in the order in which they arrived at this replica.</summary>
-    /// <param name="key">The storage key of the hash.</param>
+    /// <param name="key">The storage key of the collection.</param>
     /// <param name="visitor">Must not change the replica.</param>
     public void VisitMembers<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct =>
