@@ -1,7 +1,10 @@
 using KvStore.Core.Log;
 using KvStore.Engine.Seam;
+using KvStore.Node.Clients;
 using KvStore.Node.Disk;
 using KvStore.Node.Gateway;
+using KvStore.Node.Observation;
+using KvStore.Node.Services;
 using KvStore.Node.Store;
 
 namespace KvStore.Node;
@@ -40,9 +43,8 @@ internal sealed class NodeActor(
             IdleTimeout = settings.Gateway?.IdleTimeout ?? TimeSpan.Zero,
             MaxInputBytes = settings.Gateway?.InputBytes ?? long.MaxValue,
         };
-        var store = Context.ActorOf(
-            Props.Create(() => new StoreActor(runtime, settings, identity, time, disk, clients, endpoints)),
-            StoreName);
+        var node = new NodeEnvironment(runtime, settings, identity, time, disk, clients, endpoints);
+        var store = Context.ActorOf(Props.Create(() => new StoreActor(node)), StoreName);
         _store = store;
         Context.Watch(store);
         if (settings.Gateway is not { } gateway)
@@ -105,14 +107,4 @@ internal sealed class NodeActor(
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
 
     private static void End(Exception? cause) => _ = CoordinatedShutdown.Get(Context.System).Run(new NodeFailed(cause));
-
-    /// <summary>Why the process ends with an error.</summary>
-    internal sealed class NodeFailed(Exception? cause) : CoordinatedShutdown.Reason
-    {
-        /// <summary>What the failed part threw; null where it ended without a word.</summary>
-        public Exception? Cause => cause;
-
-        /// <inheritdoc/>
-        public override int ExitCode => 1;
-    }
 }

@@ -2,6 +2,7 @@ using KvStore.Core.Log;
 using KvStore.Engine;
 using KvStore.Engine.Seam;
 using KvStore.Node.Gateway;
+using KvStore.Node.Observation;
 using KvStore.Node.Store;
 
 namespace KvStore.Node;
@@ -69,10 +70,10 @@ public sealed class StoreNode
     public NodeEndpoints Endpoints { get; }
 
     /// <summary>True when the node ended because a part of it failed.</summary>
-    public bool HasFailed => CoordinatedShutdown.Get(System).ShutdownReason is NodeActor.NodeFailed;
+    public bool HasFailed => CoordinatedShutdown.Get(System).ShutdownReason is NodeFailed;
 
     /// <summary>What the part that failed threw; null while none did.</summary>
-    public Exception? Failure => (CoordinatedShutdown.Get(System).ShutdownReason as NodeActor.NodeFailed)?.Cause;
+    public Exception? Failure => (CoordinatedShutdown.Get(System).ShutdownReason as NodeFailed)?.Cause;
 
     /// <summary>
     /// True when the system has ended, or is about to, though no operator told the node to stop or to leave: the
@@ -80,7 +81,7 @@ public sealed class StoreNode
     /// on the same data may take its place.
     /// </summary>
     public bool WasExcluded =>
-        CoordinatedShutdown.Get(System).ShutdownReason is not (NodeActor.NodeFailed or CoordinatedShutdown.ClrExitReason or CoordinatedShutdown.ClusterLeavingReason)
+        CoordinatedShutdown.Get(System).ShutdownReason is not (NodeFailed or CoordinatedShutdown.ClrExitReason or CoordinatedShutdown.ClusterLeavingReason)
         && !_members.IsLeaving;
 
     /// <summary>
@@ -120,7 +121,7 @@ public sealed class StoreNode
     /// </summary>
     public Task StopAsync() => CoordinatedShutdown.Get(System).Run(
         _ended.Task.IsCompleted
-            ? new NodeActor.NodeFailed(
+            ? new NodeFailed(
                 new InvalidOperationException("the node's actors were stopped, so it cannot serve clients"))
             : CoordinatedShutdown.ClrExitReason.Instance);
 }

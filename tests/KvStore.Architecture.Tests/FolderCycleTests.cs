@@ -9,9 +9,6 @@ namespace KvStore.Architecture.Tests;
 /// </summary>
 public sealed partial class FolderCycleTests
 {
-    /// <summary>Projects whose cycles are still to be broken. Do not add to this list.</summary>
-    private static readonly string[] NotYetAcyclic = ["KvStore.Node"];
-
     /// <summary>
     /// The embedded engine and HOCON, whose types refer to each other as Akka's do, and the node's second build.
     /// </summary>
@@ -25,7 +22,7 @@ public sealed partial class FolderCycleTests
     private static partial Regex InterfaceOrEnum { get; }
 
     public static TheoryData<string> Projects() =>
-        [.. Project.All.Select(static project => project.Name).Except(Exempt).Except(NotYetAcyclic)];
+        [.. Project.All.Select(static project => project.Name).Except(Exempt)];
 
     [Theory]
     [MemberData(nameof(Projects))]

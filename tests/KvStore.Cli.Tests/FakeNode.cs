@@ -181,7 +181,6 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
         Snapshots = this,
         Replica = Replica,
         Scripts = DispatchProxy.Create<IScripts, NoCluster>(),
-        Voters = shown,
         Observers = shown.Observers,
         Subscriptions = new Subscriptions(DispatchProxy.Create<ISubscriptionsHost, NoCluster>()),
     };

@@ -58,7 +58,6 @@ internal sealed class TestStore : IDisposable
             Snapshots = ServerInfo.Snapshots,
             Replica = Replica,
             Scripts = scripts ?? new TestScripts(),
-            Voters = shown,
             Observers = shown.Observers,
             Subscriptions = Channels.Subscriptions,
         };

@@ -5,7 +5,7 @@ using KvStore.Commands.Dispatch;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Node.Store;
+using KvStore.Node.Clients;
 using KvStore.Protocol.Resp;
 using KvStore.Simulator.Runtime;
 

@@ -2,9 +2,11 @@ using System.Runtime.CompilerServices;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Streams;
 using KvStore.Core.Storage;
+using KvStore.Node.Log;
 using KvStore.Node.Replication;
+using KvStore.Node.Services;
+using KvStore.Node.Shards;
 using KvStore.Node.Store;
-using KvStore.Node.Store.Log;
 
 namespace KvStore.Simulator.Cluster;
 
@@ -26,15 +28,13 @@ internal static class NodeInspection
     }
 
     /// <summary>The replica that a store owns.</summary>
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_replica")]
-    public static extern ref Replica ReplicaOf(StoreActor store);
+    public static Replica ReplicaOf(StoreActor store) => ShardOf(store).Replica;
 
     /// <summary>The log of a store; null in memory.</summary>
-    public static StoreDisk? DiskOf(StoreActor store) => LogOf(store) as StoreDisk;
+    public static StoreDisk? DiskOf(StoreActor store) => ShardOf(store).Log as StoreDisk;
 
     /// <summary>The membership events that a store has seen.</summary>
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_events")]
-    public static extern ref ClusterEventLog EventsOf(StoreActor store);
+    public static ClusterEventLog EventsOf(StoreActor store) => ClusterOf(store).Events;
 
     /// <summary>The mutations that a replica keeps for backfills.</summary>
     public static Backlog BacklogOf(Replica replica) => replica.Status.Backlog;
@@ -49,11 +49,13 @@ internal static class NodeInspection
     public static Keyspace KeyspaceOf(Replica replica) => replica.Data.Keyspace;
 
     /// <summary>The actor that a store tells what is to be published.</summary>
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_link")]
-    public static extern ref ClusterLink LinkOf(StoreActor store);
+    public static ClusterLink LinkOf(StoreActor store) => ClusterOf(store).Link;
 
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_log")]
-    private static extern ref IStoreLog LogOf(StoreActor store);
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_shard")]
+    private static extern ref Shard ShardOf(StoreActor store);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_cluster")]
+    private static extern ref ClusterServices ClusterOf(StoreActor store);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_actor")]
     private static extern ref ActorBase? ActorOf(ActorCell cell);

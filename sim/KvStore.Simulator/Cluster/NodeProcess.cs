@@ -5,8 +5,9 @@ using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node;
+using KvStore.Node.Log;
+using KvStore.Node.Services;
 using KvStore.Node.Store;
-using KvStore.Node.Store.Log;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Cluster;

@@ -1,7 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -19,7 +19,7 @@ namespace KvStore.Commands.Dispatch;
 /// </summary>
 internal sealed class QuorumPhases(CommandExecutor executor)
 {
-    private readonly IVoters _voters = executor.Views.Voters;
+    private readonly Quorum _voters = executor.Views.Replica.Quorum;
 
     /// <summary>Starts or continues the read phase of the batch's current command.</summary>
     public Verdict Read(CommandBatch batch, ref CommandContext context)

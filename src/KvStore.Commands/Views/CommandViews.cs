@@ -36,9 +36,6 @@ public sealed record CommandViews
     /// <summary>The replica. Commands use its facets; only the store drives it.</summary>
     public required Replica Replica { get; init; }
 
-    /// <summary>Who stands behind what is answered above level one.</summary>
-    public required IVoters Voters { get; init; }
-
     /// <summary>Those who are told of every change.</summary>
     public required KeyspaceObservers Observers { get; init; }
 

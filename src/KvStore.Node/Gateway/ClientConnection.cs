@@ -6,8 +6,8 @@ using KvStore.Commands.Dispatch;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Loop;
+using KvStore.Node.Clients;
 using KvStore.Node.Polling;
-using KvStore.Node.Store;
 using KvStore.Protocol.Resp;
 using Microsoft.AspNetCore.Connections;
 

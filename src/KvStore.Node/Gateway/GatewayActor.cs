@@ -1,4 +1,5 @@
-using KvStore.Node.Store;
+using KvStore.Node.Clients;
+using KvStore.Node.Observation;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Node.Gateway;
@@ -47,14 +48,14 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
         {
             endpoints.IsStopping = true;
             using var patience = new CancellationTokenSource(
-                shutdown.ShutdownReason is NodeActor.NodeFailed ? FailedPatience : DrainPatience);
+                shutdown.ShutdownReason is NodeFailed ? FailedPatience : DrainPatience);
             await server.StopAsync(patience.Token);
             return Done.Instance;
         });
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "await-peers", async () =>
         {
             // A store that has failed answers nothing.
-            if (shutdown.ShutdownReason is not NodeActor.NodeFailed)
+            if (shutdown.ShutdownReason is not NodeFailed)
                 await Task.WhenAny(store.Ask<Done>(AwaitPeers.Instance, PeersPatience));
             return Done.Instance;
         });

@@ -2,7 +2,7 @@ using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Dispatch;
 using KvStore.Commands.Views;
-using KvStore.Node.Store;
+using KvStore.Node.Clients;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.MultiNode.Tests.Fixtures;

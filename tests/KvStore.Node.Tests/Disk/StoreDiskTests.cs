@@ -1,8 +1,8 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Node.Disk;
-using KvStore.Node.Store.Log;
-using KvStore.Node.Store.Reporting;
+using KvStore.Node.Log;
+using KvStore.Node.Reporting;
 
 namespace KvStore.Node.Tests.Disk;
 

@@ -10,8 +10,8 @@ using KvStore.Commands.Replicas;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Node.Clients;
 using KvStore.Node.Gateway;
-using KvStore.Node.Store;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting;
 using KvStore.Scripting.Sandbox;
@@ -117,7 +117,6 @@ public sealed class EndedConnectionTests : NodeSpec
                 Data = DispatchProxy.Create<IDataAdministration, Nothing>(),
                 Snapshots = DispatchProxy.Create<ISnapshots, Nothing>(),
                 Replica = replica,
-                Voters = shown,
                 Observers = shown.Observers,
                 Subscriptions = DispatchProxy.Create<ISubscriptions, Nothing>(),
                 Scripts = new LuaScripts(new ScriptSettings(), TimeProvider.System, seed: 1, static (_, _) => { }),

@@ -2,7 +2,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Engine;
 using KvStore.Node.Healing;
-using KvStore.Node.Store;
+using KvStore.Node.Services;
 
 namespace KvStore.Node.Tests.Healing;
 

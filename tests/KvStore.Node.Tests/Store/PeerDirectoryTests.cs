@@ -1,8 +1,10 @@
 using KvStore.Core;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
 using KvStore.Node.Replication;
-using KvStore.Node.Store;
+using KvStore.Node.Shards;
 
 namespace KvStore.Node.Tests.Store;
 
@@ -17,12 +19,14 @@ public sealed class PeerDirectoryTests() : TestKit(
     {
         var member = Cluster.Get(Sys).SelfMember;
         var other = new UniqueAddress(member.Address, member.UniqueAddress.Uid + 1);
-        var directory = new PeerDirectory(other, new ClusterLink(ActorEngine.Use(Sys), Sys.DeadLetters));
+        using var replica = ReplicaAt(other);
+        var directory = new PeerDirectory(other, new ClusterLink(ActorEngine.Use(Sys), Sys.DeadLetters), replica);
 
-        directory.IsSelfAnew(member, current: other).ShouldBeFalse("this node goes on under the uid that it has");
-        directory.IsSelfAnew(member, current: member.UniqueAddress).ShouldBeTrue("it has joined again");
-        directory.BecomeAnew(member);
-        directory.IsSelfAnew(member, current: member.UniqueAddress).ShouldBeFalse("that is known");
+        directory.IsRejoinedSelf(member, current: other).ShouldBeFalse("this node goes on under the uid that it has");
+        directory.IsRejoinedSelf(member, current: member.UniqueAddress).ShouldBeTrue("it has joined again");
+        directory.Add(member);
+        replica.Member.ShouldBe(PeerDirectory.Key(member.UniqueAddress));
+        directory.IsRejoinedSelf(member, current: member.UniqueAddress).ShouldBeFalse("that is known");
     }
 
     [Fact]
@@ -30,11 +34,15 @@ public sealed class PeerDirectoryTests() : TestKit(
     {
         var before = Cluster.Get(Sys).SelfMember;
         var self = new UniqueAddress(before.Address, before.UniqueAddress.Uid + 1);
-        var directory = new PeerDirectory(self, new ClusterLink(ActorEngine.Use(Sys), TestActor));
+        using var replica = ReplicaAt(self);
+        var directory = new PeerDirectory(self, new ClusterLink(ActorEngine.Use(Sys), TestActor), replica);
         directory.Add(before);
 
         directory.Broadcast(new RepairInvite(new IncarnationId(1)));
         TestActor.Tell("told after it");
         await ExpectMsgAsync("told after it");
     }
+
+    private static Replica ReplicaAt(UniqueAddress member) =>
+        new(new ReplicaSettings(), new IncarnationId(1), hashSeed: 1, PeerDirectory.Key(member));
 }

@@ -4,7 +4,8 @@ using KvStore.Commands.Dispatch;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
-using KvStore.Node.Store;
+using KvStore.Node.Clients;
+using KvStore.Node.Shards;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Node.Tests.Store;

@@ -99,7 +99,6 @@ public sealed class KeyModelTests
                 Snapshots = DispatchProxy.Create<ISnapshots, NoServerInfo>(),
                 Replica = _replica,
                 Scripts = new LuaScripts(new ScriptSettings(), TimeProvider.System, seed: 1, static (_, _) => { }),
-                Voters = shown,
                 Observers = shown.Observers,
                 Subscriptions = DispatchProxy.Create<ISubscriptions, NoServerInfo>(),
             };

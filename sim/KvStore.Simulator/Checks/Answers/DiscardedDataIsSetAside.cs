@@ -1,7 +1,7 @@
 using KvStore.Core.Backup;
 using KvStore.Core.Log;
 using KvStore.Core.TestKit;
-using KvStore.Node.Store.Log;
+using KvStore.Node.Log;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Ledgers;

@@ -3,8 +3,8 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
-using KvStore.Node.Store.Log;
-using KvStore.Node.Store.Reporting;
+using KvStore.Node.Log;
+using KvStore.Node.Reporting;
 
 namespace KvStore.Node.Tests.Store.Log;
 

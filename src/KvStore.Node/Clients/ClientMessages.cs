@@ -1,0 +1,18 @@
+using KvStore.Commands.Views;
+
+namespace KvStore.Node.Clients;
+
+/// <summary>
+/// A connection for which the store keeps state, such as watched keys, has ended. If this is lost, the state stays for
+/// as long as the store lives.
+/// </summary>
+internal sealed record ClientGone(ClientSession Session) : INoSerializationVerificationNeeded;
+
+/// <summary>
+/// Asks the store to answer with <see cref="Done"/> once its peers have every write that was accepted here. A node that
+/// gets no answer leaves anyway, and its peers get the rest when it is back.
+/// </summary>
+internal sealed record AwaitPeers : INoSerializationVerificationNeeded
+{
+    public static readonly AwaitPeers Instance = new();
+}

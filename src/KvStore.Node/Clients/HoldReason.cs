@@ -1,0 +1,24 @@
+using KvStore.Node.Shards;
+
+namespace KvStore.Node.Clients;
+
+/// <summary>What the <see cref="ReplyGate"/> waits for before it lets something pass.</summary>
+internal enum HoldReason
+{
+    /// <summary>A batch would write, and the clock reservation that its versions need is not synced yet.</summary>
+    ClockReservation,
+
+    /// <summary>The next command of a batch waits for something: a snapshot to end, or peers to have a write.</summary>
+    Suspension,
+
+    /// <summary>
+    /// A batch was executed, and what its replies say is not yet as safe as <c>kv.log.fsync</c> asks.
+    /// </summary>
+    Sync,
+
+    /// <summary>A batch was executed above level one, and too few voters hold yet what its replies say.</summary>
+    Voters,
+
+    /// <summary>A message to peers promises what is not written yet, while the log changes its segment.</summary>
+    SegmentChange,
+}

@@ -1,0 +1,28 @@
+using KvStore.Core.Log;
+
+namespace KvStore.Node.Log;
+
+/// <summary>
+/// The store to itself while it reads its data folder: one step, so that messages in between are answered. Not lost.
+/// </summary>
+internal sealed record RecoverStep : INoSerializationVerificationNeeded
+{
+    public static readonly RecoverStep Instance = new();
+}
+
+/// <summary>The store's timer while a snapshot is taken: one chunk. A late one only delays the snapshot.</summary>
+internal sealed record SnapshotStep : INoSerializationVerificationNeeded
+{
+    public static readonly SnapshotStep Instance = new();
+}
+
+/// <summary>The store to itself while it writes a set-aside backup: the next part. Not lost.</summary>
+internal sealed record SetAsideStep : INoSerializationVerificationNeeded
+{
+    public static readonly SetAsideStep Instance = new();
+}
+
+/// <summary>
+/// The disk to the store: a request that the store had submitted is done, or failed. Not lost while the store lives.
+/// </summary>
+internal sealed record DiskCompleted(DiskDone Done) : INoSerializationVerificationNeeded;

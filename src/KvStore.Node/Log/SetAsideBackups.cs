@@ -1,0 +1,113 @@
+using KvStore.Commands.Views;
+using KvStore.Core.Backup;
+using KvStore.Core.Log;
+using KvStore.Core.Replication;
+using KvStore.Node.Polling;
+using KvStore.Node.Reporting;
+
+namespace KvStore.Node.Log;
+
+/// <summary>
+/// The backups in which a node keeps the contents that it discards for a rebuild. It writes one when the replica asks
+/// for it, retries until that succeeds, and reports those in the data folder until an operator removes them. It never
+/// deletes one. Used on the store's turn.
+/// </summary>
+internal sealed class SetAsideBackups(
+    IDisk disk, string folder, Replica replica, SetAsideLog log, IActorRef store)
+{
+    private const string Prefix = "set-aside-";
+
+    /// <summary>How often a failed backup is retried, and the folder is listed while it has backups.</summary>
+    private const long IntervalMs = 5_000;
+
+    private readonly Reminder _nextStep = new(store, SetAsideStep.Instance);
+    private SetAsideWriter? _writer;
+    private long _retryAtMs;
+    private long? _listAtMs = 0;
+
+    /// <summary>The paths of the backups in the data folder.</summary>
+    public IReadOnlyList<string> Paths { get; private set; } = [];
+
+    /// <summary>Why the last attempt failed; null if it did not.</summary>
+    public string? Failure { get; private set; }
+
+    /// <summary>Whether a file of the data folder is such a backup.</summary>
+    public static bool IsBackup(string name) =>
+        name.StartsWith(Prefix, StringComparison.Ordinal)
+            && name.EndsWith(BackupFormat.Extension, StringComparison.Ordinal);
+
+    /// <summary>Starts a backup that is due, and notices those that were removed.</summary>
+    public void Tick()
+    {
+        if (replica.ElapsedMs >= _listAtMs)
+            List();
+        if (!replica.Persistence.MustSetAside || _writer is not null || replica.ElapsedMs < _retryAtMs)
+            return;
+        // Every rebuild has a new replica id, and its contents do not change until it loads. So this name is new, or
+        // that of a backup of the same contents from before a restart.
+        _writer = new SetAsideWriter(disk, replica, $"{Prefix}{replica.Status.ReplicaId:x16}{BackupFormat.Extension}");
+    }
+
+    /// <summary>Writes the next part of the backup.</summary>
+    public void Step()
+    {
+        _writer?.Step();
+        Continue();
+    }
+
+    /// <summary>Takes a completion of the disk; false if it is another writer's.</summary>
+    public bool OnDone(DiskDone done)
+    {
+        if (_writer?.OnDone(done) != true)
+            return false;
+        Continue();
+        return true;
+    }
+
+    /// <summary>Appends its fields to the section <c>persistence</c>.</summary>
+    public void AppendInfo(InfoText info)
+    {
+        info.Field("set_aside_backups", Paths.Count);
+        for (var i = 0; i < Paths.Count; i++)
+            info.Field($"set_aside_backup{i}", Paths[i]);
+        info.Field("set_aside_error", Failure ?? "");
+    }
+
+    private void Continue()
+    {
+        if (_writer is { CanStep: true })
+        {
+            _nextStep.TellAtEndOfRound();
+        }
+        else if (_writer is { Error: { } error })
+        {
+            if (Failure is null)
+                log.Failed(error.Message);
+            (_writer, Failure, _retryAtMs) = (null, error.Message, replica.ElapsedMs + IntervalMs);
+        }
+        else if (_writer is { IsPublished: true } written)
+        {
+            (_writer, Failure) = (null, null);
+            replica.Persistence.CompleteSetAside();
+            log.Written(Path.Combine(folder, written.Name), written.Entries);
+            List();
+        }
+    }
+
+    private void List()
+    {
+        _listAtMs = replica.ElapsedMs + IntervalMs;
+        try
+        {
+            Paths = [.. disk.Files.Where(IsBackup).Select(name => Path.Combine(folder, name))];
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The last list stands until the next attempt; the log reports a folder that is really unusable.
+            return;
+        }
+        if (Paths.Count == 0)
+            _listAtMs = null;
+        log.Remind(Paths);
+    }
+}

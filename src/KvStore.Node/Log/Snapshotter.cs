@@ -1,0 +1,170 @@
+using KvStore.Core.Log;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Node.Reporting;
+
+namespace KvStore.Node.Log;
+
+/// <summary>
+/// Takes snapshots, one chunk of the keyspace every few milliseconds between batches. Publishing a snapshot deletes the
+/// log before its beginning.
+/// </summary>
+internal sealed class Snapshotter(
+    SnapshotWriter file,
+    SnapshotSchedule schedule,
+    LogWriter log,
+    Replica replica,
+    OperatorLog operatorLog,
+    TimeProvider time,
+    ITimerScheduler timers)
+{
+    /// <summary>A chunk takes well under a millisecond, so that no client notices it.</summary>
+    private const int ChunkBytes = 256 * 1024;
+
+    /// <summary>An urgent snapshot writes this many bytes for each byte logged, however late its timer is.</summary>
+    private const int UrgentPace = 4;
+
+    private static readonly TimeSpan ChunkInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan UrgentChunkInterval = TimeSpan.FromMilliseconds(1);
+
+    private RunningSnapshot? _running;
+    private bool _isWanted;
+
+    /// <inheritdoc cref="IStoreLog.IsSnapshotting"/>
+    public bool IsBusy => _isWanted || _running is not null;
+
+    /// <inheritdoc cref="IStoreLog.SnapshotsEnded"/>
+    public long Ended { get; private set; }
+
+    /// <inheritdoc cref="IStoreLog.SnapshotError"/>
+    public string? Error => file.Error?.Message;
+
+    /// <inheritdoc cref="IStoreLog.LastSnapshotMs"/>
+    public long PublishedAtMs { get; private set; }
+
+    /// <summary>The number of this replica's last mutation in the last published snapshot.</summary>
+    public long PublishedNumber { get; private set; }
+
+    /// <inheritdoc cref="SnapshotSchedule.LogBytes"/>
+    public long LogBytes => schedule.LogBytes;
+
+    /// <summary>How long the last snapshot took; null before the first.</summary>
+    public TimeSpan? LastDuration { get; private set; }
+
+    /// <summary>How long the current snapshot has run; null if there is none.</summary>
+    public TimeSpan? RunningFor => _running is null ? null : time.GetElapsedTime(_running.StartedAt);
+
+    /// <summary>The longest pause that a chunk of the current or last snapshot caused.</summary>
+    public TimeSpan LongestChunk { get; private set; }
+
+    /// <summary>Asks for a snapshot, which <see cref="BeginIfDue"/> begins as soon as it can.</summary>
+    public void Request() => _isWanted = true;
+
+    /// <inheritdoc cref="IStoreLog.SnapshotIfDue"/>
+    public void BeginIfDue()
+    {
+        if (_running is { } running)
+        {
+            if (schedule.IsUrgent && running.Chunks * ChunkBytes < UrgentPace * schedule.LogBytes)
+                Step();
+            return;
+        }
+        schedule.ReserveRoom();
+        _isWanted |= replica.Ready && schedule.CheckDue();
+        // The claims should cover only written items. On a full disk they may cover buffered ones too: if those reach
+        // the log, recovery replays them again, which only costs time.
+        var awaitsWrite = replica.Persistence.HasUnwritten || (log.BufferedBytes > 0 && !log.IsBlocked);
+        if (!_isWanted || !log.CanWrite || awaitsWrite)
+            return;
+        _isWanted = false;
+        _running = new(replica.Persistence.BeginSnapshot(), time.GetTimestamp(), replica.Status.LastNumber);
+        LongestChunk = TimeSpan.Zero;
+        schedule.OnBegun();
+        file.Begin(log.Written);
+        timers.StartPeriodicTimer(
+            SnapshotStep.Instance, SnapshotStep.Instance, schedule.IsUrgent ? UrgentChunkInterval : ChunkInterval);
+    }
+
+    /// <summary>Writes the next chunk, if the file can take one.</summary>
+    public void Step()
+    {
+        if (_running is not { HasAllChunks: false } running)
+            return;
+        if (replica.Persistence.IsSnapshotVoid)
+        {
+            file.Abandon();
+            running.IsAbandoned = true;
+        }
+        else if (file.CanAppend)
+        {
+            AppendChunk(running);
+        }
+        else
+        {
+            return;
+        }
+        EndIfDone();
+    }
+
+    /// <summary>Handles a completed disk request. Returns false if it was not the snapshot's.</summary>
+    public bool OnDone(DiskDone done)
+    {
+        if (!file.OnDone(done))
+            return false;
+        EndIfDone();
+        return true;
+    }
+
+    private void AppendChunk(RunningSnapshot running)
+    {
+        var began = time.GetTimestamp();
+        var cursor = running.Cursor;
+        file.Append(replica.Persistence.SnapshotChunk(ref cursor, ChunkBytes));
+        running.Cursor = cursor;
+        running.Chunks++;
+        var took = time.GetElapsedTime(began);
+        if (took > LongestChunk)
+            LongestChunk = took;
+        if (running.HasAllChunks)
+            file.Complete(running.Claims);
+    }
+
+    private void EndIfDone()
+    {
+        if (_running is not { } ended || file.IsActive)
+            return;
+        _running = null;
+        replica.Persistence.EndSnapshot();
+        timers.Cancel(SnapshotStep.Instance);
+        if (ended.IsAbandoned)
+        {
+            // It does not count as ended, so a waiting client waits for the next one.
+            schedule.OnAbandoned();
+            _isWanted = true;
+            return;
+        }
+        Ended++;
+        LastDuration = time.GetElapsedTime(ended.StartedAt);
+        if (file.Error is { } error)
+        {
+            schedule.OnFailed();
+            if (schedule.Failures == 1)
+                operatorLog.SnapshotFailed(error.Message);
+            return;
+        }
+        schedule.OnPublished();
+        (PublishedAtMs, PublishedNumber) = (replica.NowMs, ended.LastNumber);
+        operatorLog.SnapshotPublished(log.Counters.LastSnapshotBytes, LastDuration.Value);
+    }
+
+    private sealed record RunningSnapshot(IReadOnlyList<LogItem> Claims, long StartedAt, long LastNumber)
+    {
+        public ulong Cursor { get; set; }
+
+        public long Chunks { get; set; }
+
+        public bool IsAbandoned { get; set; }
+
+        public bool HasAllChunks => Chunks > 0 && Cursor == 0;
+    }
+}

@@ -1,0 +1,87 @@
+using KvStore.Core.Log;
+using KvStore.Core.Log.Reading;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Node.Disk;
+using KvStore.Node.Reporting;
+
+namespace KvStore.Node.Log;
+
+/// <summary>
+/// Replays the data folder into the replica in short steps, so that the store can answer LOADING in between.
+/// </summary>
+internal sealed class StartupRecovery(
+    IDisk disk,
+    DurabilitySettings settings,
+    Replica replica,
+    OperatorLog operatorLog,
+    TimeProvider time,
+    Action<double> progress)
+{
+    /// <summary>A few milliseconds of work.</summary>
+    private const int StepBytes = 1024 * 1024;
+
+    private long _startedAt;
+
+    /// <summary>The reader of the folder; null before the start and after the last step.</summary>
+    public Recovery? Reader { get; private set; }
+
+    /// <summary>The outcome; null until the last step.</summary>
+    public RecoveryReport? Report { get; private set; }
+
+    /// <summary>How long the completed recovery took.</summary>
+    public TimeSpan Duration { get; private set; }
+
+    /// <summary>The replica's clock when recovery completed.</summary>
+    public string HighestVersion { get; private set; } = "";
+
+    public void Start()
+    {
+        _startedAt = time.GetTimestamp();
+        Reader = new Recovery(disk, replica.Persistence.Folder, settings.AcceptDamage);
+    }
+
+    /// <summary>Replays the next part. Returns the end of the log after the last part, and null before.</summary>
+    /// <exception cref="DataFolderException">The folder is damaged or unreadable.</exception>
+    public LogTail? Step()
+    {
+        var reader = Reader!;
+        if (!Read(reader))
+        {
+            operatorLog.Recovering(reader.BytesDone, reader.BytesTotal);
+            progress((double)reader.BytesDone / Math.Max(reader.BytesTotal, 1));
+            return null;
+        }
+        Reader = null;
+        progress(1);
+        Report = reader.Report;
+        Duration = time.GetElapsedTime(_startedAt);
+        HighestVersion = replica.Status.ClockReading;
+        operatorLog.Recovered(Report, Duration, settings.Folder);
+        // An operator who accepts damage may have restored an older copy of the folder, which shows none.
+        if (settings.AcceptDamage)
+            replica.Persistence.ForgetVote();
+        return reader.Tail!;
+    }
+
+    private bool Read(Recovery reader)
+    {
+        try
+        {
+            return reader.Step(StepBytes, new ReplicaSink(replica));
+        }
+        catch (CorruptLogException error)
+        {
+            throw new DataFolderException($"The data folder {settings.Folder} is damaged: {error.Message}", error);
+        }
+        catch (IOException error)
+        {
+            throw new DataFolderException($"The data folder {settings.Folder} can't be read: {error.Message}", error);
+        }
+    }
+
+    private sealed class ReplicaSink(Replica replica) : LogItemSink
+    {
+        public override void Apply(LogItem item) => replica.Persistence.Restore(item);
+    }
+}

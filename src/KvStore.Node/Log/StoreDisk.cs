@@ -1,0 +1,185 @@
+using KvStore.Commands.Views;
+using KvStore.Core.Log;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Node.Disk;
+using KvStore.Node.Polling;
+using KvStore.Node.Reporting;
+
+namespace KvStore.Node.Log;
+
+/// <summary>
+/// The store's data folder. It runs <see cref="StartupRecovery"/>, then opens the <see cref="WriteAheadLog"/> and the
+/// <see cref="Snapshotter"/>, and routes their messages.
+/// </summary>
+internal sealed class StoreDisk : IStoreLog
+{
+    private readonly IDisk _disk;
+    private readonly DurabilitySettings _settings;
+    private readonly Replica _replica;
+    private readonly OperatorLog _operatorLog;
+    private readonly TimeProvider _time;
+    private readonly IActorRef _store;
+    private readonly SetAsideBackups _setAside;
+    private ITimerScheduler? _timers;
+
+    // Null until recovery has finished.
+    private Snapshotter? _snapshots;
+
+    private StoreDisk(
+        IDisk disk,
+        DurabilitySettings settings,
+        Replica replica,
+        OperatorLog operatorLog,
+        TimeProvider time,
+        IActorRef store,
+        Action<double> progress)
+    {
+        (_disk, _settings, _replica, _operatorLog, _time, _store) = (disk, settings, replica, operatorLog, time, store);
+        Recovery = new(disk, settings, replica, operatorLog, time, progress);
+        Log = new(disk, settings, replica, time);
+        _setAside = new(disk, settings.Folder, replica, operatorLog.SetAside, store);
+        replica.Persistence.IsRecovering = true;
+        disk.Completed = done => store.Tell(new DiskCompleted(done), ActorRefs.NoSender);
+    }
+
+    public StartupRecovery Recovery { get; }
+
+    public WriteAheadLog Log { get; }
+
+    public long Awaited => Log.Awaited;
+
+    public long Answerable => Log.Answerable;
+
+    public string? Refusal => Log.Refusal;
+
+    public bool IsBlocked => Log.IsBlocked;
+
+    public bool AnswersReads => Log.AnswersReads;
+
+    public bool AnswersOnItsTurn => Log.SyncsAlways;
+
+    public bool DefersFlush => Log.DefersFlush;
+
+    public bool IsSyncDue => Log.IsSyncDue;
+
+    public bool IsSnapshotting => _snapshots is { IsBusy: true };
+
+    public long SnapshotsEnded => _snapshots?.Ended ?? 0;
+
+    public string? SnapshotError => _snapshots?.Error;
+
+    public long LastSnapshotMs => _snapshots?.PublishedAtMs ?? 0;
+
+    public PersistenceInfo Info => DiskInfo.Summarize(Log, _snapshots, _setAside, _replica.Status.LastNumber);
+
+    /// <summary>
+    /// Returns the log on a disk, or <see cref="NoLog"/> if there is no disk. Recovery reports its progress from 0
+    /// to 1.
+    /// </summary>
+    public static IStoreLog Open(
+        IDisk? disk,
+        DurabilitySettings? settings,
+        Replica replica,
+        OperatorLog operatorLog,
+        TimeProvider time,
+        IActorRef store,
+        Action<double> progress) =>
+        disk is null ? new NoLog()
+            : new StoreDisk(disk, settings ?? new DurabilitySettings(), replica, operatorLog, time, store, progress);
+
+    public void Start(ITimerScheduler timers)
+    {
+        _timers = timers;
+        Recovery.Start();
+        _store.Tell(RecoverStep.Instance, _store);
+    }
+
+    public void Stop(bool isInOrder)
+    {
+        if (isInOrder)
+            Log.StopCleanly();
+        _disk.Completed = static _ => { };
+        _disk.Close();
+    }
+
+    public bool Write(IReadOnlyList<LogItem> items) => Log.Write(items);
+
+    public void SyncIfDue(bool mayBlock) => Log.SyncIfDue(mayBlock);
+
+    public void SnapshotIfDue() => _snapshots?.BeginIfDue();
+
+    public void Tick() => _setAside.Tick();
+
+    public string? StartSnapshot()
+    {
+        if (_snapshots is null)
+            return "the data folder is still being read";
+        if (_snapshots.IsBusy)
+            return "a snapshot is already in progress";
+        _snapshots.Request();
+        return null;
+    }
+
+    public bool MayReceive(PeerMessage message) => message is ReplicaStatus || Log.Writer is { IsFull: false };
+
+    public bool Receive(object message)
+    {
+        switch (message)
+        {
+            case DiskCompleted completed:
+                OnDone(completed.Done);
+                return true;
+            case RecoverStep:
+                OnRecoverStep();
+                return true;
+            case SnapshotStep:
+                _snapshots?.Step();
+                return true;
+            case SetAsideStep:
+                _setAside.Step();
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    public void AppendInfo(InfoText info, int repliesHeld)
+    {
+        info.Field("data_folder", _settings.Folder);
+        info.Field("log_fsync", _settings.Fsync.ToString().ToLowerInvariant());
+        if (Log.Writer is { } writer)
+            DiskInfo.AppendLog(info, writer, _snapshots!);
+        info.Field("replies_held", repliesHeld);
+        _setAside.AppendInfo(info);
+        DiskInfo.AppendRecovery(info, Recovery);
+    }
+
+    private void OnRecoverStep()
+    {
+        if (Recovery.Reader is null)
+            return;
+        if (Recovery.Step() is not { } tail)
+        {
+            new Reminder(_store, RecoverStep.Instance).TellAtEndOfRound();
+            return;
+        }
+        var report = Recovery.Report!;
+        var writer = Log.Open(tail);
+        var schedule = new SnapshotSchedule(_disk, _settings, _replica, writer, report.LogBytes);
+        _snapshots = new(new(_disk, writer, tail), schedule, writer, _replica, _operatorLog, _time, _timers!);
+        // A snapshot removes the skipped damage from the folder before anything builds on what is left.
+        if (report.AcceptedDamage)
+            _snapshots.Request();
+        _replica.Persistence.IsRecovering = false;
+    }
+
+    private void OnDone(DiskDone done)
+    {
+        if (_setAside.OnDone(done) || Log.Writer is not { } writer)
+            return;
+        if (writer.OnDone(done) || _snapshots!.OnDone(done))
+            Log.CheckSync();
+    }
+}

@@ -1,0 +1,216 @@
+using KvStore.Core.Log;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Node.Disk;
+
+namespace KvStore.Node.Log;
+
+/// <summary>
+/// Writes the replica's log items on the store's turn, syncs them in the background as the fsync policy requires, and
+/// decides which replies may leave.
+/// </summary>
+/// <remarks>
+/// Progress is counted in items. A batch waits for all items appended when it ran, plus one if changes are still
+/// waiting for a flush; one is enough because a flush's items are written together. It waits until they are written,
+/// or synced under <see cref="FsyncPolicy.Always"/>.
+/// </remarks>
+internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Replica replica, TimeProvider time)
+{
+    /// <summary>How often a failed write is retried.</summary>
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>
+    /// How often the log is synced under <see cref="FsyncPolicy.Never"/> while there are tombstones, which are
+    /// collected only once they are on every disk.
+    /// </summary>
+    private static readonly TimeSpan CollectionInterval = TimeSpan.FromSeconds(10);
+
+    private readonly List<LogItem> _itemsBeforeOpen = [];
+
+    // Item counts: covered by the sync in flight, reported by SyncDone, and reported by SyncClaimed.
+    private long? _syncing;
+    private long _synced;
+    private long _claimed;
+
+    // The item count at the last item that changed what clients read.
+    private long _dataItems;
+
+    // The replica waits until a clock reservation or a registry is synced, whatever the policy.
+    private bool _isSyncAwaited;
+    private long _lastSyncAt;
+    private long _lastAttemptAt;
+
+    /// <summary>Null until recovery has finished.</summary>
+    public LogWriter? Writer { get; private set; }
+
+    /// <summary>The number of completed syncs.</summary>
+    public long Syncs { get; private set; }
+
+    /// <summary>Their total duration.</summary>
+    public TimeSpan SyncTime { get; private set; }
+
+    /// <inheritdoc cref="IStoreLog.Awaited"/>
+    public long Awaited => (Writer?.ItemsAppended ?? 0) + (replica.Persistence.HasUnwritten ? 1 : 0);
+
+    /// <inheritdoc cref="IStoreLog.Answerable"/>
+    /// <remarks>Replies during recovery promise nothing, so they do not wait.</remarks>
+    public long Answerable => Writer is not { } writer ? long.MaxValue
+        : replica.Persistence.HasUnreservedVersions ? -1
+        : SyncsAlways ? writer.ItemsSynced : writer.ItemsWritten;
+
+    /// <inheritdoc cref="IStoreLog.Refusal"/>
+    public string? Refusal => Writer?.BlockedBy is { } error
+        ? $"MISCONF the log can't be written: {error.TrimEnd('.')}. "
+            + $"Writes are refused until there is space in {settings.Folder}."
+        : null;
+
+    /// <inheritdoc cref="IStoreLog.IsBlocked"/>
+    public bool IsBlocked => Writer is { IsBlocked: true };
+
+    /// <inheritdoc cref="IStoreLog.AnswersReads"/>
+    /// <remarks>
+    /// Such a read may show data that a crash would lose. <see cref="FsyncPolicy.Always"/> forbids that, so there all
+    /// visible changes must be synced.
+    /// </remarks>
+    public bool AnswersReads =>
+        IsBlocked && (!SyncsAlways || (!replica.Persistence.HasUnwritten && Writer!.ItemsSynced >= _dataItems));
+
+    /// <summary>Whether the policy is <see cref="FsyncPolicy.Always"/>.</summary>
+    public bool SyncsAlways => settings.Fsync == FsyncPolicy.Always;
+
+    /// <inheritdoc cref="IStoreLog.DefersFlush"/>
+    /// <remarks>Commands that run during a sync wait for the next one anyway, and share one write before it.</remarks>
+    public bool DefersFlush => _syncing is not null && SyncsAlways;
+
+    /// <summary>True if the policy or the replica asks for a sync, and everything so far is written.</summary>
+    public bool IsSyncDue =>
+        _syncing is null && Writer is { } writer && !HasBuffered && !replica.Persistence.HasUnwritten
+        && WantsSync(writer);
+
+    private bool HasBuffered => Writer is null ? _itemsBeforeOpen.Count > 0 : Writer.BufferedBytes > 0;
+
+    private bool MayPublish => !HasBuffered && !replica.Persistence.HasUnreservedVersions;
+
+    /// <summary>Continues the log where recovery found its end.</summary>
+    public LogWriter Open(LogTail tail)
+    {
+        Writer = new LogWriter(
+            disk, tail, new LogSettings { SegmentBytes = settings.SegmentBytes, TellsOnlyClaimed = !SyncsAlways });
+        foreach (var item in _itemsBeforeOpen)
+            Append(Writer, item);
+        _itemsBeforeOpen.Clear();
+        return Writer;
+    }
+
+    /// <inheritdoc cref="IStoreLog.Write"/>
+    public bool Write(IReadOnlyList<LogItem> items)
+    {
+        if (Writer is not { } writer)
+        {
+            _itemsBeforeOpen.AddRange(items);
+            return _itemsBeforeOpen.Count == 0;
+        }
+        foreach (var item in items)
+        {
+            Append(writer, item);
+            _isSyncAwaited |= item is ClockReservationItem or RegistryItem;
+        }
+        if (writer.IsBlocked && time.GetElapsedTime(_lastAttemptAt) < RetryInterval)
+            return MayPublish;
+        _lastAttemptAt = writer.IsBlocked ? time.GetTimestamp() : 0;
+        if (HasBuffered || writer.IsBlocked)
+            writer.Write();
+        return MayPublish;
+    }
+
+    /// <inheritdoc cref="IStoreLog.SyncIfDue"/>
+    public void SyncIfDue(bool mayBlock)
+    {
+        if (!IsSyncDue || Writer is not { } writer)
+            return;
+        replica.Persistence.SyncStarting();
+        _isSyncAwaited = false;
+        _lastSyncAt = time.GetTimestamp();
+        _syncing = writer.ItemsWritten;
+        if (!SyncsAlways)
+            writer.WriteClaim();
+        writer.BeginSync(isAwaited: SyncsAlways && mayBlock);
+        CompleteSync(writer);
+    }
+
+    /// <summary>Reports sync progress to the replica after the writer or a snapshot has handled a completion.</summary>
+    /// <exception cref="DiskFailedException">A sync has failed.</exception>
+    public void CheckSync()
+    {
+        var writer = Writer!;
+        if (writer.Failure is { } failure)
+        {
+            throw new DiskFailedException(
+                $"Syncing the log in {settings.Folder} failed: {failure.Message.TrimEnd('.')}. "
+                + "Unsynced writes may be lost, so no further writes are acknowledged.",
+                failure);
+        }
+        CompleteSync(writer);
+    }
+
+    /// <summary>Writes the remaining changes and the clean-shutdown marker, and syncs them.</summary>
+    public void StopCleanly()
+    {
+        // A failed log is neither marked nor synced again: the next recovery finds out what it contains.
+        if (Writer is not { Failure: null } writer)
+            return;
+        replica.Flush();
+        Write(replica.Outbox.Items);
+        if (writer.WriteCleanStop())
+            writer.SyncLast();
+    }
+
+    private void Append(LogWriter writer, LogItem item)
+    {
+        writer.Append(item);
+        if (item is MutationsItem or EntriesItem or FlushVersionItem or RebuildItem)
+            _dataItems = writer.ItemsAppended;
+    }
+
+    private bool WantsSync(LogWriter writer)
+    {
+        if (_claimed == writer.ItemsWritten)
+            return false;
+        return _isSyncAwaited || replica.Quorum.AwaitsSync || settings.Fsync switch
+        {
+            FsyncPolicy.Always => true,
+            FsyncPolicy.Interval => time.GetElapsedTime(_lastSyncAt) >= settings.FsyncInterval,
+            // Only the claim of the last sync is missing. Under Never, no write may cause a sync.
+            _ when _synced == writer.ItemsWritten => time.GetElapsedTime(_lastSyncAt) >= settings.FsyncInterval,
+            _ => replica.Data.Tombstones > 0 && time.GetElapsedTime(_lastSyncAt) >= CollectionInterval,
+        };
+    }
+
+    private void CompleteSync(LogWriter writer)
+    {
+        ReportClaimed(writer);
+        if (_syncing is not { } items)
+            return;
+        if (writer.ItemsSynced < items)
+        {
+            // The writer was busy with a sync of its own.
+            writer.BeginSync();
+            return;
+        }
+        (_syncing, _synced) = (null, items);
+        Syncs++;
+        SyncTime += time.GetElapsedTime(_lastSyncAt);
+        replica.Persistence.SyncDone();
+        ReportClaimed(writer);
+    }
+
+    // Peers may learn of a sync only once a claim of it is on disk; otherwise recovery could mistake damage to synced
+    // data for a torn tail. Under Always, recovery never assumes that, so the sync itself is enough.
+    private void ReportClaimed(LogWriter writer)
+    {
+        if (_claimed == _synced || (SyncsAlways ? writer.ItemsSynced : writer.ItemsClaimed) < _synced)
+            return;
+        _claimed = _synced;
+        replica.Persistence.SyncClaimed();
+    }
+}

@@ -1,0 +1,19 @@
+namespace KvStore.Node.PubSub;
+
+/// <summary>
+/// The store to itself, when the first published message waits for the other nodes: it runs behind whatever is queued
+/// by then, so that one message of the cluster carries all. Not lost while the store lives.
+/// </summary>
+internal sealed record ForwardMessages : INoSerializationVerificationNeeded
+{
+    public static readonly ForwardMessages Instance = new();
+}
+
+/// <summary>
+/// The store to itself, when a message came for a connection whose command waits for something: what waits is tried
+/// again. Not lost while the store lives.
+/// </summary>
+internal sealed record RetrySuspended : INoSerializationVerificationNeeded
+{
+    public static readonly RetrySuspended Instance = new();
+}

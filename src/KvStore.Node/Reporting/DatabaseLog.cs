@@ -1,0 +1,55 @@
+using KvStore.Core.Replication;
+
+namespace KvStore.Node.Reporting;
+
+/// <summary>Logs when a node waits for its cluster, or finds two databases in it.</summary>
+internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
+{
+    /// <summary>Nodes that start together find each other in less.</summary>
+    private const long PatienceMs = 10_000;
+
+    private const long RepeatMs = 60_000;
+
+    private long? _waitingWarningAtMs;
+    private long? _rivalErrorAtMs;
+
+    /// <summary>Called with every tick.</summary>
+    public void Observe()
+    {
+        ObserveWaiting();
+        ObserveRival();
+    }
+
+    private void ObserveWaiting()
+    {
+        if (replica.Administration.AwaitedMajority is not { } reason)
+        {
+            _waitingWarningAtMs = null;
+            return;
+        }
+        _waitingWarningAtMs ??= replica.ElapsedMs + PatienceMs;
+        if (replica.ElapsedMs < _waitingWarningAtMs)
+            return;
+        _waitingWarningAtMs = replica.ElapsedMs + RepeatMs;
+        log.Warning(
+            "this node is not serving yet: {0}. Start the others; if they are lost, restart this one with "
+                + "kv.cluster.wait-for-majority = off",
+            reason);
+    }
+
+    private void ObserveRival()
+    {
+        if (replica.Administration.Rival is not { } rival)
+        {
+            _rivalErrorAtMs = null;
+            return;
+        }
+        if (replica.ElapsedMs < _rivalErrorAtMs)
+            return;
+        _rivalErrorAtMs = replica.ElapsedMs + RepeatMs;
+        log.Error(
+            "this cluster has two separately founded databases that do not replicate to each other: this node's, and "
+                + "that of {0}. Run 'kv keep --at NODE' with a node of the one to keep; the other is set aside",
+            string.Join(", ", rival.Nodes));
+    }
+}

@@ -1,0 +1,88 @@
+using KvStore.Node.Healing;
+using KvStore.Node.Replication;
+using KvStore.Node.Reporting;
+using KvStore.Node.Shards;
+
+namespace KvStore.Node.Services;
+
+/// <summary>
+/// The node's place in the cluster: membership events, the search for a cluster to join, the healing of splits and the
+/// operator's commands. Used on the store's turn.
+/// </summary>
+internal sealed class ClusterServices
+{
+    private readonly NodeEnvironment _node;
+    private readonly OperatorLog _log;
+    private readonly IActorRef _store;
+    private readonly ClusterSearch _search;
+    private readonly long _startedAt;
+
+    public ClusterServices(
+        NodeEnvironment node, ClusterLink link, Shard shard, OperatorLog log, IActorRef store, ILoggingAdapter logger)
+    {
+        (_node, Link, _log, _store) = (node, link, log, store);
+        _startedAt = node.Time.GetTimestamp();
+        var seeds = ClusterAdministration.Seeds(node.Runtime.System);
+        Healing = new SplitHealing(
+            () => link.Cluster, seeds, node.Runtime.Outside, shard.Replica, node.Endpoints, logger);
+        _search = new ClusterSearch(() => link.Cluster, seeds, node.Endpoints, logger);
+        Administration = new ClusterAdministration(() => link.Cluster, Events, Healing, shard.Peers.NameOf);
+    }
+
+    public ClusterLink Link { get; }
+
+    public ClusterEventLog Events { get; } = new();
+
+    public SplitHealing Healing { get; }
+
+    public ClusterAdministration Administration { get; }
+
+    /// <summary>The time since the start, on a clock that is never set back.</summary>
+    public long ElapsedMs => (long)_node.Time.GetElapsedTime(_startedAt).TotalMilliseconds;
+
+    public void Start() => _node.Runtime.Outside.Listen(_store);
+
+    public void Stop() => Link.Cluster.Unsubscribe(_store);
+
+    /// <summary>Has the events of the current membership sent to the store.</summary>
+    public void SubscribeToMembers() => Link.Cluster.Subscribe(
+        _store,
+        ClusterEvent.InitialStateAsEvents,
+        typeof(ClusterEvent.IMemberEvent),
+        typeof(ClusterEvent.IReachabilityEvent));
+
+    public void Tick()
+    {
+        Healing.Tick(ElapsedMs);
+        _search.Tick(ElapsedMs);
+    }
+
+    /// <summary>Handles a message from another cluster; false for any other.</summary>
+    public bool Receive(object message) => Healing.Receive(message, ElapsedMs);
+
+    /// <summary>Records a membership event for operators.</summary>
+    public void Record(ClusterEvent.IClusterDomainEvent change)
+    {
+        var nowMs = _node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        switch (change)
+        {
+            case ClusterEvent.IMemberEvent member:
+                Events.Add(member, nowMs);
+                if (member is ClusterEvent.MemberUp)
+                    _log.Up(member.Member);
+                else if (member is ClusterEvent.MemberRemoved)
+                    _log.Removed(member.Member);
+                break;
+            case ClusterEvent.UnreachableMember member:
+                _log.Unreachable(member.Member);
+                Events.AddReachability(member.Member, isReachable: false, nowMs);
+                break;
+            case ClusterEvent.ReachableMember member:
+                _log.Reachable(member.Member);
+                Events.AddReachability(member.Member, isReachable: true, nowMs);
+                break;
+            default:
+                break;
+        }
+    }
+}

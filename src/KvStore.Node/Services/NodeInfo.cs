@@ -1,0 +1,147 @@
+using System.Reflection;
+using KvStore.Commands.Access;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication;
+using KvStore.Engine;
+using KvStore.Engine.Seam;
+using KvStore.Loop;
+using KvStore.Node.Clients;
+using KvStore.Node.Log;
+using KvStore.Node.Reporting;
+using KvStore.Node.Shards;
+
+namespace KvStore.Node.Services;
+
+/// <summary>What commands such as INFO ask about the process around the replica. Used on the store's turn.</summary>
+internal sealed class NodeInfo(
+    NodeSettings settings,
+    NodeIdentity identity,
+    TimeProvider time,
+    ClientRegistry clients,
+    NodeEndpoints endpoints,
+    Replica replica,
+    PeerDirectory peers,
+    OperatorLog operatorLog,
+    ClusterAdministration cluster,
+    INodeRuntime runtime,
+    IStoreLog log,
+    ReplyGate gate) : IServerInfo
+{
+    private static readonly string ProductVersion =
+        typeof(NodeInfo).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "0";
+
+    public bool Loading => !replica.Ready && !IsWarmingUp;
+
+    public bool Stopping => endpoints.IsStopping && !IsWarmingUp;
+
+    /// <summary>True while <see cref="JitWarmUp"/> executes commands on a replica of its own.</summary>
+    public bool IsWarmingUp { get; set; }
+
+    public Action<IReadOnlyList<string>>? KeepSettings { get; } = settings.ConfigurationFile is { } file
+        ? lines => ConfigurationFile.Keep(file, lines)
+        : null;
+
+    public IUsersFile? UsersFile { get; } = settings.UsersFile is { } users ? new UsersFile(users) : null;
+
+    public string Version => ProductVersion;
+
+    public string RunId => identity.RunId;
+
+    public string NodeName => settings.Replica.Name;
+
+    public int TcpPort => endpoints.Gateway?.Port ?? 0;
+
+    public int ProcessId => Environment.ProcessId;
+
+    public long StartedAtMs { get; } = time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public long LoadingMs => operatorLog.LoadingMs;
+
+    public long NowMicroseconds => (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    public long UsedMemoryBytes => replica.Data.Memory.Used + GC.GetTotalMemory(forceFullCollection: false);
+
+    public long PeakMemoryBytes { get; private set; }
+
+    public bool SweepsExpired
+    {
+        get => replica.Data.SweepsExpired;
+        set => replica.Data.SweepsExpired = value;
+    }
+
+    public long ConnectionsReceived => clients.Received;
+
+    public IReadOnlyCollection<ClientSession> Clients => clients.Sessions;
+
+    public IReadOnlyCollection<ClusterMemberInfo> Members => peers.DescribeMembers();
+
+    // By that code clients know that nothing was done, and that another node may accept.
+    public string? WriteRefusal =>
+        log.Refusal ?? (replica.Status.Refusal is { } refusal && !IsWarmingUp ? "MISCONF " + refusal : null);
+
+    public void Disconnect(ClientSession client) => clients.Disconnect(client);
+
+    /// <summary>
+    /// Looks at how much memory is used, for <see cref="PeakMemoryBytes"/>; called with the store's timer.
+    /// </summary>
+    public void ObserveMemory() => PeakMemoryBytes = Math.Max(PeakMemoryBytes, UsedMemoryBytes);
+
+    public void AppendInfo(string section, InfoText info)
+    {
+        switch (section)
+        {
+            case "server":
+                info.Field("actor_engine", ActorEngine.Name);
+                break;
+            case "memory":
+                AppendSystemMemory(info);
+                info.Field("records_used_bytes", replica.Data.Memory.Used);
+                info.Field("records_reserved_bytes", replica.Data.Memory.Reserved);
+                info.Field("backlog_bytes", replica.Status.BacklogBytes);
+                break;
+            case "persistence":
+                log.AppendInfo(info, gate.Count(HoldReason.Sync));
+                break;
+            case "stats":
+                info.Field("rejected_connections", clients.Rejected);
+                info.Field("total_net_input_bytes", clients.ReceivedBytes);
+                info.Field("total_net_output_bytes", clients.SentBytes);
+                info.Field("expired_keys", replica.Status.Counters.Expired);
+                AppendRounds(info);
+                break;
+            case "cpu":
+                info.Field("used_cpu_sys", Seconds(Environment.CpuUsage.PrivilegedTime));
+                info.Field("used_cpu_user", Seconds(Environment.CpuUsage.UserTime));
+                break;
+            case "cluster":
+                cluster.AppendInfo(info);
+                info.Field("other_database_nodes", string.Join(',', replica.Administration.Rival?.Nodes ?? []));
+                info.Field("waiting_for_majority", replica.Administration.AwaitedMajority is null ? 0 : 1);
+                RemotingInfo.Append(runtime.Statistics, info);
+                break;
+        }
+    }
+
+    public void OnAdministered(ClientSession session, string command) =>
+        operatorLog.Administered(session.Address, session.User.Name, command);
+
+    public void OnExecutorFailure(string command, Exception error) => operatorLog.ExecutorFailed(command, error);
+
+    private void AppendRounds(InfoText info)
+    {
+        var rounds = PollLoop.Current?.Rounds ?? 0;
+        info.Field("loop_rounds", rounds);
+        info.Field(
+            "mutations_per_round", $"{(rounds == 0 ? 0 : replica.Status.Counters.Published / (double)rounds):F2}");
+    }
+
+    private void AppendSystemMemory(InfoText info)
+    {
+        var resident = Environment.WorkingSet;
+        info.Field("used_memory_rss", resident);
+        info.Field("mem_fragmentation_ratio", $"{resident / (double)UsedMemoryBytes:F2}");
+        info.Field("total_system_memory", GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+    }
+
+    private static string Seconds(TimeSpan time) => $"{time.TotalSeconds:F6}";
+}

@@ -1,0 +1,97 @@
+using KvStore.Commands;
+using KvStore.Commands.Accounts;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Messaging;
+using KvStore.Commands.Notifications;
+using KvStore.Commands.Replicas;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication;
+using KvStore.Node.PubSub;
+using KvStore.Node.Reporting;
+using KvStore.Node.Shards;
+using KvStore.Scripting;
+
+namespace KvStore.Node.Services;
+
+/// <summary>
+/// The services that a node has once, whichever data it stores: the command executor, users, scripts,
+/// publish/subscribe and the status report. Used on the store's turn.
+/// </summary>
+internal sealed class NodeServices : IDisposable
+{
+    private readonly NodeEnvironment _node;
+    private readonly Replica _replica;
+    private readonly ClusterServices _cluster;
+    private readonly NodeInfo _info;
+    private readonly LuaScripts _scripts;
+    private readonly KeyspaceNotifier _notifier;
+    private readonly StatusReporter _reporter;
+
+    public NodeServices(NodeEnvironment node, Shard shard, ClusterServices cluster, OperatorLog log, IActorRef store)
+    {
+        var settings = node.Settings;
+        (_node, _replica, _cluster) = (node, shard.Replica, cluster);
+        _info = new NodeInfo(
+            settings, node.Identity, node.Time, node.Clients, node.Endpoints, _replica, shard.Peers, log,
+            cluster.Administration, node.Runtime, shard.Log, shard.Gate);
+        Messages = new MessageRelay(store, cluster.Link, log, settings.Replica.MessageBytes)
+        {
+            HasOthers = () => shard.Peers.HasOthers,
+            Retry = shard.Gate.RetrySuspended,
+        };
+        _scripts = new LuaScripts(settings.Scripts, node.Time, node.Identity.ScriptSeed, log.Script);
+        var views = CreateViews(shard, log);
+        Executor = new CommandExecutor(StoreCommands.Table, views, settings.Limits);
+        shard.Gate.Failed = Executor.CountLateError;
+        _notifier = new(Executor, Messages.Subscriptions, _replica) { Events = settings.KeyspaceEvents };
+        _ = new MonitorFeed(Executor, Messages.Subscriptions);
+        _reporter = new(settings, Executor, views, _replica, node.Clients, cluster.Events, cluster.Healing);
+        JitWarmUp.RunOnce(settings, _info, views);
+    }
+
+    public CommandExecutor Executor { get; }
+
+    public MessageRelay Messages { get; }
+
+    /// <summary>Passes the gateway's address, which is known only once it is bound, to the replica's status.</summary>
+    public void AnnounceGateway() => _replica.Administration.Gateway = _node.Endpoints.Gateway?.ToString() ?? "";
+
+    /// <summary>Samples the node's figures and publishes its status.</summary>
+    public void Tick()
+    {
+        Executor.SampleRate(_cluster.ElapsedMs);
+        _info.ObserveMemory();
+        _node.Endpoints.Status = _reporter.Report(_node.Endpoints.Status);
+    }
+
+    /// <summary>Applies those settings that can change while the node runs.</summary>
+    public void Apply(NodeSettings settings) => RuntimeSettings.Apply(settings, _node.Clients, _replica, _notifier);
+
+    public void Dispose() => _scripts.Dispose();
+
+    private CommandViews CreateViews(Shard shard, OperatorLog log)
+    {
+        var (settings, endpoints) = (_node.Settings, _node.Endpoints);
+        var accounts = new UserAccounts(StoreCommands.Table, settings.Users, _replica.Administration, _info)
+        {
+            LoginFailed = log.LoginFailed,
+        };
+        _node.Clients.NeedsLogin = () => accounts.NeedsLogin;
+        var data = new ReplicaViews(_replica);
+        return new CommandViews
+        {
+            Databases = data.Databases,
+            Observers = data.Observers,
+            Replica = _replica,
+            Time = _node.Time,
+            Server = _info,
+            Settings = RuntimeSettings.Of(settings, endpoints, _node.Clients, _replica, () => _notifier),
+            Cluster = _cluster.Administration,
+            Data = new DataAdministration(settings, endpoints, _replica, shard.Peers),
+            Snapshots = new StoreSnapshots(_info, shard.Log),
+            Scripts = _scripts,
+            Users = accounts,
+            Subscriptions = Messages.Subscriptions,
+        };
+    }
+}

@@ -1,0 +1,103 @@
+using KvStore.Commands.Messaging;
+using KvStore.Commands.Notifications;
+using KvStore.Commands.Settings;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+using KvStore.Node.Clients;
+using KvStore.Node.Disk;
+
+namespace KvStore.Node.Services;
+
+/// <summary>
+/// What the node was told, under the names that Redis gives it: CONFIG reads it where it takes effect, and changes what
+/// can change while the node runs. Used on the store's turn.
+/// </summary>
+internal static class RuntimeSettings
+{
+    private const string Evicts = "allkeys-lru";
+
+    /// <summary>The settings of one node.</summary>
+    public static IReadOnlyList<Setting> Of(
+        NodeSettings settings,
+        NodeEndpoints endpoints,
+        ClientRegistry clients,
+        Replica replica,
+        Func<KeyspaceNotifier> notifier) =>
+    [
+        .. OfGateway(settings, endpoints, clients),
+        .. OfLog(settings.Durability, isDurable: settings.Replica.Durable),
+        NotificationSetting.Of(() => notifier().Events, events => notifier().Events = events)
+            .In("kv.notify-keyspace-events", Quoted),
+        Setting.Memory(
+            "maxmemory",
+            () => replica.Administration.Settings.MemoryLimitBytes,
+            bytes => replica.Administration.ChangeMemoryLimit(bytes, replica.Administration.Settings.Eviction),
+            NodeSettings.LeastMemoryBytes).In("kv.limits.memory"),
+        Setting.Choice(
+            "maxmemory-policy",
+            [Evicts, "noeviction"],
+            () => replica.Administration.Settings.Eviction == EvictionPolicy.AllKeysLru ? Evicts : "noeviction",
+            policy => replica.Administration.ChangeMemoryLimit(
+                replica.Administration.Settings.MemoryLimitBytes,
+                policy == Evicts ? EvictionPolicy.AllKeysLru : EvictionPolicy.NoEviction))
+            .In("kv.limits.eviction", Quoted),
+    ];
+
+    /// <summary>Takes over what can change while the node runs from settings that were read again.</summary>
+    public static void Apply(
+        NodeSettings settings, ClientRegistry clients, Replica replica, KeyspaceNotifier notifier)
+    {
+        if (settings.Gateway is { } gateway)
+            (clients.MaxClients, clients.IdleTimeout) = (gateway.MaxClients, gateway.IdleTimeout);
+        replica.Administration.ChangeMemoryLimit(settings.Replica.MemoryLimitBytes, settings.Replica.Eviction);
+        notifier.Events = settings.KeyspaceEvents;
+    }
+
+    private static IEnumerable<Setting> OfGateway(
+        NodeSettings settings, NodeEndpoints endpoints, ClientRegistry clients) =>
+    [
+        new("port", () => (endpoints.Gateway?.Port ?? 0).ToString()),
+        Setting.Fixed("tls-port", (settings.Gateway?.Tls?.Port ?? 0).ToString()),
+        Setting.Fixed("protected-mode", settings.IsProtected ? "yes" : "no"),
+        Setting.Fixed("bind", settings.Gateway?.Host ?? ""),
+        Setting.Number(
+            "maxclients",
+            1,
+            NodeSettings.MostClients,
+            () => clients.MaxClients,
+            max => clients.MaxClients = (int)max)
+            .In("kv.gateway.max-clients"),
+        Setting.Number(
+            "timeout",
+            0,
+            int.MaxValue,
+            () => (long)clients.IdleTimeout.TotalSeconds,
+            seconds => clients.IdleTimeout = TimeSpan.FromSeconds(seconds))
+            .In("kv.gateway.idle-timeout", static seconds => seconds + "s"),
+        Setting.Fixed("tcp-keepalive", ((long)(settings.Gateway?.TcpKeepAlive.TotalSeconds ?? 0)).ToString()),
+        Setting.Fixed("proto-max-bulk-len", settings.Limits.MaxValueBytes.ToString()),
+        Setting.Fixed("client-query-buffer-limit", settings.Limits.MaxRequestBytes.ToString()),
+        Setting.Fixed("client-output-buffer-limit", OutputLimits(settings.Gateway ?? new GatewaySettings())),
+    ];
+
+    private static string Quoted(string text) => $"\"{text}\"";
+
+    // Replies to ordinary clients are bounded by the turn, and there are no slaves.
+    private static string OutputLimits(GatewaySettings settings) =>
+        $"normal 0 0 0 slave 0 0 0 pubsub {settings.SubscriberBytes} {settings.SubscriberSoftBytes} "
+            + $"{(long)settings.SubscriberSoftTime.TotalSeconds}";
+
+    // Redis's aof is the log; its rdb the snapshots, which are several files and have no name of their own.
+    private static IEnumerable<Setting> OfLog(DurabilitySettings? log, bool isDurable) =>
+    [
+        Setting.Fixed("appendonly", isDurable ? "yes" : "no"),
+        Setting.Fixed("appendfsync", log?.Fsync switch
+        {
+            FsyncPolicy.Always => "always",
+            FsyncPolicy.Never => "no",
+            _ => "everysec",
+        }),
+        Setting.Fixed("dir", isDurable && log is not null ? Path.GetFullPath(log.Folder) : ""),
+        Setting.Fixed("dbfilename", ""),
+    ];
+}

@@ -1,0 +1,134 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Membership;
+using KvStore.Engine;
+using KvStore.Node.Clients;
+using KvStore.Node.Healing;
+using KvStore.Node.Observation;
+
+namespace KvStore.Node.Services;
+
+/// <summary>
+/// Puts together what the store says of itself to those who do not run on its turn. Used on the store's turn.
+/// </summary>
+internal sealed class StatusReporter(
+    NodeSettings settings,
+    CommandExecutor executor,
+    CommandViews views,
+    Replica replica,
+    ClientRegistry clients,
+    ClusterEventLog events,
+    SplitHealing healing)
+{
+    /// <summary>
+    /// Metrics are read every few seconds and a page looked at once a second; a report takes some twenty microseconds.
+    /// </summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A new report, or the last one while that is young.</summary>
+    public NodeStatus Report(NodeStatus? last) =>
+        last is not null && views.Time.GetElapsedTime(last.Timestamp) < Interval ? last : new NodeStatus
+        {
+            Timestamp = views.Time.GetTimestamp(),
+            ScriptTimeLimit = settings.Scripts.TimeLimit,
+            Name = views.Server.NodeName,
+            Version = views.Server.Version,
+            Engine = ActorEngine.Name,
+            StartedAtMs = views.Server.StartedAtMs,
+            Membership = views.Cluster.Self.Status,
+            IsLoading = views.Server.Loading,
+            WriteRefusal = views.Server.WriteRefusal,
+            Commands = executor.Figures(),
+            Clients = Clients(),
+            Data = Data(),
+            Log = views.Snapshots.Persistence,
+            SnapshotFailure = views.Snapshots.Failure,
+            Replication = Replication(),
+            Members = Members(),
+            MembersDowned = events.Downed,
+            ClustersOutside = healing.ClustersOutside,
+            Rival = replica.Administration.Rival,
+            AwaitedMajority = replica.Administration.AwaitedMajority,
+        };
+
+    private ClientFigures Clients()
+    {
+        var sessions = clients.Sessions;
+        return new ClientFigures(
+            sessions.Count,
+            clients.MaxClients,
+            sessions.Count(static s => s.Waiting is not null),
+            sessions.Count(static s => s.IsSubscribed),
+            clients.Received,
+            clients.Rejected,
+            clients.InputBytes,
+            clients.MaxInputBytes,
+            [
+                // The store has cut off those for which too much waited at once.
+                .. Enum.GetValues<EndReason>().Select(reason => new EndedFigure(
+                    reason.ToString().ToLowerInvariant(),
+                    clients.Ended(reason) + (reason == EndReason.Messages ? views.Subscriptions.CutOff : 0))),
+            ])
+        {
+            ReceivedBytes = clients.ReceivedBytes,
+            SentBytes = clients.SentBytes,
+        };
+    }
+
+    private DataFigures Data() => new(
+        views.Databases.Sum(static d => d.Count),
+        views.Databases.Sum(static d => d.ExpiringCount),
+        replica.Data.Tombstones,
+        views.Databases[0].MemoryBytes,
+        replica.Administration.Settings.MemoryLimitBytes,
+        replica.Status.BacklogBytes,
+        replica.Status.Counters.Expired,
+        replica.Status.Counters.Evicted);
+
+    private ReplicationFigures Replication()
+    {
+        var counters = replica.Status.Counters;
+        return new ReplicationFigures
+        {
+            Published = counters.Published,
+            Received = counters.Received,
+            Conflicts = counters.Conflicts,
+            Diverged = counters.Diverged,
+            DigestMismatches = counters.DigestMismatches,
+            OriginsWithGaps = replica.Status.OriginsWithGaps,
+            BackfillsRequested = counters.BackfillsRequested,
+            BackfillsSent = counters.BackfillsSent,
+            SessionsStarted = counters.SyncSessionsStarted,
+            SessionsCompleted = counters.SyncSessionsCompleted,
+            SessionsFailed = counters.SyncSessionsFailed,
+            EntriesRepaired = counters.RepairedEntries,
+            SessionPercent = replica.Status.CurrentSyncSession?.Percent,
+            Away =
+            [
+                .. replica.Status.Replicas.Where(static r => r.State == ReplicaState.Away)
+                    .Select(static r => new AwayFigures(r.Name, r.AwayMs / 1000)),
+            ],
+        };
+    }
+
+    private MemberFigures[] Members()
+    {
+        var memberships = views.Server.Members;
+        return [.. views.Data.Nodes.Select(node =>
+        {
+            var peer = node.Name == views.Server.NodeName
+                ? null
+                : replica.Status.Peers.FirstOrDefault(p => p.Name == node.Name);
+            return new MemberFigures(
+                node.Name,
+                node.Address,
+                node.Gateway,
+                memberships.FirstOrDefault(m => m.Address.Equals(node.Address))?.Status ?? "",
+                node.State,
+                node.Name == views.Server.NodeName,
+                replica.Status.LastNumber - peer?.Acknowledged,
+                peer?.SilentMs);
+        })];
+    }
+}

@@ -1,0 +1,38 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Membership;
+using KvStore.Node.Clients;
+
+namespace KvStore.Node.Shards;
+
+/// <summary>
+/// A node that is about to leave stays until its peers have what its clients were told is written. Used on the store's
+/// turn.
+/// </summary>
+internal sealed class Departure(Replica replica)
+{
+    private readonly List<IActorRef> _waiting = [];
+
+    /// <summary>Takes the question whether the peers have all; false for any other message.</summary>
+    public bool Receive(object message, IActorRef sender)
+    {
+        if (message is not AwaitPeers)
+            return false;
+        _waiting.Add(sender);
+        Observe();
+        return true;
+    }
+
+    /// <summary>Answers once they have. Called with the store's timer, behind a flush.</summary>
+    public void Observe()
+    {
+        if (_waiting.Count == 0 || !replica.Status.Peers.All(HasAll))
+            return;
+        foreach (var asker in _waiting)
+            asker.Tell(Done.Instance);
+        _waiting.Clear();
+    }
+
+    // One that loads or can't be reached gets it from another, or from the log when this node is back.
+    private bool HasAll(PeerView peer) =>
+        !peer.Ready || !peer.Reachable || peer.Acknowledged >= replica.Status.LastNumber;
+}

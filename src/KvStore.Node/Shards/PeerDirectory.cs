@@ -1,0 +1,148 @@
+using KvStore.Commands.Views;
+using KvStore.Core;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+using KvStore.Node.Replication;
+using KvStore.Protocol.Peer;
+
+namespace KvStore.Node.Shards;
+
+/// <summary>
+/// The members of the cluster and the store of each, as the shard's replica knows them. Used on the store's turn.
+/// </summary>
+internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replica replica)
+{
+    private readonly Dictionary<UniqueAddress, Entry> _members = [];
+    private readonly Dictionary<IncarnationId, IActorRef> _stores = [];
+    private UniqueAddress _self = self;
+
+    /// <summary>Every member that is known, this node included, ordered by address.</summary>
+    public IReadOnlyCollection<Member> Members =>
+        [
+            .. _members.Values.Select(static e => e.Member)
+                .OrderBy(static m => m.Address.ToString(), StringComparer.Ordinal),
+        ];
+
+    /// <summary>Whether there is any member but this node.</summary>
+    public bool HasOthers => _members.Count > (_members.ContainsKey(_self) ? 1 : 0);
+
+    /// <summary>A member as the replica names it.</summary>
+    public static string Key(UniqueAddress member) => $"{member.Address}#{member.Uid}";
+
+    /// <summary>
+    /// True if the member is this node with a new uid: a node that was downed joins again while its store goes on.
+    /// Another member at its address is its predecessor process, which has not been removed yet.
+    /// </summary>
+    public bool IsRejoinedSelf(Member member, UniqueAddress current) =>
+        member.UniqueAddress == current && current != _self;
+
+    /// <summary>Forgets all members, because the references of a membership that has ended lead nowhere.</summary>
+    public void Clear()
+    {
+        // A membership that ends in order has already reported all members as removed.
+        foreach (var member in Members)
+            replica.MemberRemoved(Key(member.UniqueAddress));
+        _members.Clear();
+        _stores.Clear();
+    }
+
+    /// <summary>Applies a membership event here and to the replica.</summary>
+    public void Apply(ClusterEvent.IClusterDomainEvent change)
+    {
+        switch (change)
+        {
+            case ClusterEvent.MemberUp up:
+                Add(up.Member);
+                break;
+            case ClusterEvent.MemberRemoved removed:
+                Remove(removed.Member);
+                break;
+            case ClusterEvent.IMemberEvent other:
+                if (_members.TryGetValue(other.Member.UniqueAddress, out var entry))
+                    _members[other.Member.UniqueAddress] = entry with { Member = other.Member };
+                break;
+            case ClusterEvent.UnreachableMember unreachable:
+                SetReachable(unreachable.Member, isReachable: false);
+                replica.MemberUnreachable(Key(unreachable.Member.UniqueAddress));
+                break;
+            case ClusterEvent.ReachableMember reachable:
+                SetReachable(reachable.Member, isReachable: true);
+                replica.MemberUp(Key(reachable.Member.UniqueAddress));
+                break;
+            default:
+                break;
+        }
+    }
+
+    /// <summary>Adds a member that is up.</summary>
+    public void Add(Member member)
+    {
+        var address = member.UniqueAddress;
+        if (IsRejoinedSelf(member, link.Cluster.SelfUniqueAddress))
+        {
+            _self = address;
+            replica.Rename(Key(address));
+        }
+        var isReachable = !_members.TryGetValue(address, out var entry) || entry.IsReachable;
+        _members[address] = new Entry(member, link.StoreAt(member.Address), isReachable);
+        replica.MemberUp(Key(address));
+    }
+
+    /// <summary>A status says which store its sender is.</summary>
+    public void Learn(PeerMessage message, IActorRef sender)
+    {
+        if (message is ReplicaStatus status)
+            _stores[status.Replica] = sender;
+    }
+
+    /// <summary>Sends to one store. One that is not known yet is not sent to: the replica asks again.</summary>
+    public void Send(IncarnationId peer, PeerMessage message)
+    {
+        if (_stores.TryGetValue(peer, out var store))
+            link.Send(store, message, PeerCodec.SizeOf(message));
+    }
+
+    /// <summary>
+    /// Sends to the store at every other member's address, known or not: once, where a killed process is still a member
+    /// beside the one that listens there now.
+    /// </summary>
+    public void Broadcast(PeerMessage message)
+    {
+        foreach (var entry in _members.Values.DistinctBy(static e => e.Member.Address))
+        {
+            if (!entry.Member.Address.Equals(_self.Address))
+                link.Send(entry.Store, message, PeerCodec.SizeOf(message));
+        }
+    }
+
+    /// <summary>The name of a member's node; empty until its store has reported it.</summary>
+    public string NameOf(Member member) =>
+        member.UniqueAddress == _self
+            ? replica.Administration.Settings.Name
+            : replica.Status.Peers.FirstOrDefault(p => p.Member == Key(member.UniqueAddress))?.Name ?? "";
+
+    /// <summary>The members as CLUSTER INFO lists them.</summary>
+    public IReadOnlyCollection<ClusterMemberInfo> DescribeMembers() =>
+        [.. Members.Select(member => new ClusterMemberInfo(
+            NameOf(member),
+            $"{member.Address.Host}:{member.Address.Port}",
+            member.Status.ToString().ToLowerInvariant(),
+            _members[member.UniqueAddress].IsReachable))];
+
+    private void Remove(Member member)
+    {
+        _members.Remove(member.UniqueAddress);
+        replica.MemberRemoved(Key(member.UniqueAddress));
+        var known = replica.Status.Peers.Select(static p => p.Replica).ToHashSet();
+        foreach (var gone in _stores.Keys.Where(id => !known.Contains(id)).ToList())
+            _stores.Remove(gone);
+    }
+
+    private void SetReachable(Member member, bool isReachable)
+    {
+        if (_members.TryGetValue(member.UniqueAddress, out var entry))
+            _members[member.UniqueAddress] = entry with { IsReachable = isReachable };
+    }
+
+    private sealed record Entry(Member Member, ActorSelection Store, bool IsReachable);
+}

@@ -1,0 +1,263 @@
+using System.Diagnostics.CodeAnalysis;
+using KvStore.Commands.Dispatch;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Slices;
+using KvStore.Core.Replication.Context;
+using KvStore.Node.Clients;
+
+namespace KvStore.Node.Shards;
+
+/// <summary>
+/// Holds what may not pass yet, for one <see cref="HoldReason"/> each: batches that may not be executed, replies that
+/// may not leave, and messages to peers that may not be sent. For each reason what came first passes first. It holds
+/// at most one batch for each connection, so the gateway's limit of clients bounds it, and the messages of the turns
+/// in which the log changes its segment. Used on the store's turn only.
+/// </summary>
+internal sealed class ReplyGate
+{
+    private readonly Queue<ClientBatch> _awaitingClock = new();
+    private readonly List<ClientBatch> _suspended = [];
+
+    // So many of the suspended batches are tried again, whatever they wait for.
+    private int _retries;
+
+    // Replies wait until so many items of the log are written, or synced.
+    private readonly Queue<(long Items, ClientBatch Batch, BatchStatus Status)> _awaitingSync = new();
+    private readonly List<(WritePhase Voters, long Items, ClientBatch Batch, BatchStatus Status)> _awaitingVoters = [];
+    private readonly Queue<Effect> _awaitingWrite = new();
+
+    /// <summary>Called with each error that replaces the replies of a batch.</summary>
+    public Action<string>? Failed { get; set; }
+
+    /// <summary>How many batches, or messages to peers, are held for a reason.</summary>
+    public int Count(HoldReason reason) => reason switch
+    {
+        HoldReason.ClockReservation => _awaitingClock.Count,
+        HoldReason.Suspension => _suspended.Count,
+        HoldReason.Sync => _awaitingSync.Count,
+        HoldReason.Voters => _awaitingVoters.Count,
+        _ => _awaitingWrite.Count,
+    };
+
+    /// <summary>
+    /// Whether a batch may be executed now; otherwise it is held for <see cref="HoldReason.ClockReservation"/>.
+    /// </summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="awaitsClockReservation">
+    /// Whether nothing can be written before a clock reservation is synced.
+    /// </param>
+    public bool Admits(ClientBatch batch, bool awaitsClockReservation)
+    {
+        if (!awaitsClockReservation || !batch.Commands.HasWritesAhead)
+            return true;
+        Hold(HoldReason.ClockReservation, batch);
+        _awaitingClock.Enqueue(batch);
+        return false;
+    }
+
+    /// <summary>Takes out the next batch that a clock reservation has kept waiting, once none does.</summary>
+    public bool TryAdmit(bool awaitsClockReservation, [NotNullWhen(true)] out ClientBatch? batch)
+    {
+        batch = null;
+        if (awaitsClockReservation || !_awaitingClock.TryDequeue(out batch))
+            return false;
+        batch.HeldFor = null;
+        return true;
+    }
+
+    /// <summary>
+    /// Has the suspended batches tried again before they have what they wait for: a message has come for one of their
+    /// clients.
+    /// </summary>
+    public void RetrySuspended() => _retries = _suspended.Count;
+
+    /// <summary>
+    /// Has the long command go on that has waited longest for its next slice of the store's time; false where none
+    /// waits.
+    /// </summary>
+    public bool GrantSlice()
+    {
+        foreach (var batch in _suspended)
+        {
+            if (batch.Session.Waiting is not SlicedReply { IsOver: false } command)
+                continue;
+            command.GoOn();
+            return true;
+        }
+        return false;
+    }
+
+    /// <summary>Takes out the next batch whose command has what it has waited for.</summary>
+    public bool TryResume([NotNullWhen(true)] out ClientBatch? batch)
+    {
+        batch = null;
+        var at = _retries > 0 ? 0 : _suspended.FindIndex(static b => b.MayResume);
+        if (at < 0 || _suspended.Count == 0)
+            return false;
+        _retries = Math.Max(0, _retries - 1);
+        batch = _suspended[at];
+        _suspended.RemoveAt(at);
+        batch.HeldFor = null;
+        return true;
+    }
+
+    /// <summary>
+    /// Gives a batch that was executed back to its connection if its replies may leave; otherwise it is held for
+    /// <see cref="HoldReason.Sync"/>, or for <see cref="HoldReason.Suspension"/> where it was not executed to its end.
+    /// </summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="status">Where its run ended.</param>
+    /// <param name="isReadOnly">
+    /// Whether it was executed while all writes were refused, and its replies wait for nothing.
+    /// </param>
+    /// <param name="awaited">How many items of the log its replies wait for.</param>
+    /// <param name="answerable">For how many items replies may leave now.</param>
+    public void Return(ClientBatch batch, BatchStatus status, bool isReadOnly, long awaited, long answerable)
+    {
+        if (status == BatchStatus.Suspended)
+        {
+            Hold(HoldReason.Suspension, batch);
+            _suspended.Add(batch);
+        }
+        else if (isReadOnly || awaited <= answerable)
+        {
+            batch.OnExecuted(status);
+        }
+        else
+        {
+            Hold(HoldReason.Sync, batch);
+            _awaitingSync.Enqueue((awaited, batch, status));
+        }
+    }
+
+    /// <summary>
+    /// Holds a batch that was executed above level one until enough voters hold what its replies say, for
+    /// <see cref="HoldReason.Voters"/>.
+    /// </summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="status">Where its run ended.</param>
+    /// <param name="voters">What they were asked.</param>
+    /// <param name="awaited">As for <see cref="Return"/>.</param>
+    public void AwaitVoters(ClientBatch batch, BatchStatus status, WritePhase voters, long awaited)
+    {
+        Hold(HoldReason.Voters, batch);
+        _awaitingVoters.Add((voters, awaited, batch, status));
+    }
+
+    /// <summary>
+    /// Has the batches that the voters have answered for wait for the log of this node alone. Where too few have, and
+    /// what became of the writes is unknown, the client gets that as an error, and the connection closes.
+    /// </summary>
+    /// <param name="answerable">As for <see cref="Return"/>.</param>
+    public void ReturnHeld(long answerable)
+    {
+        for (var i = 0; i < _awaitingVoters.Count; i++)
+        {
+            var (voters, items, batch, status) = _awaitingVoters[i];
+            if (!voters.IsOver)
+                continue;
+            _awaitingVoters.RemoveAt(i--);
+            batch.HeldFor = null;
+            if (voters.Round.Failure is { } failure)
+            {
+                Fail(batch, failure);
+                status = BatchStatus.Close;
+            }
+            else
+            {
+                voters.Confirmed();
+            }
+            Return(batch, status, isReadOnly: false, items, answerable);
+        }
+    }
+
+    /// <summary>Gives back the batches whose replies wait for no more than so many items.</summary>
+    /// <param name="answerable">So many.</param>
+    /// <param name="mayContinue">As in <see cref="ClientBatch.OnExecuted"/>.</param>
+    public void Release(long answerable, bool mayContinue)
+    {
+        while (_awaitingSync.TryPeek(out var first) && first.Items <= answerable)
+        {
+            _awaitingSync.Dequeue();
+            GiveBack(first.Batch, first.Status, mayContinue);
+        }
+    }
+
+    /// <summary>
+    /// Gives all batches that were executed back with an error in place of their replies, and closes the connections:
+    /// what was executed may or may not outlive this process, and the client shall know.
+    /// </summary>
+    /// <param name="error">The error.</param>
+    /// <param name="keepsReads">A batch that only reads gets its replies.</param>
+    public void Abandon(string error, bool keepsReads)
+    {
+        while (_awaitingSync.TryDequeue(out var held))
+        {
+            if (keepsReads && !held.Batch.Commands.HasWrites)
+            {
+                GiveBack(held.Batch, held.Status);
+                continue;
+            }
+            Fail(held.Batch, error);
+            GiveBack(held.Batch, BatchStatus.Close);
+        }
+    }
+
+    /// <summary>As <see cref="Abandon"/>, whatever a batch waits for: the node ends.</summary>
+    public void AbandonAll(string error)
+    {
+        Abandon(error, keepsReads: false);
+        ClientBatch[] others = [.. _awaitingVoters.Select(static held => held.Batch), .. _suspended, .. _awaitingClock];
+        _awaitingVoters.Clear();
+        _suspended.Clear();
+        _awaitingClock.Clear();
+        foreach (var batch in others)
+        {
+            Fail(batch, error);
+            GiveBack(batch, BatchStatus.Close);
+        }
+    }
+
+    /// <summary>
+    /// Whether a message to peers may leave now; otherwise it is held for <see cref="HoldReason.SegmentChange"/>.
+    /// </summary>
+    /// <param name="effect">The message.</param>
+    /// <param name="isWritten">Whether all that the replica wanted written is in the log.</param>
+    public bool MaySend(in Effect effect, bool isWritten)
+    {
+        if (isWritten || !effect.AfterWrite)
+            return true;
+        _awaitingWrite.Enqueue(effect);
+        return false;
+    }
+
+    /// <summary>Takes out the next message that has waited for the log, once all is written.</summary>
+    public bool TryTakeEffect(bool isWritten, out Effect effect)
+    {
+        effect = default;
+        return isWritten && _awaitingWrite.TryDequeue(out effect);
+    }
+
+    /// <summary>Forgets the messages that wait for the log, which the node can't write before there is space.</summary>
+    public void DropEffects() => _awaitingWrite.Clear();
+
+    private void Fail(ClientBatch batch, string error)
+    {
+        batch.Commands.Abandon(error);
+        Failed?.Invoke(error);
+    }
+
+    private static void Hold(HoldReason reason, ClientBatch batch)
+    {
+        if (batch.HeldFor is { } earlier)
+            throw new InvalidOperationException($"A batch that is held for {earlier} can't be held for {reason} too.");
+        batch.HeldFor = reason;
+    }
+
+    private static void GiveBack(ClientBatch batch, BatchStatus status, bool mayContinue = false)
+    {
+        // From the call on the batch is its connection's.
+        batch.HeldFor = null;
+        batch.OnExecuted(status, mayContinue);
+    }
+}

@@ -1,0 +1,177 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+using KvStore.Engine;
+using KvStore.Loop;
+using KvStore.Node.Clients;
+using KvStore.Node.Log;
+using KvStore.Node.Polling;
+using KvStore.Node.Replication;
+using KvStore.Node.Reporting;
+using KvStore.Protocol.Peer;
+
+namespace KvStore.Node.Shards;
+
+/// <summary>
+/// One replica with its log, its peers and the replies that wait for them. It feeds the replica and carries out the
+/// replica's outbox: the log first, then the messages and replies that depend on it. Used on the store's turn.
+/// </summary>
+internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, OperatorLog operatorLog, IActorRef store)
+{
+    /// <summary>The topic to which mutations are published.</summary>
+    public const string Topic = "kv.mutations";
+
+    private const string Unsettled = "ERR the last request may or may not have been applied: ";
+    private const string Ended = "ERR this node has stopped; the last request may or may not have been applied";
+
+    private readonly Reminder _flush = new(store, Flush.Instance);
+    private readonly Departure _departure = new(replica);
+    private ITimerScheduler _timers = null!;
+    private bool _isFlushQueued;
+
+    // On the replica's clock; null if no timer runs.
+    private long? _ballotsDueAtMs;
+
+    public Replica Replica => replica;
+
+    public IStoreLog Log => log;
+
+    public ReplyGate Gate { get; } = new();
+
+    public PeerDirectory Peers { get; } = new(link.Cluster.SelfUniqueAddress, link, replica);
+
+    /// <summary>True while writes must wait for a clock reservation. A blocked log refuses them instead.</summary>
+    public bool AwaitsClockReservation => replica.Ready && !replica.Persistence.MayStamp && !log.IsBlocked;
+
+    // Only when this node's clients wait for the disk anyway and no coordinator needs an answer. A thread that is not
+    // a loop may be the one that receives heartbeats.
+    private bool MayWaitForDisk =>
+        PollLoop.Current is not null && Gate.Count(HoldReason.Sync) > 0 && !replica.Quorum.AwaitsSync;
+
+    /// <summary>Begins recovery from the log.</summary>
+    public void Start(ITimerScheduler timers)
+    {
+        _timers = timers;
+        log.Start(timers);
+    }
+
+    /// <summary>Closes the log and fails the clients that still wait.</summary>
+    /// <param name="isInOrder">False if the store failed in the middle of a turn.</param>
+    public void Stop(bool isInOrder)
+    {
+        log.Stop(isInOrder);
+        Gate.AbandonAll(Ended);
+        replica.Dispose();
+    }
+
+    /// <summary>Handles a message of a peer, the disk or the shard itself; false for any other.</summary>
+    public bool Receive(object message, IActorRef sender)
+    {
+        switch (message)
+        {
+            case Flush:
+                _isFlushQueued = false;
+                replica.Flush();
+                return true;
+            case PeerMessage peer:
+                Peers.Learn(peer, sender);
+                // What cannot be logged is dropped. The numbers show the gap, and it is backfilled later.
+                if (log.MayReceive(peer))
+                    replica.Receive(peer);
+                return true;
+            case BallotsDue:
+                _ballotsDueAtMs = null;
+                replica.Quorum.CheckBallots();
+                return true;
+            default:
+                return log.Receive(message) || _departure.Receive(message, sender);
+        }
+    }
+
+    /// <summary>Does the periodic work.</summary>
+    public void Tick()
+    {
+        replica.Tick();
+        replica.Flush();
+        log.Tick();
+        _departure.Observe();
+        operatorLog.Observe();
+        operatorLog.Blocked(log.Refusal);
+    }
+
+    /// <summary>Carries out the replica's outbox. Every turn ends with this.</summary>
+    /// <param name="isEndOfRound">True after a <see cref="Flush"/>: one fsync then covers the whole round.</param>
+    public void Drain(bool isEndOfRound = false)
+    {
+        var outbox = replica.Outbox;
+        var isWritten = log.Write(outbox.Items);
+        while (Gate.TryTakeEffect(isWritten, out var held))
+            Send(held);
+        foreach (var effect in outbox.Effects)
+        {
+            if (Gate.MaySend(effect, isWritten))
+                Send(effect);
+        }
+        // Peers work while this node syncs and answers.
+        if (outbox.Items.Count > 0)
+            ActorEngine.SendDeferred();
+        outbox.Clear();
+        Settle(isWritten, isEndOfRound);
+        WakeForBallots();
+        if (replica.NeedsFlush && (!log.DefersFlush || replica.Quorum.NeedsFlush))
+            QueueFlush();
+    }
+
+    private void Settle(bool isWritten, bool isEndOfRound)
+    {
+        // Report a full disk at once, since space may be back before the next tick. Only a tick reports the recovery,
+        // which limits the number of lines.
+        if (log.IsBlocked)
+            operatorLog.Blocked(log.Refusal);
+        if (!isWritten && log.Refusal is { } refusal)
+        {
+            // The node can't know when there will be space. Peers see a gap, and are backfilled from the backlog.
+            Gate.DropEffects();
+            // Not the refusal's own error code: that tells clients that nothing was applied.
+            Gate.Abandon(Unsettled + refusal, keepsReads: log.AnswersReads);
+        }
+        if (isEndOfRound)
+            log.SyncIfDue(MayWaitForDisk);
+        else if (log.IsSyncDue)
+            QueueFlush();
+        log.SnapshotIfDue();
+        Gate.Release(log.Answerable, mayContinue: log.AnswersOnItsTurn);
+    }
+
+    private void QueueFlush()
+    {
+        if (_isFlushQueued)
+            return;
+        _isFlushQueued = true;
+        _flush.TellAtEndOfRound();
+    }
+
+    private void WakeForBallots()
+    {
+        if (replica.Quorum.BallotsDueMs is not { } dueMs || _ballotsDueAtMs <= replica.ElapsedMs + dueMs)
+            return;
+        _ballotsDueAtMs = replica.ElapsedMs + dueMs;
+        _timers.StartSingleTimer(BallotsDue.Instance, BallotsDue.Instance, TimeSpan.FromMilliseconds(dueMs));
+    }
+
+    private void Send(in Effect effect)
+    {
+        switch (effect.Kind)
+        {
+            case EffectKind.Publish:
+                link.Publish(Topic, effect.Message, PeerCodec.SizeOf(effect.Message));
+                break;
+            case EffectKind.Send:
+                Peers.Send(effect.Replica, effect.Message);
+                break;
+            default:
+                Peers.Broadcast(effect.Message);
+                break;
+        }
+    }
+}

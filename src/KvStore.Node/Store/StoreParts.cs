@@ -1,0 +1,41 @@
+using KvStore.Commands.Dispatch;
+using KvStore.Core.Replication;
+using KvStore.Node.Log;
+using KvStore.Node.Replication;
+using KvStore.Node.Reporting;
+using KvStore.Node.Services;
+using KvStore.Node.Shards;
+
+namespace KvStore.Node.Store;
+
+/// <summary>Composes the parts that a <see cref="StoreActor"/> owns.</summary>
+/// <param name="Shard">The replica, its log and its peers.</param>
+/// <param name="Batches">Runs clients' commands on the shard.</param>
+/// <param name="Cluster">The node's membership and the healing of splits.</param>
+/// <param name="Services">Users, scripts, publish/subscribe and status.</param>
+internal sealed record StoreParts(Shard Shard, BatchRunner Batches, ClusterServices Cluster, NodeServices Services)
+{
+    /// <summary>Creates the parts of the actor <paramref name="store"/>, on its turn.</summary>
+    public static StoreParts Create(NodeEnvironment node, IActorRef store, ILoggingAdapter logger)
+    {
+        var link = new ClusterLink(node.Runtime, store);
+        var replica = CreateReplica(node, PeerDirectory.Key(link.Cluster.SelfUniqueAddress));
+        var operatorLog = new OperatorLog(logger, replica, node.Time);
+        var log = StoreDisk.Open(
+            node.Disk, node.Settings.Durability, replica, operatorLog, node.Time, store,
+            share => node.Endpoints.Recovered = share);
+        var shard = new Shard(replica, log, link, operatorLog, store);
+        var cluster = new ClusterServices(node, link, shard, operatorLog, store, logger);
+        var services = new NodeServices(node, shard, cluster, operatorLog, store);
+        return new(shard, new BatchRunner(shard, new CommandDispatcher(services.Executor), store), cluster, services);
+    }
+
+    private static Replica CreateReplica(NodeEnvironment node, string member)
+    {
+        var (limits, identity) = (node.Settings.Limits, node.Identity);
+        var settings = node.Settings.Replica with { LongestBytes = (limits.MaxKeyBytes, limits.MaxValueBytes) };
+        var replica = new Replica(settings, identity.Incarnation, identity.HashSeed, member, identity.ReplicaId);
+        replica.Advance(node.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        return replica;
+    }
+}
