@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using KvStore.Actors.Remoting;
-using KvStore.Actors.Tests.Fixtures;
 
 namespace KvStore.Actors.Tests.Remoting;
 

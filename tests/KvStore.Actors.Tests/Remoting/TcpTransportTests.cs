@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using KvStore.Actors.Remoting;
 using Xunit.Abstractions;
-using KvStore.Actors.Tests.Fixtures;
 
 namespace KvStore.Actors.Tests.Remoting;
 

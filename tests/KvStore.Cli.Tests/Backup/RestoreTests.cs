@@ -4,7 +4,6 @@ using System.Text;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Core.Backup;
-using KvStore.Core.Log;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;

@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Client;
-using KvStore.EndToEnd.Tests.Processes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.Hosting;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using KvStore.EndToEnd.Tests.Processes;
 using StackExchange.Redis;
 
 namespace KvStore.EndToEnd.Tests.Clients;
