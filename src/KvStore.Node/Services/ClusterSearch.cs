@@ -1,5 +1,3 @@
-using KvStore.Node.Store;
-
 namespace KvStore.Node.Services;
 
 /// <summary>

@@ -6,8 +6,6 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Replicas;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
-using KvStore.Node.Shards;
-using KvStore.Node.Store;
 using KvStore.Protocol.Peer;
 using KvStore.Protocol.Resp;
 

@@ -2,7 +2,6 @@ using KvStore.Commands;
 using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
-using KvStore.Commands.Notifications;
 using KvStore.Commands.Replicas;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;

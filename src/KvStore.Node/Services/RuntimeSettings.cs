@@ -1,5 +1,4 @@
 using KvStore.Commands.Messaging;
-using KvStore.Commands.Notifications;
 using KvStore.Commands.Settings;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
