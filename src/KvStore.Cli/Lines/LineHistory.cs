@@ -46,8 +46,9 @@ internal sealed class LineHistory
 
     private static bool HasPassword(string line)
     {
-        var words = line.ToUpperInvariant().Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return words[0] switch
+        // Any word may be quoted, including the command's name.
+        var words = line.ToUpperInvariant().Split([' ', '"', '\''], StringSplitOptions.RemoveEmptyEntries);
+        return words.FirstOrDefault() switch
         {
             "AUTH" => true,
             "ACL" => words is [_, "SETUSER", ..],

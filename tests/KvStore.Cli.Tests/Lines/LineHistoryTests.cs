@@ -24,6 +24,8 @@ public sealed class LineHistoryTests : IDisposable
     [Theory]
     [InlineData("AUTH secret")]
     [InlineData("auth user secret")]
+    [InlineData("\"auth\" \"secret\"")]
+    [InlineData("ACL \"SETUSER\" john >secret")]
     [InlineData("HELLO 3 AUTH user secret")]
     [InlineData("ACL SETUSER john >secret")]
     [InlineData("CONFIG SET requirepass secret")]
