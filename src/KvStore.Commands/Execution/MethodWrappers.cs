@@ -33,8 +33,7 @@ internal static class KeyCounting
 }
 
 /// <summary>
-/// Tells the node's log who has administered it: commands that change users, settings, members or all data at once. One
-/// that looks is none of them.
+/// Logs who ran a command that changes users, settings, members or all data at once. Queries are not logged.
 /// </summary>
 internal static class Audit
 {
@@ -47,14 +46,22 @@ internal static class Audit
         "kvdata|repair", "kvdata|voters", "monitor",
     }.ToFrozenSet(StringComparer.Ordinal);
 
-    /// <summary>The method of a command, with a line for the log behind it where it administers.</summary>
+    /// <summary>Wraps the method of an audited command so that it is logged after it runs.</summary>
     public static CommandMethod Of(string name, CommandMethod method) => !Names.Contains(name) ? method
         : (ref CommandContext context) =>
         {
             method(ref context);
-            if (!context.IsSuspended)
+            if (!context.IsSuspended && !IsQuery(in context))
                 context.Server.OnAdministered(context.Session, Describe(in context));
         };
+
+    // These two commands also have forms that change nothing, which kv polls.
+    private static bool IsQuery(ref readonly CommandContext context) => context.Spec.Name switch
+    {
+        "kvdata|voters" => context.Count == 2 || context.Is(2, "PENDING"u8),
+        "kvdata|repair" => context.Count > 2 && context.Is(2, "STATUS"u8),
+        _ => false,
+    };
 
     private static string Describe(ref readonly CommandContext context)
     {

@@ -64,7 +64,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         "executing {0} failed; the client received an error: {1}", command, $"{error.GetType()} {error.StackTrace}");
 
     public void Administered(string address, string user, string command) =>
-        log.Info("administered by {0}: {1}", $"{address} as '{Printable(user)}'", Printable(command, command.Length));
+        log.Info("client {0} ran {1}", $"{address} (user '{Printable(user)}')", Printable(command, command.Length));
 
     public void SubscriberCutOff(string address, long bytes) => log.Warning(
         "disconnected subscriber {0}: {1} bytes of pending messages exceed kv.limits.subscriber",

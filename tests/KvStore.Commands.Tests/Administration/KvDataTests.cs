@@ -137,6 +137,14 @@ public sealed class KvDataTests
     }
 
     [Fact]
+    public void Changes_of_voters_and_repairs_are_logged_but_queries_are_not()
+    {
+        _store.Send("KVDATA VOTERS\nKVDATA VOTERS PENDING\nKVDATA REPAIR STATUS\n");
+        _store.Send("KVDATA VOTERS ADD node-2\nKVDATA REPAIR\n");
+        _store.ServerInfo.Administered.ShouldBe(["KVDATA VOTERS ADD node-2", "KVDATA REPAIR"]);
+    }
+
+    [Fact]
     public void VOTERS_are_listed_and_changed_in_one_step()
     {
         Data.Replicas = [.. Data.Replicas.Select(static r => r with { Votes = r.Name == "node-1" })];

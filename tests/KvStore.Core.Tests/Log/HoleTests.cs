@@ -24,8 +24,9 @@ public sealed class HoleTests
             next.Report.CutHole.ShouldBe(start == 0);
             next.Report.StoppedCleanly.ShouldBeFalse();
             next.Report.Cuts.ShouldBe(start > 0 ? [] : [
-                $"{s_name}: {ends[4].Offset - ends[2].Offset} bytes from offset {ends[2].Offset} on were cut: written out of order when power was lost, "
-                + $"and nothing of it was said to be synced. The first whole record behind the hole lies at {ends[3].Offset}."]);
+                $"{s_name}: discarded {ends[4].Offset - ends[2].Offset} bytes at offset {ends[2].Offset}: "
+                + "a power failure left a gap in data that was not recorded as synced. "
+                + $"The first complete record after the gap was at offset {ends[3].Offset}."]);
             next.Write(TestLog.Mutation(10 + start));
             next.Items.Count.ShouldBe(start + 4);
             disk = next.Disk.Killed();
@@ -55,7 +56,8 @@ public sealed class HoleTests
         var (_, ends) = Written(TestLog.SmallClaimed);
         var disk = _disk.PowerLost(1, 3);
         disk.Boot = _disk.Boot;
-        ShouldStop(disk, ends, "bytes were damaged, since the system has been running ever since they were written");
+        ShouldStop(
+            disk, ends, "the file is damaged (not by a power failure: the machine has not restarted since the write)");
     }
 
     [Theory]
@@ -67,14 +69,14 @@ public sealed class HoleTests
         var (_, ends) = Written(TestLog.SmallClaimed);
         var disk = _disk.PowerLost(1, 3);
         disk.Boot = isKnownNow ? 2ul : 0;
-        ShouldStop(disk, ends, "bytes were damaged, or written out of order when power was lost");
+        ShouldStop(disk, ends, "the file is damaged, or a power failure left a gap in it");
     }
 
     [Fact]
     public void A_hole_stops_the_start_where_replies_may_have_left_right_behind_a_sync()
     {
         var (_, ends) = Written(TestLog.Small);
-        ShouldStop(_disk.PowerLost(1, 3), ends, "bytes were damaged, or written out of order when power was lost");
+        ShouldStop(_disk.PowerLost(1, 3), ends, "the file is damaged, or a power failure left a gap in it");
     }
 
     [Fact]
@@ -88,7 +90,8 @@ public sealed class HoleTests
         log.Writer.ItemsClaimed.ShouldBe(0);
         Should.Throw<CorruptLogException>(() => TestLog.Recover(_disk)).Message
             .ShouldStartWith(
-                $"{s_name}, offset {ends[0].Offset}: no valid record, and a valid one behind it at {ends[1].Offset}: bytes were damaged. ");
+                $"{s_name}, offset {ends[0].Offset}: invalid record, followed by a valid one "
+                + $"at offset {ends[1].Offset}: synced data is damaged. ");
     }
 
     [Fact]
@@ -96,7 +99,10 @@ public sealed class HoleTests
     {
         var (log, ends) = Written(TestLog.SmallClaimed);
         log.Writer.WriteCleanStop().ShouldBeTrue();
-        ShouldStop(_disk.PowerLost(1, 3), ends, "bytes were damaged, since the process has stopped in order behind it");
+        ShouldStop(
+            _disk.PowerLost(1, 3),
+            ends,
+            "the file is damaged (not by a power failure: the node shut down cleanly afterwards)");
     }
 
     [Fact]
@@ -238,5 +244,6 @@ public sealed class HoleTests
     private static void ShouldStop(MemoryDisk disk, List<LogPosition> ends, string why) =>
         Should.Throw<CorruptLogException>(() => TestLog.Recover(disk)).Message
             .ShouldStartWith(
-                $"{s_name}, offset {ends[2].Offset}: no valid record, and a valid one behind it at {ends[3].Offset}: {why}. ");
+                $"{s_name}, offset {ends[2].Offset}: "
+                + $"invalid record, followed by a valid one at offset {ends[3].Offset}: {why}. ");
 }

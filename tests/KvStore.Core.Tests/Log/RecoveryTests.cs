@@ -118,7 +118,8 @@ public sealed class RecoveryTests
         Flip(second.Disk, name, seal);
         Should.Throw<CorruptLogException>(() => TestLog.Recover(second.Disk)).Message
             .ShouldStartWith(
-                $"{name}, offset {seal}: no valid record, and the segment is not sealed, though {LogFormat.SegmentName(4)} came later");
+                $"{name}, offset {seal}: "
+                + $"the segment is incomplete, but the later segment {LogFormat.SegmentName(4)} exists");
 
         // Power was lost after the first record of the second segment, and before the third was prepared.
         log.Write(TestLog.Mutation(2));
@@ -126,7 +127,8 @@ public sealed class RecoveryTests
         Flip(_disk, name, seal);
         Should.Throw<CorruptLogException>(() => TestLog.Recover(_disk)).Message
             .ShouldStartWith(
-                $"{name}, offset {seal}: no valid record, and the segment is not sealed, though {LogFormat.SegmentName(2)} has a record at {LogHeader.Size}");
+                $"{name}, offset {seal}: the segment is incomplete, but the next segment {LogFormat.SegmentName(2)} "
+                + $"has a record at offset {LogHeader.Size}");
     }
 
     [Fact]
@@ -140,7 +142,7 @@ public sealed class RecoveryTests
         _disk.Files.ShouldBe([name]);
         Flip(_disk, name, 20);
         Should.Throw<CorruptLogException>(() => TestLog.Recover(_disk)).Message.ShouldStartWith(
-            $"{name}, offset 0: its header is damaged, and it has records");
+            $"{name}, offset 0: the header is damaged, but the file contains records");
     }
 
     [Fact]

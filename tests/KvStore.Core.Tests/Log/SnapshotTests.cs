@@ -83,7 +83,8 @@ public sealed class SnapshotTests
             Should.Throw<CorruptLogException>(() => TestLog.Recover(_disk)).File.ShouldBe(name);
         }
         _disk.Put(name, [.. bytes, 0]);
-        Should.Throw<CorruptLogException>(() => TestLog.Recover(_disk)).Message.ShouldContain("bytes follow the end");
+        Should.Throw<CorruptLogException>(() => TestLog.Recover(_disk)).Message
+            .ShouldContain("unexpected data after the end");
     }
 
     [Fact]
@@ -139,7 +140,8 @@ public sealed class SnapshotTests
         _disk.Put(name, bytes);
         Should.Throw<CorruptLogException>(() => TestLog.Recover(_disk)).Message
             .ShouldStartWith(
-                $"{name}, offset {from.Offset}: no valid record, and the log was synced up to offset {log.Writer.Synced.Offset}");
+                $"{name}, offset {from.Offset}: "
+                + $"no valid record, but the log was synced up to offset {log.Writer.Synced.Offset}");
     }
 
     [Fact]

@@ -105,7 +105,9 @@ public sealed class TornTailTests
             if (start == 0)
                 next.Report.Cuts.ShouldBe(
                     [
-                        $"log-000000000001.kvl: {ends[1].Offset - ends[0].Offset} bytes from offset {ends[0].Offset} on were cut: a record that was written in part, and never synced.",
+                        $"log-000000000001.kvl: discarded {ends[1].Offset - ends[0].Offset} bytes "
+                        + $"at offset {ends[0].Offset}: "
+                        + "an incomplete record that was never synced.",
                     ]);
             else
                 next.Report.Cuts.ShouldBeEmpty();
@@ -150,7 +152,8 @@ public sealed class TornTailTests
         disk.Put(name, bytes);
         Should.Throw<CorruptLogException>(() => TestLog.Recover(disk)).Message
             .ShouldStartWith(
-                $"{name}, offset {ends[0].Offset}: no valid record, and the log was synced up to offset {ends[1].Offset} of {name}. ");
+                $"{name}, offset {ends[0].Offset}: "
+                + $"no valid record, but the log was synced up to offset {ends[1].Offset} of {name}. ");
     }
 
     [Fact]
@@ -171,7 +174,7 @@ public sealed class TornTailTests
             var error = Should.Throw<CorruptLogException>(() => TestLog.Recover(disk));
             error.File.ShouldBe(name);
             error.Offset.ShouldBe(at);
-            error.Message.ShouldContain($"a valid one behind it at {ends[i].Offset}");
+            error.Message.ShouldContain($"a valid one at offset {ends[i].Offset}");
         }
     }
 
@@ -187,7 +190,7 @@ public sealed class TornTailTests
             bytes.AsSpan(LogHeader.Size, (int)ends[0].Offset - LogHeader.Size).Clear();
             disk.Put(LogFormat.SegmentName(1), bytes);
             Should.Throw<CorruptLogException>(() => TestLog.Recover(disk)).Message.ShouldContain(
-                $"behind it at {ends[0].Offset}");
+                $"a valid one at offset {ends[0].Offset}");
         }
     }
 
@@ -203,7 +206,7 @@ public sealed class TornTailTests
             bytes[LogHeader.Size] ^= 1;
             disk.Put(LogFormat.SegmentName(1), bytes);
             Should.Throw<CorruptLogException>(() => TestLog.Recover(disk)).Message.ShouldContain(
-                $"behind it at {ends[0].Offset}");
+                $"a valid one at offset {ends[0].Offset}");
         }
     }
 

@@ -17,7 +17,7 @@ public sealed class RefusalTests
         var wrong = cluster.Replicas[1];
         cluster.AheadMs[wrong] = aheadMs;
         cluster.Run(2_000);
-        wrong.Status.Refusal!.ShouldContain("clock of this node");
+        wrong.Status.Refusal!.ShouldContain("This node's clock");
         cluster.Replicas.Where(r => r != wrong).ShouldAllBe(static r => r.Status.Refusal == null);
 
         // What the others have accepted it takes all the same, and they what it had.
@@ -65,7 +65,7 @@ public sealed class RefusalTests
         cluster.Run(2_000);
         var copy = cluster.Join(cluster.StartUnseen("b", replicaId: new(9)));
         cluster.Run(5_000);
-        copy.Status.Refusal!.ShouldContain("copies of one data folder");
+        copy.Status.Refusal!.ShouldContain("copies of the same data folder");
         original.Status.Refusal.ShouldBeNull();
     }
 
@@ -76,7 +76,8 @@ public sealed class RefusalTests
         var other = StartWith(cluster, static s => s with { MemoryLimitBytes = 1 << 20 });
         cluster.Run(3_000);
         other.Status.Refusal.ShouldBe(
-            "kv.limits.memory is 1048576 on this node, and 0 on 'n1' and 2 more: writes are refused here until all nodes have the same.");
+            "kv.limits.memory is 1048576 on this node but 0 on 'n1' and 2 more. "
+            + "Set the same value on all nodes to resume writes.");
         cluster.Replicas.Where(r => r != other).ShouldAllBe(static r => r.Status.Refusal == null);
 
         // What the others have accepted it takes all the same.
@@ -87,12 +88,12 @@ public sealed class RefusalTests
 
     [Theory]
     [InlineData(
-        "kv.limits.eviction is allkeys-lru on this node, and noeviction on 'n1'",
+        "kv.limits.eviction is allkeys-lru on this node but noeviction on 'n1'",
         EvictionPolicy.AllKeysLru,
         0,
         0)]
-    [InlineData("kv.limits.key is 5 on this node, and 0 on 'n1'", EvictionPolicy.NoEviction, 5, 0)]
-    [InlineData("kv.limits.value is 7 on this node, and 0 on 'n1'", EvictionPolicy.NoEviction, 0, 7)]
+    [InlineData("kv.limits.key is 5 on this node but 0 on 'n1'", EvictionPolicy.NoEviction, 5, 0)]
+    [InlineData("kv.limits.value is 7 on this node but 0 on 'n1'", EvictionPolicy.NoEviction, 0, 7)]
     public void Of_two_nodes_with_unlike_limits_the_later_one_refuses_writes_while_both_are_there(
         string why, EvictionPolicy eviction, int key, int value)
     {
@@ -144,7 +145,7 @@ public sealed class RefusalTests
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
-        serving.Status.Refusal!.ShouldContain("kv.limits.memory is 0 on this node, and 1048576 on 'n2' and 1 more");
+        serving.Status.Refusal!.ShouldContain("kv.limits.memory is 0 on this node but 1048576 on 'n2' and 1 more");
         cluster.Replicas.Where(r => r != serving).ShouldAllBe(static r => r.Ready && r.Status.Refusal == null);
     }
 

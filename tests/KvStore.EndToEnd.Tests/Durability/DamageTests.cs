@@ -56,7 +56,7 @@ public sealed class DamageTests
         var (offset, _) = LogFiles.Records(snapshot)[^1];
         LogFiles.Cut(snapshot, offset);
 
-        await ShouldNotStartAsync(files, $"{Path.GetFileName(snapshot)}, offset {offset}: the snapshot is cut short");
+        await ShouldNotStartAsync(files, $"{Path.GetFileName(snapshot)}, offset {offset}: the snapshot is truncated");
     }
 
     [Fact]

@@ -37,7 +37,7 @@ public sealed class TornTailTests
 
         await using var again = await NodeUnderTest.StartAsync("n1", dataFolder: node.DataFolder, more: Settings);
         await again.WaitUntilReadyAsync(1);
-        var cut = $"{Path.GetFileName(segment)}: {dirty} bytes from offset {offset} on were cut";
+        var cut = $"{Path.GetFileName(segment)}: discarded {dirty} bytes at offset {offset}";
         await again.WaitForLineAsync(
             l => l.Contains("WARN", StringComparison.Ordinal) && l.Contains(cut, StringComparison.Ordinal));
         (await again.InfoAsync())["recovery_cut0"].ShouldStartWith(cut);

@@ -48,12 +48,12 @@ public sealed class SettingsTests : IDisposable
         await using var node = await NodeUnderTest.StartAsync("n1", more: ["--set", "kv.logging.format=json"]);
         await node.WaitUntilReadyAsync(1);
         (await node.AskAsync("ACL SETUSER eve on >secret")).ShouldBe("OK");
-        var line = await node.WaitForLineAsync(static l => l.Contains("administered", StringComparison.Ordinal));
+        var line = await node.WaitForLineAsync(static l => l.Contains("ACL SETUSER", StringComparison.Ordinal));
         var logged = JsonDocument.Parse(line).RootElement;
         logged.GetProperty("level").GetString().ShouldBe("INFO");
         logged.GetProperty("message").GetString()!
             .ShouldMatch(
-                "^administered by 127.0.0.1:[0-9]+ as 'default': ACL SETUSER eve \\(redacted\\) \\(redacted\\)$");
+                "^client 127.0.0.1:[0-9]+ \\(user 'default'\\) ran ACL SETUSER eve \\(redacted\\) \\(redacted\\)$");
         logged.GetProperty("time").GetDateTime().ShouldBeGreaterThan(DateTime.UnixEpoch);
     }
 

@@ -4,8 +4,8 @@ namespace KvStore.Node.Tests.Store;
 public sealed class UnlikeLimitsTests : NodeSpec
 {
     [Theory]
-    [InlineData("key", "1k", "kv.limits.key is 1024 on this node, and 65536 on 'first'")]
-    [InlineData("value", "1m", "kv.limits.value is 1048576 on this node, and 8388608 on 'first'")]
+    [InlineData("key", "1k", "kv.limits.key is 1024 on this node but 65536 on 'first'")]
+    [InlineData("value", "1m", "kv.limits.value is 1048576 on this node but 8388608 on 'first'")]
     public async Task The_node_that_came_later_refuses_writes_in_a_line_and_the_first_goes_on(
         string limit, string value, string why)
     {
@@ -13,7 +13,7 @@ public sealed class UnlikeLimitsTests : NodeSpec
         await using var later =
             await StartNodeAsync($"kv.node.name = later, kv.limits.{limit} = {value}", join: first);
         await AwaitReplyAsync(
-            later, "SET k v\n", $"ERR MISCONF {why}: writes are refused here until all nodes have the same.\n");
+            later, "SET k v\n", $"ERR MISCONF {why}. Set the same value on all nodes to resume writes.\n");
         (await later.TalkAsync("INFO replication\n")).ShouldContain($"\nwrites_refused_because:{why}");
         (await first.TalkAsync("SET k v\nGET k\n")).ShouldBe("OK\nv\n");
     }
@@ -25,8 +25,8 @@ public sealed class UnlikeLimitsTests : NodeSpec
         await using var later = await StartNodeAsync("kv.node.name = later", join: first);
         await AwaitReplyAsync(later, "SET k v\n", "OK\n");
         (await later.TalkAsync("CONFIG SET maxmemory 100mb\n")).ShouldBe("OK\n");
-        const string why = "ERR MISCONF kv.limits.memory is 104857600 on this node, and 0 on 'first': "
-            + "writes are refused here until all nodes have the same.\n";
+        const string why = "ERR MISCONF kv.limits.memory is 104857600 on this node but 0 on 'first'. "
+            + "Set the same value on all nodes to resume writes.\n";
         await AwaitReplyAsync(later, "SET k v\n", why);
         (await first.TalkAsync("SET k v\nCONFIG SET maxmemory 100mb\n")).ShouldBe("OK\nOK\n");
         await AwaitReplyAsync(later, "SET k v\n", "OK\n");

@@ -47,7 +47,7 @@ public sealed partial class Recovery
             if (_recordAt >= end)
             {
                 if (_recordAt > end)
-                    throw Damage(_recordAt, $"{Next!.Name} says that the log ends at {end} in it, inside a record");
+                    throw Damage(_recordAt, $"{Next!.Name} expects this file to end at offset {end}, mid-record");
                 EnterNext();
                 return;
             }
@@ -67,7 +67,7 @@ public sealed partial class Recovery
                 return;
             }
             if (record.Kind is not (LogRecordKind.Batch or LogRecordKind.CleanStop))
-                throw Damage(_recordAt, $"a {record.Kind} record has no place in a segment");
+                throw Damage(_recordAt, $"unexpected {record.Kind} record in a log segment");
             ApplyItems(payload, sink);
             Report.StoppedCleanly = record.Kind == LogRecordKind.CleanStop;
         }
@@ -81,14 +81,14 @@ public sealed partial class Recovery
         }
         catch (FormatException error)
         {
-            throw Damage(_recordAt, "the checksum is right and the items are not: " + error.Message.TrimEnd('.'));
+            throw Damage(_recordAt, "malformed record with a valid checksum: " + error.Message.TrimEnd('.'));
         }
     }
 
     private void OnSeal(ReadOnlySpan<byte> payload)
     {
         if (payload.Length != sizeof(long))
-            throw Damage(_recordAt, "a seal that names no segment");
+            throw Damage(_recordAt, "malformed end-of-segment record");
         var next = BinaryPrimitives.ReadInt64LittleEndian(payload);
         if (Next?.Number == next && Next.EndOfPrevious == 0)
         {
@@ -98,7 +98,8 @@ public sealed partial class Recovery
         throw new CorruptLogException(
             LogFormat.SegmentName(next),
             0,
-            $"the file is missing or its header is damaged: {_chain[_index].Name} was sealed at {_recordAt} and goes on there",
+            "the file is missing or its header is damaged, "
+                + $"but {_chain[_index].Name} names it as the next segment at offset {_recordAt}",
             Advice);
     }
 
@@ -115,7 +116,7 @@ public sealed partial class Recovery
     {
         var segment = _chain[_index];
         if (end != long.MaxValue)
-            throw Damage(_recordAt, $"no valid record, and {Next!.Name} says that the log goes on to {end}");
+            throw Damage(_recordAt, $"no valid record, but {Next!.Name} expects records up to offset {end}");
         _end = new LogPosition(segment.Number, _recordAt);
         if (Next is not { } next)
         {
@@ -126,7 +127,7 @@ public sealed partial class Recovery
         if (_index + 2 < _chain.Count)
             throw Damage(
                 _recordAt,
-                $"no valid record, and the segment is not sealed, though {_chain[_index + 2].Name} came later");
+                $"the segment is incomplete, but the later segment {_chain[_index + 2].Name} exists");
         _spare = _disk.Open(next.Name);
         _search = new DamageSearch(_spare, next.Number, LogHeader.Size);
         _phase = Phase.Spare;

@@ -21,7 +21,7 @@ public sealed partial class Recovery
         if (!LogHeader.TryRead(_file, LogFileKind.Snapshot, number, _replica, out var header)
             || header.Before.Segment < 1)
         {
-            var error = new CorruptLogException(name, 0, "the header of the snapshot is damaged", Advice);
+            var error = new CorruptLogException(name, 0, "the snapshot's header is damaged", Advice);
             _file.Dispose();
             _file = null;
             if (!_acceptDamage)
@@ -48,7 +48,7 @@ public sealed partial class Recovery
         catch (CorruptLogException error) when (IsSnapshotForgiven)
         {
             Report.Cut(
-                $"{error.File}, offset {error.Offset}: the rest of the snapshot is damaged, as was accepted before.");
+                $"{error.File}, offset {error.Offset}: skipped the damaged rest of the snapshot, as accepted earlier.");
         }
         _claim = _snapshot!.Claim;
         Report.Bytes += _snapshot.Offset;

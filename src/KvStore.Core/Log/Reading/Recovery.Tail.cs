@@ -18,7 +18,7 @@ public sealed partial class Recovery
         if (_search.ValidAt is { } at)
             throw Damage(
                 _end.Offset,
-                $"no valid record, and the segment is not sealed, though {Next!.Name} has a record at {at}");
+                $"the segment is incomplete, but the next segment {Next!.Name} has a record at offset {at}");
         Claim(_search.Claim);
         _chain.RemoveAt(_chain.Count - 1);
         _search = new DamageSearch(_file!, _end.Segment, _end.Offset);
@@ -32,21 +32,25 @@ public sealed partial class Recovery
         Claim(_search.Claim);
         var dirty = _search.DirtyEnd - _end.Offset;
         if (_search.ValidAt is { } at && WhyNoPowerCut() is { } why)
-            throw Damage(_end.Offset, $"no valid record, and a valid one behind it at {at}: {why}");
+            throw Damage(_end.Offset, $"invalid record, followed by a valid one at offset {at}: {why}");
         if (_claim > _end)
             throw Damage(
                 _end.Offset,
-                $"no valid record, and the log was synced up to offset {_claim.Offset} of {LogFormat.SegmentName(_claim.Segment)}");
+                $"no valid record, but the log was synced up to offset {_claim.Offset} "
+                    + $"of {LogFormat.SegmentName(_claim.Segment)}");
         if (_search.ValidAt is { } hidden)
         {
             Report.CutHole = true;
             Report.Cut(
-                $"{_chain[_index].Name}: {dirty} bytes from offset {_end.Offset} on were cut: written out of order when power was lost, and nothing of it was said to be synced. The first whole record behind the hole lies at {hidden}.");
+                $"{_chain[_index].Name}: discarded {dirty} bytes at offset {_end.Offset}: "
+                    + "a power failure left a gap in data that was not recorded as synced. "
+                    + $"The first complete record after the gap was at offset {hidden}.");
         }
         else if (dirty > 0)
         {
             Report.Cut(
-                $"{_chain[_index].Name}: {dirty} bytes from offset {_end.Offset} on were cut: a record that was written in part, and never synced.");
+                $"{_chain[_index].Name}: discarded {dirty} bytes at offset {_end.Offset}: "
+                    + "an incomplete record that was never synced.");
         }
         _search = null;
         _phase = Phase.Unfinished;
@@ -58,14 +62,14 @@ public sealed partial class Recovery
     private string? WhyNoPowerCut()
     {
         if (_claim > _end)
-            return "bytes were damaged";
+            return "synced data is damaged";
         if (_search!.HasCleanStop)
-            return "bytes were damaged, since the process has stopped in order behind it";
+            return "the file is damaged (not by a power failure: the node shut down cleanly afterwards)";
         var boot = _chain[_index].Header!.Value.Boot;
         if (boot == 0 || _disk.Boot == 0)
-            return "bytes were damaged, or written out of order when power was lost";
+            return "the file is damaged, or a power failure left a gap in it";
         return boot == _disk.Boot
-            ? "bytes were damaged, since the system has been running ever since they were written"
+            ? "the file is damaged (not by a power failure: the machine has not restarted since the write)"
             : null;
     }
 
@@ -86,7 +90,8 @@ public sealed partial class Recovery
         _spare!.Dispose();
         _unfinished.Dequeue();
         if (_search.ValidAt is not null || _search.Claim > _end)
-            throw new CorruptLogException(segment.Name, 0, "its header is damaged, and it has records", Advice);
+            throw new CorruptLogException(
+                segment.Name, 0, "the header is damaged, but the file contains records", Advice);
         _search = null;
     }
 

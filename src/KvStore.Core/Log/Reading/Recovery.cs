@@ -192,7 +192,9 @@ public sealed partial class Recovery : IDisposable
     private void ReportAccepted(CorruptLogException error)
     {
         Report.AcceptedDamage = true;
-        Report.Cut($"{error.File}, offset {error.Offset}: {error.What}. Accepted: everything behind it was dropped.");
+        Report.Cut(
+            $"{error.File}, offset {error.Offset}: {error.What}. "
+                + "Accepted because kv.log.accept-damage is on: everything after it was discarded.");
     }
 
     private void DropLog()

@@ -69,13 +69,13 @@ internal sealed class SegmentChain
                 break;
             if (before >= segment.Number || before < 0)
                 throw new CorruptLogException(
-                    segment.Name, 0, $"its header names segment {before} as the one before it", Recovery.Advice);
+                    segment.Name, 0, $"the header names an invalid previous segment, {before}", Recovery.Advice);
             if (before < replayFrom)
                 throw Missing(replayFrom, "the snapshot needs it");
             if (!_files.TryGetValue(before, out var previous))
-                throw Missing(before, $"{segment.Name} goes on where it ends");
+                throw Missing(before, $"{segment.Name} names it as the previous segment");
             if (previous.Header is null)
-                throw new CorruptLogException(previous.Name, 0, "its header is damaged", Recovery.Advice);
+                throw new CorruptLogException(previous.Name, 0, "the header is damaged", Recovery.Advice);
             segment = previous;
         }
         if (segment.Number < replayFrom)

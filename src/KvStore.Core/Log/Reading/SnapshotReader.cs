@@ -30,7 +30,7 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
         {
             var offset = _reader.Offset;
             if (_reader.Read(out var record, out var payload) != ReadOutcome.Record)
-                throw Damage(offset, offset >= file.Length ? "the snapshot is cut short" : "the snapshot is damaged");
+                throw Damage(offset, offset >= file.Length ? "the snapshot is truncated" : "the snapshot is damaged");
             budget -= record.Size;
             Claim = record.Synced > Claim ? record.Synced : Claim;
             switch (record.Kind)
@@ -43,7 +43,7 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
                     CheckEnd(payload.Span, offset);
                     return true;
                 default:
-                    throw Damage(offset, $"a {record.Kind} record has no place in a snapshot");
+                    throw Damage(offset, $"unexpected {record.Kind} record in a snapshot");
             }
         }
         return false;
@@ -57,7 +57,7 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
         }
         catch (FormatException error)
         {
-            throw Damage(offset, "the checksum is right and the items are not: " + error.Message.TrimEnd('.'));
+            throw Damage(offset, "malformed record with a valid checksum: " + error.Message.TrimEnd('.'));
         }
     }
 
@@ -68,10 +68,10 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
             || BinaryPrimitives.ReadInt64LittleEndian(payload[sizeof(long)..]) != _items)
         {
             throw Damage(
-                offset, $"the end of the snapshot does not count the {_blocks} blocks and {_items} items before it");
+                offset, $"the snapshot's totals do not match the {_blocks} blocks and {_items} items read");
         }
         if (_reader.Offset != file.Length)
-            throw Damage(_reader.Offset, "bytes follow the end of the snapshot");
+            throw Damage(_reader.Offset, "unexpected data after the end of the snapshot");
     }
 
     private CorruptLogException Damage(long offset, string what) => new(file.Name, offset, what, Recovery.Advice);

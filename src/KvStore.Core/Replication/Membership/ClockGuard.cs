@@ -51,16 +51,19 @@ internal sealed class ClockGuard(ReplicaContext context, Lifecycle lifecycle, Re
 
     private string? DuplicateRefusal() => peers.Duplicate is not { } duplicate ? null
         : duplicate.ReplicaId == context.Identity.ReplicaId
-            ? $"This node and {duplicate.Member} hold copies of one data folder: stop one of them and empty its folder."
-            : $"This node and {duplicate.Member} are both named '{context.Identity.Name}': give each a kv.node.name of its own.";
+            ? $"This node and {duplicate.Member} use copies of the same data folder. "
+                + "Stop one of them and empty its folder."
+            : $"This node and {duplicate.Member} are both named '{context.Identity.Name}'. "
+                + "Give each a unique kv.node.name.";
 
     private string? RegistrationRefusal()
     {
         if (registrations.IsRegistered)
             return null;
         if (registrations.Registry.IsFull)
-            return $"{ReplicaRegistry.MaxEntries} replicas are registered, the most there can be: 'kv replicas' lists them, and 'kv forget NAME' removes one that is gone for good.";
-        return lifecycle.IsServing ? "This node is not registered as a replica, and is about to be." : null;
+            return $"This node cannot register: the limit of {ReplicaRegistry.MaxEntries} replicas is reached. "
+                + "List them with 'kv replicas', and remove one that will not return with 'kv forget NAME'.";
+        return lifecycle.IsServing ? "This node is not registered as a replica yet. Try again shortly." : null;
     }
 
     private string? ClockRefusal()
@@ -69,7 +72,8 @@ internal sealed class ClockGuard(ReplicaContext context, Lifecycle lifecycle, Re
         var witnesses = peers.All.Where(p => p.ClockMs != 0 && peers.IsWitness(p)).ToList();
         var against = witnesses.Count(p => Math.Abs(p.AheadMs) > bound);
         return witnesses.Count >= MinWitnesses && against * 2 > witnesses.Count
-            ? $"The clock of this node differs by more than {bound} ms from those of {against} of {witnesses.Count} peers: writes are refused until it is set."
+            ? $"This node's clock is more than {bound} ms off from {against} of {witnesses.Count} peers. "
+                + "Correct the clock to resume writes."
             : null;
     }
 
@@ -94,6 +98,7 @@ internal sealed class ClockGuard(ReplicaContext context, Lifecycle lifecycle, Re
         if (mine.FirstDifference(prevailing.Key) is not var (setting, here, there))
             return null;
         var more = prevailing.Count() > 1 ? $" and {prevailing.Count() - 1} more" : "";
-        return $"{setting} is {here} on this node, and {there} on '{prevailing.First().Name}'{more}: writes are refused here until all nodes have the same.";
+        return $"{setting} is {here} on this node but {there} on '{prevailing.First().Name}'{more}. "
+            + "Set the same value on all nodes to resume writes.";
     }
 }
