@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Reflection;
-using KvStore.Cli.Connections;
 using KvStore.Commands;
 using KvStore.Commands.Accounts;
 using KvStore.Commands.Dispatch;

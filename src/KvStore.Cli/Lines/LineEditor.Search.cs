@@ -1,5 +1,3 @@
-using KvStore.Cli.Connections;
-
 namespace KvStore.Cli.Lines;
 
 /// <content>

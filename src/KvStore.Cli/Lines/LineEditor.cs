@@ -1,5 +1,3 @@
-using KvStore.Cli.Connections;
-
 namespace KvStore.Cli.Lines;
 
 /// <summary>What a key has come to.</summary>

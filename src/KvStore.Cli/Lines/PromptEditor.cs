@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Cli.Connections;
 
 namespace KvStore.Cli.Lines;
 

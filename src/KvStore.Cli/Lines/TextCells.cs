@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Cli.Connections;
 
 namespace KvStore.Cli.Lines;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
-using KvStore.Cli.Connections;
 using KvStore.Client;
 
 namespace KvStore.Cli.Printing;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using KvStore.Cli.Connections;
 using KvStore.Client;
 using KvStore.Protocol.Resp;
 using KvStore.Protocol.Text;

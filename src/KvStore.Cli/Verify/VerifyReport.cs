@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Printing;
 using KvStore.Protocol.Text;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;

@@ -1,4 +1,3 @@
-using KvStore.Cli.Connections;
 using KvStore.Cli.Lines;
 
 namespace KvStore.Cli.Tests.Lines;
