@@ -76,8 +76,8 @@ public sealed class KvCommandTests
     }
 
     [Theory]
-    [InlineData("--consistency 2 GET a", "takes one, quorum, all or linearizable, not '2'")]
-    [InlineData("--consistency", "takes one, quorum, all or linearizable, not ''")]
+    [InlineData("--consistency 2 GET a", "takes one, leader, quorum, all or linearizable, not '2'")]
+    [InlineData("--consistency", "takes one, leader, quorum, all or linearizable, not ''")]
     [InlineData("backup here --consistency quorum", "is an option of commands")]
     public async Task A_level_that_is_none_or_would_be_passed_over_is_a_mistake(string words, string said)
     {

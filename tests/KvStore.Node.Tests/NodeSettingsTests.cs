@@ -20,7 +20,7 @@ public sealed class NodeSettingsTests
     [InlineData("kv.limits.eviction = volatile-lru", "kv.limits.eviction")]
     [InlineData("kv.limits.value = 16m", "maximum-frame-size")]
     [InlineData("kv.limits.subscriber = 1k", "kv.limits.subscriber")]
-    [InlineData("kv.consistency.write = two", "kv.consistency.write is 'two'; it may be one, quorum, all")]
+    [InlineData("kv.consistency.write = two", "kv.consistency.write is 'two'; it may be one, leader, quorum, all")]
     [InlineData("kv.consistency.voters = 0", "kv.consistency.voters")]
     [InlineData("kv.notify-keyspace-events = KEq", "kv.notify-keyspace-events: Invalid event class character")]
     [InlineData("kv.gateway.host = 0.0.0.0", "kv.protected-mode = off")]

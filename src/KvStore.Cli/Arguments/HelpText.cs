@@ -60,7 +60,7 @@ internal static class HelpText
                                            (created if missing), or show when certificates expire
 
           --at ENDPOINT      the node for cluster and data verbs: PORT or HOST:PORT (default: localhost:6100)
-          --consistency L    one, quorum, all or linearizable (default: the user's or the node's level)
+          --consistency L    one, leader, quorum, all or linearizable (default: the user's or the node's level)
           --user NAME        authenticate as this user (default: "default")
           --password-file F  read the password from this file (default: the variable REDISCLI_AUTH)
           --tls              use TLS; --cacert FILE trusts the authorities in FILE (PEM) instead of the system's

@@ -11,6 +11,8 @@ public sealed class User
     /// <summary>The name of the user that a connection is which has not said otherwise.</summary>
     public const string Default = "default";
 
+    private (byte[] Name, byte[] Permissions)? _forwarded;
+
     /// <summary>Creates a user.</summary>
     public User(string name, UserRules rules)
     {
@@ -31,6 +33,10 @@ public sealed class User
     /// <summary>Whether there is nothing to ask before a command of it is executed.</summary>
     public bool MayDoAll { get; private set; }
 
+    /// <summary>Its name and its rules without passwords, as they are sent to the leader.</summary>
+    internal (byte[] Name, byte[] Permissions) Forwarded => _forwarded ??=
+        (Encoding.Latin1.GetBytes(Name), Encoding.Latin1.GetBytes((Rules with { Credentials = [] }).ToString()));
+
     /// <summary>
     /// A configured name, as the store knows it: clients send UTF-8, of which the store sees the bytes.
     /// </summary>
@@ -41,6 +47,7 @@ public sealed class User
     {
         Rules = rules;
         MayDoAll = rules.IsUnlimited;
+        _forwarded = null;
     }
 
     /// <summary>Tells a password right or wrong at once; null where that takes long.</summary>

@@ -157,7 +157,7 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
     private string? ApplyLevel(string name)
     {
         if (LevelNames.Find(name) is not { } level)
-            return "The consistency level must be one, quorum, all or linearizable";
+            return "The consistency level must be one, leader, quorum, all or linearizable";
         Rules = Rules with { Level = level };
         return null;
     }

@@ -1,5 +1,6 @@
 using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Forwarding;
 using KvStore.Commands.Hints;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
@@ -19,6 +20,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
     private readonly CommandViews _views = executor.Views;
     private readonly Admission _admission = executor.Admission;
     private readonly QuorumPhases _quorum = new(executor);
+    private readonly Forwarder _forwarder = new(executor);
 
     /// <summary>Runs the commands that are admitted.</summary>
     public CommandExecutor Executor => executor;
@@ -40,7 +42,10 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         {
             // A suspended command may already have asked the voters at the old levels.
             if (session.Waiting is null)
+            {
                 session.UpdateLevels();
+                session.IsCaughtUp = false;
+            }
             session.Quorum?.BeginBatch();
         }
         executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
@@ -123,9 +128,13 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         }
         context.Spec = spec;
         context.Session.LastCommand = spec.Name;
-        var verdict = _admission.Decide(spec, ref context, in state);
+        var verdict = context.Session.Forwarded is { } run && _forwarder.Resume(run, ref context) is { } resumed
+            ? resumed
+            : _admission.Decide(spec, ref context, in state);
         if (verdict.Kind == VerdictKind.AskVoters)
             verdict = _quorum.Read(batch, ref context);
+        else if (verdict.Kind == VerdictKind.Forward)
+            verdict = _forwarder.Start(batch, ref context);
         switch (verdict.Kind)
         {
             case VerdictKind.Run:

@@ -175,10 +175,5 @@ internal sealed class QuorumPhases(CommandExecutor executor)
         }
     }
 
-    private void Count(ReadPhase read, int commands)
-    {
-        var statistics = executor.LevelStatistics[(int)read.Level - 1];
-        statistics.AddTime(executor.Time.GetElapsedTime(read.StartedAt).TotalMicroseconds, commands);
-        statistics.Calls += commands;
-    }
+    private void Count(ReadPhase read, int commands) => executor.CountAtLevel(read.Level, read.StartedAt, commands);
 }

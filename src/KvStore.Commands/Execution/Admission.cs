@@ -10,8 +10,8 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Execution;
 
 /// <summary>
-/// Decides whether a command runs, is refused or waits, whether a connection sent it, EXEC runs it or a script calls
-/// it. The order of the checks and their errors are those of Redis. Used on the store's turn.
+/// Decides whether a command runs, is refused, waits or is forwarded, whether a connection sent it, EXEC runs it or a
+/// script calls it. The order of the checks and their errors are those of Redis. Used on the store's turn.
 /// </summary>
 internal sealed class Admission(
     CommandViews views, CollectionTypes types, RequestLimits limits, ClientPause pause, CommandCounters counters)
@@ -44,6 +44,8 @@ internal sealed class Admission(
         var level = CommandLevels.Of(spec, context.Arguments, session.Levels);
         if (CommandLevels.RefusalAt(level, spec, context.Arguments) is { } unsupported)
             return Verdict.Refuse(unsupported, spec.Role);
+        if (level == ConsistencyLevel.Leader)
+            return views.Replica.Leadership.IsLeading ? Verdict.Run : new Verdict(VerdictKind.Forward);
         return level == ConsistencyLevel.One ? Verdict.Run : new Verdict(VerdictKind.AskVoters);
     }
 
@@ -98,6 +100,19 @@ internal sealed class Admission(
             : null;
     }
 
+    /// <summary>Why this node cannot run a command now; null if it can. Evicts keys if it needs memory.</summary>
+    public string? RefusalByNode(CommandSpec spec, ref readonly NodeState state)
+    {
+        if (state.Closed is not null && !spec.IsAnsweredWhileLoading)
+            return state.Closed;
+        if (state.WriteRefusal is not null && spec.Writes)
+            return state.WriteRefusal;
+        if (!spec.NeedsRoom || views.Databases[0].MakeRoom())
+            return null;
+        counters.Rejected++;
+        return Errors.OutOfMemory;
+    }
+
     private Verdict DecideOnQueueing(
         CommandSpec spec, RequestArguments arguments, Transaction transaction, ref readonly NodeState state)
     {
@@ -118,19 +133,6 @@ internal sealed class Admission(
 
     private string? Denial(CommandSpec spec, RequestArguments arguments, ClientSession session, CommandOrigin origin) =>
         session.User.MayDoAll ? null : views.Users.RefusalOf(spec, arguments, session, origin);
-
-    // Evicts keys if the command needs memory.
-    private string? RefusalByNode(CommandSpec spec, ref readonly NodeState state)
-    {
-        if (state.Closed is not null && !spec.IsAnsweredWhileLoading)
-            return state.Closed;
-        if (state.WriteRefusal is not null && spec.Writes)
-            return state.WriteRefusal;
-        if (!spec.NeedsRoom || views.Databases[0].MakeRoom())
-            return null;
-        counters.Rejected++;
-        return Errors.OutOfMemory;
-    }
 
     // The parser has already checked this for commands that a connection sends.
     private string? RefusalBySize(CommandSpec spec, RequestArguments arguments)

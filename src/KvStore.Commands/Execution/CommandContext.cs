@@ -104,7 +104,7 @@ public ref struct CommandContext
         CommandLevels.Of(Spec, _arguments, Session.Levels) == ConsistencyLevel.Linearizable;
 
     /// <summary>True if a long command may run in slices, with other clients' commands in between.</summary>
-    internal readonly bool MayRunInSlices => Session.Levels == default;
+    internal readonly bool MayRunInSlices => Session.Levels.Strongest <= ConsistencyLevel.Leader;
 
     /// <summary>Argument <paramref name="index"/>; 0 is the command's name.</summary>
     public readonly ReadOnlySpan<byte> this[int index]

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Statistics;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -23,7 +24,7 @@ public sealed partial class CommandExecutor
 
     /// <summary>The time that commands took at each level above one, both phases included.</summary>
     internal IReadOnlyList<CommandStatistics> LevelStatistics { get; } =
-        [new("quorum"), new("all"), new("linearizable")];
+        [new("leader"), new("quorum"), new("all"), new("linearizable")];
 
     internal ErrorStatistics ErrorStatistics { get; } = new();
 
@@ -59,6 +60,14 @@ public sealed partial class CommandExecutor
         [.. ErrorStatistics.Kinds.Select(static kind => new ErrorFigure(kind.Code, kind.Count))],
         [.. Statistics.Where(static c => c.Calls > 0 || c.Rejected > 0).Select(static c => c.Figures)],
         [.. LevelStatistics.Where(static l => l.Calls > 0).Select(static l => l.Figures)]);
+
+    /// <summary>Counts commands that waited for other nodes from a timestamp until now.</summary>
+    internal void CountAtLevel(ConsistencyLevel level, long startedAt, int commands)
+    {
+        var statistics = LevelStatistics[(int)level - 1];
+        statistics.AddTime(Time.GetElapsedTime(startedAt).TotalMicroseconds, commands);
+        statistics.Calls += commands;
+    }
 
     /// <summary>Forgets all that was counted, but for SLOWLOG.</summary>
     internal void ResetStatistics()

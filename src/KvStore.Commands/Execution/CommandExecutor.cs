@@ -4,6 +4,7 @@ using KvStore.Commands.Settings;
 using KvStore.Commands.Statistics;
 using KvStore.Commands.Views;
 using KvStore.Core;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -78,13 +79,24 @@ public sealed partial class CommandExecutor
         Unwatch(session);
     }
 
-    /// <summary>Ends a connection's watch, and returns whether a watched key had changed.</summary>
-    internal bool Unwatch(ClientSession session)
+    /// <summary>Ends a connection's watch.</summary>
+    internal void Unwatch(ClientSession session)
     {
-        if (session.Watch is not { } watch)
-            return false;
+        if (session.Watch is { } watch)
+            Watched.Remove(watch);
         session.Watch = null;
-        Watched.Remove(watch);
+    }
+
+    /// <summary>Whether a watched key has changed on this node. A key whose time is up expires now.</summary>
+    internal bool IsWatchBroken(ClientSession session)
+    {
+        if (session.Watch is not { IsBroken: false } watch)
+            return session.Watch is not null;
+        foreach (var name in watch.Keys)
+        {
+            var key = StorageKey.Parse(name);
+            _ = Views.Databases[key.Database].TypeOf(key.Key);
+        }
         return watch.IsBroken;
     }
 
@@ -121,7 +133,32 @@ public sealed partial class CommandExecutor
         reply.EndNested(outer);
     }
 
-    /// <summary>Writes the refusal of a command within EXEC.</summary>
+    /// <summary>Runs one command of a transaction, unless it is refused by now.</summary>
+    internal void CallInTransaction(
+        CommandSpec spec, RequestArguments arguments, ReplyWriter reply, ClientSession session)
+    {
+        if (Admission.RefusalInTransaction(spec, arguments, session) is { } refusal)
+            RefuseNested(spec, refusal, reply);
+        else
+            CallNested(spec, arguments, reply, session);
+    }
+
+    /// <summary>Writes the leader's reply to one command of a transaction.</summary>
+    internal void RelayNested(ReadOnlySpan<byte> relayed, ref CommandContext context)
+    {
+        var outer = context.Reply.BeginNested();
+        try
+        {
+            context.Reply.Relay(relayed);
+        }
+        catch (ReplyTooLongException error)
+        {
+            Recover(ref context, error);
+        }
+        context.Reply.EndNested(outer);
+    }
+
+    /// <summary>Writes the refusal of a nested command.</summary>
     internal void RefuseNested(CommandSpec spec, string error, ReplyWriter reply)
     {
         var outer = reply.BeginNested();

@@ -77,6 +77,9 @@ public enum CommandFlags
     /// </summary>
     Linearizable = 262144,
 
+    /// <summary>WATCH. It catches up with the leader as a read does, or the read would break the watch.</summary>
+    Watches = 1 << 22,
+
     /// <summary>Refused below level linearizable, where it could not keep its guarantee.</summary>
     OnlyLinearizable = 524288,
 

@@ -14,12 +14,13 @@ internal static class CommandLevels
         spec.ExecutesOthers ? levels.Strongest
             : spec.Writes ? (IsReadModifyWrite(spec, arguments) ? levels.OfConditionals : levels.Write)
             : spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin) ? levels.Read
+            : spec.Has(CommandFlags.Watches) && levels.Read == ConsistencyLevel.Leader ? ConsistencyLevel.Leader
             : ConsistencyLevel.One;
 
     /// <summary>Why a level does not support a command; null if it does.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static string? RefusalAt(ConsistencyLevel level, CommandSpec spec, RequestArguments arguments) =>
-        level == ConsistencyLevel.One && !spec.Has(CommandFlags.OnlyLinearizable)
+        level <= ConsistencyLevel.Leader && !spec.Has(CommandFlags.OnlyLinearizable)
             ? null
             : FindRefusal(level, spec, arguments);
 
@@ -29,7 +30,7 @@ internal static class CommandLevels
 
     private static string? FindRefusal(ConsistencyLevel level, CommandSpec spec, RequestArguments arguments)
     {
-        if (level == ConsistencyLevel.One)
+        if (level <= ConsistencyLevel.Leader)
             return Errors.OnlyLinearizable(spec);
         if (level != ConsistencyLevel.Linearizable)
         {

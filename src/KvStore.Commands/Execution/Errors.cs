@@ -91,6 +91,15 @@ internal static class Errors
     public static string NoQuorum(string? reason) =>
         $"NOQUORUM {reason ?? "the voters have not answered"}; not applied";
 
+    public const string NoLeader = "NOLEADER no leader was ready for the command in time; not applied";
+
+    public const string LeaderLost =
+        "TIMEOUT the leader failed or did not answer in time; the command may have been applied";
+
+    public static string TooLongToForward(int bytes) =>
+        $"ERR a request of {bytes} bytes is too large to forward to the leader; not applied. "
+        + "Split it, or raise maximum-frame-size";
+
     public static string PatternTooLong(int length) =>
         $"ERR pattern of {length} bytes exceeds the limit of {GlobPattern.MaxBytes} bytes";
 

@@ -17,6 +17,12 @@ internal enum VerdictKind
 
     /// <summary>Run the command between the read phase and the write phase of a quorum.</summary>
     AskVoters,
+
+    /// <summary>Have the leader run the command, or catch up with the leader before a read.</summary>
+    Forward,
+
+    /// <summary>The leader has run the command, and its reply is written.</summary>
+    Answered,
 }
 
 /// <summary>The decision on one command.</summary>
@@ -29,6 +35,8 @@ internal readonly record struct Verdict(
     public static Verdict Run => default;
 
     public static Verdict Wait => new(VerdictKind.Wait);
+
+    public static Verdict Answered => new(VerdictKind.Answered);
 
     public static Verdict Refuse(string error, TransactionRole role = TransactionRole.Queued) =>
         new(VerdictKind.Refuse, error, role);

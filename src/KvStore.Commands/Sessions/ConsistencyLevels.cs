@@ -21,6 +21,11 @@ public readonly record struct ConsistencyLevels(
 internal readonly record struct ChosenLevels(
     ConsistencyLevel? Read, ConsistencyLevel? Write, ConsistencyLevel? Conditional)
 {
-    public ConsistencyLevels Over(ConsistencyLevels defaults) =>
-        new(Read ?? defaults.Read, Write ?? defaults.Write, Conditional ?? defaults.Conditional);
+    // A client that chooses its write level chooses it for all writes, so the default of leader does not raise it.
+    public ConsistencyLevels Over(ConsistencyLevels defaults) => new(
+        Read ?? defaults.Read,
+        Write ?? defaults.Write,
+        Conditional ?? (Write is not null && defaults.Conditional == ConsistencyLevel.Leader
+            ? ConsistencyLevel.One
+            : defaults.Conditional));
 }

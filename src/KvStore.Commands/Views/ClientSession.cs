@@ -1,5 +1,6 @@
 using KvStore.Commands.Access;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Views;
@@ -174,6 +175,15 @@ public sealed class ClientSession
 
     /// <summary>Its quorum phases; null until a command asks the voters.</summary>
     internal QuorumState? Quorum { get; set; }
+
+    /// <summary>The commands that it has with the leader; null for none.</summary>
+    internal ForwardedRun? Forwarded { get; set; }
+
+    /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
+    internal bool IsCaughtUp { get; set; }
+
+    /// <summary>Its writes that ran on a leader.</summary>
+    internal ForwardedWrites ForwardedWrites => field ??= new ForwardedWrites();
 
     /// <summary>The levels that its client has asked for; they stay whatever user it becomes.</summary>
     internal ChosenLevels Chosen { get; set; }

@@ -23,6 +23,7 @@ namespace KvStore.Core.Replication;
 /// <item>Give it the turn's input: <see cref="Receive"/>, a membership event, <see cref="Tick"/>,
 /// <see cref="Quorum.CheckBallots"/> when due, or client commands. Commands need <see cref="Ready"/>, and wait for
 /// <see cref="Persistence.MayStamp"/>.</item>
+/// <item>Run the requests that <see cref="Leadership.TryTake"/> gives, like client commands.</item>
 /// <item>Call <see cref="Flush"/> after a tick, and soon after any turn that leaves <see cref="NeedsFlush"/> true. One
 /// flush may cover many turns.</item>
 /// <item>End every turn by draining the outbox: write its items to the log, send its effects in order, and clear it. An
@@ -124,6 +125,7 @@ public sealed class Replica : IDisposable
         Quorum = new(
             _context, _lifecycle, log, _clock, durability, registrations, _peers, watermark, _contents, _origins,
             _stream, writes);
+        Leadership = new(_context, _lifecycle, registrations, _peers, _guard, watermark, _origins, _backfills, _stream);
         var voters = Quorum.Electorate;
         var recovery = new ReplicaRecovery(
             _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, rebuild, voters);
@@ -141,6 +143,9 @@ public sealed class Replica : IDisposable
 
     /// <summary>Quorum rounds, ballots, acknowledgements and session tokens.</summary>
     public Quorum Quorum { get; }
+
+    /// <summary>The elected leader, and forwarding to it.</summary>
+    public Leadership Leadership { get; }
 
     /// <summary>Recovery, syncs and snapshots.</summary>
     public Persistence Persistence { get; }
@@ -170,7 +175,7 @@ public sealed class Replica : IDisposable
     /// True if <see cref="Flush"/> has something to put into the outbox. A loading replica's acknowledgements do not
     /// count: they cannot leave yet, and the owner would flush in a loop.
     /// </summary>
-    public bool NeedsFlush => _stream.NeedsFlush || Quorum.NeedsFlush;
+    public bool NeedsFlush => _stream.NeedsFlush || Quorum.NeedsFlush || Leadership.NeedsFlush;
 
     /// <summary>What must be sent.</summary>
     public Outbox Outbox => _context.Outbox;
@@ -185,6 +190,8 @@ public sealed class Replica : IDisposable
     /// <summary>Time has passed; called about ten times a second.</summary>
     public void Tick()
     {
+        // First, so that no status repeats a claim from before a pause.
+        Leadership.Tick();
         _status.SendIfDue();
         _receiver.Check();
         if (Ready)
@@ -205,6 +212,8 @@ public sealed class Replica : IDisposable
             _contents.Expiry.ExpireDue();
         _scheduler.CheckSuspects();
         _contents.Scrub();
+        Leadership.Update();
+        _status.SendIfLeaderChanged();
     }
 
     /// <summary>Takes in a message of a peer.</summary>
@@ -243,10 +252,14 @@ public sealed class Replica : IDisposable
             case QuorumRead or QuorumReport or QuorumHold or QuorumHeld:
                 Quorum.Receive(message);
                 break;
+            case ForwardRequests or ForwardReplies or LeaderMove:
+                break;
             default:
                 OnSyncMessage(message);
                 break;
         }
+        Leadership.Receive(message);
+        _status.SendIfLeaderChanged();
     }
 
     /// <summary>The cluster has a member, this process or another, that is up and reachable.</summary>
@@ -283,6 +296,7 @@ public sealed class Replica : IDisposable
         _stream.PublishPending();
         Quorum.Flush();
         _stream.Flush();
+        Leadership.Flush();
     }
 
     /// <inheritdoc/>

@@ -52,6 +52,8 @@ internal sealed class NodeServices : IDisposable
 
     public MessageRelay Messages { get; }
 
+    public bool IsStopping => _node.Endpoints.IsStopping;
+
     /// <summary>Passes the gateway's address, which is known only once it is bound, to the replica's status.</summary>
     public void AnnounceGateway() => _replica.Administration.Gateway = _node.Endpoints.Gateway?.ToString() ?? "";
 

@@ -209,7 +209,7 @@ public sealed record NodeSettings
 
     private static ConsistencyLevel Level(Config config, string path) =>
         LevelNames.Find(Text(config, path)) ?? throw new NodeSettingsException(
-            $"{path} is '{Text(config, path)}'; it may be one, quorum, all or linearizable.");
+            $"{path} is '{Text(config, path)}'; it may be one, leader, quorum, all or linearizable.");
 
     private static string Text(Config config, string path) =>
         config.GetString(path) ?? throw new NodeSettingsException($"{path} is missing.");

@@ -5,8 +5,8 @@ using KvStore.Node.Clients;
 namespace KvStore.Node.Shards;
 
 /// <summary>
-/// A node that is about to leave stays until its peers have what its clients were told is written. Used on the store's
-/// turn.
+/// A node that is about to leave stays until its peers have what its clients were told is written, and follow
+/// another leader. Used on the store's turn.
 /// </summary>
 internal sealed class Departure(Replica replica)
 {
@@ -25,7 +25,7 @@ internal sealed class Departure(Replica replica)
     /// <summary>Answers once they have. Called with the store's timer, behind a flush.</summary>
     public void Observe()
     {
-        if (_waiting.Count == 0 || !replica.Status.Peers.All(HasAll))
+        if (_waiting.Count == 0 || !replica.Status.Peers.All(HasAll) || !replica.Leadership.HasHandedOver)
             return;
         foreach (var asker in _waiting)
             asker.Tell(Done.Instance);

@@ -26,6 +26,10 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     /// <summary>Whether there is any member but this node.</summary>
     public bool HasOthers => _members.Count > (_members.ContainsKey(_self) ? 1 : 0);
 
+    /// <summary>True once this node has begun to leave the cluster.</summary>
+    public bool IsLeaving =>
+        _members.TryGetValue(_self, out var own) && own.Member.Status is MemberStatus.Leaving or MemberStatus.Exiting;
+
     /// <summary>A member as the replica names it.</summary>
     public static string Key(UniqueAddress member) => $"{member.Address}#{member.Uid}";
 

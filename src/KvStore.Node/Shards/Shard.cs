@@ -89,8 +89,10 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     }
 
     /// <summary>Does the periodic work.</summary>
-    public void Tick()
+    /// <param name="isStopping">True once the node has been told to stop.</param>
+    public void Tick(bool isStopping)
     {
+        replica.Leadership.Declines = isStopping || Peers.IsLeaving || log.Refusal is not null;
         replica.Tick();
         replica.Flush();
         log.Tick();
@@ -118,8 +120,16 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         outbox.Clear();
         Settle(isWritten, isEndOfRound);
         WakeForBallots();
-        if (replica.NeedsFlush && (!log.DefersFlush || replica.Quorum.NeedsFlush))
+        if (replica.NeedsFlush && (!log.DefersFlush || replica.Quorum.NeedsFlush || replica.Leadership.NeedsFlush))
             QueueFlush();
+    }
+
+    /// <summary>Sends the leader's replies now, without waiting for the end of another round.</summary>
+    public void SendReplies()
+    {
+        replica.Flush();
+        Drain();
+        ActorEngine.SendDeferred();
     }
 
     private void Settle(bool isWritten, bool isEndOfRound)

@@ -1,4 +1,5 @@
 using KvStore.Commands.Dispatch;
+using KvStore.Commands.Forwarding;
 using KvStore.Commands.Slices;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
@@ -14,6 +15,7 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, IAc
 {
     private readonly ReplyGate _gate = shard.Gate;
     private readonly Reminder _nextSlice = new(store, NextSlice.Instance);
+    private readonly ForwardedRunner _forwarded = new(shard, new ForwardedExecutor(dispatcher.Executor));
     private bool _isSliceQueued;
 
     /// <summary>Runs a batch that has arrived or resumed.</summary>
@@ -31,6 +33,7 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, IAc
     /// <summary>Runs or returns the batches whose wait is over.</summary>
     public void RunWaiting()
     {
+        _forwarded.RunWaiting();
         while (_gate.TryAdmit(shard.AwaitsClockReservation, out var batch))
             Execute(batch);
         while (_gate.TryResume(out var resumed))

@@ -77,7 +77,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         {
             case Tick:
                 _services.AnnounceGateway();
-                _shard.Tick();
+                _shard.Tick(_services.IsStopping);
                 _cluster.Tick();
                 _services.Tick();
                 break;

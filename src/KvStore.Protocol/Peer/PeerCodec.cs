@@ -15,10 +15,10 @@ public static class PeerCodec
     /// nodes of neighbouring versions understand each other in all that both know; a newer kind is refused, message by
     /// message, and replication needs none of them. So a kind never changes: one that must gets a new letter.
     /// </summary>
-    public const byte Version = 7;
+    public const byte Version = 8;
 
     /// <summary>The oldest version that is understood.</summary>
-    public const byte OldestVersion = 7;
+    public const byte OldestVersion = 8;
 
     /// <summary>
     /// What a message takes beside keys, values and names: what a frame must hold on top of the largest record.
@@ -26,7 +26,10 @@ public static class PeerCodec
     public const int OverheadBytes = 64 * 1024;
 
     private static readonly FormatTable<PeerMessage> Formats =
-        new([.. MutationFormats.All, .. StatusFormats.All, .. SyncSessionFormats.All, .. QuorumFormats.All]);
+        new([
+            .. MutationFormats.All, .. StatusFormats.All, .. SyncSessionFormats.All, .. QuorumFormats.All,
+            .. LeaderFormats.All,
+        ]);
 
     private static readonly string[] Manifests =
         [.. Enumerable.Range(0, byte.MaxValue + 1).Select(static key => ((char)key).ToString())];

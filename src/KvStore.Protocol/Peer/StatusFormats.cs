@@ -56,6 +56,11 @@ internal static class StatusFormats
         to.UInt64(status.Vote.Epoch);
         to.Flag(status.Vote.IsDamaged);
         Write(to, status.Limits);
+        to.Int64(status.Leader.Sequence);
+        to.Incarnation(status.Leader.Leader);
+        to.Int64(status.Leader.Term);
+        to.Flag(status.Leader.IsActive);
+        to.Flag(status.Leader.IsEligible);
     }
 
     private static ReplicaStatus ReadStatus(ref ByteReader from) =>
@@ -75,6 +80,7 @@ internal static class StatusFormats
             Users = from.UInt64(),
             Vote = new VoteState(from.UInt64(), from.Flag()),
             Limits = ReadLimits(ref from),
+            Leader = new LeaderView(from.Number(), from.Incarnation(), from.Number(), from.Flag(), from.Flag()),
         };
 
     private static void Write(ByteWriter to, WriteLimits limits)

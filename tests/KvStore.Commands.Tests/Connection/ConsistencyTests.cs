@@ -4,7 +4,7 @@ namespace KvStore.Commands.Tests.Connection;
 
 public sealed class ConsistencyTests
 {
-    private const string Levels = "one, quorum, all or linearizable";
+    private const string Levels = "one, leader, quorum, all or linearizable";
 
     private const string Refusal =
         "is not supported at this consistency level; "

@@ -47,7 +47,9 @@ public sealed class BacklogTests
                 kept.RemoveAt(0);
             foreach (var one in kept)
                 backlog.From(one.Origin, one.Last).First().Records.ToArray().ShouldBe(one.Records.ToArray());
-            backlog.Bytes.ShouldBe(kept.Sum(static m => m.Records.Length + 24));
+            backlog.Bytes.ShouldBe(kept.Sum(static m => m.Records.Length + 28));
+            backlog.NewestFirst(static (_, _) => true).Select(static m => (m.First, m.Records.Span[^1]))
+                .ShouldBe(kept.Select(static m => (m.First, m.Records.Span[^1])).Reverse());
         }
     }
 

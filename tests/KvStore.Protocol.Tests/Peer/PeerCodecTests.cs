@@ -105,7 +105,14 @@ public sealed class PeerCodecTests
                         Forgotten: true))),
     ];
 
-    private static readonly PeerMessage[] Newer = [new AcknowledgeRequest(new(7))];
+    private static readonly PeerMessage[] Newer =
+    [
+        new AcknowledgeRequest(new(7), new(8)),
+        new ReplicaStatus(new(7), "", "", Ready: true, 0, Vector) { Leader = new(1, new(2), 3, true, false) },
+        new ForwardRequests(new(1), new(2), Vector, 3, [new(4, 0, new byte[] { 5, 6 }), new(7, 8, default)]),
+        new ForwardReplies(new(1), new(2), Vector, [new(3, ForwardOutcome.Answered, 4, true, new byte[] { 5 })]),
+        new LeaderMove(new(9)),
+    ];
 
     private static readonly PeerMessage[] OfVersion7 =
         [new GenerationClaim(new(7), new GenerationStanding(8, FoundedMs: 9, Nodes: 3, Voters: 5, true, Replaces: 10))];
@@ -118,7 +125,7 @@ public sealed class PeerCodecTests
     /// </summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("CB2CB0FF15E1DF56", "version 7");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("72BB15002654ABF9", "version 8");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(
@@ -147,7 +154,8 @@ public sealed class PeerCodecTests
         var bytes = PeerCodec.Encode(
             new ReplicaStatus(new(7), "", "", Ready: true, 0, VersionVector.Empty) { Limits = Limits });
         PeerCodec.Decode(bytes, "S").ShouldBeOfType<ReplicaStatus>().Limits.ShouldBe(Limits);
-        bytes[^(2 * sizeof(int) + 1)] = 2;
+        const int LeaderViewBytes = 26;
+        bytes[^(LeaderViewBytes + (2 * sizeof(int)) + 1)] = 2;
         Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, "S")).Message.ShouldContain("eviction");
     }
 

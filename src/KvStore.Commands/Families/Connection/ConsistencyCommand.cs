@@ -55,7 +55,7 @@ internal static class ConsistencyCommand
         if (found is not null)
             return true;
         context.Reply.Error(
-            $"ERR '{context.Text(index)}' is not a consistency level; use one, quorum, all or linearizable");
+            $"ERR '{context.Text(index)}' is not a consistency level; use one, leader, quorum, all or linearizable");
         return false;
     }
 }

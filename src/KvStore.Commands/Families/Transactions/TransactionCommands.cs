@@ -44,8 +44,8 @@ internal static class TransactionCommands
         }
         context.Session.Transaction = null;
         var refusal = context.Executor.Admission.RefusalOfTransaction(transaction);
-        WatchCommands.FindExpired(ref context);
-        var hasChanged = context.Executor.Unwatch(context.Session);
+        var hasChanged = context.Executor.IsWatchBroken(context.Session);
+        context.Executor.Unwatch(context.Session);
         if (refusal is not null)
             context.Reply.Error(Errors.Discarded(refusal));
         else if (transaction.IsAborted)
@@ -69,12 +69,8 @@ internal static class TransactionCommands
             context.Replica.Data.ContinueTransaction(rest);
             // HELLO may have changed it.
             reply.SwitchTo(context.Session.Format);
-            var arguments = transaction.ArgumentsOf(command);
-            var spec = (CommandSpec)command.Command;
-            if (context.Executor.Admission.RefusalInTransaction(spec, arguments, context.Session) is { } refusal)
-                context.Executor.RefuseNested(spec, refusal, reply);
-            else
-                context.Executor.CallNested(spec, arguments, reply, context.Session);
+            context.Executor.CallInTransaction(
+                (CommandSpec)command.Command, transaction.ArgumentsOf(command), reply, context.Session);
         }
         context.Replica.Data.EndTransaction();
         // What follows in the batch is for the database that a SELECT in the transaction may have chosen.

@@ -33,9 +33,9 @@ internal static class TransactionTable
             Complexity = "O(N), when N is the number of queued commands",
             Role = TransactionRole.Immediate,
         },
-        new(Group, "watch", -2, NoScript | Always | Fast | AllowBusy, AllKeys, WatchCommands.Watch)
+        new(Group, "watch", -2, NoScript | Always | Fast | AllowBusy | Watches, AllKeys, WatchCommands.Watch)
         {
-            Difference = "Detects only changes that have reached this node.",
+            Difference = "At level one, detects only changes that have reached this node.",
             Syntax = "key [key ...]",
             Summary = "Watch the given keys to determine execution of the MULTI/EXEC block",
             Since = "2.2.0",

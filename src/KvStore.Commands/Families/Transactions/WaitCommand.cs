@@ -14,9 +14,9 @@ internal static class WaitCommand
     {
         if (!context.TryInteger(1, out var peers) || !context.TryTimeout(2, out var timeoutMs))
             return;
-        var (replica, number) = (context.Replica, NumberOf(in context));
-        if (MayAnswer(ref context, timeoutMs, () => replica.Quorum.CountHolding(number) >= peers))
-            context.Reply.Integer(replica.Quorum.CountHolding(number));
+        var (replica, number, forwarded) = (context.Replica, NumberOf(in context), context.Session.ForwardedWrites);
+        if (MayAnswer(ref context, timeoutMs, () => replica.Quorum.CountHolding(number, forwarded) >= peers))
+            context.Reply.Integer(replica.Quorum.CountHolding(number, forwarded));
     }
 
     /// <summary>
@@ -33,18 +33,19 @@ internal static class WaitCommand
             context.Reply.Error("ERR value is out of range, value must between 0 and 1"u8);
             return;
         }
-        var (replica, number) = (context.Replica, NumberOf(in context));
+        var (replica, number, forwarded) = (context.Replica, NumberOf(in context), context.Session.ForwardedWrites);
         if (local > 0 && replica.Status.SyncedNumber is null)
         {
             context.Reply.Error("ERR WAITAOF cannot be used when numlocal is set but kv.durability is off.");
             return;
         }
-        int OwnDisk() => replica.Status.SyncedNumber >= number ? 1 : 0;
-        if (!MayAnswer(ref context, timeoutMs, () => OwnDisk() >= local && replica.Quorum.CountSynced(number) >= peers))
+        int OwnDisk() => replica.Quorum.IsSynced(number, forwarded) ? 1 : 0;
+        int PeerDisks() => replica.Quorum.CountSynced(number, forwarded);
+        if (!MayAnswer(ref context, timeoutMs, () => OwnDisk() >= local && PeerDisks() >= peers))
             return;
         context.Reply.Array(2);
         context.Reply.Integer(OwnDisk());
-        context.Reply.Integer(replica.Quorum.CountSynced(number));
+        context.Reply.Integer(PeerDisks());
     }
 
     /// <summary>
@@ -57,7 +58,7 @@ internal static class WaitCommand
             ?? new ReplicationWait(context.Replica, context.Session, NumberOf(in context), timeoutMs, isEnough);
         if (!wait.IsOver && !context.IsNested)
         {
-            context.Replica.Quorum.AskAcknowledgements();
+            context.Replica.Quorum.AskAcknowledgements(context.Session.ForwardedWrites);
             context.Suspend(wait);
             return false;
         }

@@ -5,7 +5,7 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Transactions;
 
-/// <summary>WATCH and UNWATCH: EXEC executes only if no watched key has changed on this node.</summary>
+/// <summary>WATCH and UNWATCH: EXEC executes only if no watched key has changed.</summary>
 internal static class WatchCommands
 {
     public static void Watch(ref CommandContext context)
@@ -34,17 +34,5 @@ internal static class WatchCommands
     {
         context.Executor.Unwatch(context.Session);
         context.Reply.Ok();
-    }
-
-    /// <summary>Has every watched key whose time is up found expired, which breaks the watch.</summary>
-    public static void FindExpired(ref CommandContext context)
-    {
-        if (context.Session.Watch is not { IsBroken: false } watch)
-            return;
-        foreach (var name in watch.Keys)
-        {
-            var key = StorageKey.Parse(name);
-            _ = context.Database(key.Database).TypeOf(key.Key);
-        }
     }
 }

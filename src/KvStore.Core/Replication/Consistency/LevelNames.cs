@@ -3,7 +3,7 @@ namespace KvStore.Core.Replication.Consistency;
 /// <summary>The names of the levels in commands, settings and the rules of users.</summary>
 public static class LevelNames
 {
-    private static readonly string[] Names = ["one", "quorum", "all", "linearizable"];
+    private static readonly string[] Names = ["one", "leader", "quorum", "all", "linearizable"];
 
     /// <summary>The name of a level, in lower case.</summary>
     public static string Of(ConsistencyLevel level) => Names[(int)level];

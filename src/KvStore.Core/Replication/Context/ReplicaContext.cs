@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Context;
@@ -39,6 +40,9 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
     /// When the next status is due, in <see cref="ElapsedMs"/>; 0 where something changed that the others wait for.
     /// </summary>
     public long NextStatusMs { get; set; }
+
+    /// <summary>The view of the leadership that statuses report. Written by the election.</summary>
+    public LeaderView Leader { get; set; }
 
     public void Advance(long nowMs)
     {

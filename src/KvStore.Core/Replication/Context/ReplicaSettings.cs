@@ -51,6 +51,15 @@ public sealed record ReplicaSettings
     /// </summary>
     public long StatusIntervalMs { get; init; } = 500;
 
+    /// <summary>A leader that is silent for this long is replaced. It spans several lost or late statuses.</summary>
+    public long LeaderTimeoutMs => 4 * StatusIntervalMs;
+
+    /// <summary>The bound on each wait of a forwarded command. It outlasts a failover.</summary>
+    public long ForwardTimeoutMs => 10 * StatusIntervalMs;
+
+    /// <summary>Mutations that a forwarded command has awaited for this long are fetched as if lost.</summary>
+    public long OverdueMs { get; init; } = 100;
+
     /// <summary>
     /// A request that brought nothing for this long is made again, of another replica if there is one.
     /// </summary>
@@ -258,6 +267,15 @@ public sealed class ReplicaCounters
 
     /// <summary>Promises to coordinators that made room for others before their ballots had ended.</summary>
     public long PromisesDropped { get; internal set; }
+
+    /// <summary>Requests sent to a leader, without repetitions.</summary>
+    public long Forwarded { get; internal set; }
+
+    /// <summary>Forwarded requests that ended with an error.</summary>
+    public long ForwardsFailed { get; internal set; }
+
+    /// <summary>Requests of other nodes that ran here.</summary>
+    public long ForwardsRun { get; internal set; }
 
     /// <summary>Entries whose expiry was found to have passed.</summary>
     public long Expired { get; internal set; }

@@ -18,6 +18,8 @@ internal sealed class StatusBoard(
     Origins origins,
     OriginCloser closer)
 {
+    private long _reportedLeader;
+
     /// <summary>Where clients reach this node; empty where they do not.</summary>
     public string Gateway { get; set; } = "";
 
@@ -25,11 +27,20 @@ internal sealed class StatusBoard(
     {
         if (context.ElapsedMs >= context.NextStatusMs)
             Send();
+        SendIfLeaderChanged();
+    }
+
+    /// <summary>Commands wait while the leadership changes, so peers are told at once.</summary>
+    public void SendIfLeaderChanged()
+    {
+        if (_reportedLeader != context.Leader.Sequence)
+            Send();
     }
 
     public void Send()
     {
         context.NextStatusMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
+        _reportedLeader = context.Leader.Sequence;
         if (peers.HasMembers)
             context.Outbox.BroadcastAtOnce(Current());
     }
@@ -66,6 +77,7 @@ internal sealed class StatusBoard(
             Generation = registrations.Registry.Generation,
             Gateway = Gateway,
             Limits = context.Settings.Limits,
+            Leader = context.Leader,
         };
     }
 }

@@ -17,6 +17,7 @@ public sealed class Quorum
     private readonly Registrations _registrations;
     private readonly Peers _peers;
     private readonly MutationStream _stream;
+    private readonly Origins _origins;
     private readonly ClientSessions _sessions;
     private readonly VoterPromises _promises;
     private readonly Voter _voter;
@@ -37,7 +38,7 @@ public sealed class Quorum
         MutationStream stream,
         ClientWrites writes)
     {
-        (_context, _registrations, _peers, _stream) = (context, registrations, peers, stream);
+        (_context, _registrations, _peers, _stream, _origins) = (context, registrations, peers, stream, origins);
         _sessions = new(context, registrations, watermark, contents, origins);
         Electorate = new(context, lifecycle, log, clock, registrations, peers);
         var entries = new QuorumEntries(log, contents, stream);
@@ -96,15 +97,31 @@ public sealed class Quorum
     public void CheckBallots() => _proposer.Check();
 
     /// <summary>Asks peers to acknowledge with the next flush, instead of at most ten times a second.</summary>
-    public void AskAcknowledgements() => _stream.AskAcknowledgements();
+    /// <param name="forwarded">Writes on a leader that the peers are asked about too.</param>
+    public void AskAcknowledgements(ForwardedWrites? forwarded = null)
+    {
+        _stream.AskAcknowledgements();
+        if (forwarded is { Marks: [.., var last] })
+            _stream.AskAcknowledgementsOf(last.Leader);
+    }
 
     /// <summary>
-    /// Counts the serving peers that have applied and logged this replica's mutations up to a number.
+    /// Counts the serving peers that have applied and logged this replica's mutations up to a number, and a
+    /// connection's forwarded writes.
     /// </summary>
-    public int CountHolding(long number) => CountPeers(number, onDisk: false);
+    public int CountHolding(long number, ForwardedWrites? forwarded = null) =>
+        CountPeers(number, forwarded, onDisk: false);
 
     /// <summary>Counts the serving peers that have synced them. Peers report this twice a second.</summary>
-    public int CountSynced(long number) => CountPeers(number, onDisk: true);
+    public int CountSynced(long number, ForwardedWrites? forwarded = null) =>
+        CountPeers(number, forwarded, onDisk: true);
+
+    /// <summary>Whether this replica has synced them. False without a log.</summary>
+    public bool IsSynced(long number, ForwardedWrites? forwarded = null) =>
+        _context.Settings.Durable
+        && _origins.Synced is var synced
+        && synced[_context.Identity.Incarnation].Number >= number
+        && (forwarded is null || forwarded.Marks.All(mark => Includes(synced, mark)));
 
     /// <summary>Returns a token for everything that a client of this node may have seen so far.</summary>
     public SessionToken Session() => _sessions.Current();
@@ -165,15 +182,26 @@ public sealed class Quorum
         _proposer.AnswerPromisable();
     }
 
-    private int CountPeers(long number, bool onDisk)
+    private int CountPeers(long number, ForwardedWrites? forwarded, bool onDisk)
     {
         var count = 0;
         foreach (var peer in _peers.All)
         {
             var reached = onDisk ? peer.Synced[_context.Identity.Incarnation].Number : peer.Acknowledged;
-            if (peer.Ready && reached >= number && _peers.IsReachable(peer))
+            if (peer.Ready && reached >= number && _peers.IsReachable(peer) && Has(peer, forwarded, onDisk))
                 count++;
         }
         return count;
     }
+
+    private bool Has(Peer peer, ForwardedWrites? forwarded, bool onDisk) =>
+        forwarded is null || forwarded.Marks.All(mark => onDisk
+            ? Includes(peer.Synced, mark)
+            : peer.Replica == mark.Leader
+                || (peer.LastReport.Origin == mark.Leader && peer.LastReport.Applied >= mark.Number)
+                || Includes(peer.Vector, mark));
+
+    // This replica applied the writes before it answered, and forgets an origin only once every replica has synced it.
+    private bool Includes(VersionVector vector, (IncarnationId Leader, long Number) mark) =>
+        vector[mark.Leader].Number >= mark.Number || _origins.Find(mark.Leader) is null;
 }

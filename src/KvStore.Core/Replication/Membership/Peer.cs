@@ -19,7 +19,16 @@ internal sealed class Peer(IncarnationId replica, string member)
 
     public long Acknowledged { get; set; }
 
+    /// <summary>Its latest acknowledgement of another origin's mutations.</summary>
+    public (IncarnationId Origin, long Applied) LastReport { get; set; }
+
     public long HeardMs { get; set; }
+
+    /// <summary>When its last status came, on the election's clock.</summary>
+    public long AliveAtMs { get; set; }
+
+    /// <summary>Its view of the leadership.</summary>
+    public LeaderView Leader { get; set; }
 
     /// <summary>Its keyspace has served, before its restart perhaps.</summary>
     public bool Complete { get; private set; }

@@ -28,11 +28,12 @@ public sealed record Mutations(IncarnationId Origin, long First, int Count, Read
 public sealed record Acknowledge(IncarnationId Replica, IncarnationId Origin, long Applied) : PeerMessage;
 
 /// <summary>
-/// "Acknowledge at once what you hold of mine": a client waits for it. If it is lost, the next acknowledgement comes a
-/// little later.
+/// Asks for an acknowledgement at once, because a client waits for it. If it is lost, the next acknowledgement or
+/// status comes a little later.
 /// </summary>
-/// <param name="Replica">The origin that asks.</param>
-public sealed record AcknowledgeRequest(IncarnationId Replica) : PeerMessage;
+/// <param name="Replica">The replica that asks.</param>
+/// <param name="Origin">Whose mutations: its own, or those of the leader to which it forwarded writes.</param>
+public sealed record AcknowledgeRequest(IncarnationId Replica, IncarnationId Origin) : PeerMessage;
 
 /// <summary>
 /// The heartbeat of a replica: sent to every member twice a second. It tells a peer what it has missed, who has it, and
@@ -94,6 +95,9 @@ public sealed record ReplicaStatus(
 
     /// <summary>What it lets its clients write.</summary>
     public WriteLimits Limits { get; init; }
+
+    /// <summary>Its view of the leadership.</summary>
+    public LeaderView Leader { get; init; }
 }
 
 /// <summary>

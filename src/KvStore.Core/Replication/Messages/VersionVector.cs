@@ -49,6 +49,9 @@ public sealed class VersionVector
     /// <inheritdoc/>
     public int Count => _entries.Length;
 
+    /// <summary>The entries, for loops that must not allocate.</summary>
+    internal ReadOnlySpan<KeyValuePair<IncarnationId, OriginMark>> Marks => _entries;
+
     /// <summary>What is held of <paramref name="origin"/>; nothing where it does not occur.</summary>
     public OriginMark this[IncarnationId origin]
     {

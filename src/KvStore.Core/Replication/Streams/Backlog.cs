@@ -28,7 +28,7 @@ public sealed class Backlog(long maxBytes)
     /// <summary>Keeps a copy of a message; none of one that is longer than the ring.</summary>
     public void Add(Mutations message)
     {
-        var size = HeaderBytes + message.Records.Length;
+        var size = SizeOf(message.Records.Length);
         if (size > _capacity)
             return;
         if (_ring.Length == 0)
@@ -38,6 +38,7 @@ public sealed class Backlog(long maxBytes)
         var header = new Header(message.Origin, message.First, message.Count, message.Records.Length);
         Append(MemoryMarshal.AsBytes(new ReadOnlySpan<Header>(in header)));
         Append(message.Records.Span);
+        Append(MemoryMarshal.AsBytes(new ReadOnlySpan<int>(in size)));
     }
 
     /// <summary>
@@ -57,13 +58,39 @@ public sealed class Backlog(long maxBytes)
                 yield return new Mutations(origin, header.First, header.Count, records);
                 from = header.First + header.Count;
             }
-            offset += header.Length;
+            offset += header.Length + sizeof(int);
         }
+    }
+
+    /// <summary>The kept messages in reverse order of arrival.</summary>
+    /// <param name="isWanted">Selects messages by their origin and last number, before they are copied.</param>
+    public IEnumerable<Mutations> NewestFirst(Func<IncarnationId, long, bool> isWanted)
+    {
+        for (var offset = _length; offset > 0;)
+        {
+            offset -= SizeBefore(offset);
+            var header = HeaderAt(offset);
+            if (!isWanted(header.Origin, header.First + header.Count - 1))
+                continue;
+            var records = new byte[header.Length];
+            Read(offset + HeaderBytes, records);
+            yield return new Mutations(header.Origin, header.First, header.Count, records);
+        }
+    }
+
+    // Each message ends with its size, so that the ring can be read backwards.
+    private static int SizeOf(int recordBytes) => HeaderBytes + recordBytes + sizeof(int);
+
+    private int SizeBefore(int offset)
+    {
+        var size = 0;
+        Read(offset - sizeof(int), MemoryMarshal.AsBytes(new Span<int>(ref size)));
+        return size;
     }
 
     private void RemoveOldest()
     {
-        var size = HeaderBytes + HeaderAt(0).Length;
+        var size = SizeOf(HeaderAt(0).Length);
         _oldest = PositionOf(size);
         _length -= size;
     }

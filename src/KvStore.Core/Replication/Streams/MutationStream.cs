@@ -117,7 +117,7 @@ internal sealed partial class MutationStream(
         log.Flush();
         PublishPending();
         if (_asks)
-            context.Outbox.PublishAfterWrite(new AcknowledgeRequest(context.Identity.Incarnation));
+            AskAcknowledgementsOf(context.Identity.Incarnation);
         _asks = false;
         if (MayAcknowledge)
             AcknowledgeOrigins();
@@ -126,11 +126,22 @@ internal sealed partial class MutationStream(
     /// <summary>Asks the peers for acknowledgements with the next flush: a client waits for them.</summary>
     public void AskAcknowledgements() => _asks = true;
 
+    /// <summary>Asks the peers now how much they have of an origin.</summary>
+    public void AskAcknowledgementsOf(IncarnationId origin) =>
+        context.Outbox.PublishAfterWrite(new AcknowledgeRequest(context.Identity.Incarnation, origin));
+
     /// <summary>An origin waits for what this replica holds of it.</summary>
     public void OnAcknowledgeRequest(AcknowledgeRequest request)
     {
         if (origins.Find(request.Replica) is null)
             return;
+        if (request.Origin != request.Replica)
+        {
+            var applied = lifecycle.IsServing ? origins.AppliedOf(request.Origin) : 0;
+            context.Outbox.SendAfterWrite(
+                request.Replica, new Acknowledge(context.Identity.Incarnation, request.Origin, applied));
+            return;
+        }
         _acknowledge.Add(request.Replica);
         _isAsked = true;
     }
@@ -147,9 +158,13 @@ internal sealed partial class MutationStream(
 
     public void OnAcknowledge(Acknowledge message)
     {
+        if (peers.Find(message.Replica) is not { } peer)
+            return;
         // One that came late may be about the origin that this process was before.
-        if (message.Origin == context.Identity.Incarnation && peers.Find(message.Replica) is { } peer)
+        if (message.Origin == context.Identity.Incarnation)
             NoteAcknowledged(peer, message.Applied);
+        else
+            peer.LastReport = (message.Origin, message.Applied);
     }
 
     /// <summary>A peer holds this replica's mutations up to a number.</summary>

@@ -1,0 +1,81 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+using KvStore.Core.Binary;
+using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Forwarding;
+
+/// <summary>
+/// The payload of a forwarded request and of its reply. Lengths and counts have 4 bytes.
+/// <code>
+/// request   is-transaction 1, database 1, RESP version 1, user block, rules block, [watch], commands to the end
+/// watch     in a transaction: count, storage key blocks, and the gateway's version vector if there are any
+/// command   reply format 1, count, argument blocks
+/// reply     <see cref="RunStatus"/> 1, blocks to the end
+/// </code>
+/// The user's rules travel with the request, because a user in a node's configuration may differ between nodes. Both
+/// blocks are empty for a user who may do everything.
+/// </summary>
+internal static class ForwardFormat
+{
+    /// <summary>
+    /// Whether a command in a forwarded transaction runs on the leader. The rest concern the gateway.
+    /// </summary>
+    public static bool RunsOnLeader(CommandSpec spec) =>
+        spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
+        || spec.Group == "scripting"
+        || spec.Name is "publish" or "spublish" or "select";
+
+    public static void WriteHeader(ByteWriter to, ClientSession session, bool isTransaction)
+    {
+        to.Flag(isTransaction);
+        to.Byte((byte)session.Database);
+        to.Byte((byte)session.RespVersion);
+        var user = session.User;
+        to.Block(user.MayDoAll ? [] : user.Forwarded.Name);
+        to.Block(user.MayDoAll ? [] : user.Forwarded.Permissions);
+    }
+
+    public static void WriteWatch(ByteWriter to, IReadOnlyCollection<byte[]> keys, Func<VersionVector> seen)
+    {
+        to.Int32(keys.Count);
+        foreach (var key in keys)
+            to.Block(key);
+        if (keys.Count > 0)
+            to.Vector(seen());
+    }
+
+    public static void WriteCommand(ByteWriter to, RequestArguments arguments, ReplyFormat format)
+    {
+        to.Flag(ReplyWriter.RelayFormatOf(format) == ReplyFormat.Resp3);
+        to.Int32(arguments.Count);
+        for (var i = 0; i < arguments.Count; i++)
+            to.Block(arguments[i]);
+    }
+
+    /// <summary>Appends the next command's arguments to a list, and returns the format of its reply.</summary>
+    public static ReplyFormat ReadCommand(ref ByteReader from, ArgumentList arguments)
+    {
+        var format = from.Flag() ? ReplyFormat.Resp3 : ReplyFormat.Resp2;
+        var count = from.Count(sizeof(int));
+        if (count == 0)
+            throw from.Malformed("a command without a name");
+        for (var i = 0; i < count; i++)
+            arguments.Add(from.Take(from.Count(itemBytes: 1)));
+        return format;
+    }
+}
+
+/// <summary>The first byte of the leader's reply.</summary>
+internal enum RunStatus : byte
+{
+    /// <summary>A block follows for each command that ran. A pipeline may stop early, after at least one.</summary>
+    Ran,
+
+    /// <summary>A watched key had changed, and nothing ran.</summary>
+    WatchBroken,
+
+    /// <summary>Nothing ran. One block follows with the error line.</summary>
+    Refused,
+}

@@ -1,0 +1,209 @@
+using System.Text;
+using KvStore.Commands.Access;
+using KvStore.Commands.Accounts;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+using KvStore.Core;
+using KvStore.Core.Binary;
+using KvStore.Core.Memory;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Leading;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Forwarding;
+
+/// <summary>Runs forwarded requests on the leader, each within one turn of the store.</summary>
+/// <param name="executor">Runs the commands.</param>
+public sealed class ForwardedExecutor(CommandExecutor executor)
+{
+    /// <summary>Parsed users are kept up to this number, and then parsed again.</summary>
+    private const int MaxUsers = 1024;
+
+    /// <summary>A request larger than this does not keep its memory for the next one.</summary>
+    private const int RetainedBytes = 1024 * 1024;
+
+    private static readonly User Unlimited = new(User.Default, UserRules.None with
+    {
+        HasAllCommands = true,
+        Keys = [new KeyPattern("*"u8.ToArray(), Reads: true, Writes: true)],
+        Channels = ["*"u8.ToArray()],
+    });
+
+    private readonly Replica _replica = executor.Views.Replica;
+    private readonly Dictionary<(string Name, string Rules), User> _users = [];
+    private readonly List<(CommandSpec Spec, int First, int Count, ReplyFormat Format)> _commands = [];
+    private readonly ArgumentList _arguments = new();
+    private readonly ByteWriter _result = new();
+    private readonly ReplyBuffer _output = new(executor.Limits.MaxReplyBytes);
+    private (IncarnationId Gateway, ClientSession? Session) _last;
+
+    private ReplyWriter Reply => field ??= new ReplyWriter(_output);
+
+    /// <summary>Runs a request and returns the reply for its gateway.</summary>
+    public byte[] Run(IncomingRequest request)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        var session = SessionOf(request.Gateway);
+        _result.CutTo(0);
+        if (Read(request.Payload, session, out var isTransaction, out var isWatchBroken) is { } unreadable)
+            Refuse(unreadable);
+        else if (isTransaction)
+            RunTransaction(session, isWatchBroken);
+        else
+            RunPipeline(session);
+        if (request.Payload.Length > RetainedBytes)
+            _arguments.Release();
+        _output.Clear();
+        return _result.Bytes.ToArray();
+    }
+
+    private void RunPipeline(ClientSession session)
+    {
+        _result.Byte((byte)RunStatus.Ran);
+        var state = executor.Admission.ReadState(hasStarted: true);
+        foreach (var (spec, first, count, format) in _commands)
+        {
+            // The gateway forwards the rest again once it has sent this much to its client.
+            if (_result.Length >= executor.Limits.MaxOutputBytes)
+                return;
+            Begin(format);
+            if (executor.Admission.RefusalByNode(spec, in state) is { } refusal)
+            {
+                executor.RefuseNested(spec, refusal, Reply);
+            }
+            else if (spec.ExecutesOthers)
+            {
+                _replica.Data.BeginTransaction();
+                executor.CallNested(spec, _arguments.Take(first, count), Reply, session);
+                _replica.Data.EndTransaction();
+            }
+            else
+            {
+                executor.CallNested(spec, _arguments.Take(first, count), Reply, session);
+            }
+            _result.Block(_output.Written);
+        }
+    }
+
+    private void RunTransaction(ClientSession session, Func<bool>? isWatchBroken)
+    {
+        var state = executor.Admission.ReadState(hasStarted: true);
+        var rest = 0L;
+        foreach (var (spec, first, count, _) in _commands)
+        {
+            rest += spec.MaxWrittenBytes(_arguments.Take(first, count));
+            if (executor.Admission.RefusalByNode(spec, in state) is not { } refusal)
+                continue;
+            Refuse(refusal);
+            return;
+        }
+        // After the refusals, because making room may evict a watched key.
+        if (isWatchBroken?.Invoke() == true)
+        {
+            _result.Byte((byte)RunStatus.WatchBroken);
+            return;
+        }
+        _result.Byte((byte)RunStatus.Ran);
+        // One reply, so that the limit on a reply applies to all commands together.
+        Begin(ReplyFormat.Resp2);
+        _replica.Data.BeginTransaction();
+        foreach (var (spec, first, count, format) in _commands)
+        {
+            var arguments = _arguments.Take(first, count);
+            _replica.Data.ContinueTransaction(rest -= spec.MaxWrittenBytes(arguments));
+            var start = _output.Length;
+            Reply.SwitchTo(format);
+            executor.CallInTransaction(spec, arguments, Reply, session);
+            _result.Block(_output.Written[start..]);
+        }
+        _replica.Data.EndTransaction();
+    }
+
+    private void Begin(ReplyFormat format)
+    {
+        _output.Clear();
+        Reply.Begin(format);
+    }
+
+    private void Refuse(string error)
+    {
+        _result.Byte((byte)RunStatus.Refused);
+        _result.Block(Encoding.Latin1.GetBytes(error));
+    }
+
+    // Reads the whole request first, so that a bad one runs nothing. Returns its error, or null.
+    private string? Read(
+        ReadOnlyMemory<byte> payload, ClientSession session, out bool isTransaction, out Func<bool>? isWatchBroken)
+    {
+        (isTransaction, isWatchBroken) = (false, null);
+        _commands.Clear();
+        _arguments.Clear();
+        try
+        {
+            var from = new ByteReader(payload, "forwarded request");
+            isTransaction = from.Flag();
+            (session.Database, session.RespVersion) = (from.Byte(), from.Byte());
+            if (session.Database >= StorageKey.Databases || session.RespVersion is not (2 or 3))
+                throw from.Malformed("an unknown database or protocol");
+            session.User = UserOf(from.Block().Span, from.Block().Span);
+            isWatchBroken = isTransaction ? ReadWatch(ref from) : null;
+            while (!from.IsEmpty)
+                ReadCommand(ref from);
+            return _commands.Count > 0 ? null : throw from.Malformed("no command");
+        }
+        catch (FormatException error)
+        {
+            return $"ERR the leader could not read the request, which was not applied: {error.Message}";
+        }
+    }
+
+    private void ReadCommand(ref ByteReader from)
+    {
+        var first = _arguments.Count;
+        var format = ForwardFormat.ReadCommand(ref from, _arguments);
+        var arguments = _arguments.Take(first, _arguments.Count - first);
+        var spec = executor.Table.Find(arguments[0]);
+        if (spec is { Subcommands.Count: > 0 } && arguments.Count > 1)
+            spec = spec.FindSubcommand(arguments[1]);
+        if (spec is null || !spec.Accepts(arguments.Count) || !ForwardFormat.RunsOnLeader(spec))
+            throw from.Malformed("a command that this node does not run for others");
+        _commands.Add((spec, first, arguments.Count, format));
+    }
+
+    private Func<bool>? ReadWatch(ref ByteReader from)
+    {
+        var count = from.Count(sizeof(int));
+        if (count == 0)
+            return null;
+        var keys = new HashSet<byte[]>(BytesComparer.Instance);
+        for (var i = 0; i < count; i++)
+            keys.Add(from.Block().ToArray());
+        var seen = from.Vector();
+        var buffer = Array.Empty<byte>();
+        var watched = keys.GetAlternateLookup<ReadOnlySpan<byte>>();
+        return () => _replica.Leadership.HasWrittenSince(
+            seen, name => watched.Contains(StorageKey.Parse(name).Owner.In(ref buffer)));
+    }
+
+    private User UserOf(ReadOnlySpan<byte> name, ReadOnlySpan<byte> rules)
+    {
+        if (rules.IsEmpty)
+            return Unlimited;
+        var key = (Name: Encoding.Latin1.GetString(name), Rules: Encoding.Latin1.GetString(rules));
+        if (_users.TryGetValue(key, out var user))
+            return user;
+        if (_users.Count >= MaxUsers)
+            _users.Clear();
+        return _users[key] = new User(key.Name, RuleBuilder.Read(executor.Table, key.Rules, []));
+    }
+
+    // SLOWLOG, MONITOR and ACL LOG show the gateway's name as the client's address.
+    private ClientSession SessionOf(IncarnationId gateway)
+    {
+        if (_last.Gateway != gateway || _last.Session is null)
+            _last = (gateway, new ClientSession(0, $"{_replica.Status.NameOf(gateway)}:0", "", _replica.NowMs));
+        return _last.Session!;
+    }
+}

@@ -1,0 +1,189 @@
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+using KvStore.Core.Binary;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Forwarding;
+
+/// <summary>
+/// A follower's side of level leader. Used on the store's turn.
+/// <list type="number">
+/// <item><see cref="Start"/> suspends the command. It sends a write to the leader, together with the commands that
+/// follow it. For a read it sends only a barrier.</item>
+/// <item><see cref="ForwardedExecutor"/> runs the commands on the leader.</item>
+/// <item><see cref="Resume"/> relays the replies, once this node has applied the leader's mutations. After a barrier,
+/// the read runs here.</item>
+/// </list>
+/// </summary>
+internal sealed class Forwarder(CommandExecutor executor)
+{
+    /// <summary>No further command joins a run of this size, so that one message carries many connections.</summary>
+    private const int MaxRunBytes = 64 * 1024;
+
+    private readonly Replica _replica = executor.Views.Replica;
+    private readonly ByteWriter _payload = new();
+
+    /// <summary>Forwards the batch's current command, or lets it run here if it needs no leader.</summary>
+    public Verdict Start(CommandBatch batch, ref CommandContext context)
+    {
+        var (spec, session) = (context.Spec, context.Session);
+        var isTransaction = spec.Role == TransactionRole.Executes;
+        _payload.CutTo(0);
+        var commands = 0;
+        if (isTransaction ? MayCommit(session) : spec.MayWrite)
+        {
+            ForwardFormat.WriteHeader(_payload, session, isTransaction);
+            commands = isTransaction ? WriteTransaction(session, context.Reply.Format) : WriteRun(batch, in context);
+        }
+        else if (session.Levels.Read != ConsistencyLevel.Leader || session.IsCaughtUp)
+        {
+            return Verdict.Run;
+        }
+        if (_payload.Length > _replica.Leadership.MaxPayloadBytes)
+            return Verdict.Refuse(Errors.TooLongToForward(_payload.Length), spec.Role);
+        var call = _replica.Leadership.Forward(_payload.Bytes.ToArray());
+        context.Suspend(session.Forwarded = new ForwardedRun(call, commands, executor.Time.GetTimestamp()));
+        return Verdict.Wait;
+    }
+
+    /// <summary>Answers the batch's current command from its run; null if the command must be admitted again.</summary>
+    public Verdict? Resume(ForwardedRun run, ref CommandContext context)
+    {
+        var session = context.Session;
+        if (session.IsListener)
+            session.Pushes?.MoveTo(context.Reply);
+        if (!run.IsOver)
+        {
+            context.Suspend(run);
+            return Verdict.Wait;
+        }
+        var outcome = run.Call.Outcome;
+        if (outcome == ForwardOutcome.Answered && run.IsAtStart)
+            NoteAnswered(run, session);
+        if (--run.Remaining <= 0)
+            session.Forwarded = null;
+        if (outcome is ForwardOutcome.NotApplied or ForwardOutcome.Unknown)
+        {
+            // EXECABORT would claim that nothing was applied.
+            if (context.Spec.Role == TransactionRole.Executes)
+                executor.Discard(session);
+            return Verdict.Refuse(outcome == ForwardOutcome.Unknown ? Errors.LeaderLost : Errors.NoLeader);
+        }
+        if (outcome == ForwardOutcome.Moved || run.IsBarrier)
+            return Readmit(session);
+        var status = (RunStatus)run.Call.Reply.Span[0];
+        if (status == RunStatus.Refused)
+        {
+            // The rest of the run did not run either, and is forwarded again.
+            session.Forwarded = null;
+            return Verdict.Refuse(Encoding.Latin1.GetString(run.TakeReply()), context.Spec.Role);
+        }
+        if (context.Spec.Role == TransactionRole.Executes)
+            RelayTransaction(run, status, ref context);
+        else if (run.HasReply)
+            context.Reply.Relay(run.TakeReply());
+        else
+            return Readmit(session);
+        if (context.Reply.HasError)
+            executor.CountError(context.Reply);
+        return Verdict.Answered;
+    }
+
+    private static Verdict? Readmit(ClientSession session)
+    {
+        (session.Forwarded, session.Waiting) = (null, null);
+        return null;
+    }
+
+    // EXEC answers here if it has nothing to write or will not run.
+    private bool MayCommit(ClientSession session) =>
+        session.Transaction is { IsAborted: false, MayWrite: true } && !executor.IsWatchBroken(session);
+
+    private int WriteTransaction(ClientSession session, ReplyFormat format)
+    {
+        // The watch is intact, so this vector describes the keys as the client saw them.
+        ForwardFormat.WriteWatch(_payload, session.Watch?.Keys ?? [], _replica.Status.Vector);
+        var transaction = session.Transaction!;
+        foreach (ref readonly var command in transaction.Commands)
+        {
+            var spec = (CommandSpec)command.Command;
+            if (ForwardFormat.RunsOnLeader(spec))
+                ForwardFormat.WriteCommand(_payload, transaction.ArgumentsOf(command), format);
+            // The new protocol is not known yet, and every client can read RESP2.
+            else if (spec.Name == "hello" && format != ReplyFormat.Text)
+                format = ReplyFormat.Resp2;
+        }
+        return 1;
+    }
+
+    // Plain commands between two forwarded ones go along, or each would cost the pipeline another round trip.
+    private int WriteRun(CommandBatch batch, ref readonly CommandContext context)
+    {
+        var session = context.Session;
+        ForwardFormat.WriteCommand(_payload, context.Arguments, context.Reply.Format);
+        var (commands, length) = (1, _payload.Length);
+        for (var at = batch.Next; at < batch.Count && _payload.Length < MaxRunBytes; at++)
+        {
+            ref readonly var request = ref batch[at];
+            var arguments = batch.ArgumentsOf(in request);
+            if (request.Command is not CommandSpec spec || !MayJoin(spec, arguments, session))
+                break;
+            var level = CommandLevels.Of(spec, arguments, session.Levels);
+            if (level > ConsistencyLevel.Leader || CommandLevels.RefusalAt(level, spec, arguments) is not null)
+                break;
+            ForwardFormat.WriteCommand(_payload, arguments, request.IsText ? ReplyFormat.Text : session.Format);
+            if (level == ConsistencyLevel.Leader && spec.MayWrite && _payload.Length < 2 * MaxRunBytes)
+                (commands, length) = (at - batch.Next + 2, _payload.Length);
+        }
+        _payload.CutTo(length);
+        return commands;
+    }
+
+    // A slow read stays here: it may run in slices, or return a cursor that only this node understands.
+    private bool MayJoin(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        (spec.MayWrite || (spec.Has(CommandFlags.ReadOnly) && spec.Has(CommandFlags.Fast) && spec.Keys.First > 0))
+        && spec.Role == TransactionRole.Queued
+        && spec.Accepts(arguments.Count)
+        && (session.User.MayDoAll || executor.Views.Users.FindRefusal(spec, arguments, session.User) is null);
+
+    private void NoteAnswered(ForwardedRun run, ClientSession session)
+    {
+        // The round trip began after the whole batch had arrived, so it is a barrier for the batch's later reads.
+        session.IsCaughtUp = true;
+        if (!run.IsBarrier)
+            session.ForwardedWrites.Note(run.Call.Leader, run.Call.LeaderNumber);
+        executor.CountAtLevel(ConsistencyLevel.Leader, run.StartedAt, Math.Max(run.Remaining, 1));
+    }
+
+    private void RelayTransaction(ForwardedRun run, RunStatus status, ref CommandContext context)
+    {
+        var (session, reply) = (context.Session, context.Reply);
+        var transaction = session.Transaction!;
+        executor.Discard(session);
+        if (status == RunStatus.WatchBroken)
+        {
+            reply.NullArray();
+            return;
+        }
+        reply.Array(transaction.Count);
+        foreach (ref readonly var command in transaction.Commands)
+        {
+            var spec = (CommandSpec)command.Command;
+            reply.SwitchTo(session.Format);
+            var isRemote = ForwardFormat.RunsOnLeader(spec);
+            var remote = isRemote ? run.TakeReply() : default;
+            // SELECT runs on both nodes.
+            if (isRemote && spec.Name != "select")
+                executor.RelayNested(remote, ref context);
+            else
+                executor.CallInTransaction(spec, transaction.ArgumentsOf(command), reply, session);
+        }
+        context.Select(session.Database);
+        session.UpdateLevels();
+    }
+}

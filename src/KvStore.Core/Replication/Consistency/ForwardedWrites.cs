@@ -1,0 +1,24 @@
+namespace KvStore.Core.Replication.Consistency;
+
+/// <summary>
+/// The last mutation that each leader had when it answered a connection's forwarded writes, for WAIT.
+/// </summary>
+public sealed class ForwardedWrites
+{
+    /// <summary>Beyond this many changes of leader, the oldest writes have long been replicated or lost.</summary>
+    private const int MaxLeaders = 16;
+
+    private readonly List<(IncarnationId Leader, long Number)> _marks = [];
+
+    internal IReadOnlyList<(IncarnationId Leader, long Number)> Marks => _marks;
+
+    /// <summary>Records an answered write.</summary>
+    public void Note(IncarnationId leader, long number)
+    {
+        if (_marks.Count > 0 && _marks[^1].Leader == leader)
+            _marks.RemoveAt(_marks.Count - 1);
+        else if (_marks.Count == MaxLeaders)
+            _marks.RemoveAt(0);
+        _marks.Add((leader, number));
+    }
+}

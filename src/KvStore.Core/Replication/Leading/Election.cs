@@ -1,0 +1,192 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Streams;
+
+namespace KvStore.Core.Replication.Leading;
+
+/// <summary>
+/// Leader election without a quorum, so each side of a partition has a leader. Views travel in the statuses.
+/// <list type="bullet">
+/// <item>A replica follows its leader for as long as that one is alive and claims the role.</item>
+/// <item>If nobody claims it, the successor that the last leader named does, or else the oldest eligible
+/// replica.</item>
+/// <item>A claimant becomes active once its live peers follow it and it has applied what they have.</item>
+/// <item>Of two claimants that hear each other, the one with fewer followers steps down.</item>
+/// </list>
+/// </summary>
+internal sealed class Election(
+    ReplicaContext context, Lifecycle lifecycle, Peers peers, ClockGuard guard, Causality causality)
+{
+    /// <summary>The most that one tick adds to <see cref="RunningMs"/>.</summary>
+    private const long MaxTickMs = 200;
+
+    // What each peer had applied when it first followed the current claim.
+    private readonly Dictionary<IncarnationId, VersionVector> _targets = [];
+    private long _lastTickMs;
+    private long _claims;
+
+    // When this replica made its claim, or began to wait for another's.
+    private long _sinceMs;
+
+    /// <summary>
+    /// The time for which this replica has been running. Its own pauses do not count, so after one it blames no peer
+    /// for silence.
+    /// </summary>
+    public long RunningMs { get; private set; }
+
+    /// <summary>Set by the owner while the node is stopping or cannot write its log.</summary>
+    public bool Declines { get; set; }
+
+    public LeaderView View => context.Leader;
+
+    public bool IsClaiming => View.Leader == Self && View.Term > 0;
+
+    /// <summary>True if commands may run here now. After a pause, the followers may have moved on.</summary>
+    public bool IsLeading => View.IsActive && lifecycle.IsServing && !HasPaused;
+
+    /// <summary>The peer that this replica follows; null if it leads or waits for a leader.</summary>
+    public Peer? Followed => View.Term > 0 ? peers.Find(View.Leader) : null;
+
+    private IncarnationId Self => context.Identity.Incarnation;
+
+    private long TimeoutMs => context.Settings.LeaderTimeoutMs;
+
+    private bool HasPaused => context.ElapsedMs - _lastTickMs > TimeoutMs / 2 && peers.HasMembers;
+
+    private bool IsEligible => lifecycle.IsServing && !Declines && guard.Refusal is null;
+
+    private IEnumerable<Peer> Live => peers.All.Where(IsAlive);
+
+    /// <summary>Whether a peer serves the same database and has been heard from recently.</summary>
+    public bool IsAlive(Peer? peer) =>
+        peer is { Ready: true } && RunningMs - peer.AliveAtMs < TimeoutMs && !peers.HasDivergentHistory(peer);
+
+    public void Tick()
+    {
+        var hasPaused = HasPaused;
+        RunningMs += Math.Min(context.ElapsedMs - _lastTickMs, MaxTickMs);
+        _lastTickMs = context.ElapsedMs;
+        if (hasPaused && IsClaiming)
+            Claim();
+        Update();
+    }
+
+    /// <summary>Takes in a peer's status, after the rest of the replica has.</summary>
+    public void OnStatus(ReplicaStatus status)
+    {
+        if (peers.Find(status.Replica) is not { } peer)
+            return;
+        peer.AliveAtMs = RunningMs;
+        if (status.Leader.Sequence >= peer.Leader.Sequence)
+            peer.Leader = status.Leader;
+        if (IsClaiming && !View.IsActive && status.Leader.Leader == Self && status.Leader.Term == View.Term)
+            _targets.TryAdd(peer.Replica, status.Applied);
+        Update();
+    }
+
+    /// <summary>Hands the role to a live, eligible peer; does nothing unless this replica has it.</summary>
+    public void HandOver(IncarnationId successor)
+    {
+        if (IsClaiming && peers.Find(successor) is { Leader.IsEligible: true } peer && IsAlive(peer))
+            Follow(successor, term: 0);
+    }
+
+    /// <summary>Applies the rules to what is known now.</summary>
+    public void Update()
+    {
+        if (!lifecycle.IsServing)
+            Follow(IncarnationId.None, term: 0);
+        else if (!IsClaiming)
+            FindLeader();
+        if (IsClaiming)
+            Lead();
+        Report(View with { IsEligible = IsEligible });
+    }
+
+    private void FindLeader()
+    {
+        var current = peers.Find(View.Leader);
+        if ((IsAlive(current) && Claims(current!) ? current : BestClaimant()) is { } claimant)
+        {
+            Follow(claimant.Replica, claimant.Leader.Term);
+            return;
+        }
+        // A leader that has stepped down names its successor.
+        var next = View.Term > 0 && IsAlive(current) ? current!.Leader.Leader : View.Leader;
+        if (next != Self && !IsCandidate(peers.Find(next)))
+            next = Oldest();
+        // The candidate may still hear a leader that this replica cannot.
+        var isOverdue = View.Term == 0 && View.Leader != IncarnationId.None && RunningMs - _sinceMs >= TimeoutMs;
+        if (next == Self || isOverdue)
+            Claim();
+        else
+            Follow(next, term: 0);
+    }
+
+    private void Lead()
+    {
+        if (BestClaimant() is { } rival && RankOf(rival).CompareTo(RankOf(Self, View, context.StartedMs)) > 0)
+            Follow(rival.Replica, rival.Leader.Term);
+        else if (!IsEligible && Oldest() is var successor && successor != Self && IsSettled)
+            Follow(successor, term: 0);
+        else if (!View.IsActive && HasCaughtUp())
+            Report(View with { IsActive = true });
+    }
+
+    // A replica that claimed the role because its candidate did not must not hand it straight back.
+    private bool IsSettled => Live.Any(peer => peer.Leader.Leader == Self);
+
+    private bool HasCaughtUp()
+    {
+        var waitedMs = RunningMs - _sinceMs;
+        var hasHeardAll = Live.All(peer => _targets.ContainsKey(peer.Replica))
+            && peers.Members.All(m => !m.Value.Reachable || peers.All.Any(peer => peer.Member == m.Key));
+        var missing = _targets.Where(t => IsAlive(peers.Find(t.Key)) && !causality.Covers(t.Value)).ToList();
+        foreach (var (_, target) in missing)
+            causality.Fetch(target);
+        return (hasHeardAll || waitedMs >= TimeoutMs) && (missing.Count == 0 || waitedMs >= 2 * TimeoutMs);
+    }
+
+    private void Claim()
+    {
+        _targets.Clear();
+        _sinceMs = RunningMs;
+        Report(View with { Leader = Self, Term = ++_claims, IsActive = false });
+    }
+
+    private void Follow(IncarnationId leader, long term)
+    {
+        if (View.Term > 0 || View.Leader == IncarnationId.None)
+            _sinceMs = RunningMs;
+        Report(View with { Leader = leader, Term = term, IsActive = false });
+    }
+
+    private void Report(LeaderView view)
+    {
+        if (view != View)
+            context.Leader = view with { Sequence = View.Sequence + 1 };
+    }
+
+    private bool IsCandidate(Peer? peer) => IsAlive(peer) && peer!.Leader.IsEligible;
+
+    // If nobody is eligible, this replica leads, so that commands get an answer.
+    private IncarnationId Oldest()
+    {
+        var oldest = peers.All.Where(IsCandidate).MinBy(static peer => (peer.StartedMs, peer.Replica));
+        return oldest is null
+            || (IsEligible && (context.StartedMs, Self).CompareTo((oldest.StartedMs, oldest.Replica)) < 0)
+            ? Self
+            : oldest.Replica;
+    }
+
+    private Peer? BestClaimant() => Live.Where(Claims).MaxBy(RankOf);
+
+    private (int, bool, long, IncarnationId) RankOf(Peer peer) => RankOf(peer.Replica, peer.Leader, peer.StartedMs);
+
+    // Followers are counted here, not reported by the claimant: its statuses from before a partition may arrive late.
+    private (int, bool, long, IncarnationId) RankOf(IncarnationId claimant, LeaderView view, long startedMs) =>
+        (Live.Count(p => p.Replica != claimant && p.Leader.Leader == claimant), view.IsActive, -startedMs, claimant);
+
+    private static bool Claims(Peer peer) => peer.Leader.Leader == peer.Replica && peer.Leader.Term > 0;
+}

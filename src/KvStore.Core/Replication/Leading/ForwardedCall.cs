@@ -1,0 +1,50 @@
+using System.Buffers;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Core.Replication.Leading;
+
+/// <summary>A request to the leader, as the gateway that sends it sees it.</summary>
+public sealed class ForwardedCall
+{
+    /// <summary>The most leaders that one call tries.</summary>
+    internal const int MaxAttempts = 4;
+
+    internal ForwardedCall(ReadOnlyMemory<byte> payload) => Payload = payload;
+
+    /// <summary>
+    /// <see cref="ForwardOutcome.Answered"/> only once this replica has applied what the leader had when it replied.
+    /// <see cref="ForwardOutcome.Moved"/> means that this replica has become the leader.
+    /// </summary>
+    public ForwardOutcome Outcome { get; internal set; }
+
+    /// <summary>The leader's reply.</summary>
+    public ReadOnlyMemory<byte> Reply { get; internal set; }
+
+    /// <summary>The leader to which it was sent.</summary>
+    public IncarnationId Leader { get; internal set; }
+
+    /// <summary>The number of the leader's last mutation when it replied.</summary>
+    public long LeaderNumber => Position[Leader].Number;
+
+    internal ReadOnlyMemory<byte> Payload { get; }
+
+    /// <summary>A read barrier runs nothing, so it may be repeated at another leader.</summary>
+    internal bool IsBarrier => Payload.IsEmpty;
+
+    internal long Id { get; set; }
+
+    /// <summary>The claim of <see cref="Leader"/> that the gateway followed when it sent the call.</summary>
+    internal long Term { get; set; }
+
+    internal int Attempts { get; set; }
+
+    internal VersionVector Position { get; set; } = VersionVector.Empty;
+
+    /// <summary>The pieces of a long reply so far.</summary>
+    internal ArrayBufferWriter<byte>? Pieces { get; set; }
+
+    /// <summary>When its current wait began.</summary>
+    internal long SinceMs { get; set; }
+
+    internal long RepeatAtMs { get; set; }
+}

@@ -1,0 +1,29 @@
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Core.Replication.Leading;
+
+/// <summary>A forwarded request, as the leader sees it.</summary>
+public sealed class IncomingRequest
+{
+    internal IncomingRequest(IncarnationId gateway, in ForwardRequest request, VersionVector position, long nowMs) =>
+        (Gateway, Id, Payload, Position, SinceMs) = (gateway, request.Id, request.Payload, position, nowMs);
+
+    /// <summary>The replica that sent it.</summary>
+    public IncarnationId Gateway { get; }
+
+    /// <summary>The commands.</summary>
+    public ReadOnlyMemory<byte> Payload { get; internal set; }
+
+    internal long Id { get; }
+
+    internal VersionVector Position { get; }
+
+    internal long SinceMs { get; }
+
+    internal ForwardOutcome Outcome { get; set; }
+
+    internal ReadOnlyMemory<byte> Reply { get; set; }
+
+    /// <summary>The gateway has finished with it.</summary>
+    internal bool IsForgotten { get; set; }
+}

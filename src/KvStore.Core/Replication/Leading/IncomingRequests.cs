@@ -1,0 +1,229 @@
+using System.Diagnostics.CodeAnalysis;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Streams;
+
+namespace KvStore.Core.Replication.Leading;
+
+/// <summary>
+/// The leader's side of forwarding. A request waits until this replica leads and has applied what its gateway had. Its
+/// outcome, a refusal too, is stored until the gateway has finished with it, so a repeated request never runs again.
+/// </summary>
+internal sealed class IncomingRequests(
+    ReplicaContext context, Registrations registrations, Peers peers, Election election, Causality causality)
+{
+    /// <summary>A gateway's requests beyond this many are ignored. It repeats them.</summary>
+    private const int MaxRequestsPerGateway = 256 * 1024;
+
+    /// <summary>No request runs while a gateway has this many bytes of replies to fetch.</summary>
+    private const long MaxReplyBytesPerGateway = 64 * 1024 * 1024;
+
+    /// <summary>Likewise for the payloads that wait to run.</summary>
+    private const long MaxWaitingBytesPerGateway = 64 * 1024 * 1024;
+
+    /// <summary>What a reply takes in a message beside its bytes.</summary>
+    private const int ReplyOverheadBytes = 20;
+
+    private readonly Dictionary<IncarnationId, Gateway> _gateways = [];
+    private int _waiting;
+
+    public bool NeedsFlush { get; private set; }
+
+    public bool HasWaiting => _waiting > 0;
+
+    /// <summary>True if no request waits to run or to be answered.</summary>
+    public bool IsIdle => !NeedsFlush
+        && _gateways.Values.All(static g => g.Known.Values.All(static r => r.Outcome != ForwardOutcome.Pending));
+
+    public void OnRequests(ForwardRequests message)
+    {
+        if (message.Leader != context.Identity.Incarnation || peers.Find(message.Gateway) is null)
+            return;
+        if (!_gateways.TryGetValue(message.Gateway, out var gateway))
+            _gateways.Add(message.Gateway, gateway = new Gateway());
+        gateway.ForgetBelow(message.Floor);
+        foreach (var request in message.Requests)
+        {
+            if (gateway.Known.TryGetValue(request.Id, out var known))
+            {
+                if (known.Outcome != ForwardOutcome.Pending)
+                    QueueReply(gateway, known, request.ReplyOffset);
+            }
+            else if (request.Id >= gateway.Floor
+                && request.ReplyOffset == 0
+                && gateway.Known.Count < MaxRequestsPerGateway
+                && gateway.WaitingBytes < MaxWaitingBytesPerGateway)
+            {
+                gateway.Add(new IncomingRequest(message.Gateway, request, message.Position, election.RunningMs));
+                _waiting++;
+            }
+        }
+    }
+
+    /// <summary>Takes the next request that may run now. The caller must <see cref="Complete"/> it.</summary>
+    public bool TryTake([NotNullWhen(true)] out IncomingRequest? request)
+    {
+        request = null;
+        if (_waiting == 0 || !election.IsLeading)
+            return false;
+        foreach (var gateway in _gateways.Values)
+        {
+            while (gateway.Waiting.TryPeek(out var next) && (next.IsForgotten || MayRun(gateway, next)))
+            {
+                Dequeue(gateway);
+                if (next.IsForgotten)
+                    continue;
+                if (next.Payload.IsEmpty)
+                {
+                    Complete(next, ForwardOutcome.Answered, default);
+                    continue;
+                }
+                context.Counters.ForwardsRun++;
+                request = next;
+                return true;
+            }
+        }
+        return false;
+    }
+
+    public void Complete(IncomingRequest request, ForwardOutcome outcome, ReadOnlyMemory<byte> reply)
+    {
+        if (request.IsForgotten)
+            return;
+        var gateway = _gateways[request.Gateway];
+        (request.Outcome, request.Reply, request.Payload) = (outcome, reply, default);
+        gateway.ReplyBytes += reply.Length;
+        QueueReply(gateway, request, offset: 0);
+    }
+
+    /// <summary>
+    /// Sends the waiting requests back unless this replica claims the role. Called after every input.
+    /// </summary>
+    public void Settle()
+    {
+        if (_waiting == 0 || election.IsClaiming)
+            return;
+        foreach (var gateway in _gateways.Values)
+        {
+            while (gateway.Waiting.Count > 0)
+                Complete(Dequeue(gateway), ForwardOutcome.Moved, default);
+        }
+    }
+
+    /// <summary>
+    /// Fetches overdue mutations, refuses requests that have waited too long, and forgets lost gateways.
+    /// </summary>
+    public void Tick()
+    {
+        foreach (var (id, gateway) in _gateways)
+        {
+            while (gateway.Waiting.TryPeek(out var first)
+                && election.RunningMs - first.SinceMs >= context.Settings.ForwardTimeoutMs)
+                Complete(Dequeue(gateway), ForwardOutcome.NotApplied, default);
+            if (gateway.Waiting.TryPeek(out var next) && election.RunningMs > next.SinceMs + context.Settings.OverdueMs)
+                causality.Fetch(next.Position);
+            if (peers.Find(id) is not null)
+                continue;
+            // The floor stays for as long as the gateway may return and repeat a request.
+            gateway.ForgetBelow(gateway.NextId);
+            if (registrations.IsGone(id) && gateway.Waiting.Count == 0)
+                _gateways.Remove(id);
+        }
+    }
+
+    /// <summary>Sends the replies. The mutations of their commands must be published first.</summary>
+    public void Flush()
+    {
+        if (!NeedsFlush)
+            return;
+        NeedsFlush = false;
+        var position = causality.Position();
+        foreach (var (id, gateway) in _gateways)
+        {
+            var (first, bytes) = (0, 0L);
+            for (var i = 0; i < gateway.Unsent.Count; i++)
+            {
+                bytes += gateway.Unsent[i].Bytes.Length + ReplyOverheadBytes;
+                if (bytes < context.Settings.MessageBytes && i < gateway.Unsent.Count - 1)
+                    continue;
+                var replies = gateway.Unsent.GetRange(first, i + 1 - first);
+                context.Outbox.SendAfterWrite(
+                    id, new ForwardReplies(context.Identity.Incarnation, id, position, replies));
+                (first, bytes) = (i + 1, 0);
+            }
+            gateway.Unsent.Clear();
+        }
+    }
+
+    private bool MayRun(Gateway gateway, IncomingRequest request)
+    {
+        // The requests of one message share their position.
+        if (!ReferenceEquals(gateway.Covered, request.Position) && !causality.Covers(request.Position))
+            return false;
+        gateway.Covered = request.Position;
+        return gateway.ReplyBytes < MaxReplyBytesPerGateway;
+    }
+
+    private IncomingRequest Dequeue(Gateway gateway)
+    {
+        var request = gateway.Waiting.Dequeue();
+        gateway.WaitingBytes -= request.Payload.Length;
+        _waiting--;
+        return request;
+    }
+
+    private void QueueReply(Gateway gateway, IncomingRequest request, int offset)
+    {
+        if (offset > request.Reply.Length)
+            return;
+        var length = Math.Min(request.Reply.Length - offset, context.Settings.MessageBytes);
+        var isLast = offset + length == request.Reply.Length;
+        gateway.Unsent.Add(new(request.Id, request.Outcome, offset, isLast, request.Reply.Slice(offset, length)));
+        NeedsFlush = true;
+    }
+
+    private sealed class Gateway
+    {
+        private readonly PriorityQueue<IncomingRequest, long> _byId = new();
+
+        public Dictionary<long, IncomingRequest> Known { get; } = [];
+
+        public Queue<IncomingRequest> Waiting { get; } = new();
+
+        public List<ForwardReply> Unsent { get; } = [];
+
+        /// <summary>Requests below this id are ignored.</summary>
+        public long Floor { get; private set; }
+
+        /// <summary>One more than the greatest id so far.</summary>
+        public long NextId { get; private set; }
+
+        public long WaitingBytes { get; set; }
+
+        public long ReplyBytes { get; set; }
+
+        public VersionVector? Covered { get; set; }
+
+        public void Add(IncomingRequest request)
+        {
+            Known.Add(request.Id, request);
+            _byId.Enqueue(request, request.Id);
+            Waiting.Enqueue(request);
+            WaitingBytes += request.Payload.Length;
+            NextId = Math.Max(NextId, request.Id + 1);
+        }
+
+        public void ForgetBelow(long floor)
+        {
+            Floor = Math.Max(Floor, floor);
+            while (_byId.TryPeek(out var request, out var id) && id < Floor)
+            {
+                _byId.Dequeue();
+                Known.Remove(id);
+                ReplyBytes -= request.Reply.Length;
+                request.IsForgotten = true;
+            }
+        }
+    }
+}

@@ -1,0 +1,235 @@
+using System.Buffers;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Streams;
+
+namespace KvStore.Core.Replication.Leading;
+
+/// <summary>
+/// The gateway's side of forwarding. A call waits for a leader, then for the reply, then for the leader's mutations.
+/// Once sent, it goes to another leader only if the first one says that it did not run it. A connection has at most
+/// one call, so the limit on clients bounds their number.
+/// </summary>
+internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Election election, Causality causality)
+{
+    /// <summary>Unanswered payload beyond this waits here, so that the transport's queue does not overflow.</summary>
+    private const long WindowBytes = 4 * 1024 * 1024;
+
+    /// <summary>What a request takes in a message beside its payload.</summary>
+    private const int RequestOverheadBytes = 16;
+
+    private readonly Queue<ForwardedCall> _unsent = new();
+    private readonly Dictionary<long, ForwardedCall> _sent = [];
+    private readonly List<ForwardedCall> _answered = [];
+    private readonly List<ForwardedCall> _due = [];
+    private IncarnationId _incarnation;
+    private long _nextId = 1;
+    private long _floor = 1;
+    private long _reportedFloor = 1;
+    private long _sentBytes;
+
+    // The view in which the leader refused a call. It is outdated, so nothing is sent until it changes.
+    private (IncarnationId Leader, long Term) _refusedBy;
+
+    public int Count => _unsent.Count + _sent.Count + _answered.Count;
+
+    public bool NeedsFlush => _due.Count > 0 || (_unsent.Count > 0 && MaySend);
+
+    private bool MaySend =>
+        _sentBytes < WindowBytes
+        && election.Followed is not null
+        && _refusedBy != (election.View.Leader, election.View.Term);
+
+    public ForwardedCall Add(ReadOnlyMemory<byte> payload)
+    {
+        var call = new ForwardedCall(payload) { SinceMs = election.RunningMs };
+        _unsent.Enqueue(call);
+        return call;
+    }
+
+    /// <summary>Sends the calls that wait. This replica's own mutations must be published first.</summary>
+    public void Flush()
+    {
+        AbandonAfterRebuild();
+        while (MaySend && _unsent.TryDequeue(out var call))
+        {
+            (call.Id, call.SinceMs) = (_nextId++, election.RunningMs);
+            (call.Leader, call.Term) = (election.View.Leader, election.View.Term);
+            _sent.Add(call.Id, call);
+            _sentBytes += call.Payload.Length;
+            _due.Add(call);
+            context.Counters.Forwarded++;
+        }
+        if (_due.Count > 0)
+            SendDue();
+    }
+
+    public void OnReplies(ForwardReplies message)
+    {
+        if (message.Gateway != context.Identity.Incarnation)
+            return;
+        foreach (var reply in message.Replies)
+        {
+            if (_sent.TryGetValue(reply.Id, out var call) && call.Leader == message.Leader)
+                OnReply(call, reply, message.Position);
+        }
+    }
+
+    /// <summary>Ends the calls whose wait is over. Called after every input.</summary>
+    public void Settle()
+    {
+        while (election.IsLeading && _unsent.TryDequeue(out var call))
+            call.Outcome = ForwardOutcome.Moved;
+        VersionVector? position = null;
+        var (isCovered, kept) = (false, 0);
+        for (var i = 0; i < _answered.Count; i++)
+        {
+            var call = _answered[i];
+            // The calls of one message share their position.
+            if (!ReferenceEquals(call.Position, position))
+                isCovered = causality.Covers(position = call.Position);
+            if (isCovered)
+                call.Outcome = ForwardOutcome.Answered;
+            else
+                _answered[kept++] = call;
+        }
+        _answered.RemoveRange(kept, _answered.Count - kept);
+    }
+
+    /// <summary>Repeats what may have been lost, and ends the calls that have waited too long.</summary>
+    public void Tick()
+    {
+        AbandonAfterRebuild();
+        var (nowMs, timeoutMs) = (election.RunningMs, context.Settings.ForwardTimeoutMs);
+        while (_unsent.TryPeek(out var first) && nowMs - first.SinceMs >= timeoutMs)
+            Fail(_unsent.Dequeue(), ForwardOutcome.NotApplied);
+        foreach (var call in _sent.Values.ToList())
+        {
+            // The leader's own timeout comes first, since it can tell that the call did not run.
+            if (!election.IsAlive(peers.Find(call.Leader)) || nowMs - call.SinceMs >= 2 * timeoutMs)
+                Abandon(Take(call));
+            else if (nowMs >= call.RepeatAtMs)
+                _due.Add(call);
+        }
+        foreach (var call in _answered.Where(c => nowMs > c.SinceMs + context.Settings.OverdueMs).ToList())
+        {
+            causality.Fetch(call.Position);
+            if (election.IsAlive(peers.Find(call.Leader)) && nowMs - call.SinceMs < timeoutMs)
+                continue;
+            _answered.Remove(call);
+            Abandon(call);
+        }
+        // Lets the leader free its stored replies when no request follows.
+        if (_reportedFloor < _floor && _due.Count == 0 && election.Followed is { } leader)
+            Send(leader.Replica, VersionVector.Empty, []);
+    }
+
+    private void OnReply(ForwardedCall call, in ForwardReply reply, VersionVector position)
+    {
+        switch (reply.Outcome)
+        {
+            case ForwardOutcome.Answered when reply.Offset != (call.Pieces?.WrittenCount ?? 0):
+                break;
+            case ForwardOutcome.Answered when !reply.IsLast:
+                (call.Pieces ??= new()).Write(reply.Bytes.Span);
+                call.SinceMs = election.RunningMs;
+                _due.Add(call);
+                break;
+            case ForwardOutcome.Answered:
+                call.Pieces?.Write(reply.Bytes.Span);
+                call.Reply = call.Pieces?.WrittenMemory ?? reply.Bytes;
+                (call.Position, call.SinceMs) = (position, election.RunningMs);
+                _answered.Add(Take(call));
+                break;
+            case ForwardOutcome.Moved:
+                if (call.Leader == election.View.Leader && call.Term == election.View.Term)
+                    _refusedBy = (call.Leader, call.Term);
+                Requeue(Take(call));
+                break;
+            case ForwardOutcome.NotApplied:
+                Fail(Take(call), ForwardOutcome.NotApplied);
+                break;
+            default:
+                Abandon(Take(call));
+                break;
+        }
+    }
+
+    private void SendDue()
+    {
+        var position = causality.Position();
+        var requests = new List<ForwardRequest>(_due.Count);
+        var (leader, bytes) = (IncarnationId.None, 0L);
+        foreach (var call in _due)
+        {
+            if (!_sent.ContainsKey(call.Id))
+                continue;
+            var offset = call.Pieces?.WrittenCount ?? 0;
+            var payload = offset == 0 ? call.Payload : default;
+            bytes += payload.Length + RequestOverheadBytes;
+            if (requests.Count > 0 && (call.Leader != leader || bytes > context.Settings.MessageBytes))
+            {
+                Send(leader, position, requests);
+                (requests, bytes) = ([], payload.Length + RequestOverheadBytes);
+            }
+            leader = call.Leader;
+            requests.Add(new ForwardRequest(call.Id, offset, payload));
+            // The interval doubles, so that a busy leader is not flooded.
+            var waitedMs = election.RunningMs - call.SinceMs;
+            call.RepeatAtMs = election.RunningMs + Math.Max(waitedMs, context.Settings.StatusIntervalMs);
+        }
+        _due.Clear();
+        if (requests.Count > 0)
+            Send(leader, position, requests);
+    }
+
+    private void Send(IncarnationId leader, VersionVector position, List<ForwardRequest> requests)
+    {
+        _reportedFloor = _floor;
+        context.Outbox.SendAtOnce(leader, new ForwardRequests(_incarnation, leader, position, _floor, requests));
+    }
+
+    // The leader knows requests by the sender's incarnation. Repeated under a new one, they would run again.
+    private void AbandonAfterRebuild()
+    {
+        if (_incarnation == context.Identity.Incarnation)
+            return;
+        _incarnation = context.Identity.Incarnation;
+        foreach (var call in _sent.Values.ToList())
+            Abandon(Take(call));
+    }
+
+    private ForwardedCall Take(ForwardedCall call)
+    {
+        _sent.Remove(call.Id);
+        _sentBytes -= call.Payload.Length;
+        while (_floor < _nextId && !_sent.ContainsKey(_floor))
+            _floor++;
+        return call;
+    }
+
+    private void Abandon(ForwardedCall call)
+    {
+        if (call.IsBarrier)
+            Requeue(call);
+        else
+            Fail(call, ForwardOutcome.Unknown);
+    }
+
+    // A call that moves from leader to leader gives up too.
+    private void Requeue(ForwardedCall call)
+    {
+        call.SinceMs = election.RunningMs;
+        if (++call.Attempts < ForwardedCall.MaxAttempts)
+            _unsent.Enqueue(call);
+        else
+            Fail(call, ForwardOutcome.NotApplied);
+    }
+
+    private void Fail(ForwardedCall call, ForwardOutcome outcome)
+    {
+        call.Outcome = outcome;
+        context.Counters.ForwardsFailed++;
+    }
+}
