@@ -20,6 +20,7 @@ internal static class ReplicationSection
         info.Field("master_failover_state", "no-failover");
         info.Field("master_replid", context.Server.RunId);
         info.Field("master_repl_offset", status.LastNumber);
+        WriteLeader(context.Replica, info);
         WriteMutations(status.Counters, info);
         WriteIntegrity(status, info);
         WriteCollection(context.Replica, info);
@@ -28,6 +29,17 @@ internal static class ReplicationSection
         WriteBallots(context.Replica, info);
         info.Field("last_mutation", status.LastNumber);
         WritePeers(status, info);
+    }
+
+    private static void WriteLeader(Replica replica, InfoText info)
+    {
+        var (leadership, counters) = (replica.Leadership, replica.Status.Counters);
+        info.Field("leader", leadership.LeaderName ?? "");
+        info.Field("is_leader", leadership.IsLeading ? 1 : 0);
+        info.Field("forwards_sent", counters.Forwarded);
+        info.Field("forwards_failed", counters.ForwardsFailed);
+        info.Field("forwards_pending", leadership.PendingCalls);
+        info.Field("forwards_run", counters.ForwardsRun);
     }
 
     private static void WriteMutations(ReplicaCounters counters, InfoText info)
