@@ -9,7 +9,7 @@ internal sealed class ScriptCaller : IScriptCaller
     private readonly CommandExecutor _executor;
     private readonly ReplyBuffer _output;
     private readonly ReplyWriter _reply;
-    private ScriptScope _scope = null!;
+    private readonly ScriptScope _scope = new();
 
     public ScriptCaller(CommandExecutor executor)
     {
@@ -24,11 +24,12 @@ internal sealed class ScriptCaller : IScriptCaller
     /// <inheritdoc/>
     public bool HasWritten => _scope.HasWritten;
 
-    /// <summary>Begins a run of a script.</summary>
-    public void Begin(ScriptScope scope)
+    /// <summary>Begins a run of a script, and returns its limits.</summary>
+    public ScriptScope Begin(ClientSession client, bool isReadOnly, bool allowsOom)
     {
-        _scope = scope;
+        _scope.Begin(client, isReadOnly, allowsOom);
         RespVersion = 2;
+        return _scope;
     }
 
     /// <inheritdoc/>

@@ -3,39 +3,47 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
 
-/// <summary>The limits on one run of a script.</summary>
-/// <param name="client">The connection that sent the script.</param>
-internal sealed class ScriptScope(ClientSession client)
+/// <summary>The limits on the current run of a script. Reused, because scripts run at a high rate.</summary>
+internal sealed class ScriptScope
 {
-    private readonly int _database = client.Database;
+    private bool _isReadOnly;
+    private byte[]? _key;
+    private int _database;
     private int _commands;
 
-    /// <summary>A copy of the connection's session, so that a SELECT in the script does not outlast it.</summary>
-    public ClientSession Session { get; } = client.Copy();
-
-    /// <summary>Write commands are refused.</summary>
-    public bool IsReadOnly { get; init; }
+    /// <summary>The connection that sent the script.</summary>
+    public ClientSession Session { get; private set; } = null!;
 
     /// <summary>Commands that need memory run even when the limit is reached.</summary>
-    public bool AllowsOom { get; init; }
+    public bool AllowsOom { get; private set; }
 
-    /// <summary>The script may use no key but <see cref="Key"/>.</summary>
-    public bool IsConfined { get; init; }
-
-    /// <summary>The one key of a confined script; null if it has none.</summary>
-    public byte[]? Key { get; init; }
+    /// <summary>The script may use only one key.</summary>
+    public bool IsConfined { get; private set; }
 
     /// <summary>Whether the script has called a write command.</summary>
     public bool HasWritten { get; set; }
+
+    /// <summary>Begins a run for the connection that sent the script.</summary>
+    public void Begin(ClientSession client, bool isReadOnly, bool allowsOom)
+    {
+        (Session, _database, _isReadOnly, AllowsOom) = (client, client.Database, isReadOnly, allowsOom);
+        (IsConfined, HasWritten, _commands) = (false, false, 0);
+    }
+
+    /// <summary>Ends the run. A SELECT in the script does not outlast it.</summary>
+    public void End() => Session.Database = _database;
+
+    /// <summary>Confines the run to one key, or to none if it is null.</summary>
+    public void Confine(byte[]? key) => (IsConfined, _key) = (true, key);
 
     /// <summary>Counts a call, and returns why it exceeds these limits; null if it does not.</summary>
     public string? RefusalOf(CommandSpec spec, RequestArguments arguments)
     {
         if (IsConfined && spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
-            && (Key is null || Session.Database != _database || !EnclosedKey.IsAllOf(spec, arguments, Key)))
+            && (_key is null || Session.Database != _database || !EnclosedKey.IsAllOf(spec, arguments, _key)))
             return Errors.OtherKeyInScript;
         if (IsConfined && ++_commands > EnclosedKey.MaxCommands)
             return Errors.TooManyInBallot;
-        return IsReadOnly && spec.MayWrite ? "ERR Write commands are not allowed from read-only scripts." : null;
+        return _isReadOnly && spec.MayWrite ? "ERR Write commands are not allowed from read-only scripts." : null;
     }
 }

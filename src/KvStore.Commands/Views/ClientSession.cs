@@ -192,9 +192,6 @@ public sealed class ClientSession
     internal void UpdateLevels() =>
         Levels = Chosen.Over(User.Rules.Level is { } level ? new ConsistencyLevels(level, level) : DefaultLevels);
 
-    /// <summary>A session that begins as this one is, for a script: what that changes of it does not last.</summary>
-    internal ClientSession Copy() => (ClientSession)MemberwiseClone();
-
     /// <summary>
     /// Sets back all that a client can choose for its connection, but for the library that it told: RESET.
     /// </summary>

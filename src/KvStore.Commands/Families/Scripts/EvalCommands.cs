@@ -65,29 +65,25 @@ internal static class EvalCommands
             return;
         }
         var caller = context.Executor.ScriptCaller;
-        var isConfined = context.IsConfined;
-        caller.Begin(new ScriptScope(context.Session)
-        {
-            IsReadOnly = isReadOnly || script.Flags.HasFlag(ScriptFlags.NoWrites),
-            AllowsOom = script.Flags.HasFlag(ScriptFlags.AllowOom),
-            IsConfined = isConfined,
-            Key = isConfined && keys > 0 ? context[FirstKey].ToArray() : null,
-        });
+        var scope = caller.Begin(
+            context.Session,
+            isReadOnly || script.Flags.HasFlag(ScriptFlags.NoWrites),
+            script.Flags.HasFlag(ScriptFlags.AllowOom));
+        if (context.IsConfined)
+            scope.Confine(keys == 0 ? null : context[FirstKey].ToArray());
         var call = new ScriptCall(context.Arguments, FirstKey, keys, caller);
-        if (context.IsNested)
-        {
-            // What it writes belongs to the transaction around it.
-            context.Scripts.Run(script, in call, context.Reply);
-            return;
-        }
-        context.Replica.Data.BeginTransaction();
+        // A nested script's writes belong to the transaction around it.
+        if (!context.IsNested)
+            context.Replica.Data.BeginTransaction();
         try
         {
             context.Scripts.Run(script, in call, context.Reply);
         }
         finally
         {
-            context.Replica.Data.EndTransaction();
+            scope.End();
+            if (!context.IsNested)
+                context.Replica.Data.EndTransaction();
         }
     }
 
