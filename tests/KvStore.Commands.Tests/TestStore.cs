@@ -31,11 +31,14 @@ internal sealed class TestStore : IDisposable
         RequestLimits? limits = null,
         ReplicaSettings? settings = null,
         IScripts? scripts = null,
-        IReadOnlyDictionary<string, UserRules>? users = null)
+        IReadOnlyDictionary<string, UserRules>? users = null,
+        Replica? replica = null)
     {
         Limits = limits ?? RequestLimits.Default;
-        Replica = new Replica(settings ?? new ReplicaSettings(), incarnation: new(7), hashSeed: 7, member: "node-1");
-        Replica.Advance(StartMs);
+        Replica = replica
+            ?? new Replica(settings ?? new ReplicaSettings(), incarnation: new(7), hashSeed: 7, member: "node-1");
+        if (replica is null)
+            Replica.Advance(StartMs);
         ServerInfo = new TestServerInfo();
         Channels = new TestChannels();
         Session = Connect(3);

@@ -1,4 +1,5 @@
 using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Consistency;
 
 namespace KvStore.Node;
 
@@ -86,5 +87,6 @@ public sealed record GatewaySettings
     /// <summary>
     /// <c>kv.consistency</c>: how many nodes stand behind what a connection reads and writes, until it says otherwise.
     /// </summary>
-    public ConsistencyLevels Levels { get; init; }
+    public ConsistencyLevels Levels { get; init; } =
+        new(ConsistencyLevel.One, ConsistencyLevel.One, Conditional: ConsistencyLevel.Leader);
 }

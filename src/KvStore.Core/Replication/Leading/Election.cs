@@ -25,6 +25,7 @@ internal sealed class Election(
     private readonly Dictionary<IncarnationId, VersionVector> _targets = [];
     private long _lastTickMs;
     private long _claims;
+    private long _claimedAtMs = -1;
 
     // When this replica made its claim, or began to wait for another's.
     private long _sinceMs;
@@ -113,12 +114,14 @@ internal sealed class Election(
             return;
         }
         // A leader that has stepped down names its successor.
-        var next = View.Term > 0 && IsAlive(current) ? current!.Leader.Leader : View.Leader;
-        if (next != Self && !IsCandidate(peers.Find(next)))
-            next = Oldest();
+        var named = View.Term > 0 && IsAlive(current) ? current!.Leader : View;
+        // Two claimants may each step down for the other. Neither is then the other's successor.
+        var isNamed = named.Leader == Self ? named.Term == 0 : IsCandidate(peers.Find(named.Leader));
+        var next = isNamed ? named.Leader : Oldest();
         // The candidate may still hear a leader that this replica cannot.
         var isOverdue = View.Term == 0 && View.Leader != IncarnationId.None && RunningMs - _sinceMs >= TimeoutMs;
-        if (next == Self || isOverdue)
+        // At most one claim for each tick, so that crossed statuses cannot keep each other going.
+        if ((next == Self || isOverdue) && _claimedAtMs != RunningMs)
             Claim();
         else
             Follow(next, term: 0);
@@ -128,7 +131,7 @@ internal sealed class Election(
     {
         if (BestClaimant() is { } rival && RankOf(rival).CompareTo(RankOf(Self, View, context.StartedMs)) > 0)
             Follow(rival.Replica, rival.Leader.Term);
-        else if (!IsEligible && Oldest() is var successor && successor != Self && IsSettled)
+        else if (!IsEligible && Oldest() is var successor && IsCandidate(peers.Find(successor)) && IsSettled)
             Follow(successor, term: 0);
         else if (!View.IsActive && HasCaughtUp())
             Report(View with { IsActive = true });
@@ -151,7 +154,7 @@ internal sealed class Election(
     private void Claim()
     {
         _targets.Clear();
-        _sinceMs = RunningMs;
+        _sinceMs = _claimedAtMs = RunningMs;
         Report(View with { Leader = Self, Term = ++_claims, IsActive = false });
     }
 
@@ -170,15 +173,11 @@ internal sealed class Election(
 
     private bool IsCandidate(Peer? peer) => IsAlive(peer) && peer!.Leader.IsEligible;
 
-    // If nobody is eligible, this replica leads, so that commands get an answer.
-    private IncarnationId Oldest()
-    {
-        var oldest = peers.All.Where(IsCandidate).MinBy(static peer => (peer.StartedMs, peer.Replica));
-        return oldest is null
-            || (IsEligible && (context.StartedMs, Self).CompareTo((oldest.StartedMs, oldest.Replica)) < 0)
-            ? Self
-            : oldest.Replica;
-    }
+    // If nobody is eligible, the oldest leads anyway, so that commands get an answer.
+    private IncarnationId Oldest() => Live
+        .Select(static peer => (Declines: !peer.Leader.IsEligible, peer.StartedMs, Id: peer.Replica))
+        .Append((Declines: !IsEligible, context.StartedMs, Id: Self))
+        .Min().Id;
 
     private Peer? BestClaimant() => Live.Where(Claims).MaxBy(RankOf);
 

@@ -1,0 +1,212 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Commands.Tests.Forwarding;
+
+public sealed class ForwardedCommandTests : IDisposable
+{
+    private static readonly string[] Mixed =
+    [
+        "INCR n", "SET s text", "INCR s", "GET n", "SET n 5 NX", "SET n 6 XX GET", "HINCRBY h f 2", "HGETALL h",
+        "INCRBYFLOAT x 1.5", "GETDEL missing", "INCR", "BITFIELD b SET u8 0 7 GET u8 0", "SELECT 3", "INCR n",
+        "RENAME n m", "MULTI", "INCR m", "PING", "HSET h a 1", "HGETALL h", "INCR h", "GET missing", "SELECT 0",
+        "GET n", "LCS s s IDX", "EXEC", "GET n", "CLIENT REPLY SKIP", "INCR n", "INCR n", "APPEND q \"a\\r\\nb\"",
+        "GETSET q c", "MSETNX p 1 r 2", "LOCK l 100",
+    ];
+
+    private readonly TestNodes _nodes = new();
+
+    private TestStore Leader => _nodes.Leader;
+
+    private TestStore Follower => _nodes.Follower;
+
+    private long Requests => Follower.Replica.Status.Counters.Forwarded;
+
+    public void Dispose() => _nodes.Dispose();
+
+    [Theory]
+    [InlineData("text", "CONDITIONAL leader")]
+    [InlineData("2", "CONDITIONAL leader")]
+    [InlineData("3", "CONDITIONAL leader")]
+    [InlineData("text", "leader")]
+    [InlineData("3", "leader")]
+    public void A_follower_answers_a_pipeline_with_the_same_bytes_as_a_single_node(string protocol, string levels)
+    {
+        using var single = new TestStore();
+        _nodes.Send(Follower, TestStore.Encode(["CONSISTENCY", .. levels.Split(' ')]));
+        var input = string.Concat(Mixed.Select(c => protocol == "text" ? c + "\n" : TestStore.Encode(c.Split(' '))));
+        if (protocol == "3")
+        {
+            single.Resp("HELLO", "3");
+            Follower.Resp("HELLO", "3");
+        }
+
+        _nodes.Send(Follower, input).ShouldBe(single.Send(input));
+        Requests.ShouldBeGreaterThan(0);
+    }
+
+    [Fact]
+    public void Increments_through_every_node_all_count()
+    {
+        foreach (var (node, expected) in new[] { (Leader, "1"), (Follower, "2"), (_nodes.Other, "3"), (Leader, "4") })
+            _nodes.Lines(node, "INCR n").ShouldBe(expected);
+    }
+
+    [Fact]
+    public void Plain_reads_and_blind_writes_stay_local()
+    {
+        _nodes.Lines(Follower, "SET k v", "HSET h f v", "GET k", "DEL k", "MULTI", "HLEN h", "EXEC")
+            .ShouldBe("OK 1 v 1 OK QUEUED 1");
+        Requests.ShouldBe(0);
+    }
+
+    [Fact]
+    public void A_mixed_pipeline_takes_one_request()
+    {
+        _nodes.Lines(Follower, "INCR a", "SET b 1", "GET a", "INCR b", "GET b").ShouldBe("1 OK 1 2 2");
+        Requests.ShouldBe(1);
+    }
+
+    [Fact]
+    public void The_leader_runs_a_command_after_the_connections_own_write_even_if_that_was_lost()
+    {
+        var isLost = false;
+        _nodes.Cluster.Loses = (_, to, m) => m is Mutations && to == Leader.Replica.Incarnation && !isLost
+            && (isLost = true);
+
+        _nodes.Lines(Follower, "SET n 10", "INCR n").ShouldBe("OK 11");
+    }
+
+    [Fact]
+    public void A_connection_reads_its_forwarded_write_even_if_the_mutation_was_lost()
+    {
+        var isLost = false;
+        _nodes.Cluster.Loses = (_, to, m) => m is Mutations && to == Follower.Replica.Incarnation && !isLost
+            && (isLost = true);
+
+        _nodes.Lines(Follower, "INCR n", "GET n").ShouldBe("1 1");
+    }
+
+    [Fact]
+    public void Reads_at_level_leader_see_the_latest_write_after_one_barrier_for_the_batch()
+    {
+        _nodes.Lines(Leader, "SET k new");
+        _nodes.Lines(Follower, "GET k").ShouldBe("(nil)");
+
+        _nodes.Lines(Follower, "CONSISTENCY READ leader", "GET k", "DBSIZE").ShouldBe("OK new 1");
+        Requests.ShouldBe(1);
+        _nodes.Lines(Leader, "SET k newer");
+        _nodes.Lines(Follower, "WATCH k", "GET k", "MULTI", "DEL k", "EXEC").ShouldBe("OK newer OK QUEUED 1");
+    }
+
+    [Theory]
+    [InlineData("SET k 1", "(nil)")]
+    [InlineData("HSET k f 1", "(nil)")]
+    [InlineData("FLUSHALL", "(nil)")]
+    [InlineData("SET other 1", "OK")]
+    public void A_watch_detects_a_write_that_only_the_leader_has_seen(string write, string expected)
+    {
+        _nodes.Lines(Follower, "WATCH k", "MULTI", "SET k mine");
+        _nodes.Lines(Leader, write, "SET later 1");
+
+        _nodes.Lines(Follower, "EXEC").ShouldBe(expected);
+    }
+
+    [Fact]
+    public void A_watch_fails_if_the_backlog_cannot_tell_what_the_follower_missed()
+    {
+        using var nodes = new TestNodes(new ReplicaSettings { BacklogBytes = 16 });
+        nodes.Lines(nodes.Follower, "WATCH k", "MULTI", "SET k mine");
+        nodes.Lines(nodes.Leader, "SET k theirs");
+
+        nodes.Lines(nodes.Follower, "EXEC").ShouldBe("(nil)");
+    }
+
+    [Fact]
+    public void A_forbidden_command_does_not_travel_with_an_allowed_one()
+    {
+        _nodes.Lines(Follower, "ACL SETUSER shop on nopass ~shop:* +@all", "AUTH shop x");
+
+        _nodes.Lines(Follower, "INCR shop:a", "INCR bank", "INCR shop:a").ShouldMatch("^1 ERR NOPERM .* 2$");
+        _nodes.Lines(Leader, "GET bank").ShouldBe("(nil)");
+    }
+
+    [Fact]
+    public void Commands_in_flight_when_the_leader_dies_get_an_error_each_and_the_next_one_runs()
+    {
+        _nodes.Cluster.Crash(Leader.Replica);
+
+        var replies = _nodes.Send(_nodes.Other, "INCR a\nINCR b\nPING\nINCR a\n").Split('\n');
+        replies[..2].ShouldAllBe(static r => r.StartsWith("ERR TIMEOUT ") && r.EndsWith("may have been applied"));
+        replies[2..].ShouldBe(["PONG", "1", ""]);
+    }
+
+    [Fact]
+    public void A_transaction_with_an_unknown_outcome_is_not_reported_as_discarded()
+    {
+        _nodes.Cluster.Crash(Leader.Replica);
+
+        _nodes.Lines(Follower, "MULTI", "INCR a", "EXEC", "INCR a").ShouldMatch("^OK QUEUED ERR TIMEOUT .* 1$");
+    }
+
+    [Fact]
+    public void The_leader_refuses_what_it_would_refuse_its_own_clients()
+    {
+        Leader.ServerInfo.WriteRefusal = "MISCONF the disk is full";
+
+        _nodes.Lines(Follower, "INCR a", "MULTI", "INCR a", "EXEC", "GET a").ShouldBe(
+            "ERR MISCONF the disk is full OK QUEUED "
+            + "ERR EXECABORT Transaction discarded because of: MISCONF the disk is full (nil)");
+    }
+
+    [Fact]
+    public void A_request_that_fits_no_message_is_refused_and_not_applied()
+    {
+        using var nodes = new TestNodes(new ReplicaSettings { LongestMessageBytes = 20_000 });
+
+        nodes.Lines(nodes.Follower, $"APPEND k {new string('x', 5_000)}", "EXISTS k")
+            .ShouldMatch("too large to forward to the leader; not applied.* 0$");
+    }
+
+    [Fact]
+    public void A_run_whose_replies_fill_the_output_goes_on_with_another_request()
+    {
+        var value = new string('v', 600_000);
+        _nodes.Send(Follower, TestStore.Encode("SET", "k", value));
+        var get = TestStore.Encode("GETEX", "k");
+
+        _nodes.Send(Follower, get + get + get + TestStore.Encode("INCR", "n"))
+            .ShouldBe(string.Concat(Enumerable.Repeat($"$600000\r\n{value}\r\n", 3)) + ":1\r\n");
+        Requests.ShouldBe(2);
+    }
+
+    [Fact]
+    public void WAIT_counts_only_the_peers_that_have_a_forwarded_write()
+    {
+        _nodes.Cluster.Loses = (_, to, m) => m is Mutations or TransferChunk && to == _nodes.Other.Replica.Incarnation;
+        _nodes.Lines(Follower, "INCR n", "WAIT 2 300").ShouldBe("1 1");
+
+        _nodes.Cluster.Loses = static (_, _, _) => false;
+        _nodes.Lines(Follower, "WAIT 2 0").ShouldBe("2");
+    }
+
+    [Fact]
+    public void WAITAOF_counts_only_the_disks_that_have_a_forwarded_write()
+    {
+        using var nodes = new TestNodes(new ReplicaSettings { Durable = true });
+        nodes.Cluster.Syncs = replica => replica == nodes.Leader.Replica;
+        nodes.Lines(nodes.Follower, "INCR n", "WAITAOF 1 2 700").ShouldBe("1 0 1");
+
+        nodes.Cluster.Syncs = static _ => true;
+        nodes.Lines(nodes.Follower, "WAITAOF 1 2 0").ShouldBe("1 2");
+    }
+
+    [Fact]
+    public void A_session_token_includes_a_forwarded_write()
+    {
+        _nodes.Cluster.Loses = (_, to, m) => m is Mutations && to == _nodes.Other.Replica.Incarnation;
+        var token = _nodes.Lines(Follower, "INCR n", "SESSION").Split(' ')[1];
+
+        _nodes.Lines(_nodes.Other, $"SESSION {token} 0").ShouldStartWith("ERR TIMEOUT");
+    }
+}

@@ -1,0 +1,76 @@
+using System.Text;
+using KvStore.Commands.Forwarding;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Commands.Tests;
+
+/// <summary>
+/// Three stores with one connection each, at the default levels. Messages move only while a command waits, so a
+/// command that does not wait for the leader sees stale data.
+/// </summary>
+internal sealed class TestNodes : IDisposable
+{
+    private readonly List<(TestStore Store, ForwardedExecutor Executor)> _nodes = [];
+
+    public TestNodes(ReplicaSettings? settings = null, Func<IScripts>? scripts = null)
+    {
+        Cluster = new ReplicaCluster(0, settings) { NowMs = TestStore.StartMs };
+        for (var i = 0; i < 3; i++)
+        {
+            var store = new TestStore(scripts: scripts?.Invoke(), replica: Cluster.Start());
+            Cluster.Run(2_000);
+            store.Resp("CONSISTENCY", "CONDITIONAL", "leader");
+            _nodes.Add((store, new ForwardedExecutor(store.Executor)));
+        }
+    }
+
+    public ReplicaCluster Cluster { get; }
+
+    public TestStore Leader => _nodes[0].Store;
+
+    public TestStore Follower => _nodes[1].Store;
+
+    public TestStore Other => _nodes[2].Store;
+
+    /// <summary>Sends lines of text as one pipeline, and returns the replies with blanks between the lines.</summary>
+    public string Lines(TestStore node, params string[] commands) =>
+        Send(node, string.Join('\n', commands) + "\n").TrimEnd('\n').Replace('\n', ' ');
+
+    /// <summary>Sends bytes, and lets the cluster run until they are answered.</summary>
+    public string Send(TestStore node, string input)
+    {
+        var output = new StringBuilder();
+        Cluster.Turn(node.Replica, _ => output.Append(node.Send(input)));
+        for (var ticks = 0; node.IsSuspended; ticks++)
+        {
+            ticks.ShouldBeLessThan(1_000, "the command is never answered");
+            Exchange();
+            if (node.Session.Waiting is { IsOver: false })
+                Cluster.Tick();
+            else
+                Cluster.Turn(node.Replica, _ => output.Append(node.Resume()));
+        }
+        return output.ToString();
+    }
+
+    public void Dispose() => Cluster.Dispose();
+
+    private void Exchange()
+    {
+        do
+        {
+            Cluster.DeliverAll();
+            foreach (var (store, executor) in _nodes.Where(n => Cluster.Replicas.Contains(n.Store.Replica)))
+            {
+                Cluster.Turn(store.Replica, replica =>
+                {
+                    while (replica.Leadership.TryTake(out var request))
+                        replica.Leadership.Answer(request, executor.Run(request));
+                });
+            }
+        }
+        while (Cluster.UnderWay.Count > 0);
+    }
+}

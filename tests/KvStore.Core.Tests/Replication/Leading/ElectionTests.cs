@@ -1,0 +1,176 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Core.Tests.Replication.Leading;
+
+public sealed class ElectionTests : IDisposable
+{
+    private readonly ReplicaCluster _cluster = new(0);
+    private readonly Replica _n1;
+    private readonly Replica _n2;
+    private readonly Replica _n3;
+
+    public ElectionTests() => (_n1, _n2, _n3) = (Start(), Start(), Start());
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Fact]
+    public void The_first_replica_leads_and_those_that_join_follow_it()
+    {
+        Leaders().ShouldBe([_n1]);
+        _cluster.Replicas.ShouldAllBe(static r => r.Leadership.LeaderName == "n1");
+    }
+
+    [Fact]
+    public void The_oldest_survivor_takes_over_before_membership_notices_a_crash()
+    {
+        _cluster.Crash(_n1);
+        _cluster.Run(1_400);
+        Leaders().ShouldBeEmpty();
+
+        _cluster.Run(800);
+        Leaders().ShouldBe([_n2]);
+        _n3.Leadership.LeaderName.ShouldBe("n2");
+    }
+
+    [Fact]
+    public void A_new_leader_first_fetches_what_only_another_follower_got_from_the_old_one()
+    {
+        _cluster.Loses = (_, to, message) => message is Mutations && to == _n2.Incarnation;
+        _cluster.Turn(_n1, static r => ReplicaCluster.Set(r, "counter", "7"));
+        _cluster.DeliverAll();
+        _cluster.Crash(_n1);
+        _cluster.Run(2_500);
+        _n2.Leadership.LeaderName.ShouldBe("n2");
+        Leaders().ShouldBeEmpty();
+
+        _cluster.Loses = static (_, _, _) => false;
+        _cluster.Run(3_000);
+        Leaders().ShouldBe([_n2]);
+        ReplicaCluster.Get(_n2, "counter").ShouldBe("7");
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_replica_that_is_cut_off_leads_itself_and_steps_down_when_it_returns(int index)
+    {
+        var alone = _cluster.Replicas[index];
+        var other = alone == _n1 ? _n2 : _n1;
+        CutOff(alone);
+        _cluster.Run(2_200);
+        Leaders().ShouldBe([alone, other], ignoreOrder: true);
+
+        _cluster.Loses = static (_, _, _) => false;
+        _cluster.Run(1_000);
+        Leaders().ShouldBe([other]);
+        alone.Leadership.LeaderName.ShouldBe(other.Leadership.LeaderName);
+    }
+
+    [Fact]
+    public void A_follower_that_alone_cannot_reach_the_leader_still_gets_one()
+    {
+        _cluster.Loses = (from, to, _) => (from, to) == (_n1.Incarnation, _n3.Incarnation)
+            || (to, from) == (_n1.Incarnation, _n3.Incarnation);
+        _cluster.Run(6_500);
+
+        Leaders().ShouldBe([_n1, _n3]);
+    }
+
+    [Fact]
+    public void A_leader_that_stops_hands_over_without_waiting_for_a_timeout()
+    {
+        _n1.Leadership.HasHandedOver.ShouldBeFalse();
+        _n1.Leadership.Declines = true;
+        _cluster.Run(100);
+
+        Leaders().ShouldBe([_n2]);
+        _n1.Leadership.HasHandedOver.ShouldBeTrue();
+    }
+
+    [Fact]
+    public void When_every_replica_declines_one_still_leads()
+    {
+        foreach (var replica in _cluster.Replicas)
+            replica.Leadership.Declines = true;
+        _cluster.Run(5_000);
+
+        Leaders().ShouldHaveSingleItem();
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void An_operator_moves_the_role_from_any_node_and_there_are_never_two_leaders(int asked)
+    {
+        _cluster.Turn(_cluster.Replicas[asked], static r => r.Leadership.MoveTo("n3").ShouldBeNull());
+        _cluster.Tick();
+        while (_cluster.UnderWay.Count > 0)
+        {
+            _cluster.Deliver(_cluster.UnderWay.Count - 1);
+            Leaders().Count.ShouldBeLessThanOrEqualTo(1);
+        }
+        _cluster.Run(10_000);
+
+        Leaders().ShouldBe([_n3]);
+    }
+
+    [Fact]
+    public void The_role_is_not_moved_to_a_node_that_is_unknown_or_declines()
+    {
+        _n2.Leadership.Declines = true;
+        _cluster.Run(100);
+
+        _n1.Leadership.MoveTo("n9").ShouldNotBeNull().ShouldContain("'n9' is not the name");
+        _n1.Leadership.MoveTo("n2").ShouldNotBeNull().ShouldContain("n2 cannot lead");
+    }
+
+    [Fact]
+    public void A_leader_that_was_paused_runs_nothing_and_then_follows_its_successor()
+    {
+        RunWithout(_n1, 3_000);
+
+        _cluster.Turn(_n1, static r => r.Leadership.IsLeading.ShouldBeFalse());
+        _cluster.Turn(_n1, static r => r.Tick());
+        _n1.Leadership.IsLeading.ShouldBeFalse();
+        _cluster.Run(1_000);
+        Leaders().ShouldBe([_n2]);
+    }
+
+    [Fact]
+    public void A_follower_that_was_paused_does_not_blame_the_leader()
+    {
+        RunWithout(_n2, 10_000);
+
+        _cluster.Turn(_n2, static r => r.Tick());
+        _n2.Leadership.LeaderName.ShouldBe("n1");
+    }
+
+    private Replica Start()
+    {
+        var replica = _cluster.Start();
+        _cluster.Run(2_000);
+        return replica;
+    }
+
+    private List<Replica> Leaders() => [.. _cluster.Replicas.Where(static r => r.Leadership.IsLeading)];
+
+    private void CutOff(Replica replica) =>
+        _cluster.Loses = (from, to, _) => (from == replica.Incarnation) != (to == replica.Incarnation);
+
+    private void RunWithout(Replica paused, long ms)
+    {
+        CutOff(paused);
+        for (var end = _cluster.NowMs + ms; _cluster.NowMs < end;)
+        {
+            _cluster.NowMs += 100;
+            foreach (var replica in _cluster.Replicas.Where(r => r != paused))
+                _cluster.Turn(replica, static r => r.Tick());
+            _cluster.DeliverAll();
+        }
+        _cluster.Loses = static (_, _, _) => false;
+    }
+}
