@@ -21,6 +21,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
     private readonly Admission _admission = executor.Admission;
     private readonly QuorumPhases _quorum = new(executor);
     private readonly Forwarder _forwarder = new(executor);
+    private readonly TrackedCommands _tracked = new(executor);
 
     /// <summary>Runs the commands that are admitted.</summary>
     public CommandExecutor Executor => executor;
@@ -93,6 +94,8 @@ public sealed class CommandDispatcher(CommandExecutor executor)
             batch.Reply.Begin(request.IsText ? ReplyFormat.Text : session.Format);
             context.Point(batch.ArgumentsOf(in request));
             executor.Counters.Processed++;
+            if (session.Tracking is not null)
+                _tracked.BeginRequest((CommandSpec?)request.Command, in context);
             if (request.Command is null)
                 RejectUnknown(ref context, request.Error?.Message ?? Errors.UnknownCommand(in context), request.Error);
             else

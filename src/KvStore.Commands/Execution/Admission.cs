@@ -149,7 +149,7 @@ internal sealed class Admission(
     private static string? RefusalForListener(CommandSpec spec, ref readonly CommandContext context)
     {
         // Messages that arrived earlier precede the reply.
-        context.Session.Pushes?.MoveTo(context.Reply);
+        context.Session.MovePushesTo(context.Reply);
         if (context.Session.IsMonitor && (spec.MayWrite || spec.Has(CommandFlags.ReadOnly)))
             return Errors.NotForMonitors;
         return !context.Session.IsSubscribed || context.Session.RespVersion == 3 || spec.Has(CommandFlags.Subscribed)

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
 using KvStore.Commands.Statistics;
+using KvStore.Commands.Tracking;
 using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Storage;
@@ -30,9 +31,10 @@ public sealed partial class CommandExecutor
         Views = views;
         Limits = limits;
         Watched = new WatchedKeys(views.Observers);
+        Tracking = new ClientTracking(views);
         Pause = new ClientPause(views.Time);
         Admission = new Admission(views, table.Types, limits, Pause, Counters);
-        Settings = new SettingTable([.. CommonSettings.Of(SlowLog), .. views.Settings]);
+        Settings = new SettingTable([.. CommonSettings.Of(SlowLog), Tracking.Setting, .. views.Settings]);
         SlowLog.ThresholdChanged = TimeNextCalls;
         Statistics = [.. table.WithSubcommands.Select(static c => new CommandStatistics(c.Name))];
     }
@@ -42,6 +44,9 @@ public sealed partial class CommandExecutor
 
     /// <summary>What CONFIG reads and changes.</summary>
     public SettingTable Settings { get; }
+
+    /// <summary>The connections that cache what they read.</summary>
+    public ClientTracking Tracking { get; }
 
     internal CommandTable Table { get; }
 
@@ -68,6 +73,7 @@ public sealed partial class CommandExecutor
     {
         ArgumentNullException.ThrowIfNull(session);
         Discard(session);
+        Tracking.Stop(session);
         if (session.IsListener)
             Views.Subscriptions.Leave(session);
     }

@@ -27,6 +27,7 @@ internal sealed class Forwarder(CommandExecutor executor)
 
     private readonly Replica _replica = executor.Views.Replica;
     private readonly ByteWriter _payload = new();
+    private readonly ForwardedReads _reads = new(executor.Tracking);
 
     /// <summary>Forwards the batch's current command, or lets it run here if it needs no leader.</summary>
     public Verdict Start(CommandBatch batch, ref CommandContext context)
@@ -56,7 +57,7 @@ internal sealed class Forwarder(CommandExecutor executor)
     {
         var session = context.Session;
         if (session.IsListener)
-            session.Pushes?.MoveTo(context.Reply);
+            session.MovePushesTo(context.Reply);
         if (!run.IsOver)
         {
             context.Suspend(run);
@@ -112,6 +113,7 @@ internal sealed class Forwarder(CommandExecutor executor)
         foreach (ref readonly var command in transaction.Commands)
         {
             var spec = (CommandSpec)command.Command;
+            _reads.Track(session, spec, transaction.ArgumentsOf(command));
             if (ForwardFormat.RunsOnLeader(spec))
                 ForwardFormat.WriteCommand(_payload, transaction.ArgumentsOf(command), format);
             // The new protocol is not known yet, and every client can read RESP2.
@@ -126,6 +128,10 @@ internal sealed class Forwarder(CommandExecutor executor)
     {
         var session = context.Session;
         ForwardFormat.WriteCommand(_payload, context.Arguments, context.Reply.Format);
+        _reads.Track(session, context.Spec, context.Arguments);
+        // CLIENT CACHING applies to this command only.
+        if (session.Tracking is { HasCachingFlag: true })
+            return 1;
         var (commands, length) = (1, _payload.Length);
         for (var at = batch.Next; at < batch.Count && _payload.Length < MaxRunBytes; at++)
         {
@@ -137,6 +143,7 @@ internal sealed class Forwarder(CommandExecutor executor)
             if (level > ConsistencyLevel.Leader || CommandLevels.RefusalAt(level, spec, arguments) is not null)
                 break;
             ForwardFormat.WriteCommand(_payload, arguments, request.IsText ? ReplyFormat.Text : session.Format);
+            _reads.Track(session, spec, arguments);
             if (level == ConsistencyLevel.Leader && spec.MayWrite && _payload.Length < 2 * MaxRunBytes)
                 (commands, length) = (at - batch.Next + 2, _payload.Length);
         }
@@ -171,12 +178,16 @@ internal sealed class Forwarder(CommandExecutor executor)
             return;
         }
         reply.Array(transaction.Count);
+        var hasTrackingChanged = false;
         foreach (ref readonly var command in transaction.Commands)
         {
             var spec = (CommandSpec)command.Command;
             reply.SwitchTo(session.Format);
             var isRemote = ForwardFormat.RunsOnLeader(spec);
             var remote = isRemote ? run.TakeReply() : default;
+            hasTrackingChanged |= spec.Name is "client|tracking" or "client|caching";
+            if (hasTrackingChanged)
+                _reads.Invalidate(session, spec, transaction.ArgumentsOf(command));
             // SELECT runs on both nodes.
             if (isRemote && spec.Name != "select")
                 executor.RelayNested(remote, ref context);

@@ -95,6 +95,16 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         MonitorsChanged?.Invoke();
     }
 
+    /// <inheritdoc/>
+    public void Send(ClientSession session, byte[] message)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        if (session.Closing)
+            return;
+        Push(session, message);
+        CloseOverrun();
+    }
+
     /// <summary>Sends a line to the monitors.</summary>
     internal void TellMonitors(ReadOnlySpan<byte> line)
     {
@@ -164,8 +174,9 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         foreach (var session in _overrun)
         {
             // It may have been to get the message more than once.
-            if (!session.IsListener)
+            if (session is { Closing: true, IsListener: false })
                 continue;
+            session.Closing = true;
             CutOff++;
             host.OnCutOff(session, session.Pushes!.Bytes);
             session.Pushes.CutOff();

@@ -9,6 +9,9 @@ public interface ISuspension
     /// <summary>True when the command can answer.</summary>
     bool IsOver { get; }
 
+    /// <summary>True if the reply may contain data that was read before the command resumes.</summary>
+    bool HasRead => false;
+
     /// <summary>
     /// Has the command answer now, as when its time is up, or with an error: CLIENT UNBLOCK. False, and nothing
     /// changes, for one that can't be told to stop, or that is over.

@@ -16,6 +16,9 @@ public sealed class SlicedReply : ISuspension
     /// <summary>True once it may go on.</summary>
     public bool IsOver { get; private set; }
 
+    /// <inheritdoc/>
+    public bool HasRead => true;
+
     /// <summary>Where the command goes on, in its own terms.</summary>
     internal ulong Next { get; private set; }
 

@@ -122,9 +122,10 @@ public sealed class ClientSession
     internal bool MayWait(long ms) => !IsGone || ms <= MaxMsWithoutClient;
 
     /// <summary>
-    /// True when the store keeps something for the connection that has to go with it: subscriptions, or watched keys.
+    /// True when the store keeps something for the connection that has to go with it: subscriptions, watched keys,
+    /// or tracking.
     /// </summary>
-    public bool IsRemembered => IsListener || Watch is not null;
+    public bool IsRemembered => IsListener || Watch is not null || Tracking is not null;
 
     /// <summary>Where messages of channels go; null for a connection that is sent nothing but replies.</summary>
     public PushQueue? Pushes { get; init; }
@@ -156,6 +157,9 @@ public sealed class ClientSession
 
     /// <summary>The keys that it watches; null for none.</summary>
     internal Watch? Watch { get; set; }
+
+    /// <summary>Its options of CLIENT TRACKING; null while tracking is off.</summary>
+    internal TrackingState? Tracking { get; set; }
 
     /// <summary>
     /// The number of the last mutation when it was answered last: its own are not behind that, nor any that it has
@@ -206,6 +210,17 @@ public sealed class ClientSession
     }
 
     internal ReplyFormat Format => RespVersion == 3 ? ReplyFormat.Resp3 : ReplyFormat.Resp2;
+
+    /// <summary>
+    /// Puts its pending messages before the reply that has just begun, unless an invalidation could overtake the data
+    /// that it invalidates.
+    /// </summary>
+    internal void MovePushesTo(ReplyWriter reply)
+    {
+        var hasRead = Waiting is { HasRead: true } || Forwarded is { IsBarrier: false };
+        if (Tracking is null || !hasRead)
+            Pushes?.MoveTo(reply);
+    }
 
     /// <summary>Notes what it has subscribed to.</summary>
     internal void Subscribed(SubscriptionCounts subscriptions)

@@ -43,6 +43,9 @@ public interface ISubscriptions
     /// <summary>Takes a name from a connection, which need not have subscribed to it.</summary>
     void Unsubscribe(ClientSession session, SubscriptionKind kind, ReadOnlySpan<byte> name);
 
+    /// <summary>Queues an encoded message for one connection, or closes the connection if its queue is full.</summary>
+    void Send(ClientSession session, byte[] message);
+
     /// <summary>Has a connection told of every command that is executed.</summary>
     void Monitor(ClientSession session);
 

@@ -13,6 +13,6 @@ public interface IKeyspaceObserver
     /// <summary>The value of a key was found to have expired.</summary>
     void OnExpired(ReadOnlySpan<byte> key);
 
-    /// <summary>All entries up to a version are gone, or all there were.</summary>
+    /// <summary>Any entry may be gone: after FLUSHALL, a rebuild, or the removal of corrupt records.</summary>
     void OnFlushed();
 }

@@ -130,7 +130,11 @@ public sealed unsafe partial class Keyspace
         where TJudge : IEntryJudge, allows ref struct
     {
         ArgumentNullException.ThrowIfNull(slots);
-        return _partitions[partition].Sift(slots, ref judge);
+        var removed = _partitions[partition].Sift(slots, ref judge);
+        // The key of a corrupt record may be corrupt too, so observers cannot be told which keys are gone.
+        if (removed > 0)
+            _observer?.OnFlushed();
+        return removed;
     }
 
     private bool CompleteScrub()

@@ -91,6 +91,7 @@ internal static partial class HostConfiguration
                 "kv.gateway.max-clients", "kv.gateway.loops",
                 "kv.web.port",
                 "kv.conflicts.keep",
+                "kv.limits.tracked-keys",
                 "kv.consistency.voters",
                 "akka.remote.dot-netty.tcp.port",
             ];

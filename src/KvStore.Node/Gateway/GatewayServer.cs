@@ -239,6 +239,8 @@ internal sealed class GatewayServer
         }
         finally
         {
+            // A tracking client may redirect its invalidations to this one.
+            connection.Leave();
             connection.Release();
             _connections.TryRemove(id, out _);
             _clients.Leave(id);

@@ -41,6 +41,7 @@ internal sealed class NodeServices : IDisposable
         _scripts = new LuaScripts(settings.Scripts, node.Time, node.Identity.ScriptSeed, log.Script);
         var views = CreateViews(shard, log);
         Executor = new CommandExecutor(StoreCommands.Table, views, settings.Limits);
+        Executor.Tracking.MaxKeys = settings.TrackedKeys;
         shard.Gate.Failed = Executor.CountLateError;
         _notifier = new(Executor, Messages.Subscriptions, _replica) { Events = settings.KeyspaceEvents };
         _ = new MonitorFeed(Executor, Messages.Subscriptions);
@@ -66,7 +67,11 @@ internal sealed class NodeServices : IDisposable
     }
 
     /// <summary>Applies those settings that can change while the node runs.</summary>
-    public void Apply(NodeSettings settings) => RuntimeSettings.Apply(settings, _node.Clients, _replica, _notifier);
+    public void Apply(NodeSettings settings)
+    {
+        RuntimeSettings.Apply(settings, _node.Clients, _replica, _notifier);
+        Executor.Tracking.MaxKeys = settings.TrackedKeys;
+    }
 
     public void Dispose() => _scripts.Dispose();
 

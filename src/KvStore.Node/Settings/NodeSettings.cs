@@ -4,6 +4,7 @@ using KvStore.Commands.Access;
 using KvStore.Commands.Accounts;
 using KvStore.Commands.Notifications;
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Tracking;
 using KvStore.Core;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
@@ -50,6 +51,9 @@ public sealed record NodeSettings
 
     /// <summary><c>kv.notify-keyspace-events</c>: which events of keys subscribers of this node get.</summary>
     public KeyspaceEvents KeyspaceEvents { get; init; }
+
+    /// <summary><c>kv.limits.tracked-keys</c>: the size of the table of CLIENT TRACKING.</summary>
+    public int TrackedKeys { get; init; } = ClientTracking.DefaultMaxKeys;
 
     /// <summary>The data on disk; null to keep all in memory.</summary>
     public DurabilitySettings? Durability { get; init; } = new();
@@ -102,6 +106,7 @@ public sealed record NodeSettings
                 ? events
                 : throw new NodeSettingsException("kv.notify-keyspace-events: " + KeyspaceEvents.Refusal),
             Limits = limits,
+            TrackedKeys = Number(config, "kv.limits.tracked-keys", 0, int.MaxValue),
             Scripts = new ScriptSettings
             {
                 TimeLimit = TimeSpan.FromMilliseconds(Milliseconds(config, "kv.scripts.time-limit", 1)),

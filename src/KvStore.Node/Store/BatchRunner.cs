@@ -30,10 +30,11 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, IAc
         shard.Drain();
     }
 
-    /// <summary>Runs or returns the batches whose wait is over.</summary>
+    /// <summary>Runs or returns the batches whose wait is over, after the invalidations of this turn.</summary>
     public void RunWaiting()
     {
         _forwarded.RunWaiting();
+        dispatcher.Executor.Tracking.Flush();
         while (_gate.TryAdmit(shard.AwaitsClockReservation, out var batch))
             Execute(batch);
         while (_gate.TryResume(out var resumed))

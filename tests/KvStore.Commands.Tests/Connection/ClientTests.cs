@@ -137,11 +137,6 @@ public sealed class ClientTests
         _store.Resume().ShouldBe("OK\nPONG\n");
     }
 
-    [Fact]
-    public void A_client_that_wants_to_be_told_of_changes_learns_that_it_will_not_be() =>
-        _store.Send("CLIENT TRACKING ON BCAST PREFIX a NOLOOP\n").ShouldBe(
-            "ERR client tracking is not supported: this store sends no invalidation messages\n");
-
     private ClientSession Other(long id)
     {
         var session = new ClientSession(id, "10.0.0.9:5001", "10.0.0.1:6100", TestStore.StartMs);

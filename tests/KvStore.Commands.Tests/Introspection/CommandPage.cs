@@ -10,7 +10,6 @@ internal static class CommandPage
     private const string NoModules = "Not planned: there are no modules.";
     private const string Internal = "Not planned: internal to Redis.";
     private const string NoClusterMode = "Returns an error, as Redis does with cluster mode off.";
-    private const string NoTracking = "Reports that tracking is off.";
     private const string NoLatencyMonitor = "There is no latency monitor.";
 
     private static readonly Dictionary<string, CommandSpec> Specs =
@@ -59,10 +58,6 @@ internal static class CommandPage
         new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["asking"] = NoClusterMode,
-            ["client|caching"] = "",
-            ["client|getredir"] = NoTracking,
-            ["client|tracking"] = "",
-            ["client|trackinginfo"] = NoTracking,
             ["function"] = "",
             ["latency|doctor"] = NoLatencyMonitor,
             ["latency|graph"] = NoLatencyMonitor,

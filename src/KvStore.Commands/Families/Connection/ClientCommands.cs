@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 
@@ -196,8 +197,8 @@ internal static class ClientCommands
             .Append($"multi={session.Transaction?.Count ?? -1} ")
             .Append($"qbuf={query} qbuf-free=0 argv-mem={arguments} multi-mem=0 ")
             .Append($"rbs=0 rbp=0 obl=0 oll=0 omem={session.Pushes?.Bytes ?? 0} tot-mem=0 events=r ")
-            .Append($"cmd={session.LastCommand ?? "NULL"} user={UserOf(session)} redir=-1 ")
-            .Append($"resp={session.RespVersion} ")
+            .Append($"cmd={session.LastCommand ?? "NULL"} user={UserOf(session)} ")
+            .Append($"redir={session.Tracking?.RedirectId ?? -1} resp={session.RespVersion} ")
             .Append($"lib-name={session.LibraryName} lib-ver={session.LibraryVersion}\n");
     }
 
@@ -209,6 +210,8 @@ internal static class ClientCommands
     {
         var flags = (session.IsMonitor ? "O" : "") + (session.IsSubscribed ? "P" : "")
             + (session.Transaction is null ? "" : "x") + (session.Waiting is null ? "" : "b")
+            + (session.Tracking is null ? "" : "t") + (session.Tracking is { IsRedirectBroken: true } ? "R" : "")
+            + (session.Tracking is { Mode: TrackingMode.Broadcast } ? "B" : "")
             + (session.Closing ? "c" : "") + (session.IsSpared ? "e" : "");
         return flags.Length == 0 ? "N" : flags;
     }

@@ -113,7 +113,8 @@ internal static class ClientTable
                 + "[NOLOOP]",
             Summary = "Enable or disable server assisted client side caching support",
             Since = "6.0.0",
-            Difference = "ON is refused: the store sends no invalidation messages.",
+            Difference = "NOLOOP does not cover writes that the leader runs for this node. FLUSHDB invalidates key "
+                + "by key. At most 256 prefixes.",
         },
         new(Group, "client|trackinginfo", 2, OnSelf, NoKey, ClientTrackingCommands.Info)
         {
@@ -130,7 +131,6 @@ internal static class ClientTable
             Syntax = "<YES | NO>",
             Summary = "Instruct the server about tracking or not keys in the next request",
             Since = "6.0.0",
-            Difference = "Returns an error, as Redis does with tracking off.",
         },
     ];
 

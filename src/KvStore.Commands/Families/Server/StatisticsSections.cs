@@ -23,6 +23,9 @@ internal static class StatisticsSections
         info.Field("pubsub_channels", context.Subscriptions.Names(SubscriptionKind.Channel).Count);
         info.Field("pubsub_patterns", context.Subscriptions.Names(SubscriptionKind.Pattern).Count);
         info.Field("pubsubshard_channels", context.Subscriptions.Names(SubscriptionKind.ShardChannel).Count);
+        info.Field("tracking_total_keys", context.Executor.Tracking.Table.Keys);
+        info.Field("tracking_total_items", context.Executor.Tracking.Table.Items);
+        info.Field("tracking_total_prefixes", context.Executor.Tracking.Broadcasts.Prefixes);
         info.Field("client_output_buffer_limit_disconnections", context.Subscriptions.CutOff);
         info.Field("total_error_replies", context.Executor.ErrorStatistics.Total);
         info.Field("rejected_commands", counters.Rejected);

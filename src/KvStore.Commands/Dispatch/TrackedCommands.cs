@@ -1,0 +1,72 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Slices;
+using KvStore.Commands.Tracking;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Dispatch;
+
+/// <summary>
+/// Reports to <see cref="ClientTracking"/> which keys tracking connections read, and which changes are their own. It
+/// observes commands only while a client tracks.
+/// </summary>
+internal sealed class TrackedCommands : ICommandObserver
+{
+    private readonly ClientTracking _tracking;
+    private bool _isLaterSlice;
+
+    public TrackedCommands(CommandExecutor executor)
+    {
+        _tracking = executor.Tracking;
+        _tracking.ActiveChanged = isActive =>
+        {
+            if (isActive)
+                executor.AddObserver(this);
+            else
+                executor.RemoveObserver(this);
+        };
+    }
+
+    /// <summary>Called before each request of a tracking connection, even one that is refused.</summary>
+    public void BeginRequest(CommandSpec? spec, ref readonly CommandContext context)
+    {
+        var session = context.Session;
+        if (session.Waiting is null)
+        {
+            var isClient = spec is { Name: "client" } && context.Count > 1
+                && spec.FindSubcommand(context[1]) is not null;
+            session.Tracking!.BeginCommand(isClient, session.Transaction is not null);
+        }
+        _tracking.Flush();
+        session.MovePushesTo(context.Reply);
+    }
+
+    void ICommandObserver.OnExecuting(ref readonly CommandContext context)
+    {
+        // NOLOOP covers only commands that name their keys: not FLUSHDB, nor the evictions between a script's calls.
+        _tracking.SetWriter(context.Spec is { Writes: true, Keys.First: > 0 } ? context.Session.Tracking : null);
+        // The first slice of a long read tracks all its keys, and their invalidations wait for the reply.
+        _isLaterSlice = context.Session.Waiting is SlicedReply;
+    }
+
+    // After the command, because a read that finds its key expired invalidates it.
+    void ICommandObserver.OnExecuted(ref readonly CommandContext context)
+    {
+        _tracking.SetWriter(null);
+        if (!_isLaterSlice && context.Session.Tracking is { TracksReads: true } reader)
+            RememberReads(reader, context.Spec, context.Arguments);
+        if (!context.IsNested)
+            _tracking.Flush();
+    }
+
+    private void RememberReads(TrackingState reader, CommandSpec spec, RequestArguments arguments)
+    {
+        if (!spec.Has(CommandFlags.ReadOnly))
+            return;
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            if (spec.IsKey(i, arguments.Count))
+                _tracking.Remember(reader, arguments[i]);
+        }
+    }
+}
