@@ -105,6 +105,32 @@ public sealed class FailOverTests
         second.Received.ShouldBe(["SET a 1", "SET b 1", "SET c 1"], ignoreOrder: true);
     }
 
+    [Theory]
+    [InlineData("NOLEADER")]
+    [InlineData("TIMEOUT")]
+    public async Task A_forwarding_error_reaches_the_caller_without_a_retry_and_the_connection_stays(string code)
+    {
+        using var first = new FakeNode(_ => $"-{code} the leader failed\r\n");
+        using var second = new FakeNode(Serving);
+        await using var client = Client(first, second);
+        (await Should.ThrowAsync<KvErrorException>(() => client.ExecuteAsync("INCR", "n"))).Code.ShouldBe(code);
+        first.Answer = Serving;
+        (await client.SetAsync("key", 1)).ShouldBeTrue();
+        first.Received.ShouldBe(["INCR n", "SET key 1"]);
+        (first.Connections, second.Connections).ShouldBe((1, 0));
+    }
+
+    [Theory]
+    [InlineData(null, "SET key 1")]
+    [InlineData(KvConsistency.Leader, "CONSISTENCY Leader", "SET key 1")]
+    public async Task A_client_sends_a_level_only_if_one_was_chosen(KvConsistency? level, params string[] sent)
+    {
+        using var node = new FakeNode(static _ => "+OK\r\n");
+        await using var client = new KvClient(new KvClientOptions { Endpoints = [node.Endpoint], Consistency = level });
+        await client.SetAsync("key", 1);
+        node.Received.ShouldBe(sent);
+    }
+
     [Fact]
     public async Task A_null_is_no_value()
     {

@@ -2,7 +2,10 @@ namespace KvStore.Client;
 
 /// <summary>The cluster as a node sees it.</summary>
 /// <param name="Self">The address of that node.</param>
-/// <param name="Leader">The address of the member that lets others join; empty while there is none.</param>
+/// <param name="Leader">
+/// The address of the membership leader, which admits and removes members; empty while there is none. It is unrelated
+/// to <see cref="KvConsistency.Leader"/>.
+/// </param>
 /// <param name="Members">All members.</param>
 public sealed record KvCluster(string Self, string Leader, IReadOnlyList<KvMember> Members);
 
@@ -24,8 +27,8 @@ public sealed record KvConflict(
     KvValue Key, KvValue Field, int Database, string Winner, string Loser, DateTimeOffset At, bool IsPossible);
 
 /// <content>
-/// What this store has beyond Redis. Conditions, locks and versions need <see cref="KvConsistency.Linearizable"/>,
-/// which <see cref="KvClientOptions.Consistency"/> sets; at a lower level a node decides alone, or refuses.
+/// Commands that Redis does not have. By default the leader decides conditions. Locks, and conditions that must hold
+/// in a partition, need <see cref="KvClientOptions.Consistency"/> set to <see cref="KvConsistency.Linearizable"/>.
 /// </content>
 public abstract partial class KvCommands
 {

@@ -14,6 +14,12 @@ public enum KvConsistency
 
     /// <summary>A majority, and no other node has written the key meanwhile: conditions hold on all nodes.</summary>
     Linearizable,
+
+    /// <summary>
+    /// The elected leader, for reads and writes alike, so a healthy cluster behaves like one server. Its strength is
+    /// between <see cref="One"/> and <see cref="Quorum"/>: a failover or a partition can lose writes.
+    /// </summary>
+    Leader,
 }
 
 /// <summary>A value as it was at one moment.</summary>

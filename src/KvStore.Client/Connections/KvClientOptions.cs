@@ -39,8 +39,9 @@ public sealed class KvClientOptions
     }
 
     /// <summary>
-    /// How many nodes stand behind each answer; null for what the nodes are set to, which is
-    /// <see cref="KvConsistency.One"/> unless an operator has changed it.
+    /// The level of every command; null for the defaults of the user or node. Unless an operator has changed them,
+    /// those are <see cref="KvConsistency.Leader"/> for read-modify-write commands and <see cref="KvConsistency.One"/>
+    /// for the others.
     /// </summary>
     public KvConsistency? Consistency { get; set; }
 

@@ -5,7 +5,7 @@ namespace KvStore.Commands.Tests.Introspection;
 /// <summary>Derives the consistency levels of a command from its flags. A test compares them with replies.</summary>
 internal static class CommandLevels
 {
-    public static IReadOnlyList<string> All { get; } = ["one", "quorum", "all", "linearizable"];
+    public static IReadOnlyList<string> All { get; } = ["one", "leader", "quorum", "all", "linearizable"];
 
     /// <summary>False for a command that runs the same way at every level.</summary>
     public static bool ApplyTo(CommandSpec spec) =>
@@ -14,9 +14,9 @@ internal static class CommandLevels
     public static IReadOnlyList<string> Of(CommandSpec spec) =>
         !ApplyTo(spec) ? All
             : spec.Name is "lock" or "unlock" ? ["linearizable"]
-            : spec.Has(CommandFlags.Quorum) ? (spec.Keys.First > 0 ? All : ["one", "quorum", "all"])
-            : spec.Has(CommandFlags.Linearizable) || RunsOtherCommands(spec) ? ["one", "linearizable"]
-            : ["one"];
+            : spec.Has(CommandFlags.Quorum) ? (spec.Keys.First > 0 ? All : ["one", "leader", "quorum", "all"])
+            : spec.Has(CommandFlags.Linearizable) || RunsOtherCommands(spec) ? ["one", "leader", "linearizable"]
+            : ["one", "leader"];
 
     private static bool RunsOtherCommands(CommandSpec spec) =>
         spec.ExecutesOthers || spec.Name is "eval_ro" or "evalsha_ro";

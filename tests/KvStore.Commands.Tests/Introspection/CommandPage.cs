@@ -127,7 +127,9 @@ internal static class CommandPage
         page.List(
             "At level `one` a command runs on the node that receives it, and the result is replicated. INCR, APPEND, "
             + "SET NX and other read-modify-write commands are atomic on that node only: if two nodes change a key "
-            + "concurrently, the later version wins everywhere. At `linearizable` they are atomic across the cluster.",
+            + "concurrently, the later version wins everywhere.",
+            "At `leader`, their default, they run on the elected leader, as do transactions and scripts that write. "
+            + "They are then atomic across a healthy cluster. At `linearizable` they are atomic despite failures.",
             "At `quorum` and `all`, SET refuses the options that read the old value, such as NX.",
             "At `linearizable`, a transaction (EXEC) or script may use only one key, which must be a string, and the "
             + "expiry of a hash cannot be changed.",

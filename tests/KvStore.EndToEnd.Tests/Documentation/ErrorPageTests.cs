@@ -21,6 +21,8 @@ public sealed partial class ErrorPageTests
             + "another node has its name or data folder, or it is not registered as a replica.",
             NotApplied + ", on another node"),
         ("NOAUTH", "The connection has not authenticated.", NotApplied + ", after AUTH or HELLO"),
+        ("NOLEADER", "At level `leader`, no leader was ready for the command in time. The command did not run.",
+            NotApplied + ", later or on another node"),
         ("NOPERM", "The user may not use this command, key or channel.", Permanent),
         ("NOPROTO", "HELLO asked for a protocol version other than 2 or 3.", Permanent),
         ("NOQUORUM", "Too few voters answered within `kv.consistency.timeout`, or at level `linearizable` other nodes "
@@ -31,8 +33,10 @@ public sealed partial class ErrorPageTests
             NotApplied + ", once memory is free"),
         ("SESSIONLOST", "SESSION: a write that the token covers was lost with the node that accepted it.",
             "Yes, but the write is gone: continue without the token"),
-        ("TIMEOUT", "The command ran, but too few voters acknowledged it in time. A write may or may not survive, and "
-            + "the connection closes. From SESSION: this node has not yet received all that the token covers.",
+        ("TIMEOUT", "At level `leader`: the leader failed or did not answer, so the command may or may not have run; "
+            + "the connection stays open. At higher levels: the command ran, but too few voters acknowledged it in "
+            + "time; a write may or may not survive, and the connection closes. "
+            + "From SESSION: this node has not yet received all that the token covers.",
             "**Only reads, SESSION and idempotent writes**"),
         ("UNBLOCKED", "CLIENT UNBLOCK with ERROR ended a waiting command such as WAIT. Earlier writes are not undone.",
             NotApplied),
