@@ -1,6 +1,7 @@
 # Alerts for Prometheus. docs/operations/monitoring.md#failure-handbook has a line for each: what it means, and what to do.
 # Several of them are seen by every node, and one notification is enough: group by alertname.
 # KvStoreDown needs the scrape job to be named kvstore, as in prometheus.yml and prometheus.kubernetes.yml.
+# The leader alerts assume one cluster for each job. If a job has several, add your cluster label to their "sum by".
 groups:
   - name: kvstore
     rules:
@@ -39,6 +40,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} sees another cluster of this database."
+      - alert: KvStoreNoLeader
+        expr: sum by (job) (kvstore_is_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No scraped node is the command leader, so read-modify-write commands may be failing."
+      - alert: KvStoreSeveralLeaders
+        expr: sum by (job) (kvstore_is_leader) > 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} nodes are command leaders, so counters and locks are not atomic across them."
       - alert: KvStoreBehind
         expr: kvstore_peer_lag > 100000
         for: 5m

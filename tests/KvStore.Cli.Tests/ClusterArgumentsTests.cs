@@ -21,6 +21,8 @@ public sealed class ClusterArgumentsTests
         false)]
     [InlineData("cluster --at 6101 join 127.0.0.1:4053 --json", "join", "127.0.0.1:4053", "localhost:6101", true)]
     [InlineData("cluster tail", "tail", null, "localhost:6100", false)]
+    [InlineData("cluster leader", "leader", null, "localhost:6100", false)]
+    [InlineData("cluster leader n2", "leader", "n2", "localhost:6100", false)]
     public void A_verb_has_its_options_before_or_behind_it(
         string words, string verb, string? address, string endpoint, bool json)
     {
@@ -38,6 +40,7 @@ public sealed class ClusterArgumentsTests
     [InlineData("cluster SHOW", "unknown cluster verb 'SHOW'")]
     [InlineData("cluster leave", "cluster leave takes the name or address of a node, such as n3 or 127.0.0.1:4053")]
     [InlineData("cluster show 6100", "cluster show does not take '6100'")]
+    [InlineData("cluster leader a b", "cluster leader does not take 'b'")]
     [InlineData("cluster down a b", "cluster down does not take 'b'")]
     [InlineData("cluster show --at", "--at takes an endpoint")]
     [InlineData("cluster show --at localhost", "has no port")]

@@ -63,6 +63,46 @@ public sealed class ClusterCommandTests
         Output.ShouldBe("n1 | first:1 | [a,b] | up | reachable | 1.2.3\nleader: first:1\nmembers: 2\nunreachable: 1\n");
     }
 
+    [Fact]
+    public async Task Status_tells_the_command_leader_from_the_membership_leader()
+    {
+        using var server = new ScriptedServer(
+            [
+                Hello + "%10\r\n" + First + "+leader\r\n+first:1\r\n+members\r\n:2\r\n+unreachable\r\n:0\r\n"
+                + "+command-leader\r\n+n2\r\n",
+            ]);
+        (await RunAsync(server, "status")).ShouldBe(ExitCode.Ok);
+        Output.ShouldEndWith(
+            "leader: first:1\nmembers: 2\nunreachable: 0\n"
+            + "command leader: n2 ('leader' above only manages the membership)\n");
+    }
+
+    [Fact]
+    public async Task Leader_waits_for_the_end_of_an_election()
+    {
+        using var server = new ScriptedServer([Hello + "_\r\n", "$2\r\nn1\r\n"]);
+        (await RunAsync(server, "leader")).ShouldBe(ExitCode.Ok);
+        Output.ShouldBe("n1\n");
+    }
+
+    [Fact]
+    public async Task Leader_with_a_name_asks_once_and_waits_until_that_node_leads()
+    {
+        using var server = new ScriptedServer([Hello + "+OK\r\n", "$2\r\nn1\r\n", "_\r\n", "$2\r\nn2\r\n"]);
+        (await RunAsync(server, "leader", "n2")).ShouldBe(ExitCode.Ok);
+        Output.ShouldBe("n2\n");
+        server.Received.Split("LEADER\r\n$2\r\nn2\r\n").Length.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Leader_fails_if_the_role_does_not_move_in_time()
+    {
+        using var server = new ScriptedServer([Hello + "+OK\r\n", .. Enumerable.Repeat("$2\r\nn1\r\n", 201)]);
+        (await RunAsync(server, "leader", "n2")).ShouldBe(ExitCode.ErrorReply);
+        Output.ShouldBeEmpty();
+        Error.ShouldBe("kv: n2 did not become the command leader within 10 s; it is n1\n");
+    }
+
     [Theory]
     [InlineData("members", null, "*1\r\n$7\r\nfirst:1\r\n", "first:1\n")]
     [InlineData("leave", "first:1", "+OK\r\n", "OK\n")]
@@ -87,6 +127,7 @@ public sealed class ClusterCommandTests
     [InlineData("tail")]
     [InlineData("heal")]
     [InlineData("leave", "x")]
+    [InlineData("leader", "x")]
     public async Task A_refusal_goes_to_stderr_and_exits_with_1(params string[] verb)
     {
         using var server = new ScriptedServer([Hello + "-ERR 'x' is no member\r\n"]);

@@ -13,7 +13,7 @@ internal sealed record ClusterArguments(string Verb, string? Address)
     /// </summary>
     public static readonly Endpoint DefaultEndpoint = new("localhost", 6100);
 
-    /// <summary>The verbs, and whether each takes an address.</summary>
+    /// <summary>The verbs, and whether each requires a node. For <c>leader</c> it is optional.</summary>
     public static readonly IReadOnlyDictionary<string, bool> Verbs =
         new Dictionary<string, bool>(StringComparer.Ordinal)
     {
@@ -25,6 +25,7 @@ internal sealed record ClusterArguments(string Verb, string? Address)
         ["join"] = true,
         ["heal"] = false,
         ["tail"] = false,
+        ["leader"] = false,
     };
 
     /// <summary>
@@ -46,8 +47,9 @@ internal sealed record ClusterArguments(string Verb, string? Address)
             var what = words[0] == "join" ? "address of a node, such as" : "name or address of a node, such as n3 or";
             throw new UsageException($"cluster {words[0]} takes the {what} 127.0.0.1:4053");
         }
-        if (words.Count > (takesAddress ? 2 : 1))
-            throw new UsageException($"cluster {words[0]} does not take '{words[takesAddress ? 2 : 1]}'");
-        return new ClusterArguments(words[0], takesAddress ? words[1] : null);
+        var maxWords = takesAddress || words[0] == "leader" ? 2 : 1;
+        if (words.Count > maxWords)
+            throw new UsageException($"cluster {words[0]} does not take '{words[maxWords]}'");
+        return new ClusterArguments(words[0], words.ElementAtOrDefault(1));
     }
 }

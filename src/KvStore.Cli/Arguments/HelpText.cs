@@ -32,9 +32,12 @@ internal static class HelpText
           join ADDR          make the node at --at join the cluster of ADDR
           heal               after a split into two clusters, make the smaller one join the other
           tail               print membership and reachability events until Ctrl-C
+          leader [NAME]      print the command leader, which runs read-modify-write commands; with a node's NAME,
+                             move the role there and wait until it has moved
 
         ADDR is a node's cluster address, such as 127.0.0.1:4053 or akka.tcp://kvstore@127.0.0.1:4053.
-        NODE is a cluster address or a node name.
+        NODE is a cluster address or a node name. The "leader" address in status and in JSON output is Akka's
+        membership leader, which only admits and removes members.
 
         Data verbs (options may appear anywhere; to reach a host named like a verb, write verify:6100):
 

@@ -35,6 +35,8 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
     {
         if (_arguments.Verb == "tail")
             return await TailAsync();
+        if (_arguments.Verb == "leader")
+            return await new LeaderCommand(line, terminal).RunAsync();
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         string[] words = _arguments.Address is null ? [_arguments.Verb] : [_arguments.Verb, _arguments.Address];
         var reply = await connection.SendAsync(Command(words));
@@ -141,13 +143,16 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
         return [.. members.Select(Member), $"Count: {members.Count} {(members.Count == 1 ? "node" : "nodes")}"];
     }
 
-    private static IEnumerable<string> Status(Reply reply) =>
-    [
-        Member(reply),
-        $"leader: {reply.Text("leader")}",
-        $"members: {reply.Text("members")}",
-        $"unreachable: {reply.Text("unreachable")}",
-    ];
+    private static IEnumerable<string> Status(Reply reply)
+    {
+        yield return Member(reply);
+        yield return $"leader: {reply.Text("leader")}";
+        yield return $"members: {reply.Text("members")}";
+        yield return $"unreachable: {reply.Text("unreachable")}";
+        // Earlier builds have no command leader.
+        if (reply.Find("command-leader")?.ToString() is { } name)
+            yield return $"command leader: {(name.Length > 0 ? name : "-")} ('leader' above only manages the membership)";
+    }
 
     private static string Member(Reply member)
     {

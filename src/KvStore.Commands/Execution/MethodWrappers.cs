@@ -42,8 +42,8 @@ internal static class Audit
     private static readonly FrozenSet<string> Names = new[]
     {
         "acl|deluser", "acl|load", "acl|setuser", "client|kill", "client|pause", "config|rewrite", "config|set",
-        "flushall", "flushdb", "kvcluster|down", "kvcluster|heal", "kvcluster|join", "kvcluster|leave", "kvdata|forget",
-        "kvdata|repair", "kvdata|voters", "monitor",
+        "flushall", "flushdb", "kvcluster|down", "kvcluster|heal", "kvcluster|join", "kvcluster|leader",
+        "kvcluster|leave", "kvdata|forget", "kvdata|repair", "kvdata|voters", "monitor",
     }.ToFrozenSet(StringComparer.Ordinal);
 
     /// <summary>Wraps the method of an audited command so that it is logged after it runs.</summary>
@@ -55,9 +55,10 @@ internal static class Audit
                 context.Server.OnAdministered(context.Session, Describe(in context));
         };
 
-    // These two commands also have forms that change nothing, which kv polls.
+    // These commands also have forms that change nothing, which kv polls.
     private static bool IsQuery(ref readonly CommandContext context) => context.Spec.Name switch
     {
+        "kvcluster|leader" => context.Count == 2,
         "kvdata|voters" => context.Count == 2 || context.Is(2, "PENDING"u8),
         "kvdata|repair" => context.Count > 2 && context.Is(2, "STATUS"u8),
         _ => false,

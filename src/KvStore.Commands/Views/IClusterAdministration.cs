@@ -41,7 +41,7 @@ public interface IClusterAdministration
     /// <summary>This node; its status is <c>removed</c> before it has joined and after it has left.</summary>
     ClusterMember Self { get; }
 
-    /// <summary>The address of the member that leads, as this node sees it; empty while there is none.</summary>
+    /// <summary>The address of Akka's membership leader, not of the command leader; empty if there is none.</summary>
     string Leader { get; }
 
     /// <summary>Every member, this node included, ordered by address.</summary>

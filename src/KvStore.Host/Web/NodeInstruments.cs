@@ -23,6 +23,7 @@ internal sealed class NodeInstruments : IDisposable
         OfData();
         OfLog();
         OfReplication();
+        OfLeader();
         OfCluster();
     }
 
@@ -129,6 +130,15 @@ internal sealed class NodeInstruments : IDisposable
                 "peer", s.Members.Where(static m => m.Lag is not null).Select(static m => (m.Name, m.Lag!.Value))));
         Gauges("replica.away", "Time that a registered replica has been away.", static s =>
             MaxByName("replica", s.Replication.Away.Select(static r => (r.Name, r.Seconds))), "s");
+    }
+
+    private void OfLeader()
+    {
+        Gauge("is.leader", "1 while this node is the command leader.", static s => s.Leader.IsSelf ? 1 : 0);
+        Counter("forwards.sent", "Requests forwarded to the leader.", static s => s.Leader.Sent);
+        Counter("forwards.failed", "Requests for the leader that ended with an error.", static s => s.Leader.Failed);
+        Gauge("forwards.pending", "Requests that wait for a leader or its reply.", static s => s.Leader.Pending);
+        Counter("forwards.run", "Requests of other nodes that ran here.", static s => s.Leader.Run);
     }
 
     private void OfCluster()

@@ -14,6 +14,7 @@ namespace KvStore.Host.Web;
 /// <param name="Conflicts">Writes that lost to a concurrent one.</param>
 /// <param name="Clients">The connections.</param>
 /// <param name="Data">Keys and memory.</param>
+/// <param name="Leader">The command leader.</param>
 /// <param name="Members">The cluster.</param>
 /// <param name="Away">Replicas that are no members now, and are expected back.</param>
 /// <param name="Busiest">The commands on which most time was spent.</param>
@@ -28,6 +29,7 @@ internal sealed record PageModel(
     long Conflicts,
     ClientFigures Clients,
     DataFigures Data,
+    LeaderFigures Leader,
     IReadOnlyList<MemberFigures> Members,
     IReadOnlyList<AwayFigures> Away,
     IReadOnlyList<CommandLine> Busiest)
@@ -50,6 +52,7 @@ internal sealed record PageModel(
         status.Replication.Conflicts,
         status.Clients,
         status.Data,
+        status.Leader,
         status.Members,
         [.. status.Replication.Away.Where(away => status.Members.All(member => member.Name != away.Name))],
         [

@@ -55,6 +55,9 @@ public sealed record NodeStatus
     /// <summary>The other replicas.</summary>
     public required ReplicationFigures Replication { get; init; }
 
+    /// <summary>The command leader, and the forwarding to it.</summary>
+    public LeaderFigures Leader { get; init; }
+
     /// <summary>The cluster as this node sees it.</summary>
     public required IReadOnlyList<MemberFigures> Members { get; init; }
 
@@ -166,6 +169,15 @@ public sealed record ReplicationFigures
     /// <summary>Replicas that are away and keep deletions from being forgotten, with the seconds since.</summary>
     public required IReadOnlyList<AwayFigures> Away { get; init; }
 }
+
+/// <summary>The command leader. A forwarded request is one or more commands of a connection.</summary>
+/// <param name="Name">The leader's name as this node sees it; null while it knows none.</param>
+/// <param name="IsSelf">True if this node runs commands as the leader.</param>
+/// <param name="Sent">Requests forwarded to a leader since the start.</param>
+/// <param name="Failed">Requests that ended with <c>NOLEADER</c> or <c>TIMEOUT</c> since the start.</param>
+/// <param name="Pending">Requests that wait for a leader or for its reply.</param>
+/// <param name="Run">Requests of other nodes that ran here since the start.</param>
+public readonly record struct LeaderFigures(string? Name, bool IsSelf, long Sent, long Failed, int Pending, long Run);
 
 /// <summary>A registered replica that is away.</summary>
 public sealed record AwayFigures(string Name, long Seconds);

@@ -27,6 +27,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private readonly Dictionary<ReplicaId, long> _saidAway = [];
 
     private readonly DatabaseLog _database = new(log, replica);
+    private readonly LeaderLog _leader = new(log, replica);
 
     private long _progressAt = time.GetTimestamp();
     private bool _wasBlocked;
@@ -199,6 +200,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         SuspectSlots(replica);
         AwayForLong();
         _database.Observe();
+        _leader.Observe();
     }
 
     // A client chooses it, and must not write lines of its own into the log.

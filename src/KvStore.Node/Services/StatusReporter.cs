@@ -45,6 +45,7 @@ internal sealed class StatusReporter(
             Log = views.Snapshots.Persistence,
             SnapshotFailure = views.Snapshots.Failure,
             Replication = Replication(),
+            Leader = Leader(),
             Members = Members(),
             MembersDowned = events.Downed,
             ClustersOutside = healing.ClustersOutside,
@@ -111,6 +112,14 @@ internal sealed class StatusReporter(
             ],
         };
     }
+
+    private LeaderFigures Leader() => new(
+        replica.Leadership.LeaderName,
+        replica.Leadership.IsLeading,
+        replica.Status.Counters.Forwarded,
+        replica.Status.Counters.ForwardsFailed,
+        replica.Leadership.PendingCalls,
+        replica.Status.Counters.ForwardsRun);
 
     private MemberFigures[] Members()
     {

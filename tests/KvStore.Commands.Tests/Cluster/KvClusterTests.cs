@@ -35,12 +35,24 @@ public sealed class KvClusterTests
     public void STATUS_is_about_the_node_that_is_asked()
     {
         _store.Send("KVCLUSTER STATUS\n").ShouldBe(
-            "n1 | akka.tcp://kvstore@127.0.0.1:4053 | [cache,web] | up | reachable | 1.2.3\nleader: akka.tcp://kvstore@127.0.0.1:4053\nmembers: 2\nunreachable: 1\n\n");
+            "n1 | akka.tcp://kvstore@127.0.0.1:4053 | [cache,web] | up | reachable | 1.2.3\nleader: akka.tcp://kvstore@127.0.0.1:4053\nmembers: 2\nunreachable: 1\n"
+            + "command leader: - ('leader' above only manages the membership)\n\n");
         _store.Resp("HELLO", "3");
         var reply = _store.Resp("KVCLUSTER", "STATUS");
-        reply.ShouldStartWith("%9\r\n$4\r\nname\r\n$2\r\nn1\r\n$7\r\naddress\r\n");
-        reply.ShouldEndWith("$7\r\nmembers\r\n:2\r\n$11\r\nunreachable\r\n:1\r\n");
+        reply.ShouldStartWith("%10\r\n$4\r\nname\r\n$2\r\nn1\r\n$7\r\naddress\r\n");
+        reply.ShouldEndWith("$7\r\nmembers\r\n:2\r\n$11\r\nunreachable\r\n:1\r\n$14\r\ncommand-leader\r\n$0\r\n\r\n");
     }
+
+    [Fact]
+    public void LEADER_is_null_and_INFO_has_no_name_before_an_election()
+    {
+        _store.Resp("KVCLUSTER", "LEADER").ShouldBe("$-1\r\n");
+        _store.Resp("INFO", "replication").ShouldContain("\r\nleader:\r\nis_leader:0\r\nforwards_sent:0\r\n");
+    }
+
+    [Fact]
+    public void LEADER_refuses_a_move_to_an_unknown_node() => _store.Resp("KVCLUSTER", "LEADER", "n9")
+        .ShouldBe("-ERR 'n9' is not the name of a node that is reachable and serving\r\n");
 
     [Fact]
     public void MEMBERS_is_the_addresses()
@@ -95,6 +107,7 @@ public sealed class KvClusterTests
     [InlineData("KVCLUSTER SHOW a", "ERR wrong number of arguments for 'kvcluster|show' command\n")]
     [InlineData("KVCLUSTER LEAVE", "ERR wrong number of arguments for 'kvcluster|leave' command\n")]
     [InlineData("KVCLUSTER DOWN a b", "ERR wrong number of arguments for 'kvcluster|down' command\n")]
+    [InlineData("KVCLUSTER LEADER a b", "ERR wrong number of arguments for 'kvcluster|leader' command\n")]
     [InlineData("KVCLUSTER JOIN", "ERR wrong number of arguments for 'kvcluster|join' command\n")]
     [InlineData("KVCLUSTER HEAL a", "ERR wrong number of arguments for 'kvcluster|heal' command\n")]
     [InlineData("KVCLUSTER EVENTS 1 2", "ERR wrong number of arguments for 'kvcluster|events' command\n")]

@@ -50,6 +50,7 @@ internal static class Statuses
             SessionPercent = null,
             Away = [],
         },
+        Leader = new("n1", IsSelf: true, Sent: 5, Failed: 2, Pending: 3, Run: 8),
         Members =
         [
             new("n1", "10.0.0.1:4053", "10.0.0.1:6100", "up", "ready", IsSelf: true, Lag: null, SilentMs: null),

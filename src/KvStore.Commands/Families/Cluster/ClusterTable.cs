@@ -99,6 +99,12 @@ internal static class ClusterTable
             Summary = "Return the addresses of the members",
             Since = "0.1.0",
         },
+        new(Group, "kvcluster|leader", -2, ForOperators, NoKey, KvClusterCommands.Leader)
+        {
+            Syntax = "[name]",
+            Summary = "Return the name of the command leader, or ask it to hand over to the named node",
+            Since = "0.1.0",
+        },
         new(Group, "kvcluster|leave", 3, ForOperators, NoKey, KvClusterCommands.Leave)
         {
             Syntax = "node",

@@ -10,11 +10,14 @@ namespace KvStore.Commands.Families.Cluster;
 /// <code>
 /// member = map: name, address, roles (array), status, reachable (boolean), app-version
 /// SHOW   = map: self, leader, members (array of member)
-/// STATUS = map: the six of member, then leader, members (count), unreachable (count)
+/// STATUS = map: the six of member, then leader, members (count), unreachable (count), command-leader
+/// LEADER = the command leader's name, or null during an election; with a name, OK
 /// EVENTS = map: last, events (array of map: number, at-ms, event, address)
 /// HEAL   = a line that says who moves where
 /// </code>
 /// In the text format each member, field or event is a line instead, since flattened maps would be unreadable.
+/// The field <c>leader</c> is the address of Akka's membership leader. The command leader, which runs commands at level
+/// leader, is elected separately.
 /// </summary>
 internal static class KvClusterCommands
 {
@@ -49,21 +52,37 @@ internal static class KvClusterCommands
         var self = cluster.Self;
         var members = cluster.Members;
         var unreachable = members.Count(static m => !m.IsReachable);
+        var commandLeader = context.Replica.Leadership.LeaderName;
         var reply = context.Reply;
         if (reply.Format == ReplyFormat.Text)
         {
-            reply.Array(4);
+            reply.Array(5);
             reply.Line(Line(self));
             reply.Line($"leader: {cluster.Leader}");
             reply.Line($"members: {members.Count}");
             reply.Line($"unreachable: {unreachable}");
+            reply.Line($"command leader: {commandLeader ?? "-"} ('leader' above only manages the membership)");
             return;
         }
-        reply.Map(9);
+        reply.Map(10);
         Describe(reply, self);
         reply.Field("leader", cluster.Leader);
         reply.Field("members", members.Count);
         reply.Field("unreachable", unreachable);
+        reply.Field("command-leader", commandLeader ?? "");
+    }
+
+    public static void Leader(ref CommandContext context)
+    {
+        var leadership = context.Replica.Leadership;
+        if (context.Count > 3)
+            context.Reply.Error(Errors.WrongArity(context.Spec));
+        else if (context.Count == 3)
+            context.Reply.Answer(leadership.MoveTo(context.Text(2)));
+        else if (leadership.LeaderName is { } name)
+            context.Reply.Bulk(name);
+        else
+            context.Reply.Null();
     }
 
     public static void Members(ref CommandContext context)
