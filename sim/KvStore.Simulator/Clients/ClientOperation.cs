@@ -53,9 +53,13 @@ internal sealed class ClientOperation(
         // The product says so itself where an error does not mean that nothing happened.
         if (reply is not null)
             Outcome = !reply.IsError ? Outcome.Ok
-                : reply.ToString().Contains("may or may not", StringComparison.Ordinal) ? Outcome.Unknown
+                : MayHaveBeenApplied(reply.ToString()) ? Outcome.Unknown
                 : Outcome.Failed;
     }
+
+    private static bool MayHaveBeenApplied(string error) =>
+        error.Contains("may or may not", StringComparison.Ordinal)
+        || error.Contains("may have been applied", StringComparison.Ordinal);
 
     /// <inheritdoc/>
     public override string ToString() =>

@@ -31,6 +31,8 @@ internal sealed class SimulatedClient(
     private Connection? _connection;
     private Machine? _machine;
     private TransactionReplies? _transaction;
+    private Round? _next;
+    private bool _hasFailed;
     private long _asked;
 
     /// <summary>False once it sends nothing more.</summary>
@@ -43,29 +45,46 @@ internal sealed class SimulatedClient(
     {
         if (!IsActive)
             return;
+        if (_machine?.Process is { IsStopping: true })
+            Leave();
         if (_connection is null or { IsBroken: true } && !TryConnect())
         {
             queue.After(Reconnect, Next);
             return;
         }
-        var count = random.Next(8) == 0 ? random.Next(2, 6) : 1;
-        // At quorum neither transactions nor scripts are offered, and at linearizable those of one key.
-        var isOfOneKey = count == InTransaction && plan.Level == ConsistencyLevel.Linearizable;
-        foreach (var command in isOfOneKey ? workload.DrawTransaction(number, _machine!.Clock.NowMs) : Draw(count))
+        var round = _next ?? (plan.UsesLeader ? workload.DrawRound(number, _machine!.Clock.NowMs) : DrawRound());
+        _next = round.Next;
+        foreach (var command in round.Commands)
             _waiting.Enqueue(history.Call(number, _machine!, command));
-        var isTransaction = isOfOneKey
-            || (count == InTransaction
-                && plan.Level == ConsistencyLevel.One
-                && _waiting.All(TransactionReplies.MayHold));
-        _transaction = isTransaction ? new TransactionReplies(_waiting.Count) : null;
-        _connection!.Send(Requests());
+        _transaction = round.Kind == RoundKind.Pipeline
+            ? null
+            : new TransactionReplies(_waiting.Count, isScript: round.Kind == RoundKind.Script);
+        _connection!.Send(Requests(round));
         var asked = ++_asked;
         queue.After(plan.Patience, () => GiveUp(asked));
     }
 
-    private ReadOnlyMemory<byte> Requests()
+    private Round DrawRound()
+    {
+        var count = random.Next(8) == 0 ? random.Next(2, 6) : 1;
+        // At quorum neither transactions nor scripts are offered, and at linearizable those of one key.
+        if (count == InTransaction && plan.Level == ConsistencyLevel.Linearizable)
+            return new(RoundKind.Transaction, workload.DrawTransaction(number, _machine!.Clock.NowMs));
+        var commands = Draw(count).ToList();
+        var isTransaction = count == InTransaction
+            && plan.Level == ConsistencyLevel.One
+            && commands.TrueForAll(TransactionReplies.MayHold);
+        return new(isTransaction ? RoundKind.Transaction : RoundKind.Pipeline, commands);
+    }
+
+    private ReadOnlyMemory<byte> Requests(Round round)
     {
         var output = new ArrayBufferWriter<byte>();
+        if (round.Kind == RoundKind.Script)
+        {
+            RequestWriter.Write(output, [.. round.AsScript().Select(Encoding.UTF8.GetBytes)]);
+            return output.WrittenMemory;
+        }
         if (_transaction is not null)
             RequestWriter.Write(output, ["MULTI"u8.ToArray()]);
         foreach (var operation in _waiting)
@@ -97,6 +116,9 @@ internal sealed class SimulatedClient(
     {
         var running =
             plan.OneNode ? cluster.Machines.Take(1).Where(static m => m.IsRunning).ToList() : cluster.Running.ToList();
+        // As behind a load balancer, so that any error counts against the leader.
+        if (plan.UsesLeader)
+            running.RemoveAll(static m => m.Process is not { IsStopping: false, Replica.Ready: true });
         if (running.Count == 0)
             return false;
         // What it was may yet learn that its process has ended, which is no news of the one that comes.
@@ -104,7 +126,7 @@ internal sealed class SimulatedClient(
         _machine = running[random.Next(running.Count)];
         var connection =
             new Connection(
-                queue, _machine.Process!, history.NextConnection(), _machine.Clock.NowMs, Delay, plan.Level);
+                queue, _machine.Process!, history.NextConnection(), _machine.Clock.NowMs, Delay, plan.Levels);
         connection.Replied = OnReply;
         connection.Broken = OnBroken;
         _connection = connection;
@@ -118,9 +140,14 @@ internal sealed class SimulatedClient(
             return;
         foreach (var answer in answers!)
             history.Return(_waiting.Dequeue(), _machine!, answer);
+        _hasFailed |= reply.IsError;
         if (_waiting.Count > 0)
             return;
         _asked++;
+        // A watch that is not followed by its transaction would abort a later one.
+        if (_hasFailed && _next is not null)
+            Leave();
+        _hasFailed = false;
         // One that loads says so for long: another may serve.
         if (reply.IsError && !plan.OneNode && random.Next(4) == 0)
             Leave();
@@ -155,7 +182,7 @@ internal sealed class SimulatedClient(
     private void Leave()
     {
         _connection?.HangUp();
-        _connection = null;
+        (_connection, _next) = (null, null);
     }
 
     private TimeSpan Think() => plan.Think * -Math.Log(1 - random.NextDouble());

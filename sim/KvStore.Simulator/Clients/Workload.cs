@@ -12,6 +12,15 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
 {
     private readonly Ingredients _ingredients = new(plan, random);
 
+    private LeaderCommands Leader => field ??= new(_ingredients);
+
+    /// <summary>The next round of a client at level leader.</summary>
+    public Round DrawRound(int client, long nowMs)
+    {
+        (_ingredients.Client, _ingredients.NowMs) = (client, nowMs);
+        return Leader.DrawRound(() => Draw(client, nowMs));
+    }
+
     /// <summary>
     /// What a client sends as one transaction at level linearizable: a few commands that are all about one key.
     /// </summary>
@@ -37,7 +46,9 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
         if (plan.FlushRarity > 0 && random.Next(plan.FlushRarity * 2) == 0)
             return [random.Next(4) == 0 ? "FLUSHDB" : "FLUSHALL"];
         if (plan.Fields && random.Next(4) > 0)
-            return FieldCommands.Draw(_ingredients, withConditions: plan.Level == ConsistencyLevel.Linearizable);
+            return FieldCommands.Draw(_ingredients, withConditions: plan.Level != ConsistencyLevel.Quorum);
+        if (plan.UsesLeader)
+            return Leader.Draw();
         if (plan.Level == ConsistencyLevel.Linearizable)
             return ConditionalCommands.Draw(_ingredients);
         if (plan.Level != ConsistencyLevel.One)

@@ -4,7 +4,6 @@ using KvStore.Commands;
 using KvStore.Commands.Dispatch;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Node.Clients;
 using KvStore.Protocol.Resp;
 using KvStore.Simulator.Runtime;
@@ -31,14 +30,14 @@ internal sealed class Connection : ClientBatch
     /// <param name="id">Of the connection; growing.</param>
     /// <param name="connectedAtMs">When, by the machine's clock.</param>
     /// <param name="delay">What the way takes, each time.</param>
-    /// <param name="level">How many voters stand behind each answer.</param>
+    /// <param name="levels">The consistency levels of its commands.</param>
     public Connection(
         EventQueue queue,
         NodeProcess process,
         long id,
         long connectedAtMs,
         Func<TimeSpan> delay,
-        ConsistencyLevel level = ConsistencyLevel.One)
+        ConsistencyLevels levels = default)
         : base(RequestLimits.Default)
     {
         _queue = queue;
@@ -46,7 +45,7 @@ internal sealed class Connection : ClientBatch
         _delay = delay;
         Session = new ClientSession(id, $"client:{id}", "gateway", connectedAtMs)
         {
-            DefaultLevels = new ConsistencyLevels(level, level),
+            DefaultLevels = levels,
         };
         process.Lifetime.Ended += () => _queue.After(_delay(), Break);
     }
@@ -64,8 +63,11 @@ internal sealed class Connection : ClientBatch
     public bool IsBroken => _isBroken || !_process.Lifetime.IsAlive;
 
     /// <summary>Sends whole requests. The replies to the ones before must have come.</summary>
-    public void Send(ReadOnlyMemory<byte> requests) =>
+    public void Send(ReadOnlyMemory<byte> requests)
+    {
+        _process.OpenBatches++;
         _queue.After(_delay(), () => Execute(requests), _process.Lifetime);
+    }
 
     /// <summary>The client hangs up; what is under way is executed or not, and its replies reach no client.</summary>
     public void HangUp()
@@ -87,9 +89,12 @@ internal sealed class Connection : ClientBatch
         _underWay.Enqueue((replies, status));
         _queue.After(_delay(), Receive);
         if (status == BatchStatus.OutputFull)
+        {
             _process.Store.Tell(this, ActorRefs.NoSender);
-        else
-            Commands.Reset();
+            return;
+        }
+        Commands.Reset();
+        _process.OpenBatches--;
     }
 
     private void Execute(ReadOnlyMemory<byte> requests)

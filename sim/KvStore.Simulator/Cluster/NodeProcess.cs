@@ -5,6 +5,7 @@ using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node;
+using KvStore.Node.Clients;
 using KvStore.Node.Log;
 using KvStore.Node.Services;
 using KvStore.Node.Store;
@@ -18,7 +19,11 @@ namespace KvStore.Simulator.Cluster;
 /// </summary>
 internal sealed class NodeProcess
 {
+    private static readonly TimeSpan DrainPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan DrainInterval = TimeSpan.FromMilliseconds(5);
+
     private readonly ActorSystem _system;
+    private readonly TimeProvider _time;
     private readonly StoreNode _node;
     private StoreActor? _store;
     private ActorCell? _cell;
@@ -43,6 +48,7 @@ internal sealed class NodeProcess
         IDisk? disk)
     {
         Lifetime = lifetime;
+        _time = time;
         Incarnation = identity.Incarnation;
         _system = ActorSystem.Create(SystemName, setup);
         _node = new StoreNode(_system, settings, identity, time, disk);
@@ -102,6 +108,12 @@ internal sealed class NodeProcess
     /// <summary>True when a part of it has failed.</summary>
     public bool HasFailed => _node.HasFailed;
 
+    /// <summary>True once it has begun to drain its clients.</summary>
+    public bool IsStopping => _node.Endpoints.IsStopping;
+
+    /// <summary>The batches that clients have sent and that it has not finished.</summary>
+    public int OpenBatches { get; set; }
+
     /// <summary>Looks for the store, which is made in one of the first turns, until it is there.</summary>
     public void Watch()
     {
@@ -157,6 +169,18 @@ internal sealed class NodeProcess
 
     /// <summary>Asks it to leave the cluster and to end.</summary>
     public void Leave() => _ = _node.StopAsync();
+
+    /// <summary>Leaves after the steps that a real node's gateway adds to the shutdown.</summary>
+    public async Task DrainAndLeaveAsync()
+    {
+        _node.Endpoints.IsStopping = true;
+        for (var waited = TimeSpan.Zero; OpenBatches > 0 && waited < DrainPatience; waited += DrainInterval)
+            await Task.Delay(DrainInterval, _time);
+        Task peers = Store.Ask<Done>(AwaitPeers.Instance, DrainPatience);
+        await peers.ConfigureAwait(
+            ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        Leave();
+    }
 
     /// <summary>
     /// kill -9, at any point: nothing of it runs again, and no process receives what it says from here on.

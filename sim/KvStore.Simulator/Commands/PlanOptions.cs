@@ -17,6 +17,8 @@ internal sealed class PlanOptions
         new("--quorum") { Description = "Clients of all nodes at level quorum, whatever the seed draws." };
     private readonly Option<bool> _linearizable =
         new("--linearizable") { Description = "As --quorum, at level linearizable, with conditional commands." };
+    private readonly Option<bool> _leader =
+        new("--leader") { Description = "Clients of all nodes at level leader, with transactions and scripts." };
     private readonly Option<bool> _calm =
         new("--calm") { Description = "No faults: sound networks, disks and clocks. No command may fail." };
 
@@ -32,6 +34,7 @@ internal sealed class PlanOptions
         command.Options.Add(_calm);
         command.Options.Add(_quorum);
         command.Options.Add(_linearizable);
+        command.Options.Add(_leader);
     }
 
     /// <summary>The plan of a seed, with what was asked for.</summary>
@@ -50,6 +53,8 @@ internal sealed class PlanOptions
             plan = PlanGenerator.WithVoters(plan);
         if (parsed.GetValue(_linearizable))
             plan = PlanGenerator.WithBallots(plan);
+        if (parsed.GetValue(_leader))
+            plan = LeaderPlan.Of(plan);
         if (parsed.GetValue(_calm))
             plan = CalmPlan.Of(plan);
         return plan;
@@ -64,7 +69,7 @@ internal sealed class PlanOptions
             if (parsed.GetValue(option) is { } value)
                 arguments.Add(string.Create(CultureInfo.InvariantCulture, $" {option.Name} {value}"));
         }
-        foreach (var option in (Option<bool>[])[_quorum, _linearizable, _calm])
+        foreach (var option in (Option<bool>[])[_quorum, _linearizable, _leader, _calm])
         {
             if (parsed.GetValue(option))
                 arguments.Add($" {option.Name}");

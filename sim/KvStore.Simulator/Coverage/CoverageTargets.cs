@@ -235,7 +235,7 @@ internal static class CoverageTargets
     public static IReadOnlyList<CoverageTarget> All { get; } =
     [
         .. Enum.GetValues<FaultKind>()
-            .Where(static kind => kind != FaultKind.ChangeVoters)
+            .Where(static kind => kind is not (FaultKind.ChangeVoters or >= FaultKind.MoveLeader))
             .Select(static kind => new CoverageTarget(CoverageCounts.NameOf(kind), "It happened.")),
         .. Aftermath, .. Network, .. Disk, .. Log, .. Recovery, .. Replica, .. Membership, .. Logged, .. Remoting, .. Clients, .. Checks,
     ];

@@ -82,6 +82,12 @@ internal sealed partial class FaultInjector(
         FaultKind.ChangeVoters => ChangeVoters(machine, other),
         FaultKind.ReplaceAndStartFirst => ReplaceAndStartFirst(fault, machine),
         FaultKind.JoinTheForgotten => JoinTheForgotten(fault, machine),
+        FaultKind.MoveLeader => MoveLeader(machine, other),
+        FaultKind.KillLeader => InjectAtLeader(fault, FaultKind.Kill),
+        FaultKind.IsolateLeader => InjectAtLeader(fault, FaultKind.Isolate),
+        FaultKind.WrongMembership => Misinform(fault, machine, other),
+        FaultKind.FailOver => FailOver(fault),
+        FaultKind.RollingRestart => RestartCleanly(fault, machine),
         _ => Divide(fault, machine, other),
     };
 
@@ -104,7 +110,10 @@ internal sealed partial class FaultInjector(
             case FaultKind.Leave:
                 if (cluster.Network.IsCut)
                     coverage.Hit("a node left while the network was cut");
-                machine.Process!.Leave();
+                if (plan.Workload.UsesLeader)
+                    _ = machine.Process!.DrainAndLeaveAsync();
+                else
+                    machine.Process!.Leave();
                 return true;
             case FaultKind.Replace:
                 cluster.Kill(machine);

@@ -50,6 +50,7 @@ internal sealed record KeyCall(int Client, string[] Arguments, TimeSpan Call, Ti
             case "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "PEXPIREAT" or "PERSIST":
                 return Is(operation, arguments, operation.Reply is { } reply ? KeyReply.From(reply) : default);
             case "MSET":
+            case "MSETNX" when operation.Outcome != Outcome.Ok || operation.Reply!.Integer == 1:
                 return Enumerable.Range(0, (arguments.Length - 1) / 2)
                     .SelectMany(
                         i => Is(operation, ["SET", arguments[(2 * i) + 1], arguments[(2 * i) + 2]], KeyReply.Ok));

@@ -22,7 +22,7 @@ internal static class Writes
             case "SETEX" or "PSETEX" or "CAS":
                 yield return (arguments[1], arguments[3]);
                 break;
-            case "MSET":
+            case "MSET" or "MSETNX":
                 for (var i = 1; i + 1 < arguments.Length; i += 2)
                     yield return (arguments[i], arguments[i + 1]);
                 break;
@@ -41,7 +41,7 @@ internal static class Writes
 
     private static bool IsDone(ClientOperation operation, Reply reply)
     {
-        if (operation.Command is "SETNX" or "HSETNX" or "CAS")
+        if (operation.Command is "SETNX" or "MSETNX" or "HSETNX" or "CAS")
             return reply.Integer == 1;
         if (operation.Command != "SET")
             return true;

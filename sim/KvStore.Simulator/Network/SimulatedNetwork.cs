@@ -43,10 +43,13 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
     /// <summary>
     /// Nothing that is sent from one host to the other arrives any more, and what is under way is lost.
     /// </summary>
-    public void Cut(string from, string to) => WayOf(from, to).IsCut = true;
+    public void Cut(string from, string to) => WayOf(from, to).CutSince ??= queue.Now;
+
+    /// <summary>Since when nothing arrives from one host at the other; null if the way is open.</summary>
+    public TimeSpan? CutSince(string from, string to) => _ways.GetValueOrDefault((from, to))?.CutSince;
 
     /// <summary>What is sent from one host to the other arrives again.</summary>
-    public void Mend(string from, string to) => WayOf(from, to).IsCut = false;
+    public void Mend(string from, string to) => WayOf(from, to).CutSince = null;
 
     /// <summary>
     /// What is sent from one host to the other until then arrives only then, as behind a buffer that no reader empties.
@@ -58,7 +61,7 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
     {
         foreach (var way in _ways.Values)
         {
-            way.IsCut = false;
+            way.CutSince = null;
             way.CloggedUntil = TimeSpan.Zero;
         }
     }
@@ -162,7 +165,9 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
         private TimeSpan _lastData;
         private TimeSpan _lastControl;
 
-        public bool IsCut { get; set; }
+        public TimeSpan? CutSince { get; set; }
+
+        public bool IsCut => CutSince is not null;
 
         public TimeSpan CloggedUntil { get; set; }
 

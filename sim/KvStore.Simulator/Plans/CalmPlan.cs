@@ -16,7 +16,7 @@ internal static class CalmPlan
         var patience = plan.Workload.Level == ConsistencyLevel.One
             ? plan.Workload.Patience
             : TimeSpan.FromMilliseconds(3 * defaults.QuorumTimeoutMs);
-        return plan with
+        var calm = plan with
         {
             IsCalm = true,
             Links = LinkFaults.None,
@@ -25,6 +25,13 @@ internal static class CalmPlan
             Skews = [.. plan.Skews.Select(static _ => TimeSpan.Zero)],
             Replica = plan.Replica with { QuorumTimeoutMs = defaults.QuorumTimeoutMs, BallotMs = defaults.BallotMs },
             Workload = plan.Workload with { Patience = patience },
+        };
+        return !plan.Workload.UsesLeader ? calm : calm with
+        {
+            // A handover must be safe in any order of messages, so only their loss is left out.
+            Links = plan.Links with { Loss = 0 },
+            Schedule = [.. LeaderPlan.Maintenance(plan)],
+            Workload = plan.Workload with { HasDefaultLevels = false, Patience = LeaderPlan.LongPatience },
         };
     }
 }

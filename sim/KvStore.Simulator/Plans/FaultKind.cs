@@ -80,6 +80,24 @@ internal enum FaultKind
     /// over.
     /// </summary>
     JoinTheForgotten,
+
+    /// <summary>An operator moves the leadership. This and the following occur in plans at level leader.</summary>
+    MoveLeader,
+
+    /// <summary>As <see cref="Kill"/>, of the current leader.</summary>
+    KillLeader,
+
+    /// <summary>As <see cref="Isolate"/>, of the current leader.</summary>
+    IsolateLeader,
+
+    /// <summary>A store gets a false or outdated event about a member, and the truth after the duration.</summary>
+    WrongMembership,
+
+    /// <summary>If all nodes serve, the leader is killed or isolated.</summary>
+    FailOver,
+
+    /// <summary>If all nodes serve, the leader or another node stops cleanly and starts again.</summary>
+    RollingRestart,
 }
 
 /// <summary>One fault of a schedule.</summary>

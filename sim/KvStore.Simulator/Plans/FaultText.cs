@@ -39,6 +39,12 @@ internal static class FaultText
             FaultKind.ReplaceAndStartFirst => $"stop all, start {a} with an empty disk, and the others after {time}",
             FaultKind.JoinTheForgotten =>
                 $"isolate and restart {a} for {time}; a new machine joins it, and the others forget it",
+            FaultKind.MoveLeader => $"have {a} move the leadership to {b}",
+            FaultKind.KillLeader => $"kill the leader, start it after {time}",
+            FaultKind.IsolateLeader => $"isolate the leader for {time}",
+            FaultKind.WrongMembership => $"misinform {a} about {b} for {time}",
+            FaultKind.FailOver => $"{(fault.Value % 2 == 0 ? "kill" : "isolate")} the leader for {time}",
+            FaultKind.RollingRestart => $"restart {(fault.Value % 2 == 0 ? "the leader" : a)} cleanly",
             _ => $"{fault.Kind} {a} {b} for {time}, {fault.Value}",
         };
     }

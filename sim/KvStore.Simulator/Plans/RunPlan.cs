@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Node.Disk;
@@ -78,4 +80,16 @@ internal sealed record WorkloadPlan
 
     /// <summary>True when clients above level one work on fields of hashes, and not on strings alone.</summary>
     public bool Fields { get; init; }
+
+    /// <summary>True if only read-modify-write commands run at <see cref="Level"/>, and the rest at one.</summary>
+    public bool HasDefaultLevels { get; init; }
+
+    /// <summary>True if commands may run on another node than their client's.</summary>
+    [JsonIgnore]
+    public bool UsesLeader => Level == ConsistencyLevel.Leader;
+
+    /// <summary>The levels of a client's connection.</summary>
+    [JsonIgnore]
+    public ConsistencyLevels Levels =>
+        HasDefaultLevels ? new(ConsistencyLevel.One, ConsistencyLevel.One, Level) : new(Level, Level);
 }

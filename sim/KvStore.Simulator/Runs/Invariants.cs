@@ -1,5 +1,6 @@
 using KvStore.Simulator.Checks;
 using KvStore.Simulator.Checks.Answers;
+using KvStore.Simulator.Checks.Leading;
 using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Checks.Rest;
 using KvStore.Simulator.Cluster;
@@ -39,9 +40,14 @@ internal sealed class Invariants
             new NothingOutOfThinAir(view),
             new OneNodeIsLinearizable(view),
             new QuorumIsLinearizable(view),
+            new LeaderIsLinearizable(view),
+            new RequestsRunOnce(view),
+            new ClientsSeeTheirWrites(view),
+            new FailoverIsQuick(view),
             new DigestsTellTheTruth(view),
             new NoDefects(view),
             new Progress(view),
+            new OneLeader(view),
             new OperationsSucceed(view),
             new CollectionDrains(view),
             new QuietAtRest(view),

@@ -35,6 +35,9 @@ internal sealed class Streams(long seed)
     /// <summary>Which runs have an operator's mishap, and which wait for a majority.</summary>
     public Random Mishaps { get; } = Of(seed, 9);
 
+    /// <summary>The levels and the additional faults of a run at level leader.</summary>
+    public Random Leader { get; } = Of(seed, 10);
+
     /// <summary>Latencies of a disk, and what a crash leaves on it.</summary>
     public static Random Disk(long seed, int machine) => Of(seed, 100 + machine);
 

@@ -26,6 +26,8 @@ internal abstract record MutantSearch
                     || Value(l, "Quorum") is not null
                     || Value(l, "Linearizable") is not null
                     || Value(l, "Calm") is not null
+                    || Value(l, "Leader") is not null
+                    || Value(l, "Calm leader") is not null
                     || Value(l, "Replicas") is not null
                     || Value(l, "Story") is not null);
         if (stated.StartsWith(OutOfSight, StringComparison.Ordinal))
@@ -42,6 +44,10 @@ internal abstract record MutantSearch
             return new Clusters(Number(linearizable), "--linearizable");
         if (Value(stated, "Calm") is { } calm)
             return new Clusters(Number(calm), "--linearizable", "--calm");
+        if (Value(stated, "Leader") is { } leader)
+            return new Clusters(Number(leader), "--leader");
+        if (Value(stated, "Calm leader") is { } calmLeader)
+            return new Clusters(Number(calmLeader), "--leader", "--calm");
         return Value(stated, "Replicas") is { } replicas
             ? new Replicas(Number(replicas))
             : new Clusters(Number(Value(stated, "Seeds")!));

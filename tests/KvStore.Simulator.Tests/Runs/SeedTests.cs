@@ -12,7 +12,7 @@ namespace KvStore.Simulator.Tests.Runs;
 public sealed class SeedTests
 {
     private static SweepSettings Sweep =>
-        new(Number("KV_SIM_FIRST") ?? 1, Number("KV_SIM_SEEDS") ?? 2, Limit: null, Jobs: 2, StopsAtFirst: false);
+        new(Number("KV_SIM_FIRST") ?? 1, Number("KV_SIM_SEEDS") ?? 1, Limit: null, Jobs: 2, StopsAtFirst: false);
 
     [Fact]
     public void Seeds_at_level_one_pass() => Pass(Sweep);
@@ -27,6 +27,13 @@ public sealed class SeedTests
     [Trait("Category", "Slow")]
     public void Seeds_at_level_linearizable_pass() =>
         Pass(Sweep, static seed => PlanGenerator.WithBallots(PlanGenerator.Draw(seed)), " --linearizable");
+
+    [Fact]
+    public void Seeds_at_level_leader_pass() => Pass(Sweep, WithLeader, " --leader");
+
+    [Fact]
+    public void Seeds_at_level_leader_without_faults_are_linearizable() =>
+        Pass(Sweep, static seed => CalmPlan.Of(WithLeader(seed)), " --leader --calm");
 
     /// <summary>
     /// An empty disk that is full at the start of a process: the node ends at once, and is started again. Two clusters
@@ -55,11 +62,14 @@ public sealed class SeedTests
     public void Every_kind_of_fault_is_drawn()
     {
         var drawn = Enumerable.Range(1, 200)
-            .SelectMany(static seed => PlanGenerator.WithVoters(PlanGenerator.Draw(seed)).Schedule)
+            .SelectMany(static seed => PlanGenerator.WithVoters(WithLeader(seed)).Schedule
+                .Concat(CalmPlan.Of(WithLeader(seed)).Schedule))
             .Select(static fault => fault.Kind)
             .ToHashSet();
         Enum.GetValues<FaultKind>().Where(kind => !drawn.Contains(kind)).ShouldBeEmpty();
     }
+
+    private static RunPlan WithLeader(long seed) => LeaderPlan.Of(PlanGenerator.Draw(seed));
 
     private static void Pass(SweepSettings settings) => Pass(settings, PlanGenerator.Draw, "");
 

@@ -70,6 +70,9 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
     {
         foreach (var (key, value) in Writes.Done(operation))
             Promise(operation, key, value);
+        // A forwarded command shows the leader's values, which its gateway may lack if they lie beyond a gap.
+        if (View.Plan.Workload.UsesLeader)
+            return;
         if (!IsAlwaysSynced || !_accounts.TryGetValue(operation.Incarnation, out var account))
             return;
         foreach (var (_, value) in Reads.Of(operation))

@@ -10,7 +10,8 @@ namespace KvStore.Simulator.Checks.Answers;
 /// </summary>
 internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
 {
-    private static readonly string[] Failures = ["TIMEOUT", "NOQUORUM", "LOADING", "MISCONF", "SESSIONLOST"];
+    private static readonly string[] Failures =
+        ["TIMEOUT", "NOQUORUM", "NOLEADER", "LOADING", "MISCONF", "SESSIONLOST"];
 
     private TimeSpan _formedAt = TimeSpan.MaxValue;
 
@@ -25,6 +26,10 @@ internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
     public override void OnReturned(ClientOperation operation)
     {
         if (operation.Call < _formedAt)
+            return;
+        // A node that is being restarted refuses what was already on its way.
+        if (View.Cluster.Machines[operation.Machine].Process!.IsStopping
+            && operation.Reply?.ToString().Contains("shutting down", StringComparison.Ordinal) == true)
             return;
         // At level one, clients also send malformed requests, which may close the connection.
         var hasFailed = operation.Reply is { } reply
@@ -41,7 +46,7 @@ internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
     }
 
     private bool HasFormed() =>
-        View.Cluster.Running.Count(
+        View.Plan.Workload.UsesLeader || View.Cluster.Running.Count(
             m => m.Process!.Replica is { Quorum.IsVoting: true } replica
                 && replica.Status.Registry.Current.Count(static e => e.Votes) == View.Plan.Nodes) == View.Plan.Nodes;
 }

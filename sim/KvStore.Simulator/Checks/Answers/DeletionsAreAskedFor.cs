@@ -7,6 +7,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
+using KvStore.Simulator.Linearizability;
 
 namespace KvStore.Simulator.Checks.Answers;
 
@@ -28,7 +29,8 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
     public override void OnStarted(Machine machine)
     {
         _machines[machine.Process!.Incarnation] = machine.Index;
-        _open[machine.Index] = [];
+        // A forwarded command runs on any machine, and may outlive its gateway.
+        _open[machine.Index] = View.Plan.Workload.UsesLeader ? _open.GetValueOrDefault(0) ?? [] : [];
     }
 
     public override void OnRebuildBegun(Machine machine) =>
@@ -37,7 +39,7 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
     public override void OnReturned(ClientOperation operation)
     {
         TakeCalls();
-        if (operation.Reply is not null)
+        if (operation.Reply is not null && !(View.Plan.Workload.UsesLeader && operation.Outcome == Outcome.Unknown))
             _open[operation.Machine].Remove(operation);
     }
 

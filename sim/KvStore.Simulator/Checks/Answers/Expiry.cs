@@ -30,6 +30,9 @@ internal sealed class Expiry(RunView view) : Invariant(view)
     {
         var clockMs =
             View.Cluster.Machines[operation.Machine].Clock.EarliestMs(operation.Call, operation.MachineMsAtCall);
+        // A forwarded command runs by the leader's clock, which the history does not record.
+        if (View.Plan is { Workload.UsesLeader: true, IsCalm: false })
+            return;
         foreach (var (key, value) in ReadValues.Of(operation))
         {
             var read = new Read(operation, key, value, clockMs);

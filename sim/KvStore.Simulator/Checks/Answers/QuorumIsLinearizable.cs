@@ -1,6 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
 using KvStore.Simulator.Linearizability.Models;
@@ -33,7 +34,7 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
 
     public override string Name => "a quorum is linearizable";
 
-    private bool IsWanted => View.Plan.Workload.Level != ConsistencyLevel.One;
+    private bool IsWanted => View.Plan.Workload.Level > ConsistencyLevel.Leader;
 
     public override void OnRebuildBegun(Machine machine) => _gaveWay.Add(machine);
 
@@ -70,7 +71,7 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
             return;
         var end = _isOver ? _soundAt : TimeSpan.MaxValue;
         View.Coverage.Hit(_isOver ? "check quorums up to the loss of a majority" : "check quorums to the end");
-        foreach (var (key, calls) in Split(end))
+        foreach (var (key, calls) in Split(View.History, end, IsConditional))
         {
             var segments = new KeySegments(key, calls, MachineMs, OneNodeIsLinearizable.EarlyMs(View.Plan));
             if (segments.Check() is { } violation)
@@ -113,13 +114,15 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
         return false;
     }
 
-    private IEnumerable<(string Key, List<KeyCall> Calls)> Split(TimeSpan end)
+    /// <summary>The calls on each key and field, up to a time.</summary>
+    public static IEnumerable<(string Key, List<KeyCall> Calls)> Split(
+        ClientHistory history, TimeSpan end, bool isConditional)
     {
-        var operations = View.History.Operations.Where(o => o.Call < end).ToList();
-        var flushes = operations.Where(static o => o.Command is "FLUSHALL").ToList();
+        var operations = history.Operations.Where(o => o.Call < end).ToList();
+        var flushes = operations.Where(static o => o.Command is "FLUSHALL" or "FLUSHDB").ToList();
         return operations.SelectMany(static o => IsOnHash(o.Arguments) ? KeyCall.OfFields(o) : KeyCall.Of(o))
-            .Where(c => IsConditional || !c.Key.StartsWith("counter:", StringComparison.Ordinal))
-            .Select(c => IsConditional ? c : WithoutCount(c))
+            .Where(c => isConditional || !c.Key.StartsWith("counter:", StringComparison.Ordinal))
+            .Select(c => isConditional ? c : WithoutCount(c))
             .GroupBy(static c => c.Key, StringComparer.Ordinal)
             .Select(group => (group.Key, Calls: group
                 .Concat(flushes.SelectMany(flush => KeyCall.OfFlush(flush, group.Key)))

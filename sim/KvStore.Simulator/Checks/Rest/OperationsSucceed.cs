@@ -2,6 +2,8 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using KvStore.Client;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 
@@ -16,6 +18,8 @@ internal sealed class OperationsSucceed(RunView view) : Invariant(view)
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Delay = TimeSpan.FromMicroseconds(100);
+
+    private static readonly ConsistencyLevels AtLeader = new(ConsistencyLevel.Leader, ConsistencyLevel.Leader);
 
     /// <summary>A number that no other client has, and values that none writes.</summary>
     private const int Client = 99;
@@ -55,8 +59,9 @@ internal sealed class OperationsSucceed(RunView view) : Invariant(view)
         var waiting = new Queue<ClientOperation>(
             commands.Select(command => View.History.Call(Client, machine, command)));
         var probe = new Probe();
+        var levels = View.Plan.Workload.UsesLeader ? AtLeader : default;
         var connection = new Connection(
-            View.Queue, machine.Process!, View.History.NextConnection(), machine.Clock.NowMs, static () => Delay)
+            View.Queue, machine.Process!, View.History.NextConnection(), machine.Clock.NowMs, () => Delay, levels)
         {
             Replied = reply =>
             {

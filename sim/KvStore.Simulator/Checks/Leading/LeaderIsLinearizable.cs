@@ -1,0 +1,69 @@
+using KvStore.Simulator.Checks.Answers;
+using KvStore.Simulator.Clients;
+using KvStore.Simulator.Clients.Generators;
+using KvStore.Simulator.Ledgers;
+using KvStore.Simulator.Linearizability;
+using KvStore.Simulator.Runtime;
+
+namespace KvStore.Simulator.Checks.Leading;
+
+/// <summary>
+/// Without faults, a cluster at level leader behaves as one node. Each key's history is linearizable, transactions and
+/// scripts are atomic across keys, and a transaction commits only if its watched key is unchanged.
+/// </summary>
+internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
+{
+    // The read that followed each client's last WATCH.
+    private readonly Dictionary<int, ClientOperation> _watched = [];
+
+    public override string Name => "the leader is linearizable";
+
+    private bool IsWanted => View.Plan is { IsCalm: true, Workload.UsesLeader: true };
+
+    public override void OnReturned(ClientOperation operation)
+    {
+        if (!IsWanted || operation is not { Outcome: Outcome.Ok, Arguments: [var command, var key, ..] })
+            return;
+        if (key.StartsWith(LeaderCommands.Twin, StringComparison.Ordinal))
+            CheckTwins(operation);
+        else if (command == "WATCH")
+            _watched[operation.Client] = View.History.Operations[operation.Id + 1];
+        else if (command == "SET" && key.StartsWith(LeaderCommands.Watched, StringComparison.Ordinal))
+            CheckWatch(_watched[operation.Client], Previous(operation));
+    }
+
+    public override void AtEnd()
+    {
+        if (!IsWanted)
+            return;
+        foreach (var (key, calls) in QuorumIsLinearizable.Split(View.History, TimeSpan.MaxValue, isConditional: true))
+        {
+            var segments = new KeySegments(
+                key, calls, MachineClock.Beginning.ToUnixTimeMilliseconds(), OneNodeIsLinearizable.EarlyMs(View.Plan));
+            if (segments.Check() is { } violation)
+                Fail(violation);
+            View.Coverage.Hit("check calls on keys of the leader", segments.Checked);
+            View.Coverage.Hit("check segments of keys undecided", segments.Undecided);
+        }
+    }
+
+    private void CheckTwins(ClientOperation operation)
+    {
+        if (operation.Reply!.Items is [var a, var b] && a.ToString() != b.ToString())
+            Fail($"half of a transaction is visible: {operation}");
+        if (operation.Arguments is ["INCR", [.., 'b']] && !HaveSameReply(Previous(operation), operation))
+            Fail($"a transaction was not atomic: {Previous(operation)} and {operation}");
+    }
+
+    private void CheckWatch(ClientOperation afterWatch, ClientOperation inTransaction)
+    {
+        View.Coverage.Hit("check watched transactions committed");
+        if (!HaveSameReply(afterWatch, inTransaction))
+            Fail($"a transaction committed although its watched key had changed: {afterWatch}, then {inTransaction}");
+    }
+
+    private ClientOperation Previous(ClientOperation operation) => View.History.Operations[operation.Id - 1];
+
+    private static bool HaveSameReply(ClientOperation one, ClientOperation other) =>
+        one.Reply?.ToString() == other.Reply?.ToString();
+}

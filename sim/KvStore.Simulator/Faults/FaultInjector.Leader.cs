@@ -1,0 +1,84 @@
+using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Plans;
+
+namespace KvStore.Simulator.Faults;
+
+/// <content>Faults and operations of runs at level leader.</content>
+internal sealed partial class FaultInjector
+{
+    private Machine? Leader =>
+        cluster.Running.FirstOrDefault(static m => m.Process!.Replica is { Leadership.IsLeading: true });
+
+    // What an operator checks before stopping the next node.
+    private bool IsHealthy => cluster.Machines.All(
+        m => m is { IsRunning: true, Process: { IsStopping: false, Replica: { Ready: true } replica } }
+            && replica.Status.Peers.Count(static peer => peer.Ready) == cluster.Machines.Count - 1);
+
+    private bool InjectAtLeader(Fault fault, FaultKind kind)
+    {
+        if (Leader is not { } leader)
+            return false;
+        if (trace.IsRead)
+            trace.Say("FAULT", $"the leader is {leader}");
+        return Inject(fault with { Kind = kind }, leader, leader);
+    }
+
+    private bool FailOver(Fault fault) =>
+        IsHealthy && InjectAtLeader(fault, fault.Value % 2 == 0 ? FaultKind.Kill : FaultKind.Isolate);
+
+    private bool RestartCleanly(Fault fault, Machine machine) =>
+        IsHealthy
+        && (fault.Value % 2 == 0
+            ? InjectAtLeader(fault, FaultKind.Leave)
+            : EndProcess(fault with { Kind = FaultKind.Leave }, machine));
+
+    private bool MoveLeader(Machine machine, Machine successor) =>
+        machine.Process is { Lifetime.IsAlive: true, Replica: { Ready: true } replica } process
+        && process.Lifetime.PausedUntil <= queue.Now
+        && replica.Leadership.MoveTo(successor.Name) is null;
+
+    // Akka's membership is not simulated, so the store must be safe whatever it is told about members.
+    private bool Misinform(Fault fault, Machine machine, Machine other)
+    {
+        if (machine == other || machine.Process is not { Lifetime.IsAlive: true, HasRecovered: true } process)
+            return false;
+        var members = process.Membership.State.Members;
+        if (members.FirstOrDefault(m => m.Address.Host == other.Name && m.Status == MemberStatus.Up) is not { } member)
+            return false;
+        switch (fault.Value % 3)
+        {
+            case 0:
+                Tell(process, new ClusterEvent.UnreachableMember(member));
+                break;
+            case 1:
+                Tell(process, Removal(member));
+                break;
+            default:
+                // By then the member may be unreachable or gone.
+                queue.After(Rest(fault) / 2, () => Tell(process, new ClusterEvent.MemberUp(member)), process.Lifetime);
+                break;
+        }
+        queue.After(Rest(fault), () => TellTheTruth(process, member), process.Lifetime);
+        return true;
+    }
+
+    private static void TellTheTruth(NodeProcess process, Member member)
+    {
+        var state = process.Membership.State;
+        if (!state.Members.Any(m => m.UniqueAddress == member.UniqueAddress))
+        {
+            Tell(process, Removal(member));
+            return;
+        }
+        Tell(process, new ClusterEvent.MemberUp(member));
+        if (state.Unreachable.Any(m => m.UniqueAddress == member.UniqueAddress))
+            Tell(process, new ClusterEvent.UnreachableMember(member));
+        else
+            Tell(process, new ClusterEvent.ReachableMember(member));
+    }
+
+    private static ClusterEvent.MemberRemoved Removal(Member member) =>
+        new(member.Copy(MemberStatus.Removed), MemberStatus.Down);
+
+    private static void Tell(NodeProcess process, object message) => process.Store.Tell(message, ActorRefs.NoSender);
+}

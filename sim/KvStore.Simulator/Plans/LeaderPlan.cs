@@ -1,0 +1,99 @@
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+using KvStore.Simulator.Disk;
+using KvStore.Simulator.Runtime;
+
+namespace KvStore.Simulator.Plans;
+
+/// <summary>Turns a plan into one for level leader: clients on all nodes, and faults that target the leader.</summary>
+internal static class LeaderPlan
+{
+    /// <summary>Longer than every wait of a forwarded command, so that clients see the node's own error.</summary>
+    public static readonly TimeSpan LongPatience = TimeSpan.FromSeconds(12);
+
+    /// <summary>The cluster has usually formed by then.</summary>
+    private const int FormedMs = 6_000;
+
+    /// <summary>Limits the rounds of all clients to 125 a second. More seeds find more than longer runs do.</summary>
+    private const int ThinkPerClientMs = 8;
+
+    private const int MaxFaultyMs = 45_000;
+
+    private static readonly FaultKind[] Kinds =
+        [FaultKind.MoveLeader, FaultKind.KillLeader, FaultKind.IsolateLeader, FaultKind.WrongMembership];
+
+    /// <summary>Half of the seeds have the default levels. A fifth have no faults but well-spaced failovers.</summary>
+    public static RunPlan Of(RunPlan plan)
+    {
+        var random = new Streams(plan.Seed).Leader;
+        var faulty = TimeSpan.FromMilliseconds(Math.Min(plan.Faulty.TotalMilliseconds, MaxFaultyMs));
+        var thinkMs = Math.Max(plan.Workload.Think.TotalMilliseconds, plan.Workload.Clients * ThinkPerClientMs);
+        plan = plan with
+        {
+            Faulty = faulty,
+            Schedule = [.. plan.Schedule.Where(fault => fault.At < faulty)],
+            // An eviction would look like a client's deletion.
+            Replica = plan.Replica with { Eviction = EvictionPolicy.NoEviction },
+            Workload = plan.Workload with
+            {
+                OneNode = false,
+                Think = TimeSpan.FromMilliseconds(thinkMs),
+                Level = ConsistencyLevel.Leader,
+                HasDefaultLevels = random.Next(2) == 0,
+                Fields = random.Next(6) == 0,
+                Patience = random.Next(4) == 0 ? plan.Workload.Patience : LongPatience,
+            },
+        };
+        return random.Next(5) == 0
+            ? WithFailoversOnly(plan, random)
+            : plan with { Schedule = [.. plan.Schedule.Concat(Faults(plan, random)).OrderBy(static f => f.At)] };
+    }
+
+    /// <summary>Whether the leader's failures are the only faults, so that each failover must be quick.</summary>
+    public static bool HasFailoversOnly(RunPlan plan) =>
+        plan.Links == Network.LinkFaults.None
+        && plan.Disks == DiskFaults.None
+        && plan.Schedule.All(static fault => fault.Kind == FaultKind.FailOver);
+
+    /// <summary>The operations of a calm run: the leader is moved, and nodes are restarted one at a time.</summary>
+    public static IEnumerable<Fault> Maintenance(RunPlan plan)
+    {
+        var random = new Streams(plan.Seed).Leader;
+        var gapMs = random.Next(500, 6_000);
+        for (var at = FormedMs; at < plan.Faulty.TotalMilliseconds; at += random.Next(gapMs))
+            yield return Draw(at, random.Next(3) == 0 ? FaultKind.RollingRestart : FaultKind.MoveLeader, 0, random);
+    }
+
+    private static RunPlan WithFailoversOnly(RunPlan plan, Random random)
+    {
+        var schedule = new List<Fault>();
+        for (var at = FormedMs; at < plan.Faulty.TotalMilliseconds; at += random.Next(15_000, 25_000))
+            schedule.Add(Draw(at, FaultKind.FailOver, random.Next(500, 8_000), random));
+        return plan with
+        {
+            Links = Network.LinkFaults.None,
+            Disks = DiskFaults.None,
+            Schedule = schedule,
+            Workload = plan.Workload with { Patience = LongPatience },
+        };
+    }
+
+    private static IEnumerable<Fault> Faults(RunPlan plan, Random random)
+    {
+        var kinds = Array.FindAll(Kinds, _ => random.Next(2) == 0);
+        if (kinds.Length == 0)
+            yield break;
+        var gapMs = random.Next(2_000, 20_000);
+        for (var at = random.Next(FormedMs); at < plan.Faulty.TotalMilliseconds; at += random.Next(gapMs))
+            yield return Draw(at, kinds[random.Next(kinds.Length)], random.Next(100, 8_000), random);
+    }
+
+    private static Fault Draw(int atMs, FaultKind kind, int durationMs, Random random) => new(
+        TimeSpan.FromMilliseconds(atMs),
+        kind,
+        random.Next(64),
+        random.Next(64),
+        TimeSpan.FromMilliseconds(durationMs),
+        random.Next());
+}
