@@ -58,6 +58,7 @@ internal static class Throughput
         new("levels", "Three nodes at each level beside etcd, all synced before each reply", CompareLevelsAsync),
         new("pipelined-levels", "The same levels with 16 requests under way", static bench => bench.CompareAsync(
             "pipelined-levels", Levels, new RedisLoad("set") { Pipeline = 16 })),
+        new("leader", "INCR on three nodes: through the leader, a follower, and at linearizable", CompareRolesAsync),
     ];
 
     private static IEnumerable<Contender> Levels => ((string[])["one", "quorum", "linearizable"]).Select(
@@ -144,6 +145,27 @@ internal static class Throughput
             [Contender.Etcd(), .. Levels],
             Of("write", "set", "put"),
             Of("read", "get", "range"));
+    }
+
+    private static Task<List<Results.Figure>> CompareRolesAsync(Bench bench)
+    {
+        const string leader = "through the leader";
+        const string linearizable = "linearizable";
+        // An earlier build may have no leader.
+        static Contender Cluster(string name, string level) =>
+            Contender.KvStore(name, 3, $"kv.consistency.conditional={level}") with { OnBuild = null };
+        (string Row, Func<string, ILoad> LoadOf) At(int pipeline, int requests)
+        {
+            var load = new RedisLoad("incr") { Pipeline = pipeline, Requests = bench.Scaled(requests) };
+            return (load.Name, server => server == linearizable
+                ? load with { Requests = bench.Scaled(requests / 5) }
+                : new RoleLoad(load, ToLeader: server == leader));
+        }
+        return bench.CompareAsync(
+            "leader",
+            [Cluster(leader, "leader"), Cluster("through a follower", "leader"), Cluster(linearizable, linearizable)],
+            At(1, 150_000),
+            At(16, 1_000_000));
     }
 
     private static RedisLoad[] AtDepths(string command) =>

@@ -1,0 +1,30 @@
+using KvStore.Bench.Servers;
+
+namespace KvStore.Bench.Loads;
+
+/// <summary>A load that is sent to a cluster's leader, or to one of its followers.</summary>
+internal sealed record RoleLoad(ILoad Load, bool ToLeader) : ILoad
+{
+    public string Name => Load.Name;
+
+    public async Task<LoadResult> RunAsync(Server server)
+    {
+        var nodes = server.Replicas.Prepend(server).ToList();
+        Server? leader = null;
+        await Launcher.AwaitAsync("a node leads", async () => (leader = await FindLeaderAsync(nodes)) is not null);
+        var result = await Load.RunAsync(ToLeader ? leader! : nodes.First(node => node != leader));
+        return await FindLeaderAsync(nodes) == leader
+            ? result
+            : throw new InvalidOperationException($"the leader changed during {Name}: is the machine overloaded?");
+    }
+
+    private static async Task<Server?> FindLeaderAsync(List<Server> nodes)
+    {
+        foreach (var node in nodes)
+        {
+            if ((await Resp.InfoAsync(node.Port, "replication")).Contains("is_leader:1", StringComparison.Ordinal))
+                return node;
+        }
+        return null;
+    }
+}
