@@ -6,7 +6,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace KvStore.EndToEnd.Tests.Clients;
 
 /// <summary>A read that renews a sliding entry, while another application removes or replaces the entry.</summary>
-public sealed class CacheRenewalTests(SharedCluster cluster) : IClassFixture<SharedCluster>
+[Collection(nameof(SharedCluster))]
+public sealed class CacheRenewalTests(SharedCluster cluster)
 {
     private static readonly DistributedCacheEntryOptions Sliding = new() { SlidingExpiration = TimeSpan.FromHours(10) };
 

@@ -15,7 +15,8 @@ namespace KvStore.EndToEnd.Tests.Clients;
 /// <summary>
 /// What ASP.NET Core keeps in Redis by Microsoft's package: a cache, and the sessions of visitors; and the store's own.
 /// </summary>
-public sealed class DistributedCacheTests(SharedCluster cluster) : IClassFixture<SharedCluster>
+[Collection(nameof(SharedCluster))]
+public sealed class DistributedCacheTests(SharedCluster cluster)
 {
     [Fact]
     public async Task An_entry_that_is_used_lives_on_until_its_absolute_end()

@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace KvStore.EndToEnd.Tests.Clients;
 
-/// <summary>Three nodes for all tests of a class, and a connection of StackExchange.Redis to each.</summary>
+/// <summary>Three nodes for a class or a collection of tests, and a connection of StackExchange.Redis to each.</summary>
 public sealed class SharedCluster : IAsyncLifetime
 {
     private ClusterUnderTest? _cluster;
@@ -25,6 +25,26 @@ public sealed class SharedCluster : IAsyncLifetime
         return options;
     }
 
+    /// <summary>Options for a library that opens its own connection to one node.</summary>
+    public ConfigurationOptions OptionsOf(int node) => Patient(ConfigurationOptions.Parse(Endpoints[node]));
+
+    /// <summary>Runs an action for each node, all at the same time.</summary>
+    public Task<T[]> OnEachNodeAsync<T>(Func<int, Task<T>> action) =>
+        Task.WhenAll(Enumerable.Range(0, Endpoints.Count).Select(node => Task.Run(() => action(node))));
+
+    /// <summary>Waits until every node has applied all writes that were acknowledged before the call.</summary>
+    public async Task WaitUntilReplicatedAsync()
+    {
+        // A node's writes are applied in order, so its marker is the last of them to arrive.
+        RedisKey[] markers = [.. Endpoints.Select(static _ => (RedisKey)$"marker:{Guid.NewGuid()}")];
+        await Task.WhenAll(Databases.Zip(markers, static (database, marker) => database.StringSetAsync(marker, 1)));
+        foreach (var database in Databases)
+            await Eventually.AreTrueAsync(
+                async () => await database.KeyExistsAsync(markers) == markers.Length,
+                static () => "a write did not reach every node",
+                interval: TimeSpan.FromMilliseconds(1));
+    }
+
     public async Task InitializeAsync()
     {
         _cluster = await ClusterUnderTest.StartAsync(3);
@@ -40,3 +60,7 @@ public sealed class SharedCluster : IAsyncLifetime
         await _cluster!.DisposeAsync();
     }
 }
+
+/// <summary>Test classes that take turns on one cluster, which saves starting three processes for each.</summary>
+[CollectionDefinition(nameof(SharedCluster))]
+public sealed class SharedClusterCollection : ICollectionFixture<SharedCluster>;

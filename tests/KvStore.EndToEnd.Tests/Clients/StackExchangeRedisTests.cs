@@ -4,7 +4,8 @@ using StackExchange.Redis;
 namespace KvStore.EndToEnd.Tests.Clients;
 
 /// <summary>StackExchange.Redis as applications use it, on the nodes of one cluster.</summary>
-public sealed class StackExchangeRedisTests(SharedCluster cluster) : IClassFixture<SharedCluster>
+[Collection(nameof(SharedCluster))]
+public sealed class StackExchangeRedisTests(SharedCluster cluster)
 {
     private IDatabase One => cluster.Databases[0];
 
