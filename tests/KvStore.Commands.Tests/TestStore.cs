@@ -264,7 +264,13 @@ internal sealed class TestServerInfo : IServerInfo
 
     public List<string> Administered { get; } = [];
 
-    public void OnAdministered(ClientSession session, string command) => Administered.Add(command);
+    public (string Address, string User) LastAdministrator { get; private set; }
+
+    public void OnAdministered(ClientSession session, string command)
+    {
+        Administered.Add(command);
+        LastAdministrator = (session.Address, session.User.Name);
+    }
 
     public void OnExecutorFailure(string command, Exception error) => Failures.Add($"{command}: {error.Message}");
 }

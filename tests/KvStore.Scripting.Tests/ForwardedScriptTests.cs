@@ -28,6 +28,16 @@ public sealed class ForwardedScriptTests : IDisposable
         _nodes.Leader.Replica.Status.Counters.ForwardsRun.ShouldBe(3);
     }
 
+    [Fact]
+    public void A_gateway_that_refuses_writes_refuses_those_of_a_script_too()
+    {
+        _nodes.Follower.ServerInfo.WriteRefusal = "MISCONF the disk is full";
+
+        Eval("return redis.call('incr', 'n')").ShouldContain("MISCONF the disk is full");
+        Eval("return redis.call('exists', 'n')").ShouldBe(":0\r\n");
+        _nodes.Leader.Replica.Status.Counters.ForwardsRun.ShouldBe(0);
+    }
+
     [Theory]
     [InlineData("return {1, 'two', {true, false}, {ok = 'fine'}, {err = 'BAD thing'}}")]
     [InlineData("redis.setresp(3) return {{double = 1.5}, {map = {a = 1}}, {set = {b = true}}, true, false}")]

@@ -36,7 +36,10 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         ArgumentNullException.ThrowIfNull(session);
         session.LastActiveAtMs = _views.Databases[0].NowMs;
         if (session.Closing)
+        {
+            session.Forwarded?.Call.IsCancelled = true;
             return Close(batch);
+        }
         if (session.User == User.Anonymous)
             _views.Users.Admit(session);
         if (batch.Next == 0)

@@ -19,6 +19,9 @@ public sealed partial class CommandExecutor
     /// </summary>
     private const int FirstCalls = 4;
 
+    /// <summary>After a command this slow, the time of the turn moves on.</summary>
+    private const int SlowMicroseconds = 100_000;
+
     /// <summary>By <see cref="CommandSpec.Ordinal"/>.</summary>
     internal CommandStatistics[] Statistics { get; }
 
@@ -69,6 +72,16 @@ public sealed partial class CommandExecutor
         statistics.Calls += commands;
     }
 
+    /// <summary>
+    /// Moves the time of the turn on after a slow command, so that a leader notices its own silence before it runs the
+    /// next one. Time stands still within a transaction or script.
+    /// </summary>
+    internal void PassTime(double microseconds)
+    {
+        if (microseconds >= SlowMicroseconds)
+            Views.Replica.Advance(Views.Replica.NowMs + (long)(microseconds / 1000));
+    }
+
     /// <summary>Forgets all that was counted, but for SLOWLOG.</summary>
     internal void ResetStatistics()
     {
@@ -110,6 +123,8 @@ public sealed partial class CommandExecutor
             return;
         // In fractions: most commands take less than one.
         var microseconds = (Views.Time.GetTimestamp() - context.StartedAt) * 1e6 / Views.Time.TimestampFrequency;
+        if (!context.IsNested)
+            PassTime(microseconds);
         var isSampled = spec.IsConstantTime && !SlowLog.TimesAll && statistics.Calls >= FirstCalls;
         statistics.AddTime(microseconds, isSampled ? CallsPerSample : 1);
         // What a transaction executes is there by itself.

@@ -9,21 +9,22 @@ namespace KvStore.Commands.Forwarding;
 /// <summary>
 /// The payload of a forwarded request and of its reply. Lengths and counts have 4 bytes.
 /// <code>
-/// request   is-transaction 1, database 1, RESP version 1, user block, rules block, [watch], commands to the end
+/// request   is-transaction 1, database 1, RESP version 1, address, user block, rules block, [watch], commands
 /// watch     in a transaction: count, storage key blocks, and the gateway's version vector if there are any
 /// command   reply format 1, count, argument blocks
 /// reply     <see cref="RunStatus"/> 1, blocks to the end
 /// </code>
-/// The user's rules travel with the request, because a user in a node's configuration may differ between nodes. Both
-/// blocks are empty for a user who may do everything.
+/// The user's rules travel with the request, because a user in a node's configuration may differ between nodes. They
+/// are empty for a user who may do everything.
 /// </summary>
 internal static class ForwardFormat
 {
     /// <summary>
-    /// Whether a command in a forwarded transaction runs on the leader. The rest concern the gateway.
+    /// Whether a command in a forwarded transaction runs on the leader. The rest concern the gateway, as does a SCAN
+    /// cursor.
     /// </summary>
     public static bool RunsOnLeader(CommandSpec spec) =>
-        spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
+        (spec.Has(CommandFlags.Write | CommandFlags.ReadOnly) && spec.Name != "scan")
         || spec.Group == "scripting"
         || spec.Name is "publish" or "spublish" or "select";
 
@@ -32,8 +33,9 @@ internal static class ForwardFormat
         to.Flag(isTransaction);
         to.Byte((byte)session.Database);
         to.Byte((byte)session.RespVersion);
+        to.ShortText(session.Address);
         var user = session.User;
-        to.Block(user.MayDoAll ? [] : user.Forwarded.Name);
+        to.Block(user.Forwarded.Name);
         to.Block(user.MayDoAll ? [] : user.Forwarded.Permissions);
     }
 

@@ -3,7 +3,6 @@ using KvStore.Commands.Access;
 using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
-using KvStore.Core;
 using KvStore.Core.Binary;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication;
@@ -24,12 +23,7 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
     /// <summary>A request larger than this does not keep its memory for the next one.</summary>
     private const int RetainedBytes = 1024 * 1024;
 
-    private static readonly User Unlimited = new(User.Default, UserRules.None with
-    {
-        HasAllCommands = true,
-        Keys = [new KeyPattern("*"u8.ToArray(), Reads: true, Writes: true)],
-        Channels = ["*"u8.ToArray()],
-    });
+    private const string Unlimited = "~* &* +@all";
 
     private readonly Replica _replica = executor.Views.Replica;
     private readonly Dictionary<(string Name, string Rules), User> _users = [];
@@ -37,7 +31,7 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
     private readonly ArgumentList _arguments = new();
     private readonly ByteWriter _result = new();
     private readonly ReplyBuffer _output = new(executor.Limits.MaxReplyBytes);
-    private (IncarnationId Gateway, ClientSession? Session) _last;
+    private readonly ClientSession _session = new(id: 0, address: "", localAddress: "", connectedAtMs: 0);
 
     private ReplyWriter Reply => field ??= new ReplyWriter(_output);
 
@@ -45,7 +39,7 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
     public byte[] Run(IncomingRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
-        var session = SessionOf(request.Gateway);
+        var session = _session;
         _result.CutTo(0);
         if (Read(request.Payload, session, out var isTransaction, out var isWatchBroken) is { } unreadable)
             Refuse(unreadable);
@@ -65,26 +59,31 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
         var state = executor.Admission.ReadState(hasStarted: true);
         foreach (var (spec, first, count, format) in _commands)
         {
-            // The gateway forwards the rest again once it has sent this much to its client.
-            if (_result.Length >= executor.Limits.MaxOutputBytes)
+            // The gateway forwards the rest again: the output is full, or a slow command may have cost the leadership.
+            if (_result.Length >= executor.Limits.MaxOutputBytes
+                || (_result.Length > 1 && !_replica.Leadership.IsLeading))
                 return;
             Begin(format);
             if (executor.Admission.RefusalByNode(spec, in state) is { } refusal)
-            {
                 executor.RefuseNested(spec, refusal, Reply);
-            }
-            else if (spec.ExecutesOthers)
-            {
-                _replica.Data.BeginTransaction();
+            else if (spec.IsConstantTime)
                 executor.CallNested(spec, _arguments.Take(first, count), Reply, session);
-                _replica.Data.EndTransaction();
-            }
             else
-            {
-                executor.CallNested(spec, _arguments.Take(first, count), Reply, session);
-            }
+                RunTimed(spec, _arguments.Take(first, count), session);
             _result.Block(_output.Written);
         }
+    }
+
+    private void RunTimed(CommandSpec spec, RequestArguments arguments, ClientSession session)
+    {
+        var startedAt = executor.Time.GetTimestamp();
+        // A nested script expects a transaction around it.
+        if (spec.ExecutesOthers)
+            _replica.Data.BeginTransaction();
+        executor.CallNested(spec, arguments, Reply, session);
+        if (spec.ExecutesOthers)
+            _replica.Data.EndTransaction();
+        executor.PassTime(executor.Time.GetElapsedTime(startedAt).TotalMicroseconds);
     }
 
     private void RunTransaction(ClientSession session, Func<bool>? isWatchBroken)
@@ -108,6 +107,7 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
         _result.Byte((byte)RunStatus.Ran);
         // One reply, so that the limit on a reply applies to all commands together.
         Begin(ReplyFormat.Resp2);
+        var startedAt = executor.Time.GetTimestamp();
         _replica.Data.BeginTransaction();
         foreach (var (spec, first, count, format) in _commands)
         {
@@ -119,6 +119,7 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
             _result.Block(_output.Written[start..]);
         }
         _replica.Data.EndTransaction();
+        executor.PassTime(executor.Time.GetElapsedTime(startedAt).TotalMicroseconds);
     }
 
     private void Begin(ReplyFormat format)
@@ -147,6 +148,7 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
             (session.Database, session.RespVersion) = (from.Byte(), from.Byte());
             if (session.Database >= StorageKey.Databases || session.RespVersion is not (2 or 3))
                 throw from.Malformed("an unknown database or protocol");
+            session.Address = from.ShortText();
             session.User = UserOf(from.Block().Span, from.Block().Span);
             isWatchBroken = isTransaction ? ReadWatch(ref from) : null;
             while (!from.IsEmpty)
@@ -189,21 +191,12 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
 
     private User UserOf(ReadOnlySpan<byte> name, ReadOnlySpan<byte> rules)
     {
-        if (rules.IsEmpty)
-            return Unlimited;
-        var key = (Name: Encoding.Latin1.GetString(name), Rules: Encoding.Latin1.GetString(rules));
+        var key = (
+            Name: Encoding.Latin1.GetString(name), Rules: rules.IsEmpty ? Unlimited : Encoding.Latin1.GetString(rules));
         if (_users.TryGetValue(key, out var user))
             return user;
         if (_users.Count >= MaxUsers)
             _users.Clear();
         return _users[key] = new User(key.Name, RuleBuilder.Read(executor.Table, key.Rules, []));
-    }
-
-    // SLOWLOG, MONITOR and ACL LOG show the gateway's name as the client's address.
-    private ClientSession SessionOf(IncarnationId gateway)
-    {
-        if (_last.Gateway != gateway || _last.Session is null)
-            _last = (gateway, new ClientSession(0, $"{_replica.Status.NameOf(gateway)}:0", "", _replica.NowMs));
-        return _last.Session!;
     }
 }

@@ -36,7 +36,10 @@ internal sealed class Forwarder(CommandExecutor executor)
         var isTransaction = spec.Role == TransactionRole.Executes;
         _payload.CutTo(0);
         var commands = 0;
-        if (isTransaction ? MayCommit(session) : spec.MayWrite)
+        // Only EXEC, WATCH and scripts get this far on a node that cannot apply the leader's writes. They refuse here.
+        if (context.Server.Loading)
+            return Verdict.Run;
+        if (context.Server.WriteRefusal is null && (isTransaction ? MayCommit(session) : spec.MayWrite))
         {
             ForwardFormat.WriteHeader(_payload, session, isTransaction);
             commands = isTransaction ? WriteTransaction(session, context.Reply.Format) : WriteRun(batch, in context);
@@ -56,6 +59,9 @@ internal sealed class Forwarder(CommandExecutor executor)
     public Verdict? Resume(ForwardedRun run, ref CommandContext context)
     {
         var session = context.Session;
+        // A command of a failed run that is running here instead, and had to wait.
+        if (session.Waiting is not (null or ForwardedRun))
+            return null;
         if (session.IsListener)
             session.MovePushesTo(context.Reply);
         if (!run.IsOver)
@@ -69,12 +75,7 @@ internal sealed class Forwarder(CommandExecutor executor)
         if (--run.Remaining <= 0)
             session.Forwarded = null;
         if (outcome is ForwardOutcome.NotApplied or ForwardOutcome.Unknown)
-        {
-            // EXECABORT would claim that nothing was applied.
-            if (context.Spec.Role == TransactionRole.Executes)
-                executor.Discard(session);
-            return Verdict.Refuse(outcome == ForwardOutcome.Unknown ? Errors.LeaderLost : Errors.NoLeader);
-        }
+            return Fail(outcome, in context);
         if (outcome == ForwardOutcome.Moved || run.IsBarrier)
             return Readmit(session);
         var status = (RunStatus)run.Call.Reply.Span[0];
@@ -93,6 +94,19 @@ internal sealed class Forwarder(CommandExecutor executor)
         if (context.Reply.HasError)
             executor.CountError(context.Reply);
         return Verdict.Answered;
+    }
+
+    private Verdict? Fail(ForwardOutcome outcome, ref readonly CommandContext context)
+    {
+        var (spec, session) = (context.Spec, context.Session);
+        // A plain command that only went along needs no leader, unless it is a write that may have run there.
+        if (CommandLevels.Of(spec, context.Arguments, session.Levels) == ConsistencyLevel.One
+            && (outcome == ForwardOutcome.NotApplied || !spec.MayWrite))
+            return null;
+        // EXECABORT would claim that nothing was applied.
+        if (spec.Role == TransactionRole.Executes)
+            executor.Discard(session);
+        return Verdict.Refuse(outcome == ForwardOutcome.Unknown ? Errors.LeaderLost : Errors.NoLeader);
     }
 
     private static Verdict? Readmit(ClientSession session)

@@ -54,7 +54,7 @@ public sealed class ClientSession
     public long Id { get; }
 
     /// <summary>The client's <c>ip:port</c>.</summary>
-    public string Address { get; }
+    public string Address { get; internal set; }
 
     /// <summary>The <c>ip:port</c> that it connected to.</summary>
     public string LocalAddress { get; }

@@ -252,7 +252,7 @@ public sealed class Replica : IDisposable
             case QuorumRead or QuorumReport or QuorumHold or QuorumHeld:
                 Quorum.Receive(message);
                 break;
-            case ForwardRequests or ForwardReplies or LeaderMove:
+            case ForwardRequests or ForwardReplies or LeaderMove or StillBusy:
                 break;
             default:
                 OnSyncMessage(message);

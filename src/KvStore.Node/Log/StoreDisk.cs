@@ -122,7 +122,9 @@ internal sealed class StoreDisk : IStoreLog
         return null;
     }
 
-    public bool MayReceive(PeerMessage message) => message is ReplicaStatus || Log.Writer is { IsFull: false };
+    public bool MayReceive(PeerMessage message) =>
+        message is ReplicaStatus or ForwardRequests or ForwardReplies or LeaderMove or StillBusy
+        || Log.Writer is { IsFull: false };
 
     public bool Receive(object message)
     {

@@ -16,6 +16,9 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     private readonly Dictionary<IncarnationId, IActorRef> _stores = [];
     private UniqueAddress _self = self;
 
+    // Replaced on the store's turn, and read by any thread.
+    private volatile ActorSelection[] _others = [];
+
     /// <summary>Every member that is known, this node included, ordered by address.</summary>
     public IReadOnlyCollection<Member> Members =>
         [
@@ -48,6 +51,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
             replica.MemberRemoved(Key(member.UniqueAddress));
         _members.Clear();
         _stores.Clear();
+        ListOthers();
     }
 
     /// <summary>Applies a membership event here and to the replica.</summary>
@@ -89,6 +93,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
         }
         var isReachable = !_members.TryGetValue(address, out var entry) || entry.IsReachable;
         _members[address] = new Entry(member, link.StoreAt(member.Address), isReachable);
+        ListOthers();
         replica.MemberUp(Key(address));
     }
 
@@ -108,15 +113,12 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
 
     /// <summary>
     /// Sends to the store at every other member's address, known or not: once, where a killed process is still a member
-    /// beside the one that listens there now.
+    /// beside the one that listens there now. May be called from any thread.
     /// </summary>
     public void Broadcast(PeerMessage message)
     {
-        foreach (var entry in _members.Values.DistinctBy(static e => e.Member.Address))
-        {
-            if (!entry.Member.Address.Equals(_self.Address))
-                link.Send(entry.Store, message, PeerCodec.SizeOf(message));
-        }
+        foreach (var store in _others)
+            link.Send(store, message, PeerCodec.SizeOf(message));
     }
 
     /// <summary>The name of a member's node; empty until its store has reported it.</summary>
@@ -136,11 +138,19 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     private void Remove(Member member)
     {
         _members.Remove(member.UniqueAddress);
+        ListOthers();
         replica.MemberRemoved(Key(member.UniqueAddress));
         var known = replica.Status.Peers.Select(static p => p.Replica).ToHashSet();
         foreach (var gone in _stores.Keys.Where(id => !known.Contains(id)).ToList())
             _stores.Remove(gone);
     }
+
+    private void ListOthers() => _others =
+    [
+        .. _members.Values.DistinctBy(static e => e.Member.Address)
+            .Where(e => !e.Member.Address.Equals(_self.Address))
+            .Select(static e => e.Store),
+    ];
 
     private void SetReachable(Member member, bool isReachable)
     {

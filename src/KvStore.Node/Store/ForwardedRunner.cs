@@ -36,7 +36,11 @@ internal sealed class ForwardedRunner(Shard shard, ForwardedExecutor executor)
     private void RunRequests()
     {
         while (shard.Replica.Leadership.TryTake(out var request))
-            _ran.Add((request, executor.Run(request)));
+        {
+            var reply = executor.Run(request);
+            shard.Replica.Leadership.Reserve(request, reply.Length);
+            _ran.Add((request, reply));
+        }
         if (_ran.Count == 0)
             return;
         shard.Drain();

@@ -21,16 +21,14 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private readonly BatchRunner _batches;
     private readonly ClusterServices _cluster;
     private readonly NodeServices _services;
-
-    // Still true when the store stops if it failed during a turn.
-    private bool _isInTurn;
+    private readonly BusySignal _busy;
 
     /// <summary>Creates the store of one node.</summary>
     public StoreActor(NodeEnvironment node)
     {
         ArgumentNullException.ThrowIfNull(node);
         _time = node.Time;
-        (_shard, _batches, _cluster, _services) = StoreParts.Create(node, Self, Context.GetLogger());
+        (_shard, _batches, _cluster, _services, _busy) = StoreParts.Create(node, Self, Context.GetLogger());
     }
 
     /// <inheritdoc/>
@@ -43,21 +41,24 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         _cluster.Start();
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval);
         _shard.Start(Timers);
+        _busy.Start();
     }
 
     /// <inheritdoc/>
     protected override void PostStop()
     {
+        _busy.Dispose();
         _cluster.Stop();
-        _shard.Stop(isInOrder: !_isInTurn);
+        _shard.Stop(isInOrder: !_busy.IsInTurn);
         _services.Dispose();
     }
 
     /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
-        _isInTurn = true;
-        _shard.Replica.Advance(_time.GetUtcNow().ToUnixTimeMilliseconds());
+        var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        _busy.BeginTurn(nowMs, _shard.Replica.Incarnation);
+        _shard.Replica.Advance(nowMs);
         if (message is ClientBatch batch)
         {
             _batches.Run(batch);
@@ -68,7 +69,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             _shard.Drain(isEndOfRound: message is Flush);
             _batches.RunWaiting();
         }
-        _isInTurn = false;
+        _busy.EndTurn();
     }
 
     private void Route(object message)

@@ -13,8 +13,13 @@ namespace KvStore.Node.Store;
 /// <param name="Batches">Runs clients' commands on the shard.</param>
 /// <param name="Cluster">The node's membership and the healing of splits.</param>
 /// <param name="Services">Users, scripts, publish/subscribe and status.</param>
-internal sealed record StoreParts(Shard Shard, BatchRunner Batches, ClusterServices Cluster, NodeServices Services)
+/// <param name="Busy">Keeps the peers from giving up on the store during a long turn.</param>
+internal sealed record StoreParts(
+    Shard Shard, BatchRunner Batches, ClusterServices Cluster, NodeServices Services, BusySignal Busy)
 {
+    /// <summary>A turn counts as hung when it exceeds the time limit of scripts by this much.</summary>
+    private static readonly TimeSpan HungAfter = TimeSpan.FromSeconds(5);
+
     /// <summary>Creates the parts of the actor <paramref name="store"/>, on its turn.</summary>
     public static StoreParts Create(NodeEnvironment node, IActorRef store, ILoggingAdapter logger)
     {
@@ -27,7 +32,9 @@ internal sealed record StoreParts(Shard Shard, BatchRunner Batches, ClusterServi
         var shard = new Shard(replica, log, link, operatorLog, store);
         var cluster = new ClusterServices(node, link, shard, operatorLog, store, logger);
         var services = new NodeServices(node, shard, cluster, operatorLog, store);
-        return new(shard, new BatchRunner(shard, new CommandDispatcher(services.Executor), store), cluster, services);
+        var batches = new BatchRunner(shard, new CommandDispatcher(services.Executor), store);
+        var busy = new BusySignal(shard.Peers, node.Time, node.Settings.Scripts.TimeLimit + HungAfter);
+        return new(shard, batches, cluster, services, busy);
     }
 
     private static Replica CreateReplica(NodeEnvironment node, string member)

@@ -9,6 +9,7 @@ namespace KvStore.Protocol.Peer;
 /// requests  gateway 8, leader 8, position, floor 8, count 4, each: id 8, reply offset 4, payload block
 /// replies   leader 8, gateway 8, position, count 4, each: id 8, outcome 1, offset 4, is-last 1, block
 /// move      successor 8
+/// busy      replica 8
 /// </code>
 /// </summary>
 internal static class LeaderFormats
@@ -21,6 +22,10 @@ internal static class LeaderFormats
     [
         new ByteFormat<PeerMessage, ForwardRequests>((byte)'f', Write, ReadRequests, SizeOf),
         new ByteFormat<PeerMessage, ForwardReplies>((byte)'r', Write, ReadReplies, SizeOf),
+        new ByteFormat<PeerMessage, StillBusy>(
+            (byte)'b',
+            static (to, busy) => to.Incarnation(busy.Replica),
+            static (ref from) => new(from.Incarnation())),
         new ByteFormat<PeerMessage, LeaderMove>(
             (byte)'m',
             static (to, move) => to.Incarnation(move.Successor),

@@ -18,7 +18,9 @@ internal static class MutationFormats
             static (to, m) => WritePlace(to, m.Replica, m.Origin, m.Applied),
             static (ref from) => new(from.Incarnation(), from.Incarnation(), from.Number())),
         new ByteFormat<PeerMessage, AcknowledgeRequest>(
-            (byte)'W', Write, static (ref from) => new(from.Incarnation(), from.Incarnation())),
+            (byte)'W',
+            static (to, m) => WritePlace(to, m.Replica, m.Origin, m.Number),
+            static (ref from) => new(from.Incarnation(), from.Incarnation(), from.Number())),
         new ByteFormat<PeerMessage, BackfillRequest>(
             (byte)'R',
             static (to, m) => WritePlace(to, m.Replica, m.Origin, m.From),
@@ -31,12 +33,6 @@ internal static class MutationFormats
         to.Incarnation(message.Origin);
         to.Int64(message.First);
         to.Records(message.Count, message.Records);
-    }
-
-    private static void Write(ByteWriter to, AcknowledgeRequest message)
-    {
-        to.Incarnation(message.Replica);
-        to.Incarnation(message.Origin);
     }
 
     private static Mutations ReadMutations(ref ByteReader from)

@@ -123,6 +123,15 @@ public sealed class ForwardedCommandTests : IDisposable
     }
 
     [Fact]
+    public void The_leader_logs_a_forwarded_command_under_its_own_client_and_user()
+    {
+        _nodes.Lines(Follower, "ACL SETUSER alice on nopass ~* &* +@all", "AUTH alice x", "MULTI", "FLUSHALL", "EXEC");
+
+        Leader.ServerInfo.Administered.ShouldBe(["FLUSHALL"]);
+        Leader.ServerInfo.LastAdministrator.ShouldBe(("10.0.0.9:5000", "alice"));
+    }
+
+    [Fact]
     public void A_forbidden_command_does_not_travel_with_an_allowed_one()
     {
         _nodes.Lines(Follower, "ACL SETUSER shop on nopass ~shop:* +@all", "AUTH shop x");
@@ -136,9 +145,11 @@ public sealed class ForwardedCommandTests : IDisposable
     {
         _nodes.Cluster.Crash(Leader.Replica);
 
-        var replies = _nodes.Send(_nodes.Other, "INCR a\nINCR b\nPING\nINCR a\n").Split('\n');
-        replies[..2].ShouldAllBe(static r => r.StartsWith("ERR TIMEOUT ") && r.EndsWith("may have been applied"));
-        replies[2..].ShouldBe(["PONG", "1", ""]);
+        var replies = _nodes.Send(_nodes.Other, "INCR a\nGET a\nSET c 1\nINCR b\nPING\nINCR a\n").Split('\n');
+        replies[1].ShouldBe("(nil)", "a plain read needs no leader");
+        new[] { replies[0], replies[2], replies[3] }
+            .ShouldAllBe(static r => r.StartsWith("ERR TIMEOUT ") && r.EndsWith("may have been applied"));
+        replies[4..].ShouldBe(["PONG", "1", ""]);
     }
 
     [Fact]

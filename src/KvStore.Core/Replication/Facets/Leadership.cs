@@ -98,6 +98,9 @@ public sealed class Leadership
     /// </summary>
     public bool TryTake([NotNullWhen(true)] out IncomingRequest? request) => _incoming.TryTake(out request);
 
+    /// <summary>Counts a reply that is not sent yet towards the bound at which <see cref="TryTake"/> pauses.</summary>
+    public void Reserve(IncomingRequest request, int replyBytes) => _incoming.Reserve(request, replyBytes);
+
     /// <summary>Sends the reply to a request, once its writes are as durable as the fsync policy promises.</summary>
     public void Answer(IncomingRequest request, ReadOnlyMemory<byte> reply) =>
         _incoming.Complete(request, ForwardOutcome.Answered, reply);
@@ -159,6 +162,9 @@ public sealed class Leadership
                 break;
             case ReplicaStatus status:
                 _election.OnStatus(status);
+                break;
+            case StillBusy busy:
+                _election.OnStillBusy(busy.Replica);
                 break;
             case LeaderMove move:
                 _election.HandOver(move.Successor);

@@ -102,7 +102,7 @@ public sealed class Quorum
     {
         _stream.AskAcknowledgements();
         if (forwarded is { Marks: [.., var last] })
-            _stream.AskAcknowledgementsOf(last.Leader);
+            _stream.AskAcknowledgementsOf(last.Leader, last.Number);
     }
 
     /// <summary>

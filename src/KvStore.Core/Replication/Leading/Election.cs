@@ -86,6 +86,12 @@ internal sealed class Election(
         Update();
     }
 
+    public void OnStillBusy(IncarnationId replica)
+    {
+        if (peers.Find(replica) is { } peer)
+            peer.AliveAtMs = RunningMs;
+    }
+
     /// <summary>Hands the role to a live, eligible peer; does nothing unless this replica has it.</summary>
     public void HandOver(IncarnationId successor)
     {
@@ -133,14 +139,14 @@ internal sealed class Election(
             Follow(rival.Replica, rival.Leader.Term);
         else if (!IsEligible && Oldest() is var successor && IsCandidate(peers.Find(successor)) && IsSettled)
             Follow(successor, term: 0);
-        else if (!View.IsActive && HasCaughtUp())
-            Report(View with { IsActive = true });
+        else if (!View.IsActive)
+            CatchUp();
     }
 
     // A replica that claimed the role because its candidate did not must not hand it straight back.
     private bool IsSettled => Live.Any(peer => peer.Leader.Leader == Self);
 
-    private bool HasCaughtUp()
+    private void CatchUp()
     {
         var waitedMs = RunningMs - _sinceMs;
         var hasHeardAll = Live.All(peer => _targets.ContainsKey(peer.Replica))
@@ -148,7 +154,12 @@ internal sealed class Election(
         var missing = _targets.Where(t => IsAlive(peers.Find(t.Key)) && !causality.Covers(t.Value)).ToList();
         foreach (var (_, target) in missing)
             causality.Fetch(target);
-        return (hasHeardAll || waitedMs >= TimeoutMs) && (missing.Count == 0 || waitedMs >= 2 * TimeoutMs);
+        // Far behind, it would lose increments by starting and block commands by waiting.
+        if (waitedMs >= 2 * TimeoutMs && missing.FindIndex(t => IsCandidate(peers.Find(t.Key))) is >= 0 and var ahead)
+            Follow(missing[ahead].Key, term: 0);
+        else if ((hasHeardAll || waitedMs >= TimeoutMs)
+            && (missing.Count == 0 || waitedMs >= context.Settings.SilenceMs))
+            Report(View with { IsActive = true });
     }
 
     private void Claim()

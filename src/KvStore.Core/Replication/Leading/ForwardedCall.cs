@@ -26,6 +26,9 @@ public sealed class ForwardedCall
     /// <summary>The number of the leader's last mutation when it replied.</summary>
     public long LeaderNumber => Position[Leader].Number;
 
+    /// <summary>Set it when the client was disconnected on purpose: a call that is not sent yet never is.</summary>
+    public bool IsCancelled { get; set; }
+
     internal ReadOnlyMemory<byte> Payload { get; }
 
     /// <summary>A read barrier runs nothing, so it may be repeated at another leader.</summary>

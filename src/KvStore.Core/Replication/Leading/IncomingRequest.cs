@@ -24,6 +24,9 @@ public sealed class IncomingRequest
 
     internal ReadOnlyMemory<byte> Reply { get; set; }
 
+    /// <summary>The bytes that its reply counts towards the gateway's bound.</summary>
+    internal int ReservedBytes { get; set; }
+
     /// <summary>The gateway has finished with it.</summary>
     internal bool IsForgotten { get; set; }
 }

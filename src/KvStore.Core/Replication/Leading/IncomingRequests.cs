@@ -69,7 +69,7 @@ internal sealed class IncomingRequests(
             return false;
         foreach (var gateway in _gateways.Values)
         {
-            while (gateway.Waiting.TryPeek(out var next) && (next.IsForgotten || MayRun(gateway, next)))
+            while (gateway.Waiting.TryPeek(out var next, out _) && (next.IsForgotten || MayRun(gateway, next)))
             {
                 Dequeue(gateway);
                 if (next.IsForgotten)
@@ -87,13 +87,21 @@ internal sealed class IncomingRequests(
         return false;
     }
 
+    public void Reserve(IncomingRequest request, int replyBytes)
+    {
+        if (request.IsForgotten)
+            return;
+        _gateways[request.Gateway].ReplyBytes += replyBytes - request.ReservedBytes;
+        request.ReservedBytes = replyBytes;
+    }
+
     public void Complete(IncomingRequest request, ForwardOutcome outcome, ReadOnlyMemory<byte> reply)
     {
         if (request.IsForgotten)
             return;
         var gateway = _gateways[request.Gateway];
         (request.Outcome, request.Reply, request.Payload) = (outcome, reply, default);
-        gateway.ReplyBytes += reply.Length;
+        Reserve(request, reply.Length);
         QueueReply(gateway, request, offset: 0);
     }
 
@@ -118,10 +126,11 @@ internal sealed class IncomingRequests(
     {
         foreach (var (id, gateway) in _gateways)
         {
-            while (gateway.Waiting.TryPeek(out var first)
+            while (gateway.Waiting.TryPeek(out var first, out _)
                 && election.RunningMs - first.SinceMs >= context.Settings.ForwardTimeoutMs)
                 Complete(Dequeue(gateway), ForwardOutcome.NotApplied, default);
-            if (gateway.Waiting.TryPeek(out var next) && election.RunningMs > next.SinceMs + context.Settings.OverdueMs)
+            if (gateway.Waiting.TryPeek(out var next, out _)
+                && election.RunningMs > next.SinceMs + context.Settings.OverdueMs)
                 causality.Fetch(next.Position);
             if (peers.Find(id) is not null)
                 continue;
@@ -148,7 +157,7 @@ internal sealed class IncomingRequests(
                 if (bytes < context.Settings.MessageBytes && i < gateway.Unsent.Count - 1)
                     continue;
                 var replies = gateway.Unsent.GetRange(first, i + 1 - first);
-                context.Outbox.SendAfterWrite(
+                context.Outbox.SendAtOnce(
                     id, new ForwardReplies(context.Identity.Incarnation, id, position, replies));
                 (first, bytes) = (i + 1, 0);
             }
@@ -162,7 +171,8 @@ internal sealed class IncomingRequests(
         if (!ReferenceEquals(gateway.Covered, request.Position) && !causality.Covers(request.Position))
             return false;
         gateway.Covered = request.Position;
-        return gateway.ReplyBytes < MaxReplyBytesPerGateway;
+        // The oldest request must run, because the stored replies are freed only after it.
+        return gateway.ReplyBytes < MaxReplyBytesPerGateway || request.Id == gateway.Floor;
     }
 
     private IncomingRequest Dequeue(Gateway gateway)
@@ -189,7 +199,7 @@ internal sealed class IncomingRequests(
 
         public Dictionary<long, IncomingRequest> Known { get; } = [];
 
-        public Queue<IncomingRequest> Waiting { get; } = new();
+        public PriorityQueue<IncomingRequest, long> Waiting { get; } = new();
 
         public List<ForwardReply> Unsent { get; } = [];
 
@@ -209,7 +219,7 @@ internal sealed class IncomingRequests(
         {
             Known.Add(request.Id, request);
             _byId.Enqueue(request, request.Id);
-            Waiting.Enqueue(request);
+            Waiting.Enqueue(request, request.Id);
             WaitingBytes += request.Payload.Length;
             NextId = Math.Max(NextId, request.Id + 1);
         }
@@ -221,7 +231,7 @@ internal sealed class IncomingRequests(
             {
                 _byId.Dequeue();
                 Known.Remove(id);
-                ReplyBytes -= request.Reply.Length;
+                ReplyBytes -= request.ReservedBytes;
                 request.IsForgotten = true;
             }
         }

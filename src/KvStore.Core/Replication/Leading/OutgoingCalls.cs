@@ -54,6 +54,8 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
         AbandonAfterRebuild();
         while (MaySend && _unsent.TryDequeue(out var call))
         {
+            if (call.IsCancelled)
+                continue;
             (call.Id, call.SinceMs) = (_nextId++, election.RunningMs);
             (call.Leader, call.Term) = (election.View.Leader, election.View.Term);
             _sent.Add(call.Id, call);

@@ -16,6 +16,13 @@ public readonly record struct LeaderView(
 public sealed record LeaderMove(IncarnationId Successor) : PeerMessage;
 
 /// <summary>
+/// The sender is alive, but a long command keeps it from sending its status. If several in a row are lost, its
+/// followers elect another leader.
+/// </summary>
+/// <param name="Replica">The sender.</param>
+public sealed record StillBusy(IncarnationId Replica) : PeerMessage;
+
+/// <summary>
 /// Commands for the leader, from all connections of one round. The gateway repeats a request until it is answered, and
 /// the leader runs each id at most once.
 /// </summary>

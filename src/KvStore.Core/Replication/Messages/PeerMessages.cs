@@ -33,7 +33,8 @@ public sealed record Acknowledge(IncarnationId Replica, IncarnationId Origin, lo
 /// </summary>
 /// <param name="Replica">The replica that asks.</param>
 /// <param name="Origin">Whose mutations: its own, or those of the leader to which it forwarded writes.</param>
-public sealed record AcknowledgeRequest(IncarnationId Replica, IncarnationId Origin) : PeerMessage;
+/// <param name="Number">For a leader's mutations, the number to acknowledge once it is applied.</param>
+public sealed record AcknowledgeRequest(IncarnationId Replica, IncarnationId Origin, long Number) : PeerMessage;
 
 /// <summary>
 /// The heartbeat of a replica: sent to every member twice a second. It tells a peer what it has missed, who has it, and

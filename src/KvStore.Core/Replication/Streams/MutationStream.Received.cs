@@ -37,6 +37,7 @@ internal sealed partial class MutationStream
             _backlog.Add(message);
             log.Persist(new MutationsItem(message));
             _acknowledge.Add(message.Origin);
+            _forwardedWaits.OnApplied();
         }
         else
         {

@@ -31,6 +31,7 @@ internal sealed partial class MutationStream(
     private const int MessageOverheadBytes = 160;
 
     private readonly HashSet<IncarnationId> _acknowledge = [];
+    private readonly ForwardedWaits _forwardedWaits = new(context, lifecycle, peers, origins);
     private Backlog _backlog = new(context.Settings.BacklogBytes);
 
     // Bytes of the message that the rest of the transaction under way needs; null while there is none.
@@ -117,7 +118,7 @@ internal sealed partial class MutationStream(
         log.Flush();
         PublishPending();
         if (_asks)
-            AskAcknowledgementsOf(context.Identity.Incarnation);
+            AskAcknowledgementsOf(context.Identity.Incarnation, number: 0);
         _asks = false;
         if (MayAcknowledge)
             AcknowledgeOrigins();
@@ -127,8 +128,8 @@ internal sealed partial class MutationStream(
     public void AskAcknowledgements() => _asks = true;
 
     /// <summary>Asks the peers now how much they have of an origin.</summary>
-    public void AskAcknowledgementsOf(IncarnationId origin) =>
-        context.Outbox.PublishAfterWrite(new AcknowledgeRequest(context.Identity.Incarnation, origin));
+    public void AskAcknowledgementsOf(IncarnationId origin, long number) =>
+        context.Outbox.PublishAfterWrite(new AcknowledgeRequest(context.Identity.Incarnation, origin, number));
 
     /// <summary>An origin waits for what this replica holds of it.</summary>
     public void OnAcknowledgeRequest(AcknowledgeRequest request)
@@ -137,9 +138,7 @@ internal sealed partial class MutationStream(
             return;
         if (request.Origin != request.Replica)
         {
-            var applied = lifecycle.IsServing ? origins.AppliedOf(request.Origin) : 0;
-            context.Outbox.SendAfterWrite(
-                request.Replica, new Acknowledge(context.Identity.Incarnation, request.Origin, applied));
+            _forwardedWaits.OnRequest(request);
             return;
         }
         _acknowledge.Add(request.Replica);

@@ -91,6 +91,35 @@ public sealed class ElectionTests : IDisposable
     }
 
     [Fact]
+    public void A_successor_that_cannot_catch_up_gives_the_role_to_a_peer_that_is_ahead()
+    {
+        _cluster.Loses = (_, to, message) => message is Mutations or TransferChunk && to == _n2.Incarnation;
+        _cluster.Turn(_n1, static r => ReplicaCluster.Set(r, "counter", "7"));
+        _cluster.Turn(_n1, static r => r.Leadership.MoveTo("n2"));
+        for (var tick = 0; tick < 60; tick++)
+        {
+            _cluster.Run(100);
+            _n2.Leadership.IsLeading.ShouldBeFalse();
+        }
+
+        Leaders().ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public void A_leader_that_says_it_is_busy_keeps_the_role()
+    {
+        for (var second = 0; second < 5; second++)
+        {
+            RunWithout(_n1, 1_000);
+            _cluster.Turn(_n2, r => r.Receive(new StillBusy(_n1.Incarnation)));
+            _cluster.Turn(_n3, r => r.Receive(new StillBusy(_n1.Incarnation)));
+        }
+        _cluster.Run(100);
+
+        Leaders().ShouldBe([_n1]);
+    }
+
+    [Fact]
     public void When_every_replica_declines_one_still_leads()
     {
         foreach (var replica in _cluster.Replicas)

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Leading;
 using KvStore.Core.Replication.Messages;
@@ -98,6 +99,50 @@ public sealed class ForwardingTests : IDisposable
         _cluster.Loses = static (_, _, _) => false;
         Run(5_000);
         _runs.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Replies_that_are_not_fetched_stop_a_gateways_requests_except_its_oldest()
+    {
+        Forward(_gateway, "oldest");
+        var delayed = _cluster.UnderWay.Single();
+        _cluster.UnderWay.Clear();
+        Forward(_gateway, "large");
+        Forward(_gateway, "later");
+        _cluster.DeliverAll();
+        _leader.Leadership.TryTake(out var large).ShouldBeTrue();
+        _leader.Leadership.Reserve(large, replyBytes: 64 * 1024 * 1024);
+        _leader.Leadership.TryTake(out _).ShouldBeFalse();
+
+        _cluster.UnderWay.Add(delayed);
+        _cluster.DeliverAll();
+        Serve();
+        _runs.Keys.ShouldBe(["oldest"]);
+    }
+
+    [Fact]
+    public void A_call_that_is_cancelled_before_it_is_sent_never_runs()
+    {
+        _cluster.Turn(_gateway, static r => r.Leadership.Forward("1"u8.ToArray()).IsCancelled = true);
+        Run(1_000);
+
+        _runs.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_peer_that_is_asked_before_it_has_a_forwarded_write_acknowledges_when_it_arrives()
+    {
+        var writes = new ForwardedWrites();
+        _cluster.Turn(_leader, static r => ReplicaCluster.Set(r, "k", "v"));
+        writes.Note(_leader.Incarnation, 1);
+        _cluster.DeliverFirst<Mutations>(_gateway);
+        _cluster.Turn(_gateway, r => r.Quorum.AskAcknowledgements(writes));
+        _cluster.DeliverFirst<AcknowledgeRequest>(_next);
+        _cluster.DeliverFirst<Acknowledge>(_gateway);
+        _gateway.Quorum.CountHolding(0, writes).ShouldBe(1);
+
+        _cluster.DeliverAll();
+        _gateway.Quorum.CountHolding(0, writes).ShouldBe(2);
     }
 
     [Theory]

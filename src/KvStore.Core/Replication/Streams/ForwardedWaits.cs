@@ -1,0 +1,39 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Core.Replication.Streams;
+
+/// <summary>
+/// Acknowledges a leader's mutations to a gateway whose client waits for them with WAIT. The question may arrive before
+/// the mutations, so the latest one of each peer is kept until it can be answered in full.
+/// </summary>
+internal sealed class ForwardedWaits(ReplicaContext context, Lifecycle lifecycle, Peers peers, Origins origins)
+{
+    private readonly Dictionary<IncarnationId, AcknowledgeRequest> _open = [];
+
+    public void OnRequest(AcknowledgeRequest request)
+    {
+        if (!lifecycle.IsServing || peers.Find(request.Replica) is null)
+            return;
+        Acknowledge(request);
+        if (origins.AppliedOf(request.Origin) < request.Number)
+            _open[request.Replica] = request;
+    }
+
+    public void OnApplied()
+    {
+        foreach (var (gateway, request) in _open)
+        {
+            if (peers.Find(gateway) is not null && origins.AppliedOf(request.Origin) < request.Number)
+                continue;
+            _open.Remove(gateway);
+            if (lifecycle.IsServing)
+                Acknowledge(request);
+        }
+    }
+
+    private void Acknowledge(AcknowledgeRequest request) => context.Outbox.SendAfterWrite(
+        request.Replica,
+        new Acknowledge(context.Identity.Incarnation, request.Origin, origins.AppliedOf(request.Origin)));
+}
