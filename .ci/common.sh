@@ -20,8 +20,8 @@ step_build() { dotnet build -c Release; }
 
 # must_test COMMAND...: also fails if no test passed. `dotnet test` succeeds when its filter matches nothing.
 must_test() {
-  "$@" 2>&1 | tee "$work/tested" || return 1
-  grep -aqE 'Passed: +[1-9]' "$work/tested" || { echo "FAIL  no test was executed by: $*"; return 1; }
+  "$@" 2>&1 | tee "$work/tested.$step" || return 1
+  grep -aqE 'Passed: +[1-9]' "$work/tested.$step" || { echo "FAIL  no test was executed by: $*"; return 1; }
 }
 
 # tests_of PROJECT FILTER: runs tests of one project that is already built.

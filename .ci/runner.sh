@@ -6,7 +6,7 @@ trap 'rm -rf "$work"' EXIT
 trap 'exit 130' HUP INT TERM
 
 step_names=()
-declare -A step_summaries=()
+declare -A step_summaries=() step_companions=()
 
 # step NAME SUMMARY: declares a step. The function step_NAME runs it.
 step() {
@@ -14,8 +14,11 @@ step() {
   step_summaries[$1]=$2
 }
 
+# overlap NAME COMPANION: when both steps are chosen, the later one, COMPANION, runs at the same time as NAME.
+overlap() { step_companions[$1]=$2; }
+
 # quiet COMMAND...: shows the command's output only if it fails.
-quiet() { "$@" > "$work/quiet" 2>&1 || { tail -20 "$work/quiet"; return 1; }; }
+quiet() { "$@" > "$work/quiet.$step" 2>&1 || { tail -20 "$work/quiet.$step"; return 1; }; }
 
 list_steps() {
   local name
@@ -36,12 +39,25 @@ count_results() {
     END { print p + 0, f + 0 }' "$1"
 }
 
-# run_step NAME: adds to passed, failed, failed_steps and times. A step that reports no counts is one check.
-run_step() {
-  local name=$1 since=$SECONDS status step_passed step_failed
-  echo "== $name: ${step_summaries[$name]}"
-  "step_$name" < /dev/null 2>&1 | tee "$work/$name.log"
-  status=${PIPESTATUS[0]}
+# execute NAME: runs a step, and leaves its output, exit status and duration in files.
+execute() {
+  local step=$1 since=$SECONDS
+  echo "== $step: ${step_summaries[$step]}"
+  "step_$step" < /dev/null 2>&1 | tee "$work/$step.log"
+  echo "${PIPESTATUS[0]} $((SECONDS - since))" > "$work/$step.result"
+}
+
+# execute_both NAME COMPANION: the companion's output is shown afterwards.
+execute_both() {
+  # A pipeline rather than a background job, which would ignore Ctrl-C.
+  execute "$2" > "$work/companion" | execute "$1"
+  cat "$work/companion"
+}
+
+# record NAME: adds to passed, failed, failed_steps and times. A step that reports no counts is one check.
+record() {
+  local name=$1 status=1 seconds=0 step_passed step_failed
+  read -r status seconds < "$work/$name.result"
   read -r step_passed step_failed < <(count_results "$work/$name.log")
   if [ "$status" -ne 0 ] || [ "$step_failed" -gt 0 ]; then
     failed_steps+=("$name")
@@ -50,7 +66,7 @@ run_step() {
     step_passed=1
   fi
   passed=$((passed + step_passed))
-  times+=("$name $((SECONDS - since)) s")
+  times+=("$name $seconds s")
 }
 
 # The names come last, because a reader may see only the end of the output.
@@ -65,7 +81,7 @@ report_failures() {
 
 # run_steps [--list | NAME...]: runs the named steps, or all of them, in the order of their declaration.
 run_steps() {
-  local name passed=0 failed=0 failed_steps=() times=()
+  local name companion chosen=" ${*:-${step_names[*]}} " passed=0 failed=0 failed_steps=() times=()
   for name in "$@"; do
     case $name in
       --list) list_steps; return 0 ;;
@@ -77,8 +93,16 @@ run_steps() {
     fi
   done
   for name in "${step_names[@]}"; do
-    [ $# -eq 0 ] || [[ " $* " == *" $name "* ]] || continue
-    run_step "$name"
+    [[ $chosen == *" $name "* && ! -e $work/$name.result ]] || continue
+    companion=${step_companions[$name]:-}
+    if [[ -n $companion && $chosen == *" $companion "* ]]; then
+      execute_both "$name" "$companion"
+      record "$name"
+      record "$companion"
+    else
+      execute "$name"
+      record "$name"
+    fi
     if [[ " ${failed_steps[*]} " == *" build "* ]]; then
       echo "the build failed, so the remaining steps did not run"
       break
