@@ -49,6 +49,9 @@ public sealed class LuaScripts : IScripts, IDisposable
     /// <inheritdoc/>
     public long InterpreterBytes => _sandbox?.MemoryBytes ?? 0;
 
+    /// <inheritdoc/>
+    public IEnumerable<IScript> All => _scripts.Values;
+
     // The rest is left to the script that runs.
     private long MaxSizeBytes => _settings.MemoryBytes / 2;
 
@@ -89,9 +92,10 @@ public sealed class LuaScripts : IScripts, IDisposable
             error = "ERR Error compiling script (new function): " + error;
             return null;
         }
+        size += text.Length;
         if (_scripts.Count >= _settings.MaxScripts || _sizeBytes + size > MaxSizeBytes)
             ForgetOldest((MaxSizeBytes - size) / 8 * 7);
-        var script = new CompiledScript(digest.ToString(), flags, function, text.Length, size) { LastRun = ++_runs };
+        var script = new CompiledScript(digest.ToString(), flags, function, text.ToArray(), size) { LastRun = ++_runs };
         _scripts.Add(script.Digest, script);
         TextBytes += text.Length;
         _sizeBytes += size;
@@ -144,7 +148,7 @@ public sealed class LuaScripts : IScripts, IDisposable
                 break;
             _scripts.Remove(script.Digest);
             _sandbox!.Release(script.Function);
-            TextBytes -= script.TextBytes;
+            TextBytes -= script.Text.Length;
             _sizeBytes -= script.SizeBytes;
         }
     }

@@ -19,6 +19,8 @@ internal sealed class TestScripts : IScripts
 
     public long InterpreterBytes => 1000;
 
+    public IEnumerable<IScript> All => _scripts.Values;
+
     public IScript? Find(ReadOnlySpan<byte> digest) => _scripts.GetValueOrDefault(Encoding.Latin1.GetString(digest));
 
     public IScript? Load(ReadOnlySpan<byte> text, out string error)
@@ -27,6 +29,8 @@ internal sealed class TestScripts : IScripts
         if (text.IsEmpty)
             return null;
         var script = new Script(Encoding.Latin1.GetString(text));
+        if (_scripts.GetValueOrDefault(script.Digest) is { } known && known.Source == script.Source)
+            return known;
         return _scripts[script.Digest] = script;
     }
 
@@ -50,13 +54,17 @@ internal sealed class TestScripts : IScripts
 
     public void Flush() => _scripts.Clear();
 
-    private sealed record Script(string Text) : IScript
+    private sealed record Script(string Source) : IScript
     {
-        public string Digest { get; } = Text.Length.ToString("d40", null);
+        public string Digest { get; } = Source.Length.ToString("d40", null);
+
+        public ReadOnlyMemory<byte> Text => Encoding.Latin1.GetBytes(Source);
+
+        public long Stamp { get; set; }
 
         public ScriptFlags Flags =>
-            Text[0] == '#' ? Enum.Parse<ScriptFlags>(Text.Split('\n')[0][1..]) : ScriptFlags.None;
+            Source[0] == '#' ? Enum.Parse<ScriptFlags>(Source.Split('\n')[0][1..]) : ScriptFlags.None;
 
-        public IEnumerable<string> Lines => Text.Split('\n').Where(static l => l is not ['#', ..]);
+        public IEnumerable<string> Lines => Source.Split('\n').Where(static l => l is not ['#', ..]);
     }
 }

@@ -8,6 +8,7 @@ using KvStore.Commands.Notifications;
 using KvStore.Commands.Replicas;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
+using KvStore.Commands.Sharing;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
@@ -66,7 +67,8 @@ internal sealed class TestStore : IDisposable
         };
         Executor = new CommandExecutor(StoreCommands.Table, views, Limits);
         Dispatcher = new CommandDispatcher(Executor);
-        Notifier = new KeyspaceNotifier(Executor, Channels.Subscriptions, Replica);
+        KeyEvents = new SharedKeyEvents(new PeerLinks(() => Replica.ElapsedMs, 1024, 1024), Replica);
+        Notifier = new KeyspaceNotifier(Executor, Channels.Subscriptions, Replica, KeyEvents) { Events = default };
         _ = new MonitorFeed(Executor, Channels.Subscriptions);
         _parser = new RequestParser(Limits, StoreCommands.Table);
         _lineParser = new RequestParser(Limits, StoreCommands.Table);
@@ -88,6 +90,8 @@ internal sealed class TestStore : IDisposable
     public TestChannels Channels { get; }
 
     public KeyspaceNotifier Notifier { get; }
+
+    public SharedKeyEvents KeyEvents { get; }
 
     public ClientSession Session { get; }
 

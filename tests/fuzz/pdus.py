@@ -11,15 +11,15 @@ HOST = "127.0.0.1"
 STORE = "/user/node/store"
 MEDIATOR = "/system/distributedPubSubMediator"
 DAEMON = "/system/cluster/core/daemon"
-ACTORS = (STORE, MEDIATOR, f"{MEDIATOR}/kv.mutations", f"{MEDIATOR}/kv.messages", DAEMON, "/system/cluster",
+ACTORS = (STORE, MEDIATOR, f"{MEDIATOR}/kv.mutations", DAEMON, "/system/cluster",
           "/system/cluster/heartbeatReceiver", "/system/remote-watcher", "/user/node", "/user", "/system", "/remote",
           "/deadLetters", "/temp/a", "/nobody", "/user/../..", "/")
 
 # Serializer ids.
-JSON, CLUSTER, SELECTION, PUBSUB, MISC, SYSTEM_MESSAGE, PEER, PUBLISHED = 1, 5, 6, 9, 16, 22, 6100, 6101
+JSON, CLUSTER, SELECTION, PUBSUB, MISC, SYSTEM_MESSAGE, PEER = 1, 5, 6, 9, 16, 22, 6100
 NO_SEQUENCE = (1 << 64) - 1
 # The manifests of PeerCodec.
-PEER_KINDS = "MAWREQPHLSUODGTCNI"
+PEER_KINDS = "MAWREQPHLSUODGTCNIpnu"
 NUMBERS = (0, 1, 2, 3, 127, 128, (1 << 31) - 1, 1 << 31, (1 << 63) - 1, (1 << 64) - 1)
 
 Identity = collections.namedtuple("Identity", "port uid")
@@ -124,8 +124,6 @@ class Messages:
         numbers = NUMBERS + (0, 1, self.origin) * 4
         fields = [self.random.choice(numbers).to_bytes(8, "little")[:self.random.choice((8, 8, 8, 4, 1))]
                   for _ in range(self.random.randrange(1, 7))]
-        if self.random.random() < 0.1:
-            return ACTORS[3], payload(PUBLISHED, "P", b"".join(fields))
         return STORE, payload(PEER, self.random.choice(PEER_KINDS), b"\x06" + b"".join(fields))
 
     def poison(self):

@@ -118,6 +118,17 @@ public sealed partial class CommandExecutor
     internal void RemoveObserver(ICommandObserver observer) =>
         _observers = [.. _observers.Where(o => o != observer)];
 
+    /// <summary>Tells the observers of a command that the leader has run for a connection.</summary>
+    internal void NoteRelayed(CommandSpec spec, RequestArguments arguments, ClientSession session, ReplyWriter reply)
+    {
+        if (_observers.Length == 0)
+            return;
+        var context = new CommandContext(this, session, reply) { Spec = spec };
+        context.Point(arguments);
+        foreach (var observer in _observers)
+            observer.OnRelayed(in context);
+    }
+
     /// <summary>Runs an admitted command from within EXEC or a script.</summary>
     /// <param name="spec">The command, or the subcommand of a container.</param>
     /// <param name="arguments">Its arguments, the name included.</param>

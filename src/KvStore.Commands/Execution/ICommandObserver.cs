@@ -10,4 +10,9 @@ public interface ICommandObserver
 
     /// <summary>It has been, or it threw.</summary>
     void OnExecuted(ref readonly CommandContext context);
+
+    /// <summary>The leader has run a command for a client of this node.</summary>
+    void OnRelayed(ref readonly CommandContext context)
+    {
+    }
 }

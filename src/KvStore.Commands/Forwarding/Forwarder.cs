@@ -33,6 +33,12 @@ internal sealed class Forwarder(CommandExecutor executor)
     public Verdict Start(CommandBatch batch, ref CommandContext context)
     {
         var (spec, session) = (context.Spec, context.Session);
+        // The leader must have a script that this pipeline has loaded before it gets the EVALSHA.
+        if (session.Announcement is { IsOver: false } announcement)
+        {
+            context.Suspend(announcement);
+            return Verdict.Wait;
+        }
         var isTransaction = spec.Role == TransactionRole.Executes;
         _payload.CutTo(0);
         var commands = 0;
@@ -91,6 +97,7 @@ internal sealed class Forwarder(CommandExecutor executor)
             context.Reply.Relay(run.TakeReply());
         else
             return Readmit(session);
+        executor.NoteRelayed(context.Spec, context.Arguments, session, context.Reply);
         if (context.Reply.HasError)
             executor.CountError(context.Reply);
         return Verdict.Answered;
@@ -204,9 +211,14 @@ internal sealed class Forwarder(CommandExecutor executor)
                 _reads.Invalidate(session, spec, transaction.ArgumentsOf(command));
             // SELECT runs on both nodes.
             if (isRemote && spec.Name != "select")
+            {
                 executor.RelayNested(remote, ref context);
+                executor.NoteRelayed(spec, transaction.ArgumentsOf(command), session, reply);
+            }
             else
+            {
                 executor.CallInTransaction(spec, transaction.ArgumentsOf(command), reply, session);
+            }
         }
         context.Select(session.Database);
         session.UpdateLevels();

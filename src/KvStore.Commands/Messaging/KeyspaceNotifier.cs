@@ -1,22 +1,23 @@
-using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Notifications;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Messaging;
 
 /// <summary>
-/// Publishes what happens to keys, to subscribers of its own node: every node applies every change, and tells its own.
-/// Of a command that runs here it says what Redis says of that command, once the command is done; of changes that peers
-/// bring, what the entries show. While nothing is chosen it observes nothing, and so costs nothing.
+/// Publishes keyspace events to the subscribers of its own node. It names the events of a command that runs here, as
+/// Redis does, and they travel to peers with the mutations. For changes that arrive without events, such as repairs, it
+/// derives them from the entries. While no node has notifications on, it observes nothing and costs nothing.
 /// </summary>
 /// <param name="executor">Has it told of commands and changes, while there is something to publish.</param>
 /// <param name="subscriptions">The subscribers.</param>
 /// <param name="replica">Only read, since it is in the middle of a change.</param>
+/// <param name="peers">Carries events to the peers that publish them.</param>
 public sealed class KeyspaceNotifier(
-    CommandExecutor executor, Subscriptions subscriptions, Replica replica)
+    CommandExecutor executor, Subscriptions subscriptions, Replica replica, SharedKeyEvents peers)
     : IKeyspaceObserver, ICommandObserver
 {
     /// <summary>
@@ -33,34 +34,40 @@ public sealed class KeyspaceNotifier(
         .Concat(CommandEvents.Common.Select(static common => (common.Key, common.Value)))
         .ToDictionary(StringComparer.Ordinal);
 
+    private readonly SubscriberEvents _local = new(subscriptions);
     private int _depth;
     private long _evicted;
 
-    /// <summary>What is published.</summary>
+    /// <summary>The events that this node publishes. The notifier is idle until this is first set.</summary>
     public KeyspaceEvents Events
     {
-        get;
+        get => _local.Events;
         set
         {
-            field = value;
-            _evicted = replica.Status.Counters.Evicted;
-            executor.Views.Observers.Remove(this);
-            if (value.IsOn)
-                executor.Views.Observers.Add(this);
-            executor.RemoveObserver(this);
-            if (value.IsOn)
-                executor.AddObserver(this);
+            _local.Events = value;
+            peers.WantedChanged = Observe;
+            peers.Published = value.IsOn ? value.Classes : KeyspaceEventClasses.None;
+            Observe();
         }
     }
 
+    // The classes of events that anyone may be waiting for.
+    private KeyspaceEventClasses Wanted => (subscriptions.IsSilent ? default : peers.Published) | peers.Wanted;
+
+    // The keyspace reports a change before its mutation is numbered.
+    private long NextNumber => replica.Status.LastNumber + 1;
+
     // What the node reads while it loads is no news.
     private bool IsLoading => executor.Views.Server.Loading;
+
+    /// <summary>Has a peer's mutations applied, and then publishes their events in place of derived ones.</summary>
+    public void Receive(NamedMutations named, Action<Mutations> apply) => _local.Receive(named, apply);
 
     void ICommandObserver.OnExecuting(ref readonly CommandContext context)
     {
         _depth++;
         _absent.Clear();
-        if (Events.Has(KeyspaceEventClasses.Misses | KeyspaceEventClasses.New) && !subscriptions.IsSilent)
+        if ((Wanted & (KeyspaceEventClasses.Misses | KeyspaceEventClasses.New)) != KeyspaceEventClasses.None)
             FindAbsent(in context);
     }
 
@@ -81,28 +88,46 @@ public sealed class KeyspaceNotifier(
     {
         var isEvicted = entry.Kind == EntryKind.Deleted && HasEvicted();
         var name = StorageKey.Parse(key);
-        if (subscriptions.IsSilent || IsLoading)
+        if (Wanted == KeyspaceEventClasses.None || IsLoading)
             return;
-        if (isEvicted)
-            Publish(KeyEvent.Evicted, name.Database, name.Key);
-        else if (entry.Kind == EntryKind.Expired)
-            Publish(KeyEvent.Expired, name.Database, name.Key);
-        else if (_depth > 0)
+        if (entry.Kind == EntryKind.Expired)
+        {
+            _local.Publish(KeyEvent.Expired, name.Database, name.Key);
+        }
+        else if (_depth > 0 && !isEvicted)
+        {
             Remember(name, entry);
+        }
         else
-            Publish(EventOf(entry.Kind == EntryKind.Value, name.Collection), name.Database, name.Key);
+        {
+            var derived = isEvicted ? KeyEvent.Evicted : EventOf(entry.Kind == EntryKind.Value, name.Collection);
+            _local.PublishDerived(derived, name.Database, name.Key);
+            if (entry.Version.Incarnation == replica.Incarnation)
+                peers.Add(NextNumber, derived, name.Database, name.Key);
+        }
     }
 
     void IKeyspaceObserver.OnExpired(ReadOnlySpan<byte> key)
     {
         var name = StorageKey.Parse(key);
         if (!IsLoading && (!name.IsMember || IsLastMember(name)))
-            Publish(KeyEvent.Expired, name.Database, name.Key);
+            _local.Publish(KeyEvent.Expired, name.Database, name.Key);
     }
 
     void IKeyspaceObserver.OnFlushed()
     {
         // Redis says nothing of it either.
+    }
+
+    private void Observe()
+    {
+        _evicted = replica.Status.Counters.Evicted;
+        executor.Views.Observers.Remove(this);
+        executor.RemoveObserver(this);
+        if ((peers.Published | peers.Wanted) == KeyspaceEventClasses.None)
+            return;
+        executor.Views.Observers.Add(this);
+        executor.AddObserver(this);
     }
 
     private KeyEvent EventOf(bool isWritten, KeyType collection) => (isWritten, collection) switch
@@ -139,7 +164,7 @@ public sealed class KeyspaceNotifier(
                 continue;
             _absent.Add(context[i].ToArray());
             if (reads)
-                Publish(KeyEvent.Miss, context.Keyspace.Database, context[i]);
+                _local.Publish(KeyEvent.Miss, context.Keyspace.Database, context[i]);
         }
     }
 
@@ -157,6 +182,7 @@ public sealed class KeyspaceNotifier(
         }
         change.IsWritten = isWritten || (name.IsMember && change.IsWritten);
         change.HasExpiry = entry.ExpiresAtMs != 0;
+        change.Number = NextNumber;
     }
 
     private KeyChange? Find(StorageKey name)
@@ -172,11 +198,11 @@ public sealed class KeyspaceNotifier(
     private void PublishMove(CommandEvents events)
     {
         foreach (var change in _changes.Where(static c => c.IsWritten))
-            Publish(KeyEvent.New, change.Database, change.Key);
+            Publish(KeyEvent.New, change);
         foreach (var change in _changes.Where(static c => !c.IsWritten))
-            Publish(events.Removed, change.Database, change.Key);
+            Publish(events.Removed, change);
         foreach (var change in _changes.Where(static c => c.IsWritten))
-            Publish(events.Written, change.Database, change.Key);
+            Publish(events.Written, change);
     }
 
     private void PublishEach(CommandEvents? events, ref readonly CommandContext context)
@@ -184,17 +210,17 @@ public sealed class KeyspaceNotifier(
         foreach (var change in _changes)
         {
             if (change.IsWritten && _absent.Remove(change.Key))
-                Publish(KeyEvent.New, change.Database, change.Key);
+                Publish(KeyEvent.New, change);
             var said = events is null ? EventOf(change.IsWritten, change.Collection)
                 : !change.IsWritten ? events.Removed
                 : !change.HasExpiry && events.WrittenWithoutExpiry is { } without ? without
                 : events.Written;
-            Publish(said, change.Database, change.Key);
+            Publish(said, change);
             if (change is { IsWritten: true, HasExpiry: true } && events is { SetsExpiry: true }
                 && !KeepsExpiry(in context))
-                Publish(KeyEvent.Expire, change.Database, change.Key);
+                Publish(KeyEvent.Expire, change);
             if (said is { RemovesMembers: true } && context.Keyspace.TypeOf(change.Key) == KeyType.None)
-                Publish(KeyEvent.Delete, change.Database, change.Key);
+                Publish(KeyEvent.Delete, change);
         }
     }
 
@@ -208,19 +234,13 @@ public sealed class KeyspaceNotifier(
         return false;
     }
 
-    private void Publish(KeyEvent? said, int database, ReadOnlySpan<byte> key)
+    private void Publish(KeyEvent? named, KeyChange change)
     {
-        if (said is not { } happened || !Events.Has(happened.Class) || subscriptions.IsSilent)
+        if (named is not { } keyEvent)
             return;
-        var name = Encoding.ASCII.GetBytes(happened.Name);
-        if (Events.Has(KeyspaceEventClasses.ByKey))
-            subscriptions.Deliver(isSharded: false, Channel("keyspace", database, key), name);
-        if (Events.Has(KeyspaceEventClasses.ByEvent))
-            subscriptions.Deliver(isSharded: false, Channel("keyevent", database, name), key);
+        _local.Publish(keyEvent, change.Database, change.Key);
+        peers.Add(change.Number, keyEvent, change.Database, change.Key);
     }
-
-    private static byte[] Channel(string kind, int database, ReadOnlySpan<byte> name) =>
-        [.. Encoding.ASCII.GetBytes($"__{kind}@{database}__:"), .. name];
 
     /// <summary>What became of a key within one command.</summary>
     private sealed class KeyChange(int database, byte[] key, KeyType collection)
@@ -234,5 +254,8 @@ public sealed class KeyspaceNotifier(
         public bool IsWritten { get; set; }
 
         public bool HasExpiry { get; set; }
+
+        /// <summary>The last mutation of the change, with which its events travel.</summary>
+        public long Number { get; set; }
     }
 }

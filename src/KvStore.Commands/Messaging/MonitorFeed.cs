@@ -48,6 +48,13 @@ public sealed class MonitorFeed : ICommandObserver
             Tell(in context);
     }
 
+    // The commands that a forwarded script calls appear on the leader only.
+    void ICommandObserver.OnRelayed(ref readonly CommandContext context)
+    {
+        if (!context.Spec.Has(CommandFlags.Admin))
+            Tell(in context);
+    }
+
     private static bool IsScript(CommandSpec spec) => spec.ExecutesOthers && spec.Role != TransactionRole.Executes;
 
     private void Tell(ref readonly CommandContext context)

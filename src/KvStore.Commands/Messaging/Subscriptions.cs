@@ -1,5 +1,6 @@
 using KvStore.Commands.Patterns;
 using KvStore.Commands.Views;
+using KvStore.Core.Memory;
 
 namespace KvStore.Commands.Messaging;
 
@@ -34,14 +35,20 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     /// <summary>Called when there is another monitor, or one less.</summary>
     internal Action? MonitorsChanged { get; set; }
 
+    /// <summary>Called when the number of this node's subscribers to a name has changed.</summary>
+    internal Action<SubscriptionKind, ReadOnlySpan<byte>>? CountChanged { get; set; }
+
+    /// <summary>The subscribers of other nodes.</summary>
+    internal PeerSubscriptions Peers { get; } = new();
+
     /// <summary>True while no client of this node has subscribed to ordinary channels.</summary>
     public bool IsSilent => Of(SubscriptionKind.Channel).All.Count == 0 && Of(SubscriptionKind.Pattern).All.Count == 0;
 
     /// <inheritdoc/>
-    public int Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
+    public long Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
     {
         host.Forward(isSharded, channel, message);
-        return Deliver(isSharded, channel, message);
+        return Deliver(isSharded, channel, message) + Peers.CountReceivers(isSharded, channel);
     }
 
     /// <summary>Sends a message to subscribers of this node only; how many get it.</summary>
@@ -69,7 +76,10 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         if (taken + name.Length + EntryBytes > MaxNameBytes)
             return false;
         if (Of(kind).Add(session, name))
+        {
             _nameBytes[session] = taken + name.Length + EntryBytes;
+            CountChanged?.Invoke(kind, name);
+        }
         Count(session);
         return true;
     }
@@ -81,6 +91,7 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         if (!Of(kind).Remove(session, name))
             return;
         _nameBytes[session] -= name.Length + EntryBytes;
+        CountChanged?.Invoke(kind, name);
         Count(session);
         if (!session.IsSubscribed)
             _nameBytes.Remove(session);
@@ -126,8 +137,13 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         }
         if (!_nameBytes.Remove(session))
             return;
-        foreach (var kind in _kinds)
-            kind.Remove(session);
+        foreach (var kind in Enum.GetValues<SubscriptionKind>())
+        {
+            var names = NamesOf(session, kind);
+            Of(kind).Remove(session);
+            foreach (var name in names)
+                CountChanged?.Invoke(kind, name);
+        }
         Count(session);
     }
 
@@ -139,7 +155,14 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     public IReadOnlyCollection<byte[]> Names(SubscriptionKind kind) => Of(kind).Names;
 
     /// <inheritdoc/>
-    public int CountSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name) => Of(kind).Of(name).Count;
+    public IEnumerable<byte[]> NamesInCluster(SubscriptionKind kind) =>
+        Names(kind).Union(Peers.Names(kind), BytesComparer.Instance);
+
+    /// <inheritdoc/>
+    public long CountSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name) =>
+        CountLocalSubscribers(kind, name) + Peers.CountSubscribers(kind, name);
+
+    internal int CountLocalSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name) => Of(kind).Of(name).Count;
 
     private SubscriptionIndex Of(SubscriptionKind kind) => _kinds[(int)kind];
 

@@ -127,6 +127,12 @@ public sealed class ClientSession
     /// </summary>
     public bool IsRemembered => IsListener || Watch is not null || Tracking is not null;
 
+    /// <summary>
+    /// Set when the connection has changed a subscription, script or setting that peers must know. Its replies and its
+    /// forwarded commands wait until this is over.
+    /// </summary>
+    public ISuspension? Announcement { get; set; }
+
     /// <summary>Where messages of channels go; null for a connection that is sent nothing but replies.</summary>
     public PushQueue? Pushes { get; init; }
 

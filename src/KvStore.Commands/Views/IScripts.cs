@@ -1,3 +1,4 @@
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Views;
@@ -36,6 +37,12 @@ public interface IScript
 
     /// <summary>What it says of itself.</summary>
     ScriptFlags Flags { get; }
+
+    /// <summary>Its source, for peers.</summary>
+    ReadOnlyMemory<byte> Text { get; }
+
+    /// <summary>Orders its loading among the flushes of the cluster; 0 until it is shared.</summary>
+    long Stamp { get; set; }
 }
 
 /// <summary>The store as a running script sees it.</summary>
@@ -79,6 +86,9 @@ public interface IScripts
     /// <summary>Bytes of the interpreter: <c>used_memory_vm_eval</c>, once <c>used_memory_lua</c>.</summary>
     long InterpreterBytes { get; }
 
+    /// <summary>All scripts, in no order. Not valid after the next change.</summary>
+    IEnumerable<IScript> All { get; }
+
     /// <summary>The script with a SHA-1, of 40 hexadecimal digits in any case; null when there is none.</summary>
     IScript? Find(ReadOnlySpan<byte> digest);
 
@@ -87,6 +97,14 @@ public interface IScripts
     /// why.
     /// </summary>
     IScript? Load(ReadOnlySpan<byte> text, out string error);
+
+    /// <summary>Sends a script to the other nodes again, which may have evicted it.</summary>
+    void Share(IScript script)
+    {
+    }
+
+    /// <summary>A bounded wait until peers have the changes so far; null if the cache is not shared.</summary>
+    ISuspension? AwaitPeers() => null;
 
     /// <summary>Runs a script and answers what it returns, or the error that has ended it.</summary>
     void Run(IScript script, in ScriptCall call, ReplyWriter reply);

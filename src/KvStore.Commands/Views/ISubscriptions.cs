@@ -26,13 +26,13 @@ public interface ISubscriptions
     long CutOff { get; }
 
     /// <summary>
-    /// Sends a message to the subscribers of a channel, and of patterns that match it, on all nodes. How many
-    /// connections of this node get it, each counted once for every subscription.
+    /// Sends a message to the subscribers of a channel, and of patterns that match it, on all nodes. Returns the
+    /// number of subscriptions that it reaches, here and on reachable peers.
     /// </summary>
     /// <param name="isSharded">Whether it is a shard channel, which no pattern matches.</param>
     /// <param name="channel">The channel.</param>
     /// <param name="message">The message.</param>
-    int Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message);
+    long Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message);
 
     /// <summary>
     /// Subscribes a connection to one more name. False, and nothing changes, when its names take more memory than one
@@ -58,6 +58,9 @@ public interface ISubscriptions
     /// <summary>The names that have subscribers on this node, in no order. Not valid after the next change.</summary>
     IReadOnlyCollection<byte[]> Names(SubscriptionKind kind);
 
-    /// <summary>How many connections of this node have subscribed to a name.</summary>
-    int CountSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name);
+    /// <summary>The names that have subscribers here or on a reachable peer, each once and in no order.</summary>
+    IEnumerable<byte[]> NamesInCluster(SubscriptionKind kind);
+
+    /// <summary>How many connections have subscribed to a name, here and on reachable peers.</summary>
+    long CountSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name);
 }

@@ -19,6 +19,9 @@ internal enum HoldReason
     /// <summary>A batch was executed above level one, and too few voters hold yet what its replies say.</summary>
     Voters,
 
+    /// <summary>A batch changed a subscription, script or setting, and a live peer does not know yet.</summary>
+    Announcement,
+
     /// <summary>A message to peers promises what is not written yet, while the log changes its segment.</summary>
     SegmentChange,
 }

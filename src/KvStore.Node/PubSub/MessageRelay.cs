@@ -1,64 +1,48 @@
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Views;
-using KvStore.Node.Replication;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
 using KvStore.Node.Reporting;
+using KvStore.Node.Shards;
 using KvStore.Protocol.Peer;
 
 namespace KvStore.Node.PubSub;
 
 /// <summary>
-/// Takes messages from the clients of this node to the subscribers of the others, and from there to the subscribers
-/// here. It sends to all at most once, as Redis does: what the network loses, no subscriber gets. Used on the store's
-/// turn only.
+/// Carries published messages between nodes, at most once as in Redis, and delivers each after the writes that preceded
+/// it. Used on the store's turn.
 /// </summary>
 internal sealed class MessageRelay : ISubscriptionsHost
 {
-    /// <summary>The topic to which messages are published.</summary>
-    public const string Topic = "kv.messages";
-
     private readonly IActorRef _store;
-    private readonly ClusterLink _link;
+    private readonly Shard _shard;
+    private readonly Replica _replica;
     private readonly OperatorLog _log;
-    private readonly int _maxBytes;
+    private readonly CausalInbox _inbox;
     private readonly PublishedMessages.Collector _collector = new();
+    private long _lastBatch;
     private bool _isForwardQueued;
     private bool _isRetryQueued;
 
-    /// <summary>Creates the relay of a store.</summary>
-    /// <param name="store">The store.</param>
-    /// <param name="link">The way to the others.</param>
-    /// <param name="log">Is told of connections that did not keep up.</param>
-    /// <param name="maxBytes">How much goes into one message of the cluster; a larger one goes alone.</param>
-    public MessageRelay(IActorRef store, ClusterLink link, OperatorLog log, int maxBytes)
+    public MessageRelay(IActorRef store, Shard shard, OperatorLog log)
     {
-        _store = store;
-        _link = link;
-        _log = log;
-        _maxBytes = maxBytes;
+        (_store, _shard, _replica, _log) = (store, shard, shard.Replica, log);
         Subscriptions = new Subscriptions(this);
+        var causality = _replica.Leadership.Causality;
+        // A loading node answers no reads, so its subscribers cannot see an old value.
+        _inbox = new(position => !_replica.Ready || causality.Covers(position), causality.Fetch, Deliver);
     }
-
-    /// <summary>Whether the cluster has other nodes.</summary>
-    public required Func<bool> HasOthers { get; init; }
-
-    /// <summary>Has the batches tried again that wait with the store.</summary>
-    public required Action Retry { get; init; }
 
     /// <summary>The subscribers of this node.</summary>
     public Subscriptions Subscriptions { get; }
 
-    /// <summary>Has the others' messages come to the store.</summary>
-    public void Start() => _link.Subscribe(Topic);
-
-    /// <summary>Takes what is about subscribers; false for any other message.</summary>
-    public bool Receive(object message, IActorRef sender)
+    /// <summary>Handles a message about subscribers; false for any other.</summary>
+    public bool Receive(object message)
     {
         switch (message)
         {
-            case PublishedMessages published:
-                // The topic has this node too, whose subscribers have them.
-                if (!sender.Equals(_store))
-                    Deliver(published);
+            case PublishedBatch batch:
+                _inbox.Receive(batch, _replica.ElapsedMs);
                 return true;
             case ForwardMessages:
                 _isForwardQueued = false;
@@ -66,19 +50,25 @@ internal sealed class MessageRelay : ISubscriptionsHost
                 return true;
             case RetrySuspended:
                 _isRetryQueued = false;
-                Retry();
+                _shard.Gate.RetrySuspended();
                 return true;
             default:
                 return false;
         }
     }
 
+    /// <summary>Delivers the messages whose writes have arrived.</summary>
+    public void Release() => _inbox.Release(_replica.ElapsedMs);
+
+    public void Tick() => _inbox.Tick(_replica.ElapsedMs);
+
     /// <inheritdoc/>
     public void Forward(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
     {
-        if (!HasOthers())
+        if (!_shard.Peers.HasOthers)
             return;
-        if (_collector.Length + PublishedMessages.Collector.SizeOf(channel, message) > _maxBytes)
+        var maxBytes = _replica.Administration.Settings.MessageBytes;
+        if (_collector.Length + PublishedMessages.Collector.SizeOf(channel, message) > maxBytes)
             Send();
         _collector.Add(isSharded, channel, message);
         if (_isForwardQueued)
@@ -99,15 +89,19 @@ internal sealed class MessageRelay : ISubscriptionsHost
     /// <inheritdoc/>
     public void OnCutOff(ClientSession session, long bytes) => _log.SubscriberCutOff(session.Address, bytes);
 
+    // Not through a topic: until gossip has spread a new node's subscription, its subscribers would be counted but
+    // not reached.
     private void Send()
     {
-        if (_collector.Length is > 0 and var sizeBytes)
-            _link.Publish(Topic, _collector.Take(), sizeBytes);
+        if (_collector.Length == 0)
+            return;
+        var position = _replica.Leadership.Causality.Position();
+        _shard.Peers.Broadcast(new PublishedBatch(_replica.Incarnation, ++_lastBatch, position, _collector.Take()));
     }
 
-    private void Deliver(PublishedMessages messages)
+    private void Deliver(PublishedBatch batch)
     {
-        foreach (var message in messages)
+        foreach (var message in PublishedMessages.Read(batch.Messages.Span))
             Subscriptions.Deliver(message.IsSharded, message.Channel, message.Content);
     }
 }

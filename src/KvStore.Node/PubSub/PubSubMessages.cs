@@ -17,3 +17,12 @@ internal sealed record RetrySuspended : INoSerializationVerificationNeeded
 {
     public static readonly RetrySuspended Instance = new();
 }
+
+/// <summary>
+/// The store to itself, when a subscription, script or setting has changed: it sends the changes so far to the peers.
+/// Not lost while the store lives.
+/// </summary>
+internal sealed record FlushLinks : INoSerializationVerificationNeeded
+{
+    public static readonly FlushLinks Instance = new();
+}

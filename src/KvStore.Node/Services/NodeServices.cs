@@ -3,8 +3,10 @@ using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Replicas;
+using KvStore.Commands.Sharing;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
 using KvStore.Node.PubSub;
 using KvStore.Node.Reporting;
 using KvStore.Node.Shards;
@@ -22,6 +24,7 @@ internal sealed class NodeServices : IDisposable
     private readonly Replica _replica;
     private readonly ClusterServices _cluster;
     private readonly NodeInfo _info;
+    private readonly LinkDriver _links;
     private readonly LuaScripts _scripts;
     private readonly KeyspaceNotifier _notifier;
     private readonly StatusReporter _reporter;
@@ -33,17 +36,17 @@ internal sealed class NodeServices : IDisposable
         _info = new NodeInfo(
             settings, node.Identity, node.Time, node.Clients, node.Endpoints, _replica, shard.Peers, log,
             cluster.Administration, node.Runtime, shard.Log, shard.Gate);
-        Messages = new MessageRelay(store, cluster.Link, log, settings.Replica.MessageBytes)
-        {
-            HasOthers = () => shard.Peers.HasOthers,
-            Retry = shard.Gate.RetrySuspended,
-        };
+        Messages = new MessageRelay(store, shard, log);
+        _links = new LinkDriver(store, shard);
+        SharedSubscriptions.Connect(Messages.Subscriptions, Links);
+        var keyEvents = new SharedKeyEvents(Links, _replica);
+        shard.AttachEvents = keyEvents.Attach;
         _scripts = new LuaScripts(settings.Scripts, node.Time, node.Identity.ScriptSeed, log.Script);
         var views = CreateViews(shard, log);
         Executor = new CommandExecutor(StoreCommands.Table, views, settings.Limits);
         Executor.Tracking.MaxKeys = settings.TrackedKeys;
         shard.Gate.Failed = Executor.CountLateError;
-        _notifier = new(Executor, Messages.Subscriptions, _replica) { Events = settings.KeyspaceEvents };
+        _notifier = new(Executor, Messages.Subscriptions, _replica, keyEvents) { Events = settings.KeyspaceEvents };
         _ = new MonitorFeed(Executor, Messages.Subscriptions);
         _reporter = new(settings, Executor, views, _replica, node.Clients, cluster.Events, cluster.Healing);
         JitWarmUp.RunOnce(settings, _info, views);
@@ -53,14 +56,34 @@ internal sealed class NodeServices : IDisposable
 
     public MessageRelay Messages { get; }
 
+    /// <summary>Shares subscriptions, scripts and the notification setting with peers.</summary>
+    public PeerLinks Links => _links.Links;
+
     public bool IsStopping => _node.Endpoints.IsStopping;
 
     /// <summary>Passes the gateway's address, which is known only once it is bound, to the replica's status.</summary>
     public void AnnounceGateway() => _replica.Administration.Gateway = _node.Endpoints.Gateway?.ToString() ?? "";
 
-    /// <summary>Samples the node's figures and publishes its status.</summary>
+    /// <summary>Handles a message for one of the services; false for any other.</summary>
+    public bool Receive(object message) => Messages.Receive(message) || _links.Receive(message);
+
+    /// <inheritdoc cref="KeyspaceNotifier.Receive"/>
+    public void Receive(NamedMutations named, Action<Mutations> apply) => _notifier.Receive(named, apply);
+
+    /// <summary>Reacts to the mutations or the peers that a message may have brought to the replica.</summary>
+    public void AfterMessage(object message)
+    {
+        Messages.Release();
+        // Without waiting for a tick, so that a node that joins has the scripts by the time it serves.
+        if (message is ReplicaStatus or ClusterEvent.IClusterDomainEvent)
+            _links.Refresh();
+    }
+
+    /// <summary>Does the periodic work, and publishes the node's status.</summary>
     public void Tick()
     {
+        Messages.Tick();
+        _links.Refresh();
         Executor.SampleRate(_cluster.ElapsedMs);
         _info.ObserveMemory();
         _node.Endpoints.Status = _reporter.Report(_node.Endpoints.Status);
@@ -95,7 +118,7 @@ internal sealed class NodeServices : IDisposable
             Cluster = _cluster.Administration,
             Data = new DataAdministration(settings, endpoints, _replica, shard.Peers),
             Snapshots = new StoreSnapshots(_info, shard.Log),
-            Scripts = _scripts,
+            Scripts = new SharedScripts(_scripts, Links, () => _replica.NowMs),
             Users = accounts,
             Subscriptions = Messages.Subscriptions,
         };

@@ -24,6 +24,7 @@ internal sealed class ReplyGate
     // Replies wait until so many items of the log are written, or synced.
     private readonly Queue<(long Items, ClientBatch Batch, BatchStatus Status)> _awaitingSync = new();
     private readonly List<(WritePhase Voters, long Items, ClientBatch Batch, BatchStatus Status)> _awaitingVoters = [];
+    private readonly List<(long Items, ClientBatch Batch, BatchStatus Status)> _awaitingPeers = [];
     private readonly Queue<Effect> _awaitingWrite = new();
 
     /// <summary>Called with each error that replaces the replies of a batch.</summary>
@@ -36,6 +37,7 @@ internal sealed class ReplyGate
         HoldReason.Suspension => _suspended.Count,
         HoldReason.Sync => _awaitingSync.Count,
         HoldReason.Voters => _awaitingVoters.Count,
+        HoldReason.Announcement => _awaitingPeers.Count,
         _ => _awaitingWrite.Count,
     };
 
@@ -119,6 +121,11 @@ internal sealed class ReplyGate
             Hold(HoldReason.Suspension, batch);
             _suspended.Add(batch);
         }
+        else if (batch.Session.Announcement is { IsOver: false })
+        {
+            Hold(HoldReason.Announcement, batch);
+            _awaitingPeers.Add((isReadOnly ? 0 : awaited, batch, status));
+        }
         else if (isReadOnly || awaited <= answerable)
         {
             batch.OnExecuted(status);
@@ -171,6 +178,21 @@ internal sealed class ReplyGate
         }
     }
 
+    /// <summary>Has the batches whose changes have reached the peers wait for the log alone.</summary>
+    /// <param name="answerable">As for <see cref="Return"/>.</param>
+    public void ReturnAnnounced(long answerable)
+    {
+        for (var i = 0; i < _awaitingPeers.Count; i++)
+        {
+            var (items, batch, status) = _awaitingPeers[i];
+            if (batch.Session.Announcement is { IsOver: false })
+                continue;
+            _awaitingPeers.RemoveAt(i--);
+            (batch.HeldFor, batch.Session.Announcement) = (null, null);
+            Return(batch, status, isReadOnly: false, items, answerable);
+        }
+    }
+
     /// <summary>Gives back the batches whose replies wait for no more than so many items.</summary>
     /// <param name="answerable">So many.</param>
     /// <param name="mayContinue">As in <see cref="ClientBatch.OnExecuted"/>.</param>
@@ -207,7 +229,12 @@ internal sealed class ReplyGate
     public void AbandonAll(string error)
     {
         Abandon(error, keepsReads: false);
-        ClientBatch[] others = [.. _awaitingVoters.Select(static held => held.Batch), .. _suspended, .. _awaitingClock];
+        ClientBatch[] others =
+        [
+            .. _awaitingVoters.Select(static held => held.Batch), .. _awaitingPeers.Select(static held => held.Batch),
+            .. _suspended, .. _awaitingClock,
+        ];
+        _awaitingPeers.Clear();
         _awaitingVoters.Clear();
         _suspended.Clear();
         _awaitingClock.Clear();

@@ -40,6 +40,9 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
 
     public PeerDirectory Peers { get; } = new(link.Cluster.SelfUniqueAddress, link, replica);
 
+    /// <summary>Adds keyspace events to mutations that are being published.</summary>
+    public Func<Mutations, PeerMessage> AttachEvents { get; set; } = static mutations => mutations;
+
     /// <summary>True while writes must wait for a clock reservation. A blocked log refuses them instead.</summary>
     public bool AwaitsClockReservation => replica.Ready && !replica.Persistence.MayStamp && !log.IsBlocked;
 
@@ -174,7 +177,11 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         switch (effect.Kind)
         {
             case EffectKind.Publish:
-                link.Publish(Topic, effect.Message, PeerCodec.SizeOf(effect.Message));
+                // The topic misses a new node until gossip has spread its subscription, and backfills have no events.
+                if (effect.Message is Mutations mutations && AttachEvents(mutations) is NamedMutations named)
+                    Peers.Broadcast(named);
+                else
+                    link.Publish(Topic, effect.Message, PeerCodec.SizeOf(effect.Message));
                 break;
             case EffectKind.Send:
                 Peers.Send(effect.Replica, effect.Message);

@@ -1,5 +1,6 @@
 using KvStore.Commands.Dispatch;
 using KvStore.Commands.Forwarding;
+using KvStore.Commands.Sharing;
 using KvStore.Commands.Slices;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
@@ -11,11 +12,11 @@ namespace KvStore.Node.Store;
 /// Runs clients' batches on a shard, and hands each to the shard's <see cref="ReplyGate"/>, which returns it to its
 /// connection or keeps it while it waits. Used on the store's turn.
 /// </summary>
-internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, IActorRef store)
+internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, PeerLinks links, IActorRef store)
 {
     private readonly ReplyGate _gate = shard.Gate;
     private readonly Reminder _nextSlice = new(store, NextSlice.Instance);
-    private readonly ForwardedRunner _forwarded = new(shard, new ForwardedExecutor(dispatcher.Executor));
+    private readonly ForwardedRunner _forwarded = new(shard, new ForwardedExecutor(dispatcher.Executor), links);
     private bool _isSliceQueued;
 
     /// <summary>Runs a batch that has arrived or resumed.</summary>
@@ -40,6 +41,7 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, IAc
         while (_gate.TryResume(out var resumed))
             Run(resumed);
         _gate.ReturnHeld(shard.Log.Answerable);
+        _gate.ReturnAnnounced(shard.Log.Answerable);
     }
 
     /// <summary>Handles a message about clients; false for any other.</summary>
@@ -65,7 +67,12 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, IAc
     {
         var log = shard.Log;
         var isReadOnly = log.AnswersReads;
+        var lastChange = links.LastChange;
         var status = dispatcher.Run(batch.Commands, batch.Session);
+        if (links.LastChange != lastChange)
+            batch.Session.Announcement = links.AwaitPeers();
+        else if (batch.Session.Announcement is { IsOver: true })
+            batch.Session.Announcement = null;
         // Start the write phase now even if no reply waits for it, before the read phase goes stale.
         var write = dispatcher.StartWritePhase(batch.Session);
         shard.Drain();

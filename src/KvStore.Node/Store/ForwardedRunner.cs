@@ -1,4 +1,6 @@
 using KvStore.Commands.Forwarding;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Sharing;
 using KvStore.Core.Replication.Leading;
 using KvStore.Node.Shards;
 
@@ -8,9 +10,12 @@ namespace KvStore.Node.Store;
 /// Runs other nodes' requests while this one is the leader. Like a local client's, each reply waits until the log has
 /// the writes. The leader's bounds on requests and replies also bound this queue. Used on the store's turn.
 /// </summary>
-internal sealed class ForwardedRunner(Shard shard, ForwardedExecutor executor)
+internal sealed class ForwardedRunner(Shard shard, ForwardedExecutor executor, PeerLinks links)
 {
     private readonly List<(IncomingRequest Request, byte[] Reply)> _ran = [];
+
+    // Requests that changed the script cache. Other requests need not wait behind them.
+    private readonly Queue<(ISuspension Peers, IncomingRequest Request, byte[] Reply)> _awaitingPeers = new();
     private readonly Queue<(long Items, IncomingRequest Request, byte[] Reply)> _awaitingLog = new();
 
     /// <summary>Runs the requests that may run, and sends the replies that may leave.</summary>
@@ -21,6 +26,11 @@ internal sealed class ForwardedRunner(Shard shard, ForwardedExecutor executor)
             RunRequests();
         else if (leadership.HasRequests)
             ExtendClockReservation();
+        while (_awaitingPeers.TryPeek(out var announced) && announced.Peers.IsOver)
+        {
+            _awaitingPeers.Dequeue();
+            _awaitingLog.Enqueue((log.Awaited, announced.Request, announced.Reply));
+        }
         while (_awaitingLog.TryPeek(out var first) && (first.Items <= log.Answerable || log.IsBlocked))
         {
             _awaitingLog.Dequeue();
@@ -35,13 +45,18 @@ internal sealed class ForwardedRunner(Shard shard, ForwardedExecutor executor)
 
     private void RunRequests()
     {
+        var firstChange = links.LastChange;
         while (shard.Replica.Leadership.TryTake(out var request))
         {
+            var lastChange = links.LastChange;
             var reply = executor.Run(request);
             shard.Replica.Leadership.Reserve(request, reply.Length);
-            _ran.Add((request, reply));
+            if (links.LastChange == lastChange)
+                _ran.Add((request, reply));
+            else
+                _awaitingPeers.Enqueue((links.AwaitPeers(), request, reply));
         }
-        if (_ran.Count == 0)
+        if (_ran.Count == 0 && links.LastChange == firstChange)
             return;
         shard.Drain();
         foreach (var (request, reply) in _ran)

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Engine.Seam;
 using KvStore.Node.Clients;
 using KvStore.Node.Services;
@@ -66,6 +67,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         else
         {
             Route(message);
+            _services.AfterMessage(message);
             _shard.Drain(isEndOfRound: message is Flush);
             _batches.RunWaiting();
         }
@@ -95,12 +97,18 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case SettingsRead read:
                 _services.Apply(read.Settings);
                 break;
+            case NamedMutations named:
+                _services.Receive(named, mutations => _shard.Receive(mutations, Sender));
+                break;
+            case ServiceMessage:
+                _services.Receive(message);
+                break;
             case SubscribeAck:
                 break;
             default:
                 if (!_shard.Receive(message, Sender)
                     && !_batches.Receive(message)
-                    && !_services.Messages.Receive(message, Sender)
+                    && !_services.Receive(message)
                     && !_cluster.Receive(message))
                     Unhandled(message);
                 break;
@@ -110,7 +118,6 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private void Subscribe()
     {
         _cluster.Link.Subscribe(MutationsTopic);
-        _services.Messages.Start();
         _cluster.SubscribeToMembers();
     }
 }

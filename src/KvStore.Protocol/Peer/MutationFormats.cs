@@ -28,14 +28,14 @@ internal static class MutationFormats
         new ByteFormat<PeerMessage, BackfillEnd>((byte)'E', Write, ReadEnd),
     ];
 
-    private static void Write(ByteWriter to, Mutations message)
+    public static void Write(ByteWriter to, Mutations message)
     {
         to.Incarnation(message.Origin);
         to.Int64(message.First);
         to.Records(message.Count, message.Records);
     }
 
-    private static Mutations ReadMutations(ref ByteReader from)
+    public static Mutations ReadMutations(ref ByteReader from)
     {
         var (origin, first) = (from.Incarnation(), from.Number());
         var (count, records) = from.Records();

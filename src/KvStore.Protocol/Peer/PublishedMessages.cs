@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Protocol.Peer;
 
@@ -22,41 +23,27 @@ public readonly ref struct PublishedMessage(bool isSharded, ReadOnlySpan<byte> c
 }
 
 /// <summary>
-/// What the clients of one node have published since its store last said so, for the subscribers on the others. It is
-/// sent once, and no node asks for one that is lost: a subscriber is promised no more, as by Redis.
+/// The messages of a <see cref="PublishedBatch"/>.
 /// <code>
-/// messages := u8 version = 1 | message*                              little-endian
+/// messages := message*                                               little-endian
 /// message  := u8 sharded: 0 or 1 | string channel | string content
 /// string   := i32 length | byte*
 /// </code>
 /// </summary>
-public sealed class PublishedMessages
+public static class PublishedMessages
 {
-    /// <summary>Of the wire format. What a node of another version says to subscribers is lost.</summary>
-    public const byte Version = 1;
-
-    private PublishedMessages(byte[] bytes) => Bytes = bytes;
-
-    /// <summary>The wire format. Not to be changed.</summary>
-    public byte[] Bytes { get; }
-
-    /// <summary>Takes the wire format, and checks every message in it.</summary>
-    /// <exception cref="FormatException">The bytes are something else, or of another version.</exception>
-    public static PublishedMessages Decode(byte[] bytes)
+    /// <summary>Checks every message.</summary>
+    /// <exception cref="FormatException">The bytes are something else.</exception>
+    public static void Validate(ReadOnlySpan<byte> messages)
     {
-        ArgumentNullException.ThrowIfNull(bytes);
-        if (bytes.Length == 0 || bytes[0] != Version)
-            throw new FormatException($"These are no messages of subscribers in version {Version}.");
-        var messages = new PublishedMessages(bytes);
-        foreach (var _ in messages)
+        foreach (var _ in Read(messages))
         {
-            // To read them all is to check them.
+            // Reading a message checks it.
         }
-        return messages;
     }
 
     /// <summary>The messages, in the order in which they were published.</summary>
-    public Enumerator GetEnumerator() => new(Bytes.AsSpan(1));
+    public static Enumerator Read(ReadOnlySpan<byte> messages) => new(messages);
 
     /// <summary>Walks over the messages.</summary>
     public ref struct Enumerator
@@ -71,6 +58,9 @@ public sealed class PublishedMessages
 
         /// <summary>The message at hand.</summary>
         public PublishedMessage Current { get; private set; }
+
+        /// <summary>Allows <c>foreach</c>.</summary>
+        public readonly Enumerator GetEnumerator() => this;
 
         /// <summary>Goes on to the next message; false when there is none.</summary>
         /// <exception cref="FormatException">What follows is none.</exception>
@@ -121,17 +111,15 @@ public sealed class PublishedMessages
         /// <summary>Adds a message behind the others.</summary>
         public void Add(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
         {
-            if (Length == 0)
-                _bytes.Write([Version]);
             _bytes.Write([isSharded ? (byte)1 : (byte)0]);
             Write(channel);
             Write(content);
         }
 
         /// <summary>Gives them away, and begins anew.</summary>
-        public PublishedMessages Take()
+        public byte[] Take()
         {
-            var messages = new PublishedMessages(_bytes.WrittenSpan.ToArray());
+            var messages = _bytes.WrittenSpan.ToArray();
             if (_bytes.Capacity > RetainedBytes)
                 _bytes = new ArrayBufferWriter<byte>();
             else

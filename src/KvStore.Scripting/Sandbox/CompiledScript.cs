@@ -6,9 +6,9 @@ namespace KvStore.Scripting.Sandbox;
 /// <param name="digest">The SHA-1 of its text in hexadecimal digits.</param>
 /// <param name="flags">What it says of itself.</param>
 /// <param name="function">The reference to the function.</param>
-/// <param name="textBytes">The length of its text.</param>
-/// <param name="sizeBytes">What it takes of the interpreter's memory.</param>
-internal sealed class CompiledScript(string digest, ScriptFlags flags, int function, int textBytes, long sizeBytes)
+/// <param name="text">Its source.</param>
+/// <param name="sizeBytes">Its memory, in the interpreter and as source.</param>
+internal sealed class CompiledScript(string digest, ScriptFlags flags, int function, byte[] text, long sizeBytes)
     : IScript
 {
     /// <inheritdoc/>
@@ -20,10 +20,13 @@ internal sealed class CompiledScript(string digest, ScriptFlags flags, int funct
     /// <summary>The reference to the function.</summary>
     public int Function { get; } = function;
 
-    /// <summary>The length of its text.</summary>
-    public int TextBytes { get; } = textBytes;
+    /// <inheritdoc/>
+    public ReadOnlyMemory<byte> Text => text;
 
-    /// <summary>What it takes of the interpreter's memory, about.</summary>
+    /// <inheritdoc/>
+    public long Stamp { get; set; }
+
+    /// <summary>Its memory, in the interpreter and as source, roughly.</summary>
     public long SizeBytes { get; } = sizeBytes;
 
     /// <summary>Counts the runs of all scripts: those with the lowest were not run for longest.</summary>

@@ -97,7 +97,7 @@ internal sealed class LuaSandbox : IDisposable
     public void Run(CompiledScript script, in ScriptCall call, ReplyWriter reply)
     {
         Stack.Cut(0);
-        _machine.BeginScript(script.TextBytes);
+        _machine.BeginScript(script.Text.Length);
         Stack.PushReference(_globals);
         PushList(call.Arguments, call.FirstKey, call.KeyCount);
         Stack.SetField("KEYS"u8);

@@ -27,20 +27,30 @@ internal sealed class SpecClient(ActorSystem system)
     {
         var batch = new Batch(session);
         new RequestParser(Limits, StoreCommands.Table).Parse(Encoding.UTF8.GetBytes(lines), batch.Commands);
-        system.ActorSelection("/user/node/store").Tell(batch, ActorRefs.NoSender);
-        await batch.Executed.WaitAsync(SpecNode.Patience);
-        return Encoding.UTF8.GetString(batch.Commands.Output.Written);
+        var replies = new StringBuilder();
+        BatchStatus status;
+        do
+        {
+            var executed = batch.NextRun();
+            system.ActorSelection("/user/node/store").Tell(batch, ActorRefs.NoSender);
+            status = await executed.WaitAsync(SpecNode.Patience);
+            replies.Append(Encoding.UTF8.GetString(batch.Commands.Output.Written));
+            batch.Commands.Output.Clear();
+        }
+        while (status == BatchStatus.OutputFull);
+        return replies.ToString();
     }
 
     private sealed class Batch(ClientSession session) : ClientBatch(Limits)
     {
-        private readonly TaskCompletionSource _executed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task Executed => _executed.Task;
+        private TaskCompletionSource<BatchStatus> _executed = new();
 
         public override ClientSession Session { get; } = session;
 
-        public override void OnExecuted(BatchStatus status, bool mayContinue = false) => _executed.SetResult();
+        public Task<BatchStatus> NextRun() =>
+            (_executed = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
+        public override void OnExecuted(BatchStatus status, bool mayContinue = false) => _executed.SetResult(status);
     }
 }
 
@@ -48,6 +58,15 @@ internal sealed class SpecClient(ActorSystem system)
 internal sealed class SpecMessages() : PushQueue(maxBytes: 1 << 30)
 {
     private readonly List<string> _lines = [];
+    private volatile TaskCompletionSource? _next;
+
+    /// <summary>Completes as soon as the next message has been delivered.</summary>
+    public Task NextAsync()
+    {
+        Read();
+        _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        return _next.Task.WaitAsync(SpecNode.Patience);
+    }
 
     /// <summary>All lines so far.</summary>
     public IReadOnlyList<string> Read()
@@ -63,8 +82,5 @@ internal sealed class SpecMessages() : PushQueue(maxBytes: 1 << 30)
         // It has no connection.
     }
 
-    protected override void Wake()
-    {
-        // It looks when it wants to.
-    }
+    protected override void Wake() => _next?.TrySetResult();
 }

@@ -6,7 +6,7 @@ namespace KvStore.Node.Tests.Store;
 public sealed class KeyspaceNotificationTests : NodeSpec
 {
     [Fact]
-    public async Task Each_node_tells_its_own_subscribers_once_and_the_one_that_ran_the_command_says_which()
+    public async Task Each_node_notifies_its_own_subscribers_once_with_the_event_of_the_command()
     {
         const string notify = "kv.notify-keyspace-events = EA, kv.node.name = ";
         await using var here = await StartNodeAsync(notify + "here");
@@ -15,7 +15,7 @@ public sealed class KeyspaceNotificationTests : NodeSpec
         using var remote = await ListenAsync(there);
         (await here.TalkAsync("INCR hits\nPEXPIRE hits 20\n")).ShouldBe("1\n1\n");
         await ExpectAsync(local, "incrby hits", "expire hits", "expired hits");
-        await ExpectAsync(remote, "set hits", "set hits", "expired hits");
+        await ExpectAsync(remote, "incrby hits", "expire hits", "expired hits");
         (await there.TalkAsync("CONFIG GET notify-keyspace-events\n")).ShouldBe("notify-keyspace-events\nAE\n\n");
     }
 

@@ -118,7 +118,14 @@ public sealed class PeerCodecTests
     private static readonly PeerMessage[] OfVersion7 =
         [new GenerationClaim(new(7), new GenerationStanding(8, FoundedMs: 9, Nodes: 3, Voters: 5, true, Replaces: 10))];
 
-    public static TheoryData<PeerMessage> Messages() => new([.. Originals, .. Newer, .. OfVersion7]);
+    private static readonly PeerMessage[] OfServices =
+    [
+        new PublishedBatch(new(7), 8, Vector, default),
+        new NamedMutations(new Mutations(new(7), 100, 2, Records(2)), [new(4, "incrby", 3, "key"u8.ToArray())]),
+        new SharedUpdate(new(1), new(2), 3, 4, 5, 6, [new(SharedKind.Script, [7], 8, "return 1"u8.ToArray())]),
+    ];
+
+    public static TheoryData<PeerMessage> Messages() => new([.. Originals, .. Newer, .. OfVersion7, .. OfServices]);
 
     /// <summary>
     /// Nodes of neighbouring versions understand each other. Where this fails, a kind of message was changed, and needs

@@ -8,8 +8,7 @@ public sealed class PublishedMessagesTests
     [Fact]
     public void Messages_come_back_as_they_were_published_and_in_order()
     {
-        var messages = PublishedMessages.Decode(Published().Bytes);
-        Read(messages).ShouldBe(["news: hello", "shard part: ", ": \0\u00ff\n"]);
+        Read(Published()).ShouldBe(["news: hello", "shard part: ", ": \0\u00ff\n"]);
     }
 
     [Fact]
@@ -17,7 +16,7 @@ public sealed class PublishedMessagesTests
     {
         var collector = new PublishedMessages.Collector();
         collector.Add(isSharded: true, "ab"u8, "c"u8);
-        Convert.ToHexString(collector.Take().Bytes).ShouldBe("01" + "01" + "02000000" + "6162" + "01000000" + "63");
+        Convert.ToHexString(collector.Take()).ShouldBe("01" + "02000000" + "6162" + "01000000" + "63");
     }
 
     [Fact]
@@ -38,14 +37,14 @@ public sealed class PublishedMessagesTests
     [Fact]
     public void Bytes_that_are_cut_or_changed_are_refused_or_other_messages_and_nothing_else()
     {
-        var bytes = Published().Bytes;
+        var bytes = Published();
         for (var length = 0; length < bytes.Length; length++)
         {
             var cut = bytes[..length];
-            if (length is not (1 or 19 or 32))
-                Should.Throw<FormatException>(() => PublishedMessages.Decode(cut), $"{length} bytes");
+            if (length is not (0 or 18 or 31))
+                Should.Throw<FormatException>(() => PublishedMessages.Validate(cut), $"{length} bytes");
         }
-        Should.Throw<FormatException>(() => PublishedMessages.Decode([9, .. bytes.AsSpan(1)]));
+        Should.Throw<FormatException>(() => PublishedMessages.Validate([9, .. bytes.AsSpan(1)]));
         var random = new Random(7);
         for (var round = 0; round < 20_000; round++)
         {
@@ -54,7 +53,7 @@ public sealed class PublishedMessagesTests
                 changed[random.Next(changed.Length)] = (byte)random.Next(256);
             try
             {
-                Read(PublishedMessages.Decode(changed)).Count.ShouldBeLessThan(10);
+                Read(changed).Count.ShouldBeLessThan(10);
             }
             catch (FormatException)
             {
@@ -63,7 +62,7 @@ public sealed class PublishedMessagesTests
         }
     }
 
-    private static PublishedMessages Published()
+    private static byte[] Published()
     {
         var collector = new PublishedMessages.Collector();
         collector.Add(isSharded: false, "news"u8, "hello"u8);
@@ -72,10 +71,10 @@ public sealed class PublishedMessagesTests
         return collector.Take();
     }
 
-    private static List<string> Read(PublishedMessages messages)
+    private static List<string> Read(byte[] messages)
     {
         var read = new List<string>();
-        foreach (var m in messages)
+        foreach (var m in PublishedMessages.Read(messages))
             read.Add((m.IsSharded ? "shard " : "") + Latin1(m.Channel) + ": " + Latin1(m.Content));
         return read;
     }

@@ -23,7 +23,7 @@ internal static class DiagnosticsTable
         new(Group, "monitor", 1, ForOperators, NoKey, MonitorCommand.Monitor)
         {
             Summary = "Listen for all requests received by the server in real time",
-            Difference = "Shows only commands from this node's clients; a slow monitor is disconnected.",
+            Difference = "Shows this node's clients, and on the leader all forwarded commands; a slow monitor is disconnected.",
         },
         new(Group, "slowlog", -2, None, NoKey, ContainerCommands.Container)
         {

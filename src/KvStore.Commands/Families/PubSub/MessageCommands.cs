@@ -5,7 +5,7 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.PubSub;
 
-/// <summary>PUBLISH and SPUBLISH, and PUBSUB, which says who would hear it on this node.</summary>
+/// <summary>PUBLISH and SPUBLISH, and PUBSUB, which says who in the cluster would receive a message.</summary>
 internal static class MessageCommands
 {
     public static void Publish(ref CommandContext context) => Publish(ref context, isSharded: false);
@@ -22,7 +22,7 @@ internal static class MessageCommands
         Counts(ref context, SubscriptionKind.ShardChannel);
 
     public static void CountPatterns(ref CommandContext context) =>
-        context.Reply.Integer(context.Subscriptions.Names(SubscriptionKind.Pattern).Count);
+        context.Reply.Integer(context.Subscriptions.NamesInCluster(SubscriptionKind.Pattern).Count());
 
     private static void Publish(ref CommandContext context, bool isSharded)
     {
@@ -42,7 +42,7 @@ internal static class MessageCommands
         if (context.Count == 3 && !context.IsPattern(2))
             return;
         var names = new List<byte[]>();
-        foreach (var name in context.Subscriptions.Names(kind))
+        foreach (var name in context.Subscriptions.NamesInCluster(kind))
         {
             if (context.Count == 2 || GlobPattern.IsMatch(context[2], name))
                 names.Add(name);

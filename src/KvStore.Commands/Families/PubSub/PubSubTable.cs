@@ -16,7 +16,7 @@ internal static class PubSubTable
     [
         new(Group, "publish", 3, Publishes, NoKey, MessageCommands.Publish)
         {
-            Difference = "Delivers to all nodes; the reply counts only this node's receivers.",
+            Difference = "Delivers to all nodes, after earlier writes; counts the receivers on reachable nodes.",
             Syntax = "channel message",
             Summary = "Post a message to a channel, on all nodes",
             Since = "2.0.0",
@@ -94,33 +94,33 @@ internal static class PubSubTable
         new(Group, "pubsub|channels", -2, Asks, NoKey, MessageCommands.Channels)
         {
             Syntax = "[pattern]",
-            Summary = "List the channels that have subscribers on this node",
+            Summary = "List the channels that have subscribers, on all nodes",
             Since = "2.8.0",
             Complexity = "O(N) where N is the number of channels",
         },
         new(Group, "pubsub|numpat", 2, Asks, NoKey, MessageCommands.CountPatterns)
         {
-            Summary = "Count the patterns that have subscribers on this node",
+            Summary = "Count the patterns that have subscribers, on all nodes",
             Since = "2.8.0",
         },
         new(Group, "pubsub|numsub", -2, Asks, NoKey, MessageCommands.CountSubscribers)
         {
             Syntax = "[channel [channel ...]]",
-            Summary = "Count the subscribers of channels on this node",
+            Summary = "Count the subscribers of channels, on all nodes",
             Since = "2.8.0",
             Complexity = "O(N) where N is the number of channels asked for",
         },
         new(Group, "pubsub|shardchannels", -2, Asks, NoKey, MessageCommands.ShardChannels)
         {
             Syntax = "[pattern]",
-            Summary = "List the shard channels that have subscribers on this node",
+            Summary = "List the shard channels that have subscribers, on all nodes",
             Since = "7.0.0",
             Complexity = "O(N) where N is the number of shard channels",
         },
         new(Group, "pubsub|shardnumsub", -2, Asks, NoKey, MessageCommands.CountShardSubscribers)
         {
             Syntax = "[shardchannel [shardchannel ...]]",
-            Summary = "Count the subscribers of shard channels on this node",
+            Summary = "Count the subscribers of shard channels, on all nodes",
             Since = "7.0.0",
             Complexity = "O(N) where N is the number of shard channels asked for",
         },

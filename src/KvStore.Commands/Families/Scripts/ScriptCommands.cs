@@ -2,15 +2,20 @@ using KvStore.Commands.Execution;
 
 namespace KvStore.Commands.Families.Scripts;
 
-/// <summary>SCRIPT: the node's cache of scripts.</summary>
+/// <summary>SCRIPT: the cluster's cache of scripts.</summary>
 internal static class ScriptCommands
 {
     public static void Load(ref CommandContext context)
     {
-        if (context.Scripts.Load(context[2], out var error) is { } script)
-            context.Reply.Bulk(script.Digest);
-        else
+        if (context.Scripts.Load(context[2], out var error) is not { } script)
+        {
             context.Reply.Error(error);
+            return;
+        }
+        // Even a known script: the client may be here because the leader has answered NOSCRIPT.
+        context.Scripts.Share(script);
+        context.Session.Announcement = context.Scripts.AwaitPeers();
+        context.Reply.Bulk(script.Digest);
     }
 
     public static void Exists(ref CommandContext context)
@@ -29,6 +34,7 @@ internal static class ScriptCommands
             return;
         }
         context.Scripts.Flush();
+        context.Session.Announcement = context.Scripts.AwaitPeers();
         context.Reply.Ok();
     }
 

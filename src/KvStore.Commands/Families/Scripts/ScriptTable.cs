@@ -61,6 +61,7 @@ internal static class ScriptTable
     [
         new(Group, "script|load", 3, NoScript | Stale, NoKey, ScriptCommands.Load)
         {
+            Difference = "Loads the script on all nodes, as EVAL does. Each node evicts by `kv.scripts`.",
             Syntax = "script",
             Summary = "Load a script into the scripts cache without executing it",
             Since = "2.6.0",
@@ -75,6 +76,7 @@ internal static class ScriptTable
         },
         new(Group, "script|flush", -2, NoScript, NoKey, ScriptCommands.Flush)
         {
+            Difference = "Flushes all nodes.",
             Syntax = "[ASYNC | SYNC]",
             Summary = "Flush the Lua scripts cache",
             Since = "2.6.0",

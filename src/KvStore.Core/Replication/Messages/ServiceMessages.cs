@@ -1,0 +1,84 @@
+namespace KvStore.Core.Replication.Messages;
+
+/// <summary>A message between the services of two nodes, such as publish/subscribe. It bypasses the replica.</summary>
+public abstract record ServiceMessage : PeerMessage;
+
+/// <summary>
+/// The messages that a node's clients have published since its last batch. It is sent once: as in Redis, a subscriber
+/// misses a message that is lost.
+/// </summary>
+/// <param name="Sender">The publishing node.</param>
+/// <param name="Number">Grows with each batch of the sender.</param>
+/// <param name="Position">The mutations that the receiver must have applied before it delivers the messages.</param>
+/// <param name="Messages">The encoded messages, checked when the batch was decoded.</param>
+public sealed record PublishedBatch(
+    IncarnationId Sender, long Number, VersionVector Position, ReadOnlyMemory<byte> Messages) : ServiceMessage;
+
+/// <summary>
+/// Mutations with the keyspace events of the commands that wrote them. It replaces <see cref="Mutations"/> while a peer
+/// has notifications on. If it is lost, the backfill has no events, and the receiver derives them from the entries.
+/// </summary>
+public sealed record NamedMutations(Mutations Mutations, IReadOnlyList<NamedEvent> Events) : ServiceMessage;
+
+/// <summary>A keyspace event as the node that ran the command names it.</summary>
+/// <param name="Class">Its flag in <c>notify-keyspace-events</c>.</param>
+/// <param name="Name">For example <c>incrby</c>.</param>
+/// <param name="Database">The key's database.</param>
+/// <param name="Key">The key as clients name it.</param>
+public readonly record struct NamedEvent(int Class, string Name, int Database, ReadOnlyMemory<byte> Key);
+
+/// <summary>
+/// Changes of a node's subscriptions, scripts and notification setting, for one peer. It is repeated until it is
+/// acknowledged.
+/// </summary>
+/// <param name="Sender">The node whose state it is.</param>
+/// <param name="Receiver">Any other incarnation ignores the message.</param>
+/// <param name="Epoch">The sender's end of the link. A greater one means that the sender has started over.</param>
+/// <param name="ReceiverEpoch">The receiver's end as the sender knows it; 0 if it knows none.</param>
+/// <param name="Sequence">The number of this update on the link, from 1; 0 for a greeting or acknowledgement.</param>
+/// <param name="Acknowledged">The last update that the sender has received on the link.</param>
+/// <param name="Items">The current values of the items that have changed.</param>
+public sealed record SharedUpdate(
+    IncarnationId Sender,
+    IncarnationId Receiver,
+    long Epoch,
+    long ReceiverEpoch,
+    long Sequence,
+    long Acknowledged,
+    IReadOnlyList<SharedItem> Items) : ServiceMessage;
+
+/// <summary>One item of the state that a node shares with its peers.</summary>
+/// <param name="Kind">Says what the other fields mean.</param>
+/// <param name="Name">Identifies the item within its kind. Never changed.</param>
+/// <param name="Number">Its value.</param>
+/// <param name="Text">The text of a script; otherwise empty.</param>
+public readonly record struct SharedItem(SharedKind Kind, byte[] Name, long Number, ReadOnlyMemory<byte> Text = default)
+{
+    /// <summary>The encoded size of the fixed fields.</summary>
+    public const int FixedBytes = 17;
+
+    /// <summary>Its encoded size.</summary>
+    public int SizeBytes => FixedBytes + Name.Length + Text.Length;
+}
+
+/// <summary>The kinds of <see cref="SharedItem"/>. The byte is part of the peer protocol.</summary>
+public enum SharedKind : byte
+{
+    /// <summary>The number of the node's subscribers to a channel.</summary>
+    Channel,
+
+    /// <summary>The number of its subscribers to a pattern.</summary>
+    Pattern,
+
+    /// <summary>The number of its subscribers to a shard channel.</summary>
+    ShardChannel,
+
+    /// <summary>The classes of keyspace events that it publishes. It has no name.</summary>
+    KeyspaceEvents,
+
+    /// <summary>A script by its digest, with the time at which it was loaded.</summary>
+    Script,
+
+    /// <summary>The time of the last SCRIPT FLUSH. It has no name.</summary>
+    ScriptFlush,
+}

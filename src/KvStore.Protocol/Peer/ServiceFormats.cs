@@ -1,0 +1,109 @@
+using KvStore.Core.Binary;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Protocol.Peer;
+
+/// <summary>
+/// The messages between the services of nodes.
+/// <code>
+/// published  sender 8, number 8, position, messages to the end
+/// named      count 4, each: class 4, name as short text, database 4, key block; then mutations
+/// update     sender 8, receiver 8, epoch 8, receiver's epoch 8, sequence 8, acknowledged 8,
+///            count 4, each: kind 1, name block, number 8, text block
+/// </code>
+/// </summary>
+internal static class ServiceFormats
+{
+    private const int FixedBytes = 52;
+    private const int EventBytes = 13;
+
+    /// <summary>Leaves room to count on from an item's number without an overflow.</summary>
+    private const long MaxItemNumber = long.MaxValue / 2;
+
+    public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
+    [
+        new ByteFormat<PeerMessage, PublishedBatch>((byte)'p', Write, ReadPublished, SizeOf),
+        new ByteFormat<PeerMessage, NamedMutations>((byte)'n', Write, ReadNamed, SizeOf),
+        new ByteFormat<PeerMessage, SharedUpdate>((byte)'u', Write, ReadUpdate, SizeOf),
+    ];
+
+    private static int SizeOf(PublishedBatch batch) =>
+        sizeof(ulong) + sizeof(long) + sizeof(int) + (batch.Position.Count * ReplicationFields.VectorEntryBytes)
+        + batch.Messages.Length;
+
+    private static int SizeOf(NamedMutations named) =>
+        FixedBytes + named.Mutations.Records.Length
+        + named.Events.Sum(static e => EventBytes + e.Name.Length + e.Key.Length);
+
+    private static int SizeOf(SharedUpdate update) => FixedBytes + update.Items.Sum(static item => item.SizeBytes);
+
+    private static void Write(ByteWriter to, PublishedBatch batch)
+    {
+        to.Incarnation(batch.Sender);
+        to.Int64(batch.Number);
+        to.Vector(batch.Position);
+        to.Rest(batch.Messages.Span);
+    }
+
+    private static PublishedBatch ReadPublished(ref ByteReader from)
+    {
+        var batch = new PublishedBatch(from.Incarnation(), from.Number(), from.Vector(), from.Rest());
+        PublishedMessages.Validate(batch.Messages.Span);
+        return batch;
+    }
+
+    private static void Write(ByteWriter to, NamedMutations named)
+    {
+        to.Int32(named.Events.Count);
+        foreach (var keyEvent in named.Events)
+        {
+            to.Int32(keyEvent.Class);
+            to.ShortText(keyEvent.Name);
+            to.Int32(keyEvent.Database);
+            to.Block(keyEvent.Key.Span);
+        }
+        MutationFormats.Write(to, named.Mutations);
+    }
+
+    private static NamedMutations ReadNamed(ref ByteReader from)
+    {
+        var events = new NamedEvent[from.Count(EventBytes)];
+        foreach (ref var keyEvent in events.AsSpan())
+            keyEvent = new(from.Int32(), from.ShortText(), from.Int32(), from.Block());
+        return new(MutationFormats.ReadMutations(ref from), events);
+    }
+
+    private static void Write(ByteWriter to, SharedUpdate update)
+    {
+        to.Incarnation(update.Sender);
+        to.Incarnation(update.Receiver);
+        to.Int64(update.Epoch);
+        to.Int64(update.ReceiverEpoch);
+        to.Int64(update.Sequence);
+        to.Int64(update.Acknowledged);
+        to.Int32(update.Items.Count);
+        foreach (var item in update.Items)
+        {
+            to.Byte((byte)item.Kind);
+            to.Block(item.Name);
+            to.Int64(item.Number);
+            to.Block(item.Text.Span);
+        }
+    }
+
+    private static SharedUpdate ReadUpdate(ref ByteReader from) => new(
+        from.Incarnation(), from.Incarnation(), from.Number(), from.Number(), from.Number(), from.Number(),
+        ReadItems(ref from));
+
+    private static SharedItem[] ReadItems(ref ByteReader from)
+    {
+        var items = new SharedItem[from.Count(SharedItem.FixedBytes)];
+        foreach (ref var item in items.AsSpan())
+        {
+            item = new((SharedKind)from.Byte(), from.Block().ToArray(), from.Number(), from.Block());
+            if (!Enum.IsDefined(item.Kind) || item.Number > MaxItemNumber)
+                throw from.Malformed("a shared item of an unknown kind, or with a number out of range");
+        }
+        return items;
+    }
+}
