@@ -150,8 +150,9 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
         yield return $"members: {reply.Text("members")}";
         yield return $"unreachable: {reply.Text("unreachable")}";
         // Earlier builds have no command leader.
-        if (reply.Find("command-leader")?.ToString() is { } name)
-            yield return $"command leader: {(name.Length > 0 ? name : "-")} ('leader' above only manages the membership)";
+        if (reply.Find("command-leader")?.ToString() is not { } name)
+            yield break;
+        yield return $"command leader: {(name.Length > 0 ? name : "-")} ('leader' above only manages the membership)";
     }
 
     private static string Member(Reply member)
