@@ -83,7 +83,7 @@ listener = two.pubsub(ignore_subscribe_messages=True)
 listener.subscribe("py:news")
 listener.psubscribe("py:n*")
 eventually(lambda: two.pubsub_numsub("py:news") == [("py:news", 1)] and two.pubsub_numpat() == 1)
-assert one.publish("py:news", "hello") == 0 and two.publish("py:news", "again") == 2
+assert one.publish("py:news", "hello") == 2 and two.publish("py:news", "again") == 2
 heard = []
 eventually(lambda: heard.append(listener.get_message(timeout=0.1)) or len([m for m in heard if m]) == 4)
 assert sorted(m["data"] for m in heard if m) == ["again", "again", "hello", "hello"]
