@@ -51,7 +51,7 @@ public sealed class CacheTests : IAsyncLifetime
         _node.Received[^1].ShouldBe("PTTL cache:key");
         _leftMs = 599_000;
         (await Cache.GetStringAsync("key")).ShouldBe("content");
-        _node.Received[^1].ShouldBe($"SET cache:key {_value} PX 660000 IFVERSION 7");
+        _node.Received[^1].ShouldBe("PEXPIRE cache:key 660000 GT");
     }
 
     [Fact]
@@ -86,15 +86,22 @@ public sealed class CacheTests : IAsyncLifetime
         (await Cache.GetStringAsync("key")).ShouldBe("content");
     }
 
-    [Theory]
-    [InlineData("-OOM command not allowed when used memory > 'maxmemory'.\r\n")]
-    [InlineData("-NOPERM this user has no permissions to run the 'set' command\r\n")]
-    public async Task A_renewal_uses_PEXPIRE_when_SET_is_refused(string refusal)
+    [Fact]
+    public async Task A_renewal_uses_compare_and_set_when_PEXPIRE_is_not_permitted()
     {
         await SetAsync(sliding: 600, absolute: null);
-        (_leftMs, _refusal) = (1, refusal);
+        (_leftMs, _refusal) = (1, "-NOPERM this user has no permissions to run the 'pexpire' command\r\n");
         (await Cache.GetStringAsync("key")).ShouldBe("content");
-        _node.Received[^1].ShouldBe("PEXPIRE cache:key 660000");
+        _node.Received[^1].ShouldBe($"SET cache:key {_value} PX 660000 IFVERSION 7");
+    }
+
+    [Fact]
+    public async Task An_entry_is_not_read_after_its_absolute_end_even_if_the_store_still_has_it()
+    {
+        await SetAsync(sliding: null, absolute: 300);
+        _leftMs = 600_000;
+        _time.Advance(TimeSpan.FromSeconds(300));
+        (await Cache.GetStringAsync("key")).ShouldBeNull();
     }
 
     [Fact]
@@ -129,7 +136,7 @@ public sealed class CacheTests : IAsyncLifetime
             _value = request["SET cache:key ".Length..].Split(" PX ")[0];
         return words[0] switch
         {
-            "SET" when _refusal is not null => _refusal,
+            "PEXPIRE" when _refusal is not null => _refusal,
             "CONSISTENCY" when _refusal is not null => "-NOPERM this user has no permissions\r\n",
             "SET" => "+OK\r\n",
             "GET" => $"${_value.Length}\r\n{_value}\r\n",

@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.TestKit.Chaos;
@@ -8,6 +9,9 @@ namespace KvStore.Core.TestKit.Chaos;
 /// <content>What must hold all the time, and what at the end.</content>
 internal sealed partial class ChaosRun
 {
+    // Every expiry entry that was published, by its name.
+    private readonly Dictionary<string, List<ExpiryRule>> _rules = new(StringComparer.Ordinal);
+
     private void CheckReady()
     {
         foreach (var replica in _cluster.Replicas)
@@ -92,15 +96,13 @@ internal sealed partial class ChaosRun
             foreach (var (key, written) in newest)
             {
                 var has = entries.GetValueOrDefault(key);
-                var isGone = written.Kind == RecordKind.Deleted
-                    || (written.ExpiresAtMs > 0 && written.ExpiresAtMs <= _cluster.NowMs + _skewMs);
                 var isCollected = has == default
-                    && (isGone || IsDeletedBeyond(replica, written))
+                    && (IsGone(written) || IsDeletedBeyond(replica, written))
                     && written.Version.Clock <= replica.Status.CollectedClock;
                 if (has < written.Version
                     && flushVersion < written.Version
                     && !isCollected
-                    && !(_hashes && IsCovered(replica, entries, written)))
+                    && !IsCovered(replica, entries, written))
                     throw new InvalidOperationException(
                         $"{replica.Incarnation:x} has {has} of {key}, and {written} is covered by "
                             + $"{replica.Status.Vector()}; "
@@ -126,7 +128,19 @@ internal sealed partial class ChaosRun
         _published.Any(
             o => replica.Status.Vector()[o.Key] is { IsClosed: true } mark && o.Value.Skip((int)mark.Number).Any(w =>
             w.Key == written.Key && w.Version > written.Version && w.Version.Clock <= replica.Status.CollectedClock
-            && (w.Kind == RecordKind.Deleted || (w.ExpiresAtMs > 0 && w.ExpiresAtMs <= _cluster.NowMs + _skewMs))));
+            && IsGone(w)));
+
+    /// <summary>Whether a write is a deletion, an expiry entry, or a value that may have expired.</summary>
+    private bool IsGone(Written written)
+    {
+        var name = StorageKey.Parse(Encoding.Latin1.GetBytes(written.Key));
+        return written.Kind == RecordKind.Deleted
+            || name.IsExpiry
+            || _rules.GetValueOrDefault(Encoding.Latin1.GetString(name.Expiry.ToArray()), [])
+                .Select(rule => rule.DeadlineOf(written.Version, written.ExpiresAtMs))
+                .Append(written.ExpiresAtMs)
+                .Any(deadlineMs => deadlineMs > 0 && deadlineMs <= _cluster.NowMs + _skewMs);
+    }
 
     private void CheckCollection() =>
         Invariant.Holds(
@@ -164,6 +178,10 @@ internal sealed partial class ChaosRun
             var record = EntryRecord.Read(ref records, message.Origin);
             written.Add(
                 new Written(Encoding.Latin1.GetString(record.Key), record.Version, record.Kind, record.ExpiresAtMs));
+            if (!StorageKey.NamesExpiry(record.Key))
+                continue;
+            _rules.TryAdd(written[^1].Key, []);
+            _rules[written[^1].Key].Add(ExpiryRule.Read(record.Version, record.ExpiresAtMs, record.Value));
         }
     }
 

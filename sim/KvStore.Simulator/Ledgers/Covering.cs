@@ -19,6 +19,9 @@ internal static class Covering
         return entry.IsMember ? [Name(entry.Owner)] : [];
     }
 
+    /// <summary>The name of the expiry entry that may apply to an entry.</summary>
+    public static string ExpiryOf(string name) => Name(StorageKey.Parse(Encoding.Latin1.GetBytes(name)).Expiry);
+
     /// <summary>The name of a field of a hash in the first database.</summary>
     public static string NameOfField(string key, string field) =>
         Name(new StorageKey(0, Encoding.Latin1.GetBytes(key), KeyType.Hash, Encoding.Latin1.GetBytes(field)));

@@ -13,22 +13,26 @@ internal static class EntryIdentity
     /// <param name="key">The entry's key.</param>
     /// <param name="entry">The entry.</param>
     /// <param name="latestMs">The latest that any clock has shown.</param>
-    public static string? Judge(Written written, ReadOnlySpan<byte> key, in EntryView entry, long latestMs)
+    /// <param name="deadlines">The deadlines that expiry entries gave it, if any did.</param>
+    public static string? Judge(
+        Written written, ReadOnlySpan<byte> key, in EntryView entry, long latestMs, IEnumerable<long>? deadlines = null)
     {
         var name = Encoding.Latin1.GetString(key);
         if (written.Kind == RecordKind.Flush || name != written.Key)
             return $"the key {name} has the version of {written}";
         if (entry.ExpiresAtMs != written.ExpiresAtMs)
             return $"{name} expires at {entry.ExpiresAtMs}, and was accepted as {written}";
+        var earliestMs = !entry.IsLapsed ? 0
+            : (deadlines ?? []).Append(written.ExpiresAtMs).Where(static ms => ms != 0).DefaultIfEmpty().Min();
         return entry.Kind switch
         {
             EntryKind.Deleted =>
                 written.Kind == RecordKind.Deleted ? null : $"{name} is deleted under the version of {written}",
-            EntryKind.Expired when written.ExpiresAtMs == 0 =>
+            _ when entry.IsLapsed && earliestMs == 0 =>
                 $"{name} has expired, and was accepted without an expiry as {written}",
-            EntryKind.Expired when written.ExpiresAtMs > latestMs =>
+            _ when entry.IsLapsed && earliestMs > latestMs =>
                 $"{name} has expired by {latestMs}, which no clock has passed yet, and was accepted as {written}",
-            EntryKind.Expired => Compare(written, name, BinaryPrimitives.ReadUInt64LittleEndian(entry.Value)),
+            _ when entry.IsLapsed => Compare(written, name, BinaryPrimitives.ReadUInt64LittleEndian(entry.Value)),
             _ => Compare(written, name, ContentHash.OfValue(entry.Value)),
         };
     }

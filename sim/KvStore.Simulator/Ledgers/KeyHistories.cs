@@ -10,6 +10,7 @@ internal sealed class KeyHistories
     private readonly List<KeyHistory> _keys = [];
     private readonly Dictionary<string, KeyHistory> _byText = new(StringComparer.Ordinal);
     private readonly Dictionary<VersionStamp, Written> _byVersion = [];
+    private readonly Dictionary<string, List<ExpiryRule>> _rules = new(StringComparer.Ordinal);
 
     /// <summary>All keys that were ever written, in the order of their first writes.</summary>
     public IReadOnlyList<KeyHistory> All => _keys;
@@ -17,8 +18,11 @@ internal sealed class KeyHistories
     /// <summary>Takes in what was accepted. What has a version that is known already adds nothing.</summary>
     public void Add(Written written)
     {
-        if (_byVersion.TryAdd(written.Version, written) && written.Kind != RecordKind.Flush)
-            Of(written.Key).Add(written);
+        if (!_byVersion.TryAdd(written.Version, written) || written.Kind == RecordKind.Flush)
+            return;
+        Of(written.Key).Add(written);
+        if (written.Rule.Exists)
+            Of(written.Key).Rules.Add(written.Rule);
     }
 
     /// <summary>What carries a version; null when it was never seen to be accepted.</summary>
@@ -32,7 +36,9 @@ internal sealed class KeyHistories
     {
         if (_byText.TryGetValue(key, out var history))
             return history;
-        history = new KeyHistory(_keys.Count, key, Encoding.Latin1.GetBytes(key));
+        var expiry = Covering.ExpiryOf(key);
+        _rules.TryAdd(expiry, []);
+        history = new KeyHistory(_keys.Count, key, Encoding.Latin1.GetBytes(key)) { Rules = _rules[expiry] };
         _keys.Add(history);
         _byText.Add(key, history);
         history.Covering = [.. Covering.NamesFor(key).Select(Of)];

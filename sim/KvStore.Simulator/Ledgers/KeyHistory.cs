@@ -22,6 +22,9 @@ internal sealed class KeyHistory(int index, string text, byte[] bytes)
     /// <summary>The histories of the entries that may cover it.</summary>
     public IReadOnlyList<KeyHistory> Covering { get; set; } = [];
 
+    /// <summary>The expiry entries that were written for its key; one list for the key and all its members.</summary>
+    public List<Core.Versioning.ExpiryRule> Rules { get; init; } = [];
+
     /// <summary>Everything written to it.</summary>
     public IReadOnlyList<Written> Writes => _writes;
 
@@ -47,6 +50,15 @@ internal sealed class KeyHistory(int index, string text, byte[] bytes)
             covering => covering._writes.Exists(w => w.Version >= known && w.Version.Clock <= collectedClock));
     }
 
-    private static bool IsOver(Written written, long latestMs) =>
-        written.Kind == RecordKind.Deleted || (written.ExpiresAtMs != 0 && written.ExpiresAtMs <= latestMs);
+    /// <summary>Every deadline that a replica may give one of its values; 0 for never.</summary>
+    public IEnumerable<long> DeadlinesOf(Written written) =>
+        Rules.Select(rule => rule.DeadlineOf(written.Version, written.ExpiresAtMs)).Prepend(written.ExpiresAtMs);
+
+    /// <summary>Whether a renewal may bring back the value of this version after it has expired.</summary>
+    public bool MayBeRenewed(Core.Versioning.VersionStamp version) => Rules.Exists(rule => rule.Governs(version));
+
+    private bool IsOver(Written written, long latestMs) =>
+        written.Kind == RecordKind.Deleted
+        || written.Rule.Exists
+        || DeadlinesOf(written).Any(deadlineMs => deadlineMs != 0 && deadlineMs <= latestMs);
 }

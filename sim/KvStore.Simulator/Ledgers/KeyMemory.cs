@@ -5,7 +5,7 @@ namespace KvStore.Simulator.Ledgers;
 
 /// <summary>
 /// What one table was last seen to hold of each key. From there it goes one way only: to newer versions; from a value
-/// to the same one expired; and from a tombstone to nothing, behind which only what is newer may come.
+/// to the same one expired, unless it is renewed; and from a tombstone to nothing, after which only newer ones come.
 /// </summary>
 internal sealed class KeyMemory
 {
@@ -34,12 +34,13 @@ internal sealed class KeyMemory
         var before = _seen[key.Index];
         if (!isThere)
             return LookAtNothing(key, before, flushVersion, collectedClock, latestMs);
-        var now = new Seen(entry.Version, entry.Kind == EntryKind.Expired ? Stage.Expired : Stage.There);
+        var now = new Seen(entry.Version, entry.IsLapsed ? Stage.Expired : Stage.There);
         if (entry.Version <= flushVersion)
             return $"{key.Text} has {entry.Kind} {entry.Version}, and the flush version is {flushVersion}";
         if (now.Version < before.Version)
             return $"{key.Text} went from {before.Version} back to {entry.Kind} {now.Version}";
-        if (now.Version == before.Version && now.Stage < before.Stage)
+        var isRenewed = before.Stage == Stage.Expired && key.MayBeRenewed(now.Version);
+        if (now.Version == before.Version && now.Stage < before.Stage && !isRenewed)
             return $"{key.Text} has {entry.Kind} {now.Version} again, which was {(before.Stage == Stage.Expired ? "expired" : "forgotten")}";
         _seen[key.Index] = now;
         return null;

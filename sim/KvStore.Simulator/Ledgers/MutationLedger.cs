@@ -29,6 +29,9 @@ internal sealed record Written(
     /// The hash of the value's bytes, by which an expired entry still says what it was; 0 where there is no value.
     /// </summary>
     public ulong ValueHash { get; init; }
+
+    /// <summary>The contents of an expiry entry; the default for any other.</summary>
+    public ExpiryRule Rule { get; init; }
 }
 
 /// <summary>Every mutation that any process ever accepted, taken down at once.</summary>
@@ -143,6 +146,9 @@ internal sealed class MutationLedger
                     Encoding.UTF8.GetString(record.Value))
             {
                 ValueHash = record.Kind == RecordKind.Value ? ContentHash.OfValue(record.Value) : 0,
+                Rule = StorageKey.NamesExpiry(record.Key)
+                    ? ExpiryRule.Read(record.Version, record.ExpiresAtMs, record.Value)
+                    : default,
             });
         }
         return all;

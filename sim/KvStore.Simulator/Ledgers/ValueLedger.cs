@@ -40,12 +40,11 @@ internal sealed class ValueLedger(ClientHistory history)
     }
 
     /// <summary>
-    /// Takes down a mutation. The first of a value is its writer's: an expiry that is set later writes the same value
-    /// again.
+    /// Takes down a mutation. The first of a value is its writer's: a ballot may write the same value again.
     /// </summary>
     public void Add(Written written)
     {
-        if (ValueText.LastNumber(written.Value) is { } number)
+        if (!written.Rule.Exists && ValueText.LastNumber(written.Value) is { } number)
             _mutations.TryAdd(number, written);
     }
 

@@ -6,10 +6,9 @@ namespace KvStore.Client;
 
 /// <summary>A distributed cache whose entries are strings of the store.</summary>
 /// <remarks>
-/// A read renews a sliding entry by compare-and-set, so that it never undoes a removal or a newer value. Levels quorum
-/// and all have no conditional writes, and a condition at linearizable holds only against writes at that level. So at
-/// those two levels every write of the cache goes through a second client, at linearizable. If the user lacks a
-/// permission for this, or the node has no memory for a SET, the cache falls back to plain commands.
+/// A read renews a sliding entry with PEXPIRE, which writes no value. Levels quorum and all have no conditional writes,
+/// and a condition at linearizable holds only against writes at that level. So at those two levels every write of the
+/// cache goes through a second client, at linearizable. If the user lacks a permission, the cache falls back to SET.
 /// </remarks>
 [SuppressMessage("Usage", "VSTHRD002", Justification = "The interface blocks. Replies need no thread of the caller.")]
 internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDistributedCache, IDisposable
@@ -121,6 +120,9 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
         if (!CacheEntry.TryRead(found, out var entry))
             return null;
         var now = client.Options.Time.GetUtcNow();
+        // A renewal of the entry that this one replaced may have extended its time to live.
+        if (entry.AbsoluteMs != 0 && entry.AbsoluteMs <= now.ToUnixTimeMilliseconds())
+            return null;
         try
         {
             if (entry.IsToBeRenewed(await left.ConfigureAwait(false), now) && entry.TimeToLive(now) is { } time)
@@ -133,20 +135,19 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
         return entry;
     }
 
-    // Safest first. PEXPIRE can give the old entry's lifetime to one that has replaced it since the read, and a plain
-    // SET can also undo that replacement or a removal.
+    // Safest first. With GT, an entry that has replaced this one since the read never expires earlier than it should.
     private async Task RenewAsync(string key, KvValue value, TimeSpan time, CancellationToken cancellation)
     {
         try
         {
-            await RenewByVersionAsync(key, cancellation).ConfigureAwait(false);
+            await WriteConditionallyAsync(["PEXPIRE", key, (long)time.TotalMilliseconds, "GT"], cancellation)
+                .ConfigureAwait(false);
         }
-        catch (KvErrorException refusal) when (refusal.Code is "NOPERM" or "OOM")
+        catch (KvErrorException refusal) when (refusal.Code == "NOPERM")
         {
             try
             {
-                await WriteConditionallyAsync(["PEXPIRE", key, (long)time.TotalMilliseconds], cancellation)
-                    .ConfigureAwait(false);
+                await RenewByVersionAsync(key, cancellation).ConfigureAwait(false);
             }
             catch (KvErrorException second) when (second.Code == "NOPERM" && IsQuorumOrAll)
             {

@@ -90,7 +90,7 @@ public sealed class KeyspaceNotifier(
         var name = StorageKey.Parse(key);
         if (Wanted == KeyspaceEventClasses.None || IsLoading)
             return;
-        if (entry.Kind == EntryKind.Expired)
+        if (entry.IsLapsed)
         {
             _local.Publish(KeyEvent.Expired, name.Database, name.Key);
         }
@@ -100,7 +100,9 @@ public sealed class KeyspaceNotifier(
         }
         else
         {
-            var derived = isEvicted ? KeyEvent.Evicted : EventOf(entry.Kind == EntryKind.Value, name.Collection);
+            var derived = isEvicted ? KeyEvent.Evicted
+                : name.IsExpiry && entry.ExpiresAtMs == 0 ? KeyEvent.Persist
+                : EventOf(entry.Kind == EntryKind.Value, name.Collection);
             _local.PublishDerived(derived, name.Database, name.Key);
             if (entry.Version.Incarnation == replica.Incarnation)
                 peers.Add(NextNumber, derived, name.Database, name.Key);
@@ -134,6 +136,7 @@ public sealed class KeyspaceNotifier(
     {
         (true, KeyType.None) => KeyEvent.Set,
         (false, KeyType.None) => KeyEvent.Delete,
+        (_, KeyTypes.Expiry) => KeyEvent.Expire,
         (true, _) => executor.Table.Types[collection].MemberWritten,
         (false, _) => executor.Table.Types[collection].MemberRemoved,
     };

@@ -11,6 +11,8 @@ internal readonly record struct KeyEvent(Classes Class, string Name)
 
     public static KeyEvent Expire { get; } = new(Classes.Generic, "expire");
 
+    public static KeyEvent Persist { get; } = new(Classes.Generic, "persist");
+
     public static KeyEvent Expired { get; } = new(Classes.Expired, "expired");
 
     public static KeyEvent Evicted { get; } = new(Classes.Evicted, "evicted");
@@ -53,7 +55,7 @@ internal sealed record CommandEvents(KeyEvent? Written, KeyEvent? Removed)
         {
             ["getex"] = new(KeyEvent.Expire, KeyEvent.Delete)
             {
-                WrittenWithoutExpiry = new(Classes.Generic, "persist"),
+                WrittenWithoutExpiry = KeyEvent.Persist,
             },
             ["bitfield"] = new(new(Classes.Strings, "setbit"), KeyEvent.Delete),
             ["flushall"] = new(null, null),

@@ -13,7 +13,7 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     public int Count(ReadOnlySpan<byte> key)
     {
         var members = data.CountMembers(Name(key));
-        var count = members.Type != type ? 0 : members.Expiring > 0 ? CountUnexpired(key) : members.Live;
+        var count = members.Type != type ? 0 : members.MayHaveExpired ? CountUnexpired(key) : members.Live;
         if (count == 0)
             ThrowIfOtherType(key);
         return count;

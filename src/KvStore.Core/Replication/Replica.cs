@@ -204,11 +204,13 @@ public sealed class Replica : IDisposable
         _backfills.RequestAll();
         _clock.KeepAhead(hasTombstones: Data.Tombstones > 0);
         _scheduler.CheckInterval();
+        _scheduler.CheckMissing();
         Quorum.Check();
         _closer.CloseGone(_receiver.SyncSession?.Donor ?? IncarnationId.None);
         _scheduler.StartDue();
         _collector.Collect();
-        if (Data.SweepsExpired)
+        // After a restart, renewals may be later in the log, or among the mutations that are yet to be fetched.
+        if (Data.SweepsExpired && (Ready || !(_lifecycle.IsRecovering || _lifecycle.IsComplete)))
             _contents.Expiry.ExpireDue();
         _scheduler.CheckSuspects();
         _contents.Scrub();

@@ -23,6 +23,7 @@ public static class ContentHash
         {
             EntryKind.Deleted => 0UL,
             EntryKind.Expired => BinaryPrimitives.ReadUInt64LittleEndian(entry.Value),
+            EntryKind.Missing => ~BinaryPrimitives.ReadUInt64LittleEndian(entry.Value),
             _ => OfValue(entry.Value),
         };
         var deleted = entry.Kind == EntryKind.Deleted ? 1UL : 0UL;

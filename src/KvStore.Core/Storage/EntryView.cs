@@ -16,6 +16,12 @@ public enum EntryKind : byte
     /// the value's place), so that it compares and digests as the value did: expiry is not a new write.
     /// </summary>
     Expired = 2,
+
+    /// <summary>
+    /// As <see cref="Expired"/>, but the key was renewed in time on another replica. It digests differently from the
+    /// value, so that anti-entropy fetches the value again. In memory only: it is sent and stored as expired.
+    /// </summary>
+    Missing = 3,
 }
 
 /// <summary>
@@ -44,6 +50,9 @@ public readonly ref struct EntryView
 
     /// <summary>The value; empty for a deletion; 8 bytes of value hash for <see cref="EntryKind.Expired"/>.</summary>
     public ReadOnlySpan<byte> Value { get; }
+
+    /// <summary>True for the tombstone of an expired value, whether or not it was renewed since.</summary>
+    public bool IsLapsed => Kind >= EntryKind.Expired;
 
     /// <summary>True when a client sees the key at <paramref name="nowMs"/>.</summary>
     public bool IsLive(long nowMs) => Kind == EntryKind.Value && (ExpiresAtMs == 0 || ExpiresAtMs > nowMs);

@@ -116,7 +116,7 @@ public sealed unsafe partial class Keyspace
             throw new CorruptStateException(
                 $"An entry of slot {slot} was to be set back, and there is none or the slot is sound.");
         }
-        partition.Replace(record, hash, slot, entry);
+        partition.Review(partition.Replace(record, hash, slot, entry), _nowMs);
         _observer?.OnChanged(key, entry);
     }
 

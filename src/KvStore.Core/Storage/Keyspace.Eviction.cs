@@ -30,6 +30,7 @@ public sealed unsafe partial class Keyspace
     internal static readonly long DigestBytes = (Partitions + 1) * SlotsPerPartition * (long)sizeof(UInt128);
 
     private uint _accessTime;
+    private long _nowMs;
     private ulong _random;
 
     /// <summary>Bytes in records, after rounding up, and in what finds and digests them.</summary>
@@ -38,12 +39,12 @@ public sealed unsafe partial class Keyspace
     /// <summary>Those of them that are in tombstones.</summary>
     public long TombstoneBytes => Sum(static p => p.TombstoneBytes);
 
-    /// <summary>Sets the time that accesses are noted with, in Unix milliseconds.</summary>
-    public void Advance(long nowMs) => _accessTime = (uint)(nowMs >> AccessUnitShift);
+    /// <summary>Sets the time for accesses and for renewals that arrive late, in Unix milliseconds.</summary>
+    public void Advance(long nowMs) => (_nowMs, _accessTime) = (nowMs, (uint)(nowMs >> AccessUnitShift));
 
     /// <summary>
     /// As <see cref="TryGet"/>, and notes that the key was used. Members are newer than what their key itself has,
-    /// which is not shown then.
+    /// which is not shown then. The entry has its effective deadline.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="entry">What it has.</param>
@@ -57,10 +58,15 @@ public sealed unsafe partial class Keyspace
         if (record == null)
             return false;
         partition.Touch(record, _accessTime);
+        if (record->Form == RecordForm.Plain)
+        {
+            entry = Record.View(record, _incarnationIds);
+            return true;
+        }
         hasMembers = partition.RingOf(record).Live > 0;
         if (hasMembers || record->IsBare)
             return false;
-        entry = Record.View(record, _incarnationIds);
+        entry = partition.Effective(record);
         return true;
     }
 

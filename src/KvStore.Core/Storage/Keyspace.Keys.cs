@@ -17,9 +17,16 @@ public record struct DatabaseCounts
 /// <summary>The members of a collection that have a value, including expired ones not found yet.</summary>
 /// <param name="Type">The type of the collection; <see cref="KeyType.None"/> if there are no such members.</param>
 /// <param name="Live">How many there are.</param>
-/// <param name="Expiring">How many of them have an expiry.</param>
+/// <param name="MayHaveExpired">False if it is certain that none of them has expired.</param>
 [StructLayout(LayoutKind.Auto)]
-public readonly record struct MemberCounts(KeyType Type, int Live, int Expiring);
+public readonly record struct MemberCounts(KeyType Type, int Live, bool MayHaveExpired);
+
+/// <summary>The state of a key from which its next expiry entry is derived.</summary>
+/// <param name="Rule">Its expiry entry; the default if it has none.</param>
+/// <param name="OwnClock">The clock of its string or tombstone; 0 if it has none.</param>
+/// <param name="OldestClock">A lower bound of the clocks of its members with a value; 0 if there are none.</param>
+[StructLayout(LayoutKind.Auto)]
+public readonly record struct ExpiryState(ExpiryRule Rule, ulong OwnClock, ulong OldestClock);
 
 /// <summary>Receives the keys of a database from a walk. It must not change the keyspace meanwhile.</summary>
 public interface IKeyVisitor
@@ -83,7 +90,29 @@ public sealed unsafe partial class Keyspace
     public MemberCounts CountMembers(ReadOnlySpan<byte> key)
     {
         var members = RingOf(key);
-        return new(members.Type, members.Live, members.Expiring);
+        return new(members.Type, members.Live, members.MayHaveExpired(_nowMs));
+    }
+
+    /// <summary>The expiry entry of a key, or of the key of a member; the default if there is none.</summary>
+    public ExpiryRule RuleOf(ReadOnlySpan<byte> name)
+    {
+        var partition = PartitionOf(Slot.Of(name));
+        return partition.Rules == 0 ? default : partition.RingOf(partition.FindOwner(name)).Rule;
+    }
+
+    /// <summary>The state of a storage key's expiry, in constant time.</summary>
+    public ExpiryState ExpiryStateOf(ReadOnlySpan<byte> key)
+    {
+        var members = RingOf(key);
+        var ownClock = TryGet(key, out var own) ? own.Version.Clock : 0;
+        return new(members.Rule, ownClock, members.Live > 0 ? members.Head.OldestClock : 0);
+    }
+
+    /// <summary>The newest clock among a key's expired members, and whether one of them is missing.</summary>
+    public (ulong Clock, bool HasMissing) LapsedMembers(ReadOnlySpan<byte> key)
+    {
+        var partition = PartitionOf(Slot.Of(key));
+        return partition.LapsedMembers(partition.FindAny(key, ByteHash.Of(key, _seed)));
     }
 
     /// <summary>

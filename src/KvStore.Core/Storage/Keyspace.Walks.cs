@@ -59,7 +59,7 @@ public sealed unsafe partial class Keyspace
         var within = cursor >> PartitionBits;
         while (buckets-- > 0)
         {
-            within = _partitions[partition].Expiring == 0
+            within = _partitions[partition] is { Expiring: 0, Rules: 0 }
                 ? 0
                 : _partitions[partition].Expire(within, nowMs, upToClock, ref expired);
             if (within == 0 && ++partition == Partitions)
@@ -95,7 +95,7 @@ public sealed unsafe partial class Keyspace
         var filter = slots.IsFull ? null : slots;
         while (budget > 0 && buckets-- > 0)
         {
-            within = walked.VisitSlots(within, filter, isOfMembers, ref visitor, out var visited);
+            within = walked.VisitSlots(within, filter, isOfMembers, _nowMs, ref visitor, out var visited);
             if (within == 0)
                 return isOfMembers ? AfterMembers : 0;
             budget -= visited;
@@ -141,8 +141,18 @@ public sealed unsafe partial class Keyspace
     /// Tombstones of expired values stay whose expiry, in Unix milliseconds, is later than this.
     /// </param>
     /// <param name="collected">Grows by how many were removed.</param>
+    /// <param name="expiredUpToClock">
+    /// They also stay if they or their key's expiry entry are newer than this. An expiry entry that applies to nothing
+    /// is removed under the same conditions.
+    /// </param>
     /// <returns>Where to go on; 0 when the walk is complete.</returns>
-    public ulong Collect(ulong cursor, int buckets, ulong upToClock, long expiredByMs, ref int collected)
+    public ulong Collect(
+        ulong cursor,
+        int buckets,
+        ulong upToClock,
+        long expiredByMs,
+        ref int collected,
+        ulong expiredUpToClock = ulong.MaxValue)
     {
         var partition = (int)(cursor & (Partitions - 1));
         var within = cursor >> PartitionBits;
@@ -150,7 +160,7 @@ public sealed unsafe partial class Keyspace
         {
             within = _partitions[partition].Tombstones == 0
                 ? 0
-                : _partitions[partition].Collect(within, upToClock, expiredByMs, ref collected);
+                : _partitions[partition].Collect(within, upToClock, expiredByMs, expiredUpToClock, ref collected);
             if (within == 0 && ++partition == Partitions)
                 return 0;
         }

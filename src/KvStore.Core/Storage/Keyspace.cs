@@ -102,6 +102,9 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// <summary>Live entries with an expiry.</summary>
     public long Expiring => Sum(static p => p.Expiring);
 
+    /// <summary>Values to fetch again (<see cref="EntryKind.Missing"/>): how many now, and how many ever.</summary>
+    public (long Now, long Ever) Missing => (Sum(static p => p.Missing), Sum(static p => p.Missed));
+
     /// <summary>Bytes in records, and bytes held from the system for them.</summary>
     public (long Used, long Reserved) Memory => (_arena.UsedBytes, _arena.ReservedBytes);
 
@@ -180,14 +183,23 @@ public sealed unsafe partial class Keyspace : IDisposable
             stored = Settle(partition, record, key, entry.Version, ref previous);
             return ApplyOutcome.Applied;
         }
-        var mine = ContentHash.OfEntry(Record.View(record, _incarnationIds));
+        var local = Record.View(record, _incarnationIds);
+        var isMissing = local.Kind == EntryKind.Missing;
+        var mine = ContentHash.OfEntry(
+            isMissing ? new(local.Version, EntryKind.Expired, local.ExpiresAtMs, local.Value) : local);
         var theirs = ContentHash.OfEntry(entry);
+        if (mine == theirs && isMissing && entry.Kind == EntryKind.Value)
+        {
+            previous = VersionStamp.None;
+            stored = Settle(partition, partition.Replace(record, hash, slot, entry), key, entry.Version, ref previous);
+            return ApplyOutcome.Applied;
+        }
         if (mine == theirs)
             return ApplyOutcome.Same;
         var outcome = IsSuspect(slot) ? ApplyOutcome.Restored : ApplyOutcome.Diverged;
         if (outcome == ApplyOutcome.Restored || theirs > mine)
         {
-            partition.Replace(record, hash, slot, entry);
+            partition.Review(partition.Replace(record, hash, slot, entry), _nowMs);
             _observer?.OnChanged(key, entry);
         }
         return outcome;
@@ -206,8 +218,12 @@ public sealed unsafe partial class Keyspace : IDisposable
         if (record->IsCollection && partition.DropMembers(record, version) is var newest && newest > previous)
             previous = newest;
         partition.Touch(record, _accessTime);
+        if (record->Form != RecordForm.Plain || record->IsLapsed)
+            partition.Review(record, _nowMs);
         var stored = Record.View(record, _incarnationIds);
-        _observer?.OnChanged(key, stored);
+        // The expiry of an absent key is no change that a client could see.
+        if (_observer is not null && (!record->IsExpiry || partition.HasValues(record)))
+            _observer.OnChanged(key, stored);
         return stored;
     }
 
@@ -219,7 +235,12 @@ public sealed unsafe partial class Keyspace : IDisposable
         FlushVersion = flushVersion;
         _observer?.OnFlushed();
         if (_newest > flushVersion)
-            return Sum(p => p.DropUpTo(flushVersion));
+        {
+            var dropped = Sum(p => p.DropUpTo(flushVersion));
+            foreach (var partition in _partitions)
+                partition.ReviewAll(_nowMs);
+            return dropped;
+        }
         // The usual FLUSHALL covers everything: millions of records need not be visited to be forgotten.
         return DropAll();
     }

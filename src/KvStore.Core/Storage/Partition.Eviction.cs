@@ -22,7 +22,7 @@ internal sealed unsafe partial class Partition
             for (var link = _buckets[at]; link != 0; link = RecordAt(link)->Next)
             {
                 var record = RecordAt(link);
-                if (record->IsBare || !Record.View(record, incarnations).IsLive(nowMs))
+                if (!IsLive(record, nowMs))
                     continue;
                 if (mustFree && !FreesMemory(record))
                     continue;
@@ -43,7 +43,7 @@ internal sealed unsafe partial class Partition
         bytes = Arena.Capacity(key->Size);
         var members = RingOf(key);
         if (members.Live == 0)
-            return !key->IsBare && Record.View(key, incarnations).IsLive(nowMs);
+            return IsLive(key, nowMs);
         if (!members.HasLiveMember(nowMs))
             return false;
         bytes += members.EstimateBytes(samples);

@@ -29,10 +29,15 @@ internal sealed unsafe partial class Partition
         return members > own ? members : own;
     }
 
-    /// <summary>Removes the members up to a version, and returns the newest of them; None if there were none.</summary>
+    /// <summary>
+    /// Removes the members and the expiry entry up to a version, and returns the newest member's; None if there were
+    /// none.
+    /// </summary>
     public VersionStamp DropMembers(Record* key, VersionStamp upTo)
     {
         var newest = VersionStamp.None;
+        if (RingOf(key).Head.Expiry is var expiry && expiry != null && Record.Version(expiry, incarnations) <= upTo)
+            Remove(ref LinkTo(expiry, Hash(Record.Key(expiry))));
         var last = RingOf(key).Last;
         for (var member = RingOf(key).First; member != null;)
         {
@@ -49,30 +54,11 @@ internal sealed unsafe partial class Partition
         return newest;
     }
 
-    /// <summary>Turns expired members into tombstones of the same version, and returns how many.</summary>
-    public int ExpireMembers(Record* key, long nowMs)
-    {
-        var expired = 0;
-        var member = RingOf(key).Last;
-        for (var left = RingOf(key).Live; left > 0; left--)
-        {
-            // Read first, because a tombstone moves to the front of the ring.
-            var next = MemberRing.Previous(member);
-            if (!Record.View(member, incarnations).IsLive(nowMs))
-            {
-                ExpireRecord(member);
-                expired++;
-            }
-            member = next;
-        }
-        return expired;
-    }
-
     private VersionStamp OwnVersion(Record* record) =>
         record == null || record->IsBare ? VersionStamp.None : Record.Version(record, incarnations);
 
     /// <summary>The record of the key that a member belongs to; null if there is none.</summary>
-    private Record* FindOwner(ReadOnlySpan<byte> member)
+    public Record* FindOwner(ReadOnlySpan<byte> member)
     {
         var name = StorageKey.Parse(member).Owner.In(ref _name);
         return FindAny(name, Hash(name));
@@ -100,11 +86,11 @@ internal sealed unsafe partial class Partition
         TallyKey(key, -1);
         RingOf(key).Remove(member);
         TallyKey(key, +1);
-        if (key->IsBare && RingOf(key).First == null)
+        if (key->IsBare && RingOf(key).Head.IsEmpty)
             _emptied.Add((nint)key);
     }
 
-    private void OnMemberChanged(Record* member, (bool IsLive, bool IsExpiring) before)
+    private void OnMemberChanged(Record* member, MemberState before)
     {
         var key = OwnerOf(member);
         TallyKey(key, -1);
@@ -130,7 +116,7 @@ internal sealed unsafe partial class Partition
         Tally(record, -1);
         var opened = Allocate(key, entry.Value.Length, record->HasExpiry, RecordForm.Collection);
         Record.SetEntry(opened, entry, incarnations.IndexOf(entry.Version.Incarnation));
-        Record.SetLinks(opened, default);
+        Record.SetHead(opened, default);
         opened->Next = record->Next;
         opened->LastAccess = record->LastAccess;
         LinkTo(record, hash) = Link(opened, hash);
@@ -142,17 +128,17 @@ internal sealed unsafe partial class Partition
     /// <summary>A bare record that takes over the members of a record that loses its entry.</summary>
     private Record* Strip(Record* record)
     {
-        var bare = AllocateBare(Record.Key(record), Record.Links(record));
+        var bare = AllocateBare(Record.Key(record), Record.Head(record));
         bare->LastAccess = record->LastAccess;
         _bare++;
         return bare;
     }
 
-    private Record* AllocateBare(ReadOnlySpan<byte> key, RecordLinks head)
+    private Record* AllocateBare(ReadOnlySpan<byte> key, in RingHead head)
     {
         var bare = Allocate(key, 0, hasExpiry: false, RecordForm.Collection);
         Record.SetBare(bare);
-        Record.SetLinks(bare, head);
+        Record.SetHead(bare, head);
         return bare;
     }
 
@@ -168,7 +154,7 @@ internal sealed unsafe partial class Partition
                 if (record->IsMember)
                     members.Add((nint)record);
                 else if (record->IsCollection)
-                    Record.SetLinks(record, default);
+                    Record.SetHead(record, default);
             }
         }
         foreach (var member in members)
@@ -177,7 +163,7 @@ internal sealed unsafe partial class Partition
         {
             for (var link = head; link != 0; link = RecordAt(link)->Next)
             {
-                if (RecordAt(link)->IsBare && Record.Links(RecordAt(link)).First == null)
+                if (RecordAt(link)->IsBare && Record.Head(RecordAt(link)).IsEmpty)
                     _emptied.Add((nint)RecordAt(link));
             }
         }

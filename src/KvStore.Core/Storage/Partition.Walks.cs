@@ -26,10 +26,11 @@ internal sealed unsafe partial class Partition
             visited++;
             if (RecordAt(link)->IsBare)
                 continue;
-            var entry = Record.View(RecordAt(link), incarnations);
-            if (liveAtMs == Keyspace.Everything
-                || (entry.IsLive(liveAtMs) && !RingOf(RecordAt(link)).HasLiveMember(liveAtMs)))
-                visitor.Visit(Record.Key(RecordAt(link)), entry);
+            var record = RecordAt(link);
+            if (liveAtMs == Keyspace.Everything)
+                visitor.Visit(Record.Key(record), Record.View(record, incarnations));
+            else if (IsLive(record, liveAtMs) && !RingOf(record).HasLiveMember(liveAtMs))
+                visitor.Visit(Record.Key(record), Effective(record));
         }
         return BucketCursor.Next(cursor, mask);
     }
@@ -46,7 +47,7 @@ internal sealed unsafe partial class Partition
             if (record->IsMember || StorageKey.DatabaseOf(Record.Key(record)) != database)
                 continue;
             var collection = RingOf(record).TypeAt(nowMs);
-            if (collection == KeyType.None && (record->IsBare || !Record.View(record, incarnations).IsLive(nowMs)))
+            if (collection == KeyType.None && !IsLive(record, nowMs))
                 continue;
             var type = collection == KeyType.None ? KeyType.String : collection;
             visitor.Visit(StorageKey.ClientKey(Record.Key(record)), type);
@@ -60,7 +61,7 @@ internal sealed unsafe partial class Partition
     /// collections, or the others.
     /// </summary>
     public ulong VisitSlots<TVisitor>(
-        ulong cursor, SlotSet? slots, bool isOfMembers, ref TVisitor visitor, out int visited)
+        ulong cursor, SlotSet? slots, bool isOfMembers, long nowMs, ref TVisitor visitor, out int visited)
         where TVisitor : IEntryVisitor, allows ref struct
     {
         visited = 0;
@@ -72,59 +73,38 @@ internal sealed unsafe partial class Partition
             if (record->IsBare || record->IsMember != isOfMembers)
                 continue;
             var key = Record.Key(record);
-            if (slots == null || slots.Contains(Slot.Of(key)))
-                visitor.Visit(key, Record.View(record, incarnations));
+            if (slots != null && !slots.Contains(Slot.Of(key)))
+                continue;
+            // An expired member and its expiry entry may both be collected before the walk reaches the latter.
+            if (isOfMembers && Rules > 0 && record->Kind != EntryKind.Deleted && !record->IsExpiry
+                && !IsLive(record, nowMs)
+                && RingOf(OwnerOf(record)).Head.Expiry is var expiry && expiry != null)
+                visitor.Visit(Record.Key(expiry), Record.View(expiry, incarnations));
+            visitor.Visit(key, Record.View(record, incarnations));
         }
         return BucketCursor.Next(cursor, mask);
     }
 
     /// <summary>
-    /// Turns what has expired in one bucket, of versions up to a clock, into tombstones of the same version; the next
-    /// bucket, 0 at the end.
+    /// As <see cref="Keyspace.Collect"/>, for one bucket. Returns the next bucket, 0 at the end.
     /// </summary>
-    public ulong Expire(ulong cursor, long nowMs, ulong upToClock, ref int expired)
-    {
-        var mask = (ulong)_buckets.Length - 1;
-        var link = _buckets[cursor & mask];
-        while (link != 0)
-        {
-            var record = RecordAt(link);
-            link = record->Next;
-            if (!record->HasExpiry || record->Kind != EntryKind.Value || record->Clock > upToClock)
-                continue;
-            if (Record.View(record, incarnations).IsLive(nowMs))
-                continue;
-            ExpireRecord(record);
-            expired++;
-        }
-        return BucketCursor.Next(cursor, mask);
-    }
-
-    /// <summary>Turns a value that has expired into a tombstone of the same version.</summary>
-    public void ExpireRecord(Record* record)
-    {
-        var entry = Record.View(record, incarnations);
-        Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(valueHash, ContentHash.OfValue(entry.Value));
-        var tombstone = new EntryView(entry.Version, EntryKind.Expired, entry.ExpiresAtMs, valueHash);
-        record = Rewrite(record, Hash(Record.Key(record)), tombstone);
-        Observer?.OnExpired(Record.Key(record));
-    }
-
-    /// <summary>
-    /// Removes the tombstones of one bucket that were stamped up to <paramref name="upToClock"/>, those of expired
-    /// values only where the expiry is at or before <paramref name="expiredByMs"/>; the next bucket, 0 at the end.
-    /// </summary>
-    public ulong Collect(ulong cursor, ulong upToClock, long expiredByMs, ref int collected)
+    public ulong Collect(ulong cursor, ulong upToClock, long expiredByMs, ulong expiredUpToClock, ref int collected)
     {
         var mask = (ulong)_buckets.Length - 1;
         ref var link = ref _buckets[cursor & mask];
         while (link != 0)
         {
             var record = RecordAt(link);
-            if (record->Kind == EntryKind.Value
-                || record->Clock > upToClock
-                || (record->Kind == EntryKind.Expired && Record.ExpiresAtMs(record) > expiredByMs))
+            var isCollectable = record->Kind switch
+            {
+                EntryKind.Deleted => true,
+                EntryKind.Expired => IsDue(record, expiredByMs, expiredUpToClock),
+                _ => record->IsExpiry
+                    && record->Clock <= expiredUpToClock
+                    && RingOf(OwnerOf(record)) is { Head.IsSpent: true } ring
+                    && ring.IsSpent(expiredByMs, out _),
+            };
+            if (!isCollectable || record->Clock > upToClock)
             {
                 link = ref record->Next;
                 continue;
@@ -239,7 +219,7 @@ internal sealed unsafe partial class Partition
 
     private void CountAnew()
     {
-        (Tombstones, TombstoneBytes, Expiring, Members) = (0, 0, 0, 0);
+        (Tombstones, TombstoneBytes, Expiring, Members, Rules, Missing) = (0, 0, 0, 0, 0, 0);
         Array.Clear(_databases);
         foreach (var head in _buckets)
         {

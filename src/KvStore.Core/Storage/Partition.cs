@@ -11,7 +11,7 @@ namespace KvStore.Core.Storage;
 /// A keyspace of millions of keys that doubled at once would stop the store for tens of milliseconds; the
 /// <see cref="Keyspace"/> has 64 of these, each of which doubles on its own.
 /// By aspect: this file finds and changes one record; Members keeps the rings of collections up to date;
-/// Walks goes over all of them; Eviction picks one at random.
+/// Expiry applies deadlines; Walks goes over all of them; Eviction picks one at random.
 /// </remarks>
 /// <param name="arena">Where records lie.</param>
 /// <param name="incarnations">What the indices in versions stand for.</param>
@@ -88,11 +88,13 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
     /// <summary>Adds a record for a key that has none. When it was last accessed is for the caller to say.</summary>
     public Record* Insert(ReadOnlySpan<byte> key, ulong hash, int slot, in EntryView entry)
     {
-        var form = StorageKey.NamesMember(key) ? RecordForm.Member : RecordForm.Plain;
+        var form = !StorageKey.NamesMember(key) ? RecordForm.Plain
+            : StorageKey.NamesExpiry(key) ? RecordForm.Member | RecordForm.Expiry
+            : RecordForm.Member;
         var record = Allocate(key, entry.Value.Length, entry.ExpiresAtMs != 0, form);
         Record.SetEntry(record, entry, incarnations.IndexOf(entry.Version.Incarnation));
         AddToBucket(record, hash);
-        if (form == RecordForm.Member)
+        if (form != RecordForm.Plain)
             Attach(record);
         Count++;
         Tally(record, +1);
@@ -133,6 +135,8 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
         TombstoneBytes = 0;
         Expiring = 0;
         Members = 0;
+        Rules = 0;
+        Missing = 0;
         _bare = 0;
         Array.Clear(_databases);
         Digests.Clear();
@@ -144,8 +148,6 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
     {
         var size = Record.SizeOf(Record.Key(record).Length, entry.Value.Length, entry.ExpiresAtMs != 0, record->Form);
         var startIndex = incarnations.IndexOf(entry.Version.Incarnation);
-        var isPlain = record->Form == RecordForm.Plain;
-        var links = isPlain ? default : Record.Links(record);
         var before = MemberRing.StateOf(record);
         Tally(record, -1);
         var written = record;
@@ -157,17 +159,20 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
             written->LastAccess = record->LastAccess;
         }
         var oldSize = record->Size;
-        Record.SetEntry(written, entry, startIndex);
-        if (!isPlain)
-            Record.SetLinks(written, links);
+        if (record->Form == RecordForm.Plain)
+            Record.SetEntry(written, entry, startIndex);
+        else
+            Record.SetEntryAndTail(written, entry, startIndex, tailFrom: record);
         if (written != record)
         {
             LinkTo(record, hash) = Link(written, hash);
-            if (record->IsMember)
+            if (record->Form == RecordForm.Member)
                 RingOf(OwnerOf(written)).OnMoved(record, written);
             arena.Free((byte*)record, oldSize);
         }
-        if (MemberRing.StateOf(written) != before)
+        if (written->IsExpiry)
+            Attach(written);
+        else if (MemberRing.StateOf(written) != before)
             OnMemberChanged(written, before);
         Tally(written, +1);
         return written;
@@ -187,7 +192,7 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
         Count--;
         if (record->IsMember && !_isSifting)
             Detach(record);
-        if (RingOf(record).First != null)
+        if (!RingOf(record).Head.IsEmpty)
         {
             var bare = Strip(record);
             bare->Next = record->Next;
@@ -249,6 +254,7 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
             {
                 Tombstones += by;
                 TombstoneBytes += by * Arena.Capacity(record->Size);
+                Missing += record->Kind == EntryKind.Missing ? by : 0;
             }
             else if (record->HasExpiry)
             {
@@ -256,21 +262,25 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
             }
         }
         if (record->IsMember)
+        {
             Members += by;
+            Rules += record->IsExpiry ? by : 0;
+        }
         else
+        {
             TallyKey(record, by);
+        }
     }
 
     /// <summary>Counts a key that clients see: one with a value, or with members that have one.</summary>
     private void TallyKey(Record* record, int by)
     {
-        var links = record->IsCollection ? Record.Links(record) : default;
-        var hasValue = !record->IsBare && record->Kind == EntryKind.Value;
-        if (links.Live == 0 && !hasValue)
+        var isExpiring = record->HasExpiry;
+        if (record->IsCollection ? !TallyHead(record, by, ref isExpiring) : record->Kind != EntryKind.Value)
             return;
         ref var database = ref _databases[StorageKey.DatabaseOf(Record.Key(record))];
         database.Keys += by;
-        if (links.Live > 0 ? links.Expiring > 0 : record->HasExpiry)
+        if (isExpiring)
             database.Expiring += by;
     }
 

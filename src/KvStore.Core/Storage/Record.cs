@@ -14,7 +14,7 @@ namespace KvStore.Core.Storage;
 ///  20  4  key length
 ///  24  4  value length
 ///  28  4  when a client last read or wrote it, in the units of <see cref="Keyspace.Advance"/>
-///  32     key, value, 8 bytes of expiry where the flag says so, 16 bytes of links of collections and their members
+///  32     key, value, 8 bytes of expiry if the flag says so, a collection's RingHead or a member's RecordLinks
 /// </code>
 /// The incarnation id is an index because 8 bytes a key are worth saving; what few keys have stands last.
 /// </summary>
@@ -26,7 +26,7 @@ internal unsafe struct Record
 
     private const uint KindMask = 0x3;
     private const uint ExpiryFlag = 0x4;
-    private const uint FormMask = (uint)(RecordForm.Member | RecordForm.Collection);
+    private const uint FormMask = (uint)(RecordForm.Member | RecordForm.Collection | RecordForm.Expiry);
     private const int StartIndexShift = 8;
 
     /// <summary>The next record of the same bucket, as <see cref="Partition"/> encodes links; 0 for none.</summary>
@@ -49,8 +49,13 @@ internal unsafe struct Record
     public readonly bool HasExpiry => (_startIndexAndFlags & ExpiryFlag) != 0;
 
     /// <summary>Whether it is a member of a collection, and whether members hang on it.</summary>
-    public readonly RecordForm Form =>
-        (RecordForm)_startIndexAndFlags & (RecordForm.Member | RecordForm.Collection | RecordForm.Bare);
+    public readonly RecordForm Form => (RecordForm)(_startIndexAndFlags & (FormMask | (uint)RecordForm.Bare));
+
+    /// <summary>True for a key's expiry entry, which also counts as a member.</summary>
+    public readonly bool IsExpiry => (Form & RecordForm.Expiry) != RecordForm.Plain;
+
+    /// <inheritdoc cref="EntryView.IsLapsed"/>
+    public readonly bool IsLapsed => Kind >= EntryKind.Expired;
 
     public readonly bool IsMember => (Form & RecordForm.Member) != RecordForm.Plain;
 
@@ -67,7 +72,13 @@ internal unsafe struct Record
 
     public static int SizeOf(int keyLength, int valueLength, bool hasExpiry, RecordForm form) =>
         checked(HeaderBytes + keyLength + valueLength + (hasExpiry ? sizeof(long) : 0)
-            + (form == RecordForm.Plain ? 0 : RecordLinks.SizeBytes));
+            + TailBytes(form));
+
+    private static int TailBytes(RecordForm form) =>
+        form == RecordForm.Plain ? 0
+        : (form & RecordForm.Collection) != RecordForm.Plain ? RingHead.SizeBytes
+        : form == RecordForm.Member ? RecordLinks.SizeBytes
+        : 0;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ReadOnlySpan<byte> Key(Record* record) => new((byte*)record + HeaderBytes, record->_keyLength);
@@ -105,7 +116,22 @@ internal unsafe struct Record
         record->_valueLength = 0;
     }
 
-    /// <summary>The links behind the rest of a record that is not plain.</summary>
+    /// <summary>The end of a collection's record.</summary>
+    public static RingHead Head(Record* record) => Unsafe.ReadUnaligned<RingHead>(End(record));
+
+    public static void SetHead(Record* record, in RingHead head) => Unsafe.WriteUnaligned(End(record), head);
+
+    /// <summary>Writes the entry of a record that is not plain, and the head or links of its old form.</summary>
+    public static void SetEntryAndTail(Record* record, in EntryView entry, int startIndex, Record* tailFrom)
+    {
+        Span<byte> tail = stackalloc byte[RingHead.SizeBytes];
+        tail = tail[..TailBytes(tailFrom->Form)];
+        new ReadOnlySpan<byte>(End(tailFrom), tail.Length).CopyTo(tail);
+        SetEntry(record, entry, startIndex);
+        tail.CopyTo(new Span<byte>(End(record), tail.Length));
+    }
+
+    /// <summary>The end of a member's record.</summary>
     public static RecordLinks Links(Record* record) => Unsafe.ReadUnaligned<RecordLinks>(End(record));
 
     public static void SetLinks(Record* record, RecordLinks links) => Unsafe.WriteUnaligned(End(record), links);
@@ -146,31 +172,50 @@ internal enum RecordForm : uint
 
     /// <summary>The key has no entry of its own: the record is not counted, digested or shown.</summary>
     Bare = 0x20,
+
+    /// <summary>With <see cref="Member"/>: the key's expiry entry, which is not in the ring.</summary>
+    Expiry = 0x40,
 }
 
-/// <summary>The end of a record that is part of a collection: the head of a ring, or a member's links in it.</summary>
-[StructLayout(LayoutKind.Explicit, Size = SizeBytes)]
+/// <summary>A member's neighbours in the <see cref="MemberRing"/>.</summary>
+[StructLayout(LayoutKind.Sequential)]
 internal unsafe struct RecordLinks
 {
     public const int SizeBytes = 16;
 
-    /// <summary>Of a key: its first member; null if it has none.</summary>
-    [FieldOffset(0)]
+    public Record* Next;
+    public Record* Previous;
+}
+
+/// <summary>The end of the record of a key that has members or an expiry entry.</summary>
+[StructLayout(LayoutKind.Sequential, Pack = 4)]
+internal unsafe struct RingHead
+{
+    public const int SizeBytes = 48;
+
+    /// <summary>The first member; null if there is none.</summary>
     public Record* First;
 
-    /// <summary>Of a key: how many members have a value, including expired ones that have not been found yet.</summary>
-    [FieldOffset(8)]
+    /// <summary>The expiry entry; null if there is none.</summary>
+    public Record* Expiry;
+
+    /// <summary>A copy of that entry's deadline, so that keys can be counted without following a link.</summary>
+    public long DeadlineMs;
+
+    /// <summary>A lower bound of the clocks of the members that have a value.</summary>
+    public ulong OldestClock;
+
+    /// <summary>How many members have a value, including expired ones that have not been found yet.</summary>
     public int Live;
 
-    /// <summary>Of a key: how many of those have an expiry.</summary>
-    [FieldOffset(12)]
+    /// <summary>How many of those were written with a deadline of their own.</summary>
     public int Expiring;
 
-    /// <summary>Of a member: the next one in the ring.</summary>
-    [FieldOffset(0)]
-    public Record* Next;
+    /// <summary>How many members are tombstones of expired values.</summary>
+    public int Lapsed;
 
-    /// <summary>Of a member: the previous one in the ring.</summary>
-    [FieldOffset(8)]
-    public Record* Previous;
+    /// <summary>Whether the last sweep found that the expiry entry applies to nothing any more.</summary>
+    public bool IsSpent;
+
+    public readonly bool IsEmpty => First == null && Expiry == null;
 }

@@ -9,6 +9,7 @@ namespace KvStore.Core.Storage;
 ///   key                        a key of database 0 that does not begin with FF, as the client gave it
 ///   FF 0d key                  any other key, of database d
 ///   FF td length key member    a member of the collection under a key of database d; the key's length is a varint
+///   FF Fd length key "x"       the expiry entry of a key, which is stored and replicated like a member
 /// </code>
 /// The half byte t is the collection's <see cref="KeyType"/> minus 1.
 /// </summary>
@@ -55,6 +56,16 @@ public readonly ref struct StorageKey
     /// <summary>The name of the key: for a member that of its collection, otherwise this name itself.</summary>
     public StorageKey Owner => new(Database, Key);
 
+    /// <summary>Whether this names the expiry entry of a key. <see cref="IsMember"/> is true for it too.</summary>
+    public bool IsExpiry => Collection == KeyTypes.Expiry;
+
+    /// <summary>The name of the key's expiry entry.</summary>
+    public StorageKey Expiry => new(Database, Key, KeyTypes.Expiry, "x"u8);
+
+    /// <summary>Whether an encoded storage key names an expiry entry.</summary>
+    public static bool NamesExpiry(ReadOnlySpan<byte> name) =>
+        name.Length >= 2 && name[0] == Marker && Parse(name).IsExpiry;
+
     /// <summary>Whether a key of this database is its own storage key.</summary>
     public static bool IsPlain(int database, ReadOnlySpan<byte> key) =>
         database == 0 && (key.IsEmpty || key[0] != Marker);
@@ -77,7 +88,8 @@ public readonly ref struct StorageKey
         var rest = name[2..];
         if (type == KeyType.String)
             return new StorageKey(database, rest);
-        return type.IsCollection() && TryReadLength(ref rest, out var length)
+        return TryReadLength(ref rest, out var length)
+            && (type.IsCollection() || (type == KeyTypes.Expiry && rest[length..] is [(byte)'x']))
             ? new StorageKey(database, rest[..length], type, rest[length..])
             : new StorageKey(0, name);
     }
@@ -114,7 +126,7 @@ public readonly ref struct StorageKey
     {
         if (Database is < 0 or >= Databases)
             throw new InvalidOperationException($"There is no database {Database}.");
-        if (IsMember && !Collection.IsCollection())
+        if (IsMember && !IsExpiry && !Collection.IsCollection())
             throw new InvalidOperationException($"A key of type {Collection} has no members.");
         destination[0] = Marker;
         destination[1] = (byte)((IsMember ? (Collection - KeyType.String) << TypeShift : 0) | Database);
@@ -150,4 +162,33 @@ public readonly ref struct StorageKey
         }
         return false;
     }
+}
+
+/// <summary>
+/// The type of a key. Every type after <see cref="String"/> is a collection: each of its members is an entry of its
+/// own. The numbers are stored as part of each member's <see cref="StorageKey"/>, so they never change, and a new type
+/// takes the next one, up to 15.
+/// </summary>
+public enum KeyType : byte
+{
+    /// <summary>The key does not exist.</summary>
+    None = 0,
+
+    /// <summary>A byte string, which is the value of the key's own entry.</summary>
+    String = 1,
+
+    /// <summary>A hash: a member's name is the field.</summary>
+    Hash = 2,
+}
+
+/// <summary>Questions about a <see cref="KeyType"/>.</summary>
+public static class KeyTypes
+{
+    /// <summary>Takes the place of the type in the name of a key's expiry entry. No key has this type.</summary>
+    public const KeyType Expiry = (KeyType)16;
+
+    private static readonly KeyType Last = Enum.GetValues<KeyType>()[^1];
+
+    /// <summary>Whether this is a known type whose keys have members.</summary>
+    public static bool IsCollection(this KeyType type) => type > KeyType.String && type <= Last;
 }

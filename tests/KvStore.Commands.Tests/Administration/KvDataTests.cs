@@ -186,7 +186,7 @@ public sealed class KvDataTests
     {
         for (var i = 0; i < 3000; i++)
             _store.Resp("SET", $"key:{i}", new string('v', 300));
-        _store.Send("SET gone x PX 1000\nSET stays x PX 9000\nDEL key:0\n");
+        _store.Send("SET gone x\nPEXPIRE gone 1000\nSET stays x PX 1000\nPEXPIRE stays 9000\nDEL key:0\n");
         _store.Resp("SET", "empty\0", "");
         _store.Resp("SET", "large", new string('l', 1_000_000));
         _store.Replica.Advance(TestStore.StartMs + 5000);

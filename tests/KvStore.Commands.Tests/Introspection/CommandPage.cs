@@ -133,7 +133,7 @@ internal static class CommandPage
             "At `quorum` and `all`, SET refuses the options that read the old value, such as NX.",
             "At `linearizable`, a transaction (EXEC) or script may use only one key, which must be a string, and the "
             + "expiry of a hash cannot be changed.",
-            "EXPIRE and PERSIST rewrite the whole entry, so they can overwrite a concurrent write of the value.");
+            "At `linearizable`, EXPIRE and PERSIST write the value again. At other levels they write only the expiry.");
     }
 
     private static string Status(string name) =>

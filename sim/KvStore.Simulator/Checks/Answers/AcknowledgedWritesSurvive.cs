@@ -160,6 +160,9 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
 
     private bool IsGone(Written written) =>
         View.Ledger.Missed > 0
+        || written.Rule.Exists
+        || View.Keys.Of(written.Key).Rules.Exists(
+            rule => rule.DeadlineMs != 0 || rule.FromClock > written.Version.Clock)
         || _taken.GetValueOrDefault(written.Key) >= written.Version
         || Covering.NamesFor(written.Key).Any(covering => _taken.GetValueOrDefault(covering) >= written.Version);
 

@@ -70,10 +70,12 @@ internal sealed class Expiry(RunView view) : Invariant(view)
         foreach (var key in View.Keys.All)
         {
             if (keyspace.TryGet(key.Bytes, out var entry)
-                && entry is { Kind: EntryKind.Value, ExpiresAtMs: not 0 }
-                && entry.ExpiresAtMs < overdueMs)
+                && entry.Kind == EntryKind.Value
+                && !StorageKey.NamesExpiry(key.Bytes)
+                && keyspace.RuleOf(key.Bytes).DeadlineOf(entry.Version, entry.ExpiresAtMs) is not 0 and var deadlineMs
+                && deadlineMs < overdueMs)
                 Fail(
-                    $"{machine} still has {key.Text} {entry.Version}, which expired at {entry.ExpiresAtMs}, and it is {machine.Clock.NowMs}");
+                    $"{machine} still has {key.Text} {entry.Version}, which expired at {deadlineMs}, and it is {machine.Clock.NowMs}");
         }
     }
 

@@ -29,7 +29,7 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written)
     {
-        if (written.Kind == RecordKind.Value)
+        if (written.Kind == RecordKind.Value && !written.Rule.Exists)
             Look(written.Key, written.Value, written);
     }
 
@@ -39,7 +39,7 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
             return;
         foreach (var entry in DigestsTellTheTruth.Contents(replica))
         {
-            if (entry.Value.Length > 0)
+            if (entry.Value.Length > 0 && entry.Key != Covering.ExpiryOf(entry.Key))
                 Look(entry.Key, entry.Value, entry);
         }
     }

@@ -33,7 +33,7 @@ internal sealed class DigestsTellTheTruth(RunView view) : Invariant(view)
     /// </summary>
     public static List<(string Key, VersionStamp Version, EntryKind Kind, long ExpiresAtMs, string Value)> Contents(Replica replica)
     {
-        var dump = new Dump();
+        var dump = new Dump(NodeInspection.KeyspaceOf(replica));
         ulong cursor = 0;
         do
             cursor = NodeInspection.KeyspaceOf(replica).Scan(cursor, 1_000, Keyspace.Everything, ref dump);
@@ -41,16 +41,21 @@ internal sealed class DigestsTellTheTruth(RunView view) : Invariant(view)
         return dump.Entries;
     }
 
-    private readonly struct Dump() : IEntryVisitor
+    private readonly struct Dump(Keyspace keyspace) : IEntryVisitor
     {
         public List<(string Key, VersionStamp Version, EntryKind Kind, long ExpiresAtMs, string Value)> Entries { get; } = [];
 
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
+        {
+            var mayExpire = entry.Kind != EntryKind.Deleted
+                && !StorageKey.NamesExpiry(key)
+                && keyspace.RuleOf(key).DeadlineOf(entry.Version, entry.ExpiresAtMs) != 0;
             Entries.Add((
                 Encoding.Latin1.GetString(key),
                 entry.Version,
-                entry.ExpiresAtMs == 0 ? entry.Kind : EntryKind.Expired,
+                mayExpire ? EntryKind.Expired : entry.Kind,
                 entry.ExpiresAtMs,
-                entry is { Kind: EntryKind.Value, ExpiresAtMs: 0 } ? Encoding.UTF8.GetString(entry.Value) : ""));
+                entry.Kind == EntryKind.Value && !mayExpire ? Encoding.UTF8.GetString(entry.Value) : ""));
+        }
     }
 }

@@ -77,7 +77,8 @@ internal sealed class VersionIdentity(RunView view) : Invariant(view)
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
             if (view.Keys.Find(entry.Version) is { } written)
-                Objection ??= EntryIdentity.Judge(written, key, entry, _latestMs);
+                Objection ??= EntryIdentity.Judge(
+                    written, key, entry, _latestMs, view.Keys.Find(written.Key)?.DeadlinesOf(written));
             else if (view.Ledger.Missed == 0)
                 Objection ??= $"the version {entry.Version} of {Encoding.Latin1.GetString(key)} was never accepted";
         }

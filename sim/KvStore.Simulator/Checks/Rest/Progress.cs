@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Checks.Rest;
@@ -28,7 +29,7 @@ internal sealed class Progress(RunView view) : Invariant(view)
         if (replicas.Select(static r => r.Status.Vector().ToString()).Distinct(StringComparer.Ordinal).Count() > 1)
             return $"vectors differ: {Describe(View)}";
         return replicas.Select(static r => r.Data.Digest()).Distinct().Count() > 1
-            ? $"contents differ: {Describe(View)}"
+            ? $"contents differ in {string.Join(", ", Differences(replicas))}: {Describe(View)}"
             : null;
     }
 
@@ -38,6 +39,13 @@ internal sealed class Progress(RunView view) : Invariant(view)
             "; ",
             view.Cluster.Running.Where(static m => m.Process!.Replica is not null)
                 .Select(static m => Describe(m, m.Process!.Replica!)));
+
+    private static IEnumerable<string> Differences(List<Replica> replicas) =>
+        replicas.SelectMany(DigestsTellTheTruth.Contents)
+            .CountBy(static entry => entry)
+            .Where(entry => entry.Value < replicas.Count)
+            .Select(static entry => $"{entry.Key} on {entry.Value}")
+            .Take(3);
 
     private static string Describe(Machine machine, Replica r) =>
         $"{machine} {r.Incarnation:x} {(r.Ready ? "serves" : "loads")} in {Describe(machine.Process!.Membership.State)}, entries {r.Data.EntryCount} tombstones {r.Data.Tombstones} rebuilds {r.Status.Counters.Rebuilds} {r.Administration.RebuildReason} W {r.Status.CollectedClock >> 16} G {r.Status.Collected} synced {r.Status.Synced} open {string.Join(',', r.Status.OpenOrigins.Select(static o => $"{o:x}"))} registry {string.Join(',', r.Status.Replicas.Select(static e => $"{e.Name}/{e.Incarnation:x}/{e.State}"))} session {r.Status.CurrentSyncSession} gaps {r.Status.OriginsWithGaps} vector {r.Status.Vector()} peers {string.Join(',', r.Status.Peers.Select(static p => $"{p.Name}/{p.Replica:x}/{(p.Ready ? "ready" : "loading")}/{(p.Reachable ? "" : "un")}reachable"))}";

@@ -27,6 +27,8 @@ public static class KvImportCommand
     {
         ArgumentNullException.ThrowIfNull(limits);
         var parsed = StorageKey.Parse(name);
+        if (parsed.IsExpiry)
+            return "ERR an expiry entry cannot be imported";
         var withMember = (long)parsed.Member.Length + valueLength;
         var request = (long)name.Length + valueLength + FramingBytes;
         var error = parsed.Key.Length > limits.MaxKeyBytes ? RequestError.KeyTooLong(parsed.Key.Length, limits)

@@ -174,7 +174,7 @@ internal sealed class SyncDonor(
 
         private readonly int WriteEntry(ReadOnlySpan<byte> key, in EntryView entry)
         {
-            var record = new EntryRecord((RecordKind)entry.Kind, entry.Version, default, entry.ExpiresAtMs, key, entry.Value);
+            var record = EntryRecord.Of(key, entry);
             return record.Write(donor._buffer.AsSpan(_length), IncarnationId.None);
         }
 

@@ -20,6 +20,7 @@ internal sealed class SyncScheduler(
     private ulong _intervals;
     private long _nextIntervalMs;
     private long _nextSuspectMs;
+    private long _missed;
 
     /// <summary>The session under way; null when there is none.</summary>
     public SyncSessionView? Current => receiver.SyncSession?.View(peers.Find(receiver.SyncSession.Donor)?.Member ?? "");
@@ -97,6 +98,19 @@ internal sealed class SyncScheduler(
         _nextSuspectMs = context.ElapsedMs + SuspectRepair.RetryMs;
         peer.ScheduleSync(SyncSessionReason.Suspect);
         StartDue();
+    }
+
+    /// <summary>Asks the peers for values that had expired here when their renewal arrived.</summary>
+    public void CheckMissing()
+    {
+        var (now, ever) = contents.Keyspace.Missing;
+        if (ever == _missed || !lifecycle.IsServing)
+            return;
+        _missed = ever;
+        if (now == 0)
+            return;
+        foreach (var peer in peers.Serving())
+            peer.ScheduleSync(SyncSessionReason.Returned);
     }
 
     /// <summary>Begins the session that is due, where none is under way.</summary>

@@ -13,6 +13,13 @@ namespace KvStore.Core.Replication.Consistency;
 /// </summary>
 internal sealed class BallotKeys(ReplicaContext context, QuorumEntries entries, ClientWrites writes)
 {
+    /// <inheritdoc cref="ClientWrites.IsUnderBallot"/>
+    public bool IsExecuting
+    {
+        get => writes.IsUnderBallot;
+        set => writes.IsUnderBallot = value;
+    }
+
     /// <summary>Whether every later write builds on what this replica holds of the key at a place.</summary>
     public bool IsDecided(QuorumRound round, int at)
     {
@@ -42,7 +49,7 @@ internal sealed class BallotKeys(ReplicaContext context, QuorumEntries entries, 
         for (var i = 0; i < report.Count; i++)
         {
             var record = EntryRecord.Read(ref rest, IncarnationId.None);
-            if (record.Kind == RecordKind.Value && StorageKey.NamesMember(record.Key))
+            if (record.Kind == RecordKind.Value && StorageKey.Parse(record.Key) is { IsMember: true, IsExpiry: false })
                 round.Collections.Add(QuorumEntries.OwnerOf(record.Key));
         }
     }

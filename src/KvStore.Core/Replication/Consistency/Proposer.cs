@@ -109,6 +109,7 @@ internal sealed class Proposer(
             round.Executed.Add(round.Keys[i]!);
         if (deletes)
             _keys.ConfirmAbsence(round, first, count);
+        _keys.IsExecuting = true;
         return true;
     }
 
@@ -142,6 +143,7 @@ internal sealed class Proposer(
     {
         if (!round.AsksForPromise)
             return null;
+        _keys.IsExecuting = false;
         End(round);
         _keys.Confirm(round, first, count);
         var isWaiting = false;
@@ -170,6 +172,7 @@ internal sealed class Proposer(
     /// </summary>
     public void EndBallots()
     {
+        _keys.IsExecuting = false;
         foreach (var round in _ending)
         {
             var rest = BallotKeys.Unwritten(round);

@@ -28,7 +28,11 @@ internal sealed class QuorumEntries(LogQueue log, Contents contents, MutationStr
     /// Whether a key reads as absent here since its time has come, by this replica's clock alone.
     /// </summary>
     public bool HasExpired(ReadOnlySpan<byte> key, long nowMs) =>
-        contents.Keyspace.TryGet(key, out var entry) && entry.Kind != EntryKind.Deleted && !entry.IsLive(nowMs);
+        contents.Keyspace.TryGet(key, out var entry)
+        && entry.Kind != EntryKind.Deleted
+        && (entry.IsLapsed
+            || (contents.Keyspace.RuleOf(key).DeadlineOf(entry.Version, entry.ExpiresAtMs) is not 0 and var deadlineMs
+                && deadlineMs <= nowMs));
 
     /// <inheritdoc cref="Contents.IsCollection"/>
     public bool IsCollection(ReadOnlySpan<byte> key) => contents.IsCollection(key);
@@ -60,7 +64,9 @@ internal sealed class QuorumEntries(LogQueue log, Contents contents, MutationStr
         var version = VersionOf(isFlush, key);
         if (version == VersionStamp.None && !isFlush)
             version = RefusedUpTo(key);
-        buffer.Add(new EntryRecord(kind, version, VersionStamp.None, 0, key, []), IncarnationId.None);
+        // Any deadline tells the voters that the value has expired here.
+        var deadlineMs = !isFlush && contents.Keyspace.TryGet(key, out var entry) && entry.IsLapsed ? 1 : 0;
+        buffer.Add(new EntryRecord(kind, version, VersionStamp.None, deadlineMs, key, []), IncarnationId.None);
     }
 
     /// <summary>Adds what is held of a key, if anything is.</summary>
@@ -70,10 +76,27 @@ internal sealed class QuorumEntries(LogQueue log, Contents contents, MutationStr
             buffer.Add(
                 new EntryRecord(RecordKind.Flush, version, VersionStamp.None, 0, [], []), IncarnationId.None);
         else if (!isFlush && contents.Keyspace.TryGet(key, out var entry))
-            buffer.Add(
-                new EntryRecord(
-                    (RecordKind)entry.Kind, entry.Version, VersionStamp.None, entry.ExpiresAtMs, key, entry.Value),
-                IncarnationId.None);
+            buffer.Add(EntryRecord.Of(key, entry), IncarnationId.None);
+    }
+
+    /// <summary>
+    /// Adds the expiry entries of the keys in a question, and the renewed values that have expired at the asker. A
+    /// question does not name their versions, so they are sent each time, as far as there is room.
+    /// </summary>
+    public void AddRenewals(ref RecordBuffer buffer, QuorumRead question, int limitBytes)
+    {
+        var rest = question.Records.Span;
+        for (var i = 0; i < question.Count && buffer.Length < limitBytes; i++)
+        {
+            var asked = EntryRecord.Read(ref rest, IncarnationId.None);
+            if (asked.Kind == RecordKind.Flush || !contents.Keyspace.RuleOf(asked.Key).Exists)
+                continue;
+            AddEntry(ref buffer, isFlush: false, StorageKey.Parse(asked.Key).Expiry.ToArray());
+            if (asked.ExpiresAtMs != 0
+                && VersionOf(isFlush: false, asked.Key) == asked.Version
+                && buffer.Length < limitBytes)
+                AddEntry(ref buffer, isFlush: false, asked.Key);
+        }
     }
 
     /// <summary>

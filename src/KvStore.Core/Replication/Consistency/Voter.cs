@@ -82,6 +82,8 @@ internal sealed class Voter(
         }
         if (!hasMore && question.Replica != context.Identity.Incarnation)
             hasMore = !entries.TryAddUnseenCollections(ref newer, question, context.Settings.LongestMessageBytes);
+        if (question.Replica != context.Identity.Incarnation)
+            entries.AddRenewals(ref newer, question, context.Settings.MessageBytes);
         return new QuorumReport(
             context.Identity.Incarnation,
             question.Round,

@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Control;
 
@@ -19,6 +20,7 @@ internal sealed class StatusBoard(
     OriginCloser closer)
 {
     private long _reportedLeader;
+    private bool _wasServing;
 
     /// <summary>Where clients reach this node; empty where they do not.</summary>
     public string Gateway { get; set; } = "";
@@ -55,8 +57,22 @@ internal sealed class StatusBoard(
             context.Outbox.PublishAtOnce(Current());
     }
 
+    // An earlier process of this node, or its donor, may have reported any time that some clock has shown.
+    private void NoteReportedTime()
+    {
+        var timeMs = context.NowMs;
+        if (!_wasServing)
+        {
+            timeMs = Math.Max(timeMs, (long)(context.Clock.Last >> HybridClock.CounterBits));
+            timeMs = peers.All.Aggregate(timeMs, static (latest, peer) => Math.Max(latest, peer.ClockMs));
+        }
+        _wasServing = lifecycle.IsServing;
+        contents.Expiry.NoteReported(timeMs);
+    }
+
     private ReplicaStatus Current()
     {
+        NoteReportedTime();
         var entries = contents.Keyspace.Count;
         var identity = context.Identity;
         return new(

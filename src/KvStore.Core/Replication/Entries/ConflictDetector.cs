@@ -9,7 +9,7 @@ namespace KvStore.Core.Replication.Entries;
 /// Concurrent writes: the later one wins, and the journal keeps what was lost. A mutation says what it replaced where
 /// it was stamped. What it replaces here beyond that, its author had not seen. And what loses to a write of this
 /// process, this process had not seen when it replaced something older. What loses to the write of a third is judged
-/// there.
+/// there. A lost expiry entry is no lost value, and is not recorded.
 /// </summary>
 internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecycle)
 {
@@ -26,7 +26,7 @@ internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecyc
     public void NoteApplied(in EntryRecord record, VersionStamp previous)
     {
         context.Counters.Applied++;
-        if (previous <= record.Replaced)
+        if (previous <= record.Replaced || StorageKey.NamesExpiry(record.Key))
             return;
         context.Counters.Conflicts++;
         Journal.Add(record.Key, record.Version, previous, context.NowMs, isPossible: false);
@@ -39,6 +39,7 @@ internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecyc
         // A loser that the own write's predecessor had replaced already is only late.
         if (winner.Incarnation != context.Identity.Incarnation
             || winner <= record.Version
+            || StorageKey.NamesExpiry(record.Key)
             || record.Version.Incarnation == context.Identity.Incarnation)
             return;
         if (!_ownWrites.TryGetReplaced(KeyHash(record.Key), winner, out var replaced) || replaced >= record.Version)
@@ -50,7 +51,9 @@ internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecyc
     /// <summary>An entry that came without what it replaced has taken the place of a write of this process.</summary>
     public void NoteOverwritten(in EntryRecord record, VersionStamp previous)
     {
-        if (!lifecycle.IsServing || previous.Incarnation != context.Identity.Incarnation)
+        if (!lifecycle.IsServing
+            || previous.Incarnation != context.Identity.Incarnation
+            || StorageKey.NamesExpiry(record.Key))
             return;
         context.Counters.PossibleConflicts++;
         Journal.Add(record.Key, record.Version, previous, context.NowMs, isPossible: true);

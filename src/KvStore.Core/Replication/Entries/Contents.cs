@@ -34,8 +34,8 @@ internal sealed class Contents : IDisposable
 
     public Expiry Expiry { get; }
 
-    /// <summary>Deleted and expired keys that are still remembered.</summary>
-    public long Tombstones => Keyspace.Count - Keyspace.Live;
+    /// <summary>Deleted and expired keys that wait to be collected. A missing value waits for a peer instead.</summary>
+    public long Tombstones => Keyspace.Count - Keyspace.Live - Keyspace.Missing.Now;
 
     /// <summary>
     /// True when the keyspace was given up since the snapshot began, or all up to a new flush version was dropped:
@@ -72,7 +72,7 @@ internal sealed class Contents : IDisposable
         {
             type = hasMembers ? Keyspace.TypeOfCollection(key, _context.NowMs) : KeyType.None;
             if (hasMembers && type == KeyType.None)
-                Expiry.NoteFound(Keyspace.ExpireMembers(key, _context.NowMs));
+                ExpireMembers(key);
             return false;
         }
         type = KeyType.String;
@@ -145,6 +145,15 @@ internal sealed class Contents : IDisposable
 
     /// <summary>Whether clients see a key: a string, a member, or a collection.</summary>
     public bool Exists(ReadOnlySpan<byte> key) => TryGet(key, out _, out var type) || type != KeyType.None;
+
+    /// <summary>Whether a string, a member or some members of a collection are about to be fetched again.</summary>
+    public bool IsMissing(ReadOnlySpan<byte> key) =>
+        Keyspace.RuleOf(key).Exists
+        && ((Keyspace.TryGet(key, out var entry) && entry.Kind == EntryKind.Missing)
+            || Keyspace.LapsedMembers(key).HasMissing);
+
+    /// <summary>Turns the expired members of a collection into tombstones.</summary>
+    public void ExpireMembers(ReadOnlySpan<byte> key) => Expiry.NoteFound(Keyspace.ExpireMembers(key, _context.NowMs));
 
     /// <summary>Whether clients see a collection under a key.</summary>
     public bool IsCollection(ReadOnlySpan<byte> key) => Keyspace.TypeOfCollection(key, _context.NowMs) != KeyType.None;

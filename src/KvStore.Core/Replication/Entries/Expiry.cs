@@ -21,6 +21,9 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
     // No pair is covered by another: a later time goes with an earlier clock, so there are as many as times the clock
     // was set back.
     private readonly List<ExpiredItem> _expired = [];
+
+    // The same for the times that peers may have been told, whether or not anything was found expired.
+    private readonly List<ExpiredItem> _reported = [];
     private ulong _cursor;
 
     /// <summary>What a snapshot has to say.</summary>
@@ -51,13 +54,20 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
     }
 
     /// <summary>Takes back what an earlier process noted; false where it was known.</summary>
-    public bool Restore(ExpiredItem item)
+    public bool Restore(ExpiredItem item) => Add(_expired, item);
+
+    /// <summary>Notes a time that peers may take as passed here, for all entries so far.</summary>
+    public void NoteReported(long timeMs) => Add(_reported, new ExpiredItem(timeMs, context.Clock.Last));
+
+    /// <summary>Whether peers may take a deadline as passed here, for an entry with this clock.</summary>
+    public bool HasReported(long deadlineMs, ulong clock)
     {
-        if (_expired.Exists(known => known.Covers(item)))
-            return false;
-        _expired.RemoveAll(item.Covers);
-        _expired.Add(item);
-        return true;
+        foreach (var item in _reported)
+        {
+            if (deadlineMs <= item.TimeMs && clock <= item.Clock)
+                return true;
+        }
+        return false;
     }
 
     /// <summary>What an earlier process of this node had found expired is so before the first client reads.</summary>
@@ -74,6 +84,15 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
 
     /// <summary>The keyspace is empty: the walk begins anew.</summary>
     public void Clear() => _cursor = 0;
+
+    private static bool Add(List<ExpiredItem> items, ExpiredItem item)
+    {
+        if (items.Exists(known => known.Covers(item)))
+            return false;
+        items.RemoveAll(item.Covers);
+        items.Add(item);
+        return true;
+    }
 
     private void Note()
     {

@@ -165,8 +165,8 @@ public sealed class ReplicaData
     public bool Delete(ReadOnlySpan<byte> key) => _writes.Delete(key);
 
     /// <summary>
-    /// Changes a key's expiry (0 for none) by writing its entry, or all members of a collection, again. A time in the
-    /// past deletes the key. False if the key is absent.
+    /// Changes a key's expiry (0 for none) by writing its expiry entry, and no value. A time in the past
+    /// deletes the key. False if the key is absent.
     /// </summary>
     public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => _writes.SetExpiry(key, expiresAtMs);
 

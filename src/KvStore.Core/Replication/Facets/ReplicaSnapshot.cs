@@ -95,7 +95,7 @@ internal sealed class ReplicaSnapshot(
         {
             if (snapshot.IsStray(key))
                 return;
-            var record = new EntryRecord((RecordKind)entry.Kind, entry.Version, default, entry.ExpiresAtMs, key, entry.Value);
+            var record = EntryRecord.Of(key, entry);
             Length += record.Write(
                 snapshot.Room(Length, EntryRecord.MaxSize(key.Length, entry.Value.Length)), IncarnationId.None);
             Count++;

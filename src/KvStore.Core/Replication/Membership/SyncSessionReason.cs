@@ -9,7 +9,7 @@ public enum SyncSessionReason : byte
     /// <summary>The interval has passed.</summary>
     Periodic,
 
-    /// <summary>The peer was out of reach, or has just begun to serve.</summary>
+    /// <summary>The peer was out of reach, has just begun to serve, or may have a value that is missing here.</summary>
     Returned,
 
     /// <summary>The peer says that it holds what is missing here. Such a session never ends in an invitation.</summary>

@@ -79,6 +79,15 @@ public readonly ref struct EntryRecord
     /// <summary>The entry, as the keyspace takes it. Not for a Flush.</summary>
     public EntryView Entry => new(Version, (EntryKind)Kind, ExpiresAtMs, Value);
 
+    /// <summary>The record that transfers or stores an entry of a keyspace.</summary>
+    public static EntryRecord Of(ReadOnlySpan<byte> key, scoped in EntryView entry) => new(
+        entry.IsLapsed ? RecordKind.Expired : (RecordKind)entry.Kind,
+        entry.Version,
+        VersionStamp.None,
+        entry.ExpiresAtMs,
+        key,
+        entry.Value);
+
     /// <summary>
     /// An upper bound of the bytes that <see cref="Write"/> takes for a key and a value of these lengths.
     /// </summary>

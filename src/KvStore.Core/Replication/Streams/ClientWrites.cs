@@ -36,17 +36,34 @@ internal sealed class ClientWrites(
     // Names in memory at a time while a database is flushed.
     private const int KeysPerWalk = 1_000;
 
+    private readonly ExpiryPlanner _planner = new(context, contents);
     private byte[] _evicted = [];
+    private byte[] _owner = [];
+    private byte[] _expiry = [];
 
-    public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs) =>
-        Write(key, new EntryView(clock.Stamp(), EntryKind.Value, expiresAtMs, value));
+    /// <summary>
+    /// True while a command runs at level linearizable. Ballots order the versions of the key's own entry, so there a
+    /// change of expiry writes the string again.
+    /// </summary>
+    public bool IsUnderBallot { get; set; }
+
+    public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
+    {
+        if (StorageKey.NamesMember(key) && contents.Keyspace.RuleOf(key) is { IsOfCollection: true } rule)
+            SetMember(key, value, expiresAtMs, rule);
+        else
+            Write(key, new EntryView(clock.Stamp(), EntryKind.Value, expiresAtMs, value));
+    }
 
     public bool Delete(ReadOnlySpan<byte> key)
     {
-        if (!contents.Exists(key))
+        var exists = contents.Exists(key);
+        if (!exists && !contents.IsMissing(key))
             return false;
         Write(key, new EntryView(clock.Stamp(), EntryKind.Deleted, 0, []));
-        return true;
+        if (StorageKey.NamesMember(key))
+            ResetIfEmpty(key, contents.Keyspace.RuleOf(key));
+        return exists;
     }
 
     /// <summary>
@@ -65,20 +82,19 @@ internal sealed class ClientWrites(
     {
         if (expiresAtMs != 0 && expiresAtMs <= context.NowMs)
             return Delete(key);
-        if (contents.TryGet(key, out var entry, out var type))
+        var isString = contents.TryGet(key, out var entry, out var type);
+        if (type == KeyType.None)
+            return false;
+        var currentMs = isString ? entry.ExpiresAtMs : contents.Keyspace.ExpiryOfCollection(key);
+        var mustRewrite = IsUnderBallot || _planner.MayBeCollected(key, currentMs);
+        if (isString && mustRewrite)
         {
             Set(key, entry.Value, expiresAtMs);
             return true;
         }
-        if (type == KeyType.None)
-            return false;
-        var members = new MemberNames(StorageKey.Parse(key), type);
-        contents.VisitMembers(key, ref members);
-        foreach (var member in members.Names)
-        {
-            if (contents.TryGet(member, out entry))
-                Set(member, entry.Value, expiresAtMs);
-        }
+        if (mustRewrite)
+            RewriteMembers(key, type, expiresAtMs);
+        WriteExpiry(key, isString ? new(VersionStamp.None, expiresAtMs, 0, 0) : _planner.Renewal(key, expiresAtMs));
         return true;
     }
 
@@ -111,6 +127,42 @@ internal sealed class ClientWrites(
         return limit == 0
             || contents.Keyspace.MemoryBytes <= limit
             || (context.Settings.Eviction == EvictionPolicy.AllKeysLru && Evict(limit));
+    }
+
+    private void SetMember(ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, long expiresAtMs, in ExpiryRule rule)
+    {
+        var isReset = ResetIfEmpty(member, rule);
+        var version = clock.Stamp();
+        // A deadline of its own would outlast a concurrent PERSIST.
+        var ownMs = !isReset && rule.Governs(version) ? 0 : expiresAtMs;
+        Write(member, new EntryView(version, EntryKind.Value, ownMs, value));
+    }
+
+    private bool ResetIfEmpty(ReadOnlySpan<byte> member, in ExpiryRule rule)
+    {
+        var key = StorageKey.Parse(member).Owner.In(ref _owner);
+        if (_planner.Reset(key, rule) is not { } reset)
+            return false;
+        WriteExpiry(key, reset);
+        return true;
+    }
+
+    private void RewriteMembers(ReadOnlySpan<byte> key, KeyType type, long expiresAtMs)
+    {
+        var members = new MemberNames(StorageKey.Parse(key), type);
+        contents.VisitMembers(key, ref members);
+        foreach (var member in members.Names)
+        {
+            if (contents.TryGet(member, out var entry))
+                Set(member, entry.Value, expiresAtMs);
+        }
+    }
+
+    private void WriteExpiry(ReadOnlySpan<byte> key, in ExpiryRule rule)
+    {
+        var value = rule.Write(stackalloc byte[ExpiryRule.MaxValueBytes]);
+        var name = StorageKey.Parse(key).Expiry.In(ref _expiry);
+        Write(name, new EntryView(clock.Stamp(), EntryKind.Value, rule.DeadlineMs, value));
     }
 
     private void Write(ReadOnlySpan<byte> key, in EntryView entry)

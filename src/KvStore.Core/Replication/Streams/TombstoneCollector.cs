@@ -40,8 +40,8 @@ internal sealed class TombstoneCollector(
     /// </summary>
     private const long IntervalMs = 1_000;
 
+    private readonly ExpiryHorizon _horizon = new(context, registrations, origins);
     private ulong _walkClock;
-    private long _walkExpiredByMs;
     private ulong _walkCursor;
     private long _nextWatermarkMs;
     private long _nextWalkMs;
@@ -59,8 +59,8 @@ internal sealed class TombstoneCollector(
         if (_walkCursor == 0 && !StartWalk())
             return;
         var collected = 0;
-        _walkCursor =
-            contents.Keyspace.Collect(_walkCursor, BucketsPerTick, _walkClock, _walkExpiredByMs, ref collected);
+        _walkCursor = contents.Keyspace.Collect(
+            _walkCursor, BucketsPerTick, _walkClock, _horizon.TimeMs, ref collected, _horizon.Clock);
         context.Counters.Collected += collected;
     }
 
@@ -86,7 +86,11 @@ internal sealed class TombstoneCollector(
     }
 
     /// <summary>The keyspace is empty: the walk begins anew.</summary>
-    public void Clear() => _walkCursor = 0;
+    public void Clear()
+    {
+        _walkCursor = 0;
+        _horizon.Clear();
+    }
 
     private bool StartWalk()
     {
@@ -96,7 +100,6 @@ internal sealed class TombstoneCollector(
         // What the snapshot under way names as collected may go: the log is replayed from before that, and an old value
         // in it that had lost to a tombstone would find nothing in its way.
         _walkClock = Math.Min(watermark.Clock, watermark.SnapshotClock);
-        _walkExpiredByMs = ExpiredByMs();
         if (watermark.PersistedClock < _walkClock)
         {
             // Before the first removal: a replica that had removed a tombstone and did not know up to where would let
@@ -107,14 +110,6 @@ internal sealed class TombstoneCollector(
         return true;
     }
 
-    /// <summary>
-    /// The time, in Unix milliseconds, that the wall clocks of all registered replicas have reached. The tombstone of a
-    /// value that expired by this replica's clock alone stays: the others show the value until their clocks reach its
-    /// expiry, and keyspaces would differ until then.
-    /// </summary>
-    private long ExpiredByMs() => registrations.AgreedReports() is not { } reports ? 0
-        : reports.Aggregate(context.NowMs, static (least, report) => Math.Min(least, report.Status.NowMs));
-
     private void ComputeWatermark()
     {
         if (registrations.AgreedReports() is not { } reports)
@@ -122,13 +117,19 @@ internal sealed class TombstoneCollector(
         var common = reports.Aggregate(
             origins.Synced, static (least, report) => VersionVector.Min(least, report.Status.Synced));
         var least = OriginMark.ClosedClock;
+        var hasOpenOrigin = false;
         foreach (var origin in closer.KnownOrigins(reports))
         {
             var mark = common[origin];
             if (mark.IsClosed || !closer.IsUnwritten(origin, reports))
                 least = Math.Min(least, mark.Clock);
+            hasOpenOrigin |=
+                !mark.IsClosed && !registrations.Registry.IsCurrent(origin) && !closer.IsUnwritten(origin, reports);
         }
         if (least != OriginMark.ClosedClock && least > watermark.Clock)
             watermark.Adopt(common, least);
+        // A snapshot may have copied a member while it was live, and must still find its expiry entry.
+        if (!hasOpenOrigin && watermark.SnapshotClock == OriginMark.ClosedClock)
+            _horizon.Advance(reports, Math.Min(least, watermark.Clock));
     }
 }

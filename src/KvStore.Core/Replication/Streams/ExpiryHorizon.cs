@@ -1,0 +1,49 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Membership;
+
+namespace KvStore.Core.Replication.Streams;
+
+/// <summary>
+/// Tells which expired values can no longer be renewed, so that their tombstones may be collected. One status of each
+/// registered replica shows entries that all of them had, and a time that all of them had reached. None of them renews
+/// such an entry after that status, so its expiry is final once everything that they wrote before it has arrived.
+/// </summary>
+internal sealed class ExpiryHorizon(ReplicaContext context, Registrations registrations, Origins origins)
+{
+    private Candidate? _candidate;
+
+    /// <summary>Deadlines up to this time are final, in Unix milliseconds.</summary>
+    public long TimeMs { get; private set; }
+
+    /// <summary>That is true for entries up to this clock.</summary>
+    public ulong Clock { get; private set; }
+
+    /// <summary>Moves the horizon if it can. All gone origins must be closed.</summary>
+    /// <param name="reports">The latest statuses of all other registered replicas.</param>
+    /// <param name="commonClock">The watermark that these statuses give.</param>
+    public void Advance(List<ReplicaReport> reports, ulong commonClock)
+    {
+        if (_candidate?.Registry == registrations.Registry.Hash && !TryAdopt(_candidate))
+            return;
+        _candidate = new(
+            registrations.Registry.Hash,
+            reports.Aggregate(context.NowMs, static (least, report) => Math.Min(least, report.Status.NowMs)),
+            commonClock,
+            [.. reports.Select(static r => (r.Status.Replica, r.Status.Applied[r.Status.Replica].Number))]);
+        TryAdopt(_candidate);
+    }
+
+    /// <summary>Forgets the horizon, because the keyspace was discarded.</summary>
+    public void Clear() => (_candidate, TimeMs, Clock) = (null, 0, 0);
+
+    private bool TryAdopt(Candidate candidate)
+    {
+        if (candidate.Written.Any(written => origins.AppliedOf(written.Origin) < written.Number))
+            return false;
+        (TimeMs, Clock) = (candidate.TimeMs, candidate.Clock);
+        return true;
+    }
+
+    private sealed record Candidate(
+        ulong Registry, long TimeMs, ulong Clock, IReadOnlyList<(IncarnationId Origin, long Number)> Written);
+}
