@@ -57,6 +57,20 @@ public sealed class SharedScriptsTests
     }
 
     [Fact]
+    public void A_script_that_arrives_after_its_flush_is_ignored()
+    {
+        var (loader, late) = (_nodes[0], _nodes[2]);
+        loader.Load("PING");
+        _nodes.Settle(loses: update => update.Receiver == late.Id);
+        _nodes[1].Scripts.Flush();
+        _nodes.Settle();
+
+        _nodes.Heal();
+
+        late.ScriptTexts.ShouldBeEmpty();
+    }
+
+    [Fact]
     public void A_node_that_missed_a_flush_brings_back_only_its_later_scripts()
     {
         _nodes[0].Load("PING");
