@@ -59,6 +59,21 @@ public sealed class LeaderChangeTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_script_that_outlasts_the_leader_timeout_changes_no_leader_and_loses_no_increment()
+    {
+        const string script = "local function now() local t = redis.call('time') return t[1] + t[2] / 1e6 end "
+            + "local start = now() while now() - start < 3.5 do end return 'done'";
+        var leader = await StartLoadAsync();
+
+        (await KvAsync(Nodes.First(node => node != leader), "EVAL", script, "0")).ShouldBe("done");
+        await _load.FinishAsync();
+
+        (await UntilOneLeaderAsync()).Name.ShouldBe(leader.Name);
+        ShouldHaveNoErrors(stopped: []);
+        _load.ShouldExplain(await ConvergedCounterAsync());
+    }
+
+    [Fact]
     public async Task When_the_leader_leaves_the_other_nodes_see_no_error_and_no_increment_is_lost()
     {
         var leaving = await StartLoadAsync();
