@@ -134,6 +134,14 @@ public sealed class SubscriberSpecs : StoreSpec
     private async Task EventsHaveTheirNamesAsync(SpecClient writer, SpecClient reader, string key)
     {
         await reader.TalkAsync("CONFIG SET notify-keyspace-events KA\n");
+        // Until gossip has spread a new node's subscription to the topic, its writes come by backfill, without names.
+        var probe = await reader.SubscribeAsync($"SUBSCRIBE __keyspace@0__:probe:{key}\n");
+        await AwaitAssertAsync(async () =>
+        {
+            await writer.TalkAsync($"SETEX probe:{key} 100 1\nINCR probe:{key}\n");
+            probe.Read().Select(static line => line.Split(' ')[^1]).ToHashSet().IsSupersetOf(["expire", "incrby"])
+                .ShouldBeTrue();
+        });
         var subscriber = await reader.SubscribeAsync($"PSUBSCRIBE __keyspace@0__:{key}*\n");
         string[] commands = ["INCR #", "EXPIRE # 100", "RENAME # #2", "HSET #h a 1 b 2", "SET # v PX 100000", "DEL #"];
         foreach (var command in commands)

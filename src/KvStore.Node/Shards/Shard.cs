@@ -177,11 +177,8 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         switch (effect.Kind)
         {
             case EffectKind.Publish:
-                // The topic misses a new node until gossip has spread its subscription, and backfills have no events.
-                if (effect.Message is Mutations mutations && AttachEvents(mutations) is NamedMutations named)
-                    Peers.Broadcast(named);
-                else
-                    link.Publish(Topic, effect.Message, PeerCodec.SizeOf(effect.Message));
+                var message = effect.Message is Mutations mutations ? AttachEvents(mutations) : effect.Message;
+                link.Publish(Topic, message, PeerCodec.SizeOf(message));
                 break;
             case EffectKind.Send:
                 Peers.Send(effect.Replica, effect.Message);
