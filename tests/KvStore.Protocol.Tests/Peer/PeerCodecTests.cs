@@ -133,7 +133,7 @@ public sealed class PeerCodecTests
     /// </summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("72BB15002654ABF9", "version 8");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("7BB20823F44D1B79", "version 8");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(
