@@ -134,7 +134,7 @@ internal sealed unsafe partial class Partition
         return bare;
     }
 
-    private Record* AllocateBare(ReadOnlySpan<byte> key, in RingHead head)
+    private Record* AllocateBare(ReadOnlySpan<byte> key, RingHead head)
     {
         var bare = Allocate(key, 0, hasExpiry: false, RecordForm.Collection);
         Record.SetBare(bare);

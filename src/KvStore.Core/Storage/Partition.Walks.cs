@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using KvStore.Core.Slots;
 using KvStore.Core.Versioning;
 

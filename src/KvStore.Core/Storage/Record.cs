@@ -119,7 +119,7 @@ internal unsafe struct Record
     /// <summary>The end of a collection's record.</summary>
     public static RingHead Head(Record* record) => Unsafe.ReadUnaligned<RingHead>(End(record));
 
-    public static void SetHead(Record* record, in RingHead head) => Unsafe.WriteUnaligned(End(record), head);
+    public static void SetHead(Record* record, RingHead head) => Unsafe.WriteUnaligned(End(record), head);
 
     /// <summary>Writes the entry of a record that is not plain, and the head or links of its old form.</summary>
     public static void SetEntryAndTail(Record* record, in EntryView entry, int startIndex, Record* tailFrom)

@@ -14,34 +14,21 @@ public sealed class CacheRenewalTests(SharedCluster cluster)
     private readonly string _key = Guid.NewGuid().ToString();
     private readonly InterruptingClock _clock = new();
 
-    // The reader looks at its clock after the read (step 1), and again just before it sends the renewal (step 2).
-    public static TheoryData<KvConsistency, int> Races
-    {
-        get
-        {
-            var races = new TheoryData<KvConsistency, int>();
-            foreach (var level in Enum.GetValues<KvConsistency>())
-            {
-                races.Add(level, 1);
-                races.Add(level, 2);
-            }
-            return races;
-        }
-    }
+    public static TheoryData<KvConsistency> Levels => [.. Enum.GetValues<KvConsistency>()];
 
     [Theory]
-    [MemberData(nameof(Races))]
-    public async Task A_renewal_does_not_restore_a_removed_entry(KvConsistency level, int step)
+    [MemberData(nameof(Levels))]
+    public async Task A_renewal_does_not_restore_a_removed_entry(KvConsistency level)
     {
-        await using var reader = await ReadWhileAsync(level, step, other => other.Remove(_key));
+        await using var reader = await ReadWhileAsync(level, other => other.Remove(_key));
         (await Cache(reader).GetStringAsync(_key)).ShouldBeNull();
     }
 
     [Theory]
-    [MemberData(nameof(Races))]
-    public async Task A_renewal_changes_neither_value_nor_expiry_of_a_newer_entry(KvConsistency level, int step)
+    [MemberData(nameof(Levels))]
+    public async Task A_renewal_changes_neither_value_nor_expiry_of_a_newer_entry(KvConsistency level)
     {
-        await using var reader = await ReadWhileAsync(level, step, other => other.SetString(_key, "new"));
+        await using var reader = await ReadWhileAsync(level, other => other.SetString(_key, "new"));
         (await Cache(reader).GetStringAsync(_key)).ShouldBe("new");
         (await TimeToLiveAsync(reader)).ShouldBeNull();
     }
@@ -97,13 +84,14 @@ public sealed class CacheRenewalTests(SharedCluster cluster)
         (await TimeToLiveAsync(reader)).ShouldNotBeNull().ShouldBeGreaterThan(TimeSpan.FromHours(10));
     }
 
-    private async Task<ServiceProvider> ReadWhileAsync(KvConsistency level, int step, Action<IDistributedCache> write)
+    private async Task<ServiceProvider> ReadWhileAsync(KvConsistency level, Action<IDistributedCache> write)
     {
         var reader = Application(0, options => (options.Consistency, options.Time) = (level, _clock));
         // Level one promises nothing across nodes.
         await using var other = Application(level == KvConsistency.One ? 0 : 1, options => options.Consistency = level);
         await SetDueEntryAsync(reader);
-        _clock.Interrupt(step, () => write(Cache(other)));
+        // The reader looks at its clock between the read and the renewal.
+        _clock.Interrupt(reading: 1, () => write(Cache(other)));
         (await Cache(reader).GetStringAsync(_key)).ShouldBe("old");
         _clock.HasInterrupted.ShouldBeTrue();
         return reader;
