@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace KvStore.EndToEnd.Tests.Clients;
 
-/// <summary>Three nodes for a class or a collection of tests, and a connection of StackExchange.Redis to each.</summary>
+/// <summary>Three nodes for a class or a collection of tests, and a StackExchange.Redis connection to each.</summary>
 public sealed class SharedCluster : IAsyncLifetime
 {
     private ClusterUnderTest? _cluster;
