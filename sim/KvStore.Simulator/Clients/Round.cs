@@ -36,6 +36,6 @@ internal sealed record Round(RoundKind Kind, IReadOnlyList<string[]> Commands, R
     public string[] AsScript() =>
     [
         "EVAL", CallAll, "0",
-        .. Commands.SelectMany(static command => command.Prepend(command.Length.ToString(CultureInfo.InvariantCulture))),
+        .. Commands.SelectMany(static c => c.Prepend(c.Length.ToString(CultureInfo.InvariantCulture))),
     ];
 }

@@ -25,6 +25,9 @@ internal sealed class SimulatedClient(
     /// <summary>So many commands at once are a transaction.</summary>
     private const int InTransaction = 4;
 
+    /// <summary>Clients at level leader move on, or all would stay on the first node to serve, which leads.</summary>
+    private const int RoundsPerNode = 25;
+
     private static readonly TimeSpan Reconnect = TimeSpan.FromMilliseconds(100);
 
     private readonly Queue<ClientOperation> _waiting = new();
@@ -45,7 +48,7 @@ internal sealed class SimulatedClient(
     {
         if (!IsActive)
             return;
-        if (_machine?.Process is { IsStopping: true })
+        if (_machine?.Process is { IsStopping: true } || (plan.UsesLeader && random.Next(RoundsPerNode) == 0))
             Leave();
         if (_connection is null or { IsBroken: true } && !TryConnect())
         {

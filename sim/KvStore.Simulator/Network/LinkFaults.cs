@@ -22,4 +22,7 @@ internal sealed record LinkFaults
 
     /// <summary>The share of messages that may overtake and be overtaken.</summary>
     public double Reordering { get; init; }
+
+    /// <summary>A duplicate is sent up to this long after its original.</summary>
+    public TimeSpan MaxDuplicateDelay { get; init; }
 }

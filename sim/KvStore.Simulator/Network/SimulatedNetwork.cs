@@ -95,7 +95,11 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
         if (frame.Channel == Channel.Data && random.NextDouble() < Faults.Duplication)
         {
             Counters.Duplicated++;
-            Carry(from, association, frame, way);
+            var delay = Faults.MaxDuplicateDelay;
+            if (delay == TimeSpan.Zero)
+                Carry(from, association, frame, way);
+            else
+                queue.After(delay * random.NextDouble(), () => Carry(from, association, frame, way), from.Process);
         }
         return WriteResult.Queued;
     }

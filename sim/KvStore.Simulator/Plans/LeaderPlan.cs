@@ -1,5 +1,4 @@
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Runtime;
@@ -45,9 +44,16 @@ internal static class LeaderPlan
                 Patience = random.Next(4) == 0 ? plan.Workload.Patience : LongPatience,
             },
         };
-        return random.Next(5) == 0
-            ? WithFailoversOnly(plan, random)
-            : plan with { Schedule = [.. plan.Schedule.Concat(Faults(plan, random)).OrderBy(static f => f.At)] };
+        if (random.Next(5) == 0)
+            return WithFailoversOnly(plan, random);
+        return plan with
+        {
+            Schedule = [.. plan.Schedule.Concat(Faults(plan, random)).OrderBy(static fault => fault.At)],
+            // Requests that were answered long ago, and statuses from before an election.
+            Links = random.Next(3) == 0
+                ? plan.Links with { Duplication = 0.02, MaxDuplicateDelay = TimeSpan.FromSeconds(5) }
+                : plan.Links,
+        };
     }
 
     /// <summary>Whether the leader's failures are the only faults, so that each failover must be quick.</summary>

@@ -43,6 +43,7 @@ internal sealed class Invariants
             new LeaderIsLinearizable(view),
             new RequestsRunOnce(view),
             new ClientsSeeTheirWrites(view),
+            new RepliesWaitForTheLog(view),
             new FailoverIsQuick(view),
             new DigestsTellTheTruth(view),
             new NoDefects(view),

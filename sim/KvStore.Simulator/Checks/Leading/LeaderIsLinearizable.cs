@@ -15,10 +15,27 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 {
     // The read that followed each client's last WATCH.
     private readonly Dictionary<int, ClientOperation> _watched = [];
+    private Written? _last;
 
     public override string Name => "the leader is linearizable";
 
     private bool IsWanted => View.Plan is { IsCalm: true, Workload.UsesLeader: true };
+
+    // A history shows a missed write only if a client uses that key in time, so each handover is also checked directly.
+    public override void OnAccepted(Written written)
+    {
+        if (!IsWanted)
+            return;
+        if (_last is { } last && last.Origin != written.Origin)
+        {
+            View.Coverage.Hit("check handovers");
+            var status = View.Cluster.Running.Select(static m => m.Process!.Replica)
+                .First(replica => replica?.Incarnation == written.Origin)!.Status;
+            if (Math.Max(status.Vector()[last.Origin].Number, status.Collected[last.Origin].Number) < last.Number)
+                Fail($"a new leader accepted {written} without the old leader's {last}");
+        }
+        _last = written;
+    }
 
     public override void OnReturned(ClientOperation operation)
     {
