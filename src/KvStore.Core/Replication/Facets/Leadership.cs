@@ -36,7 +36,7 @@ public sealed class Leadership
         _election = new(context, lifecycle, peers, guard, Causality);
         _outgoing = new(context, peers, _election, Causality);
         _incoming = new(context, registrations, peers, _election, Causality);
-        _recent = new(context, watermark, origins, stream);
+        _recent = new(context, origins, stream);
     }
 
     /// <summary>Orders messages after the writes that their sender had applied.</summary>

@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Leading;
 /// Searches the mutations that this replica has applied and another had not, for WATCH through a follower. They are the
 /// newest in the backlog, so the cost depends on the follower's lag and not on the size of the watched keys.
 /// </summary>
-internal sealed class RecentWrites(ReplicaContext context, Watermark watermark, Origins origins, MutationStream stream)
+internal sealed class RecentWrites(ReplicaContext context, Origins origins, MutationStream stream)
 {
     /// <summary>
     /// Whether a mutation beyond <paramref name="seen"/> flushed the data or wrote a matching storage key. Also true if
@@ -40,7 +40,7 @@ internal sealed class RecentWrites(ReplicaContext context, Watermark watermark, 
 
         bool IsUnseen(IncarnationId origin, long last) => last > SeenOf(origin);
 
-        long SeenOf(IncarnationId origin) =>
-            seen[origin].IsClosed ? long.MaxValue : Math.Max(seen[origin].Number, watermark.Collected[origin].Number);
+        // Not the watermark: while a request waits, it may pass mutations that the gateway had not seen.
+        long SeenOf(IncarnationId origin) => seen[origin].IsClosed ? long.MaxValue : seen[origin].Number;
     }
 }

@@ -40,6 +40,19 @@ public sealed class ForwardingTests : IDisposable
     }
 
     [Fact]
+    public void A_write_breaks_a_watch_even_if_every_replica_has_it_before_the_transaction_runs()
+    {
+        var seen = _gateway.Status.Vector();
+        // The watermark moves only when there is something to collect.
+        _cluster.Turn(_leader, r => ReplicaCluster.Set(r, "watched", "changed", expiresAtMs: _cluster.NowMs + 1));
+        Run(5_000);
+        _leader.Status.Collected[_leader.Incarnation].Number.ShouldBe(_leader.Status.LastNumber);
+
+        _leader.Leadership.HasWrittenSince(seen, static key => key.SequenceEqual("watched"u8)).ShouldBeTrue();
+        _leader.Leadership.HasWrittenSince(seen, static key => key.SequenceEqual("other"u8)).ShouldBeFalse();
+    }
+
+    [Fact]
     public void A_reply_longer_than_a_message_comes_in_pieces()
     {
         var payload = string.Concat(Enumerable.Range(0, MessageBytes));
