@@ -5,7 +5,7 @@ namespace KvStore.Node.Shards;
 
 /// <summary>
 /// Tells the peers that the store is alive while one long turn, such as a slow script, keeps it from sending its
-/// status. Without this, they would elect a second leader. A turn that outlasts <paramref name="limit"/> counts as hung.
+/// status. Without this, they would elect a second leader. A turn that outlasts the limit counts as hung.
 /// </summary>
 internal sealed class BusySignal(PeerDirectory peers, TimeProvider time, TimeSpan limit) : IDisposable
 {

@@ -61,6 +61,7 @@ internal static class StatusFormats
         to.Int64(status.Leader.Term);
         to.Flag(status.Leader.IsActive);
         to.Flag(status.Leader.IsEligible);
+        to.Flag(status.Leader.HasOldCalls);
     }
 
     private static ReplicaStatus ReadStatus(ref ByteReader from) =>
@@ -80,7 +81,10 @@ internal static class StatusFormats
             Users = from.UInt64(),
             Vote = new VoteState(from.UInt64(), from.Flag()),
             Limits = ReadLimits(ref from),
-            Leader = new LeaderView(from.Number(), from.Incarnation(), from.Number(), from.Flag(), from.Flag()),
+            Leader = new LeaderView(from.Number(), from.Incarnation(), from.Number(), from.Flag(), from.Flag())
+            {
+                HasOldCalls = from.Flag(),
+            },
         };
 
     private static void Write(ByteWriter to, WriteLimits limits)

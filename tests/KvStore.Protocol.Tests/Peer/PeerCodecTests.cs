@@ -133,7 +133,7 @@ public sealed class PeerCodecTests
     /// </summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("7BB20823F44D1B79", "version 8");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("F235732A452EE007", "version 8");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(
@@ -162,7 +162,7 @@ public sealed class PeerCodecTests
         var bytes = PeerCodec.Encode(
             new ReplicaStatus(new(7), "", "", Ready: true, 0, VersionVector.Empty) { Limits = Limits });
         PeerCodec.Decode(bytes, "S").ShouldBeOfType<ReplicaStatus>().Limits.ShouldBe(Limits);
-        const int LeaderViewBytes = 26;
+        const int LeaderViewBytes = 27;
         bytes[^(LeaderViewBytes + (2 * sizeof(int)) + 1)] = 2;
         Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, "S")).Message.ShouldContain("eviction");
     }

@@ -61,8 +61,8 @@ public sealed class Leadership
     /// <summary>
     /// True if no live peer depends on this replica as its leader, so that it can stop without errors.
     /// </summary>
-    public bool HasHandedOver => _incoming.IsIdle
-        && !_peers.All.Any(p => _election.IsAlive(p) && p.Leader.IsEligible && p.Leader.Leader == Self);
+    public bool HasHandedOver => !_peers.All.Any(
+        p => _election.IsAlive(p) && (p.Leader.HasOldCalls || (p.Leader.IsEligible && p.Leader.Leader == Self)));
 
     /// <summary>The calls of this replica's clients that are not finished.</summary>
     public int PendingCalls => _outgoing.Count;

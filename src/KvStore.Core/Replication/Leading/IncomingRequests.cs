@@ -32,10 +32,6 @@ internal sealed class IncomingRequests(
 
     public bool HasWaiting => _waiting > 0;
 
-    /// <summary>True if no request waits to run or to be answered.</summary>
-    public bool IsIdle => !NeedsFlush
-        && _gateways.Values.All(static g => g.Known.Values.All(static r => r.Outcome != ForwardOutcome.Pending));
-
     public void OnRequests(ForwardRequests message)
     {
         if (message.Leader != context.Identity.Incarnation || peers.Find(message.Gateway) is null)

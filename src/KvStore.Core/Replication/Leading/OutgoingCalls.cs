@@ -24,6 +24,7 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
     private readonly List<ForwardedCall> _answered = [];
     private readonly List<ForwardedCall> _due = [];
     private IncarnationId _incarnation;
+    private IncarnationId _checkedLeader;
     private long _nextId = 1;
     private long _floor = 1;
     private long _reportedFloor = 1;
@@ -97,6 +98,8 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
                 _answered[kept++] = call;
         }
         _answered.RemoveRange(kept, _answered.Count - kept);
+        if (election.View.HasOldCalls || election.View.Leader != _checkedLeader)
+            CheckOldCalls();
     }
 
     /// <summary>Repeats what may have been lost, and ends the calls that have waited too long.</summary>
@@ -125,6 +128,12 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
         // Lets the leader free its stored replies when no request follows.
         if (_reportedFloor < _floor && _due.Count == 0 && election.Followed is { } leader)
             Send(leader.Replica, VersionVector.Empty, []);
+    }
+
+    private void CheckOldCalls()
+    {
+        _checkedLeader = election.View.Leader;
+        election.ReportOldCalls(_sent.Values.Concat(_answered).Any(call => call.Leader != _checkedLeader));
     }
 
     private void OnReply(ForwardedCall call, in ForwardReply reply, VersionVector position)

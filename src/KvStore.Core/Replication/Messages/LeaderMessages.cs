@@ -7,7 +7,11 @@ namespace KvStore.Core.Replication.Messages;
 /// <param name="IsActive">True if it is the leader and has caught up.</param>
 /// <param name="IsEligible">True if it serves, accepts writes and is not stopping.</param>
 public readonly record struct LeaderView(
-    long Sequence, IncarnationId Leader, long Term, bool IsActive, bool IsEligible);
+    long Sequence, IncarnationId Leader, long Term, bool IsActive, bool IsEligible)
+{
+    /// <summary>True while it has unfinished calls to an earlier leader, which should not stop yet.</summary>
+    public bool HasOldCalls { get; init; }
+}
 
 /// <summary>
 /// An operator asks the leader to hand over. If it is lost, the operator sees no change and repeats it.

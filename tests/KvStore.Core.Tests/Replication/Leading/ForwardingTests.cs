@@ -134,6 +134,21 @@ public sealed class ForwardingTests : IDisposable
     }
 
     [Fact]
+    public void A_leader_that_stops_stays_until_a_request_that_is_still_in_flight_is_settled()
+    {
+        var call = Forward(_gateway, "1");
+        _cluster.UnderWay.Clear();
+        _leader.Leadership.Declines = true;
+        Run(200);
+        _gateway.Leadership.LeaderName.ShouldBe("n2");
+        _leader.Leadership.HasHandedOver.ShouldBeFalse();
+
+        Run(600);
+        call.Outcome.ShouldBe(ForwardOutcome.Answered);
+        _leader.Leadership.HasHandedOver.ShouldBeTrue();
+    }
+
+    [Fact]
     public void A_call_that_is_cancelled_before_it_is_sent_never_runs()
     {
         _cluster.Turn(_gateway, static r => r.Leadership.Forward("1"u8.ToArray()).IsCancelled = true);

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace KvStore.Simulator.Clients;
+namespace KvStore.Simulator.Clients.Generators;
 
 /// <summary>How the commands of a round are sent.</summary>
 internal enum RoundKind
