@@ -37,8 +37,14 @@ internal sealed class TestData : IDataAdministration
 
     public string? ChangeVoters(string? added, string? removed) => Ask($"voters +{added} -{removed}");
 
-    public void Import(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs) =>
+    /// <summary>Receives the imported entries, if set.</summary>
+    public Core.Replication.Replica? Target { get; set; }
+
+    public void Import(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs)
+    {
+        Target?.Data.Set(name, value, expiresAtMs);
         Ask($"import {Encoding.Latin1.GetString(name)} {Encoding.Latin1.GetString(value)} {expiresAtMs}");
+    }
 
     private string? Ask(string request)
     {

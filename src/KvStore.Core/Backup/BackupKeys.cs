@@ -57,12 +57,15 @@ public sealed class BackupKeys(uint version)
         if (version > BackupFormat.OldestVersion)
             return;
         _encodingsDiffer |= !StorageKey.IsPlain(0, name) && IsEncoded(name, ref _name);
-        Follow(ref _encodedPartition, name);
+        Follow(
+            ref _encodedPartition,
+            StorageKey.NamesExpiry(name) ? StorageKeyOf(name, KeyEncoding.Plain, ref _name) : name);
         Follow(ref _plainPartition, StorageKeyOf(name, KeyEncoding.Plain, ref _name));
     }
 
+    // No backup contains expiry entries.
     private static bool IsEncoded(ReadOnlySpan<byte> name, ref byte[] buffer) =>
-        StorageKey.Parse(name).In(ref buffer).SequenceEqual(name);
+        !StorageKey.NamesExpiry(name) && StorageKey.Parse(name).In(ref buffer).SequenceEqual(name);
 
     private static void Follow(ref int? last, ReadOnlySpan<byte> storageKey)
     {

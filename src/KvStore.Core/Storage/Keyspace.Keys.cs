@@ -108,6 +108,14 @@ public sealed unsafe partial class Keyspace
         return new(members.Rule, ownClock, members.Live > 0 ? members.Head.OldestClock : 0);
     }
 
+    /// <summary>Whether a string, a member or a member of a collection has expired and awaits collection.</summary>
+    public bool HasLapsed(ReadOnlySpan<byte> name)
+    {
+        var partition = PartitionOf(Slot.Of(name));
+        var record = partition.FindAny(name, ByteHash.Of(name, _seed));
+        return record != null && partition.HasLapsed(record);
+    }
+
     /// <summary>The newest clock among a key's expired members, and whether one of them is missing.</summary>
     public (ulong Clock, bool HasMissing) LapsedMembers(ReadOnlySpan<byte> key)
     {
@@ -137,7 +145,8 @@ public sealed unsafe partial class Keyspace
     }
 
     /// <summary>
-    /// As <see cref="Scan"/>, for the keys of a database that clients see. What else it passes does not count.
+    /// As <see cref="Scan"/>, for the keys of a database that clients see. What else it passes does not count. At the
+    /// time <see cref="Everything"/> it includes expired keys that have not been collected.
     /// </summary>
     public ulong ScanKeys<TVisitor>(ulong cursor, int budget, int database, long nowMs, ref TVisitor visitor)
         where TVisitor : IKeyVisitor, allows ref struct
@@ -148,7 +157,8 @@ public sealed unsafe partial class Keyspace
         while (budget > 0 && buckets-- > 0)
         {
             var shown = 0;
-            within = _partitions[partition].Databases[database].Keys == 0
+            var mayHaveLapsed = nowMs == Everything && _partitions[partition].Tombstones > 0;
+            within = _partitions[partition].Databases[database].Keys == 0 && !mayHaveLapsed
                 ? 0
                 : _partitions[partition].VisitKeys(within, database, nowMs, ref visitor, out shown);
             budget -= shown;

@@ -81,6 +81,12 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// </summary>
     public VersionStamp FlushVersion { get; private set; }
 
+    /// <summary>
+    /// While true, a value replaces its own expired tombstone. The log has it because it was missing then, which the
+    /// time of the replay cannot tell.
+    /// </summary>
+    internal bool IsRecovering { get; set; }
+
     /// <summary>Is told of every change; null for none.</summary>
     public IKeyspaceObserver? Observer
     {
@@ -164,6 +170,8 @@ public sealed unsafe partial class Keyspace : IDisposable
         var record = partition.FindAny(key, hash);
         if (_newest < entry.Version)
             _newest = entry.Version;
+        // Observers were told that the key has expired, and its deletion changes nothing for them.
+        var isSeen = entry.Kind != EntryKind.Deleted || record == null || !partition.HasOnlyLapsed(record);
         if (record == null || record->IsBare)
         {
             if (record == null && IsCovered(partition, key, entry.Version, out previous))
@@ -171,7 +179,7 @@ public sealed unsafe partial class Keyspace : IDisposable
             record = record == null
                 ? partition.Insert(key, hash, slot, entry)
                 : partition.Fill(record, hash, slot, entry);
-            stored = Settle(partition, record, key, entry.Version, ref previous);
+            stored = Settle(partition, record, key, entry.Version, isSeen, ref previous);
             return ApplyOutcome.Applied;
         }
         previous = Record.Version(record, _incarnationIds);
@@ -180,7 +188,7 @@ public sealed unsafe partial class Keyspace : IDisposable
         if (previous < entry.Version)
         {
             record = partition.Replace(record, hash, slot, entry);
-            stored = Settle(partition, record, key, entry.Version, ref previous);
+            stored = Settle(partition, record, key, entry.Version, isSeen, ref previous);
             return ApplyOutcome.Applied;
         }
         var local = Record.View(record, _incarnationIds);
@@ -188,10 +196,11 @@ public sealed unsafe partial class Keyspace : IDisposable
         var mine = ContentHash.OfEntry(
             isMissing ? new(local.Version, EntryKind.Expired, local.ExpiresAtMs, local.Value) : local);
         var theirs = ContentHash.OfEntry(entry);
-        if (mine == theirs && isMissing && entry.Kind == EntryKind.Value)
+        if (mine == theirs && (isMissing || (IsRecovering && local.IsLapsed)) && entry.Kind == EntryKind.Value)
         {
             previous = VersionStamp.None;
-            stored = Settle(partition, partition.Replace(record, hash, slot, entry), key, entry.Version, ref previous);
+            record = partition.Replace(record, hash, slot, entry);
+            stored = Settle(partition, record, key, entry.Version, isSeen, ref previous);
             return ApplyOutcome.Applied;
         }
         if (mine == theirs)
@@ -213,6 +222,7 @@ public sealed unsafe partial class Keyspace : IDisposable
         Record* record,
         ReadOnlySpan<byte> key,
         VersionStamp version,
+        bool isSeen,
         scoped ref VersionStamp previous)
     {
         if (record->IsCollection && partition.DropMembers(record, version) is var newest && newest > previous)
@@ -222,7 +232,7 @@ public sealed unsafe partial class Keyspace : IDisposable
             partition.Review(record, _nowMs);
         var stored = Record.View(record, _incarnationIds);
         // The expiry of an absent key is no change that a client could see.
-        if (_observer is not null && (!record->IsExpiry || partition.HasValues(record)))
+        if (_observer is not null && isSeen && (!record->IsExpiry || partition.HasValues(record)))
             _observer.OnChanged(key, stored);
         return stored;
     }

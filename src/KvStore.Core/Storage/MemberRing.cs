@@ -92,12 +92,14 @@ internal readonly unsafe struct MemberRing(Record* key, IncarnationIds incarnati
     {
         var head = Head;
         if (member->IsExpiry)
-            head = head with { Expiry = null, DeadlineMs = 0, IsSpent = false };
+            head = head with { Expiry = null, DeadlineMs = 0, IsSpent = false, LapsedAreFinal = false };
         else
             Unlink(member, ref head);
         Count(ref head, StateOf(member), -1);
         Record.SetHead(key, head);
     }
+
+    public void SetLapsedAreFinal(bool areFinal) => Record.SetHead(key, Head with { LapsedAreFinal = areFinal });
 
     /// <summary>A member has gained or lost its value or its expiry.</summary>
     public void OnChanged(Record* member, MemberState before)
@@ -194,10 +196,10 @@ internal readonly unsafe struct MemberRing(Record* key, IncarnationIds incarnati
         return latest;
     }
 
-    /// <summary>The latest version of any member, tombstones and the expiry entry included.</summary>
+    /// <summary>The latest version of any member, tombstones included. The expiry entry is no member.</summary>
     public VersionStamp NewestVersion()
     {
-        var newest = Rule.Version;
+        var newest = VersionStamp.None;
         var last = Last;
         for (var member = First; member != null; member = member == last ? null : Next(member))
         {
@@ -284,6 +286,7 @@ internal readonly unsafe struct MemberRing(Record* key, IncarnationIds incarnati
 
     private static void Count(ref RingHead head, MemberState member, int by)
     {
+        head.LapsedAreFinal &= !(member.IsLapsed && by > 0);
         head.Lapsed += member.IsLapsed ? by : 0;
         head.Live += member.IsLive ? by : 0;
         head.Expiring += member.IsExpiring ? by : 0;

@@ -30,6 +30,13 @@ internal sealed unsafe partial class Partition
     public bool IsLive(Record* record, long nowMs) =>
         !record->IsBare && !record->IsExpiry && Effective(record).IsLive(nowMs);
 
+    /// <summary>Whether a record, or one of its members, is the tombstone of an expired value.</summary>
+    public bool HasLapsed(Record* record) => record->IsLapsed || RingOf(record).Head.Lapsed > 0;
+
+    /// <summary>As <see cref="HasLapsed"/>, and no value is left.</summary>
+    public bool HasOnlyLapsed(Record* record) =>
+        HasLapsed(record) && RingOf(record).Live == 0 && (record->IsBare || record->Kind != EntryKind.Value);
+
     /// <summary>Whether the key of an expiry entry has a string or members, expired or not.</summary>
     public bool HasValues(Record* expiry) =>
         OwnerOf(expiry) is var key && (RingOf(key).Live > 0 || (!key->IsBare && key->Kind == EntryKind.Value));
@@ -113,8 +120,11 @@ internal sealed unsafe partial class Partition
     {
         if (!record->IsExpiry && !record->IsCollection)
         {
-            if (record->IsLapsed)
-                Review(record, RuleOf(record), nowMs);
+            if (!record->IsLapsed)
+                return;
+            if (record->IsMember)
+                RingOf(OwnerOf(record)).SetLapsedAreFinal(false);
+            Review(record, RuleOf(record), nowMs);
             return;
         }
         var key = KeyOf(record);
@@ -122,11 +132,17 @@ internal sealed unsafe partial class Partition
         var rule = ring.Rule;
         if (key->IsLapsed)
             Review(key, rule, nowMs);
+        if (ring.Head.LapsedAreFinal)
+            return;
+        var areFinal = true;
         for (var member = ring.FirstIfLapsed; member != null; member = ring.NextTombstone(member))
         {
-            if (member->IsLapsed)
-                Review(member, rule, nowMs);
+            if (!member->IsLapsed)
+                continue;
+            Review(member, rule, nowMs);
+            areFinal &= member->Clock < rule.FromClock;
         }
+        ring.SetLapsedAreFinal(areFinal);
     }
 
     /// <summary>Reviews every key, after a flush that may have dropped expiry entries but not their members.</summary>
@@ -208,7 +224,10 @@ internal sealed unsafe partial class Partition
             Tombstones += by;
         if (head.Live > 0)
             isExpiring = head.Expiring > 0;
-        if (head.Expiry != null && !head.IsSpent)
+        // Members stamped after the deadline are a new collection, which the entry does not govern.
+        var isOutlived = head.Live > 0 && head.DeadlineMs != 0
+            && new VersionStamp(head.OldestClock, IncarnationId.None).UnixMs >= head.DeadlineMs;
+        if (head.Expiry != null && !head.IsSpent && !isOutlived)
             isExpiring = head.DeadlineMs != 0;
         return head.Live > 0 || (!key->IsBare && key->Kind == EntryKind.Value);
     }

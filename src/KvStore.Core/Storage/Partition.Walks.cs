@@ -46,7 +46,8 @@ internal sealed unsafe partial class Partition
             if (record->IsMember || StorageKey.DatabaseOf(Record.Key(record)) != database)
                 continue;
             var collection = RingOf(record).TypeAt(nowMs);
-            if (collection == KeyType.None && !IsLive(record, nowMs))
+            if (collection == KeyType.None && !IsLive(record, nowMs)
+                && !(nowMs == Keyspace.Everything && HasLapsed(record)))
                 continue;
             var type = collection == KeyType.None ? KeyType.String : collection;
             visitor.Visit(StorageKey.ClientKey(Record.Key(record)), type);

@@ -149,6 +149,8 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
         var size = Record.SizeOf(Record.Key(record).Length, entry.Value.Length, entry.ExpiresAtMs != 0, record->Form);
         var startIndex = incarnations.IndexOf(entry.Version.Incarnation);
         var before = MemberRing.StateOf(record);
+        if (record->IsExpiry && !Record.Value(record).SequenceEqual(entry.Value))
+            RingOf(OwnerOf(record)).SetLapsedAreFinal(false);
         Tally(record, -1);
         var written = record;
         if (Arena.Capacity(size) != Arena.Capacity(record->Size))

@@ -217,5 +217,11 @@ internal unsafe struct RingHead
     /// <summary>Whether the last sweep found that the expiry entry applies to nothing any more.</summary>
     public bool IsSpent;
 
+    /// <summary>
+    /// True if all expired members are known to be below the expiry entry's bounds, so that a renewal with the same
+    /// bounds need not review them.
+    /// </summary>
+    public bool LapsedAreFinal;
+
     public readonly bool IsEmpty => First == null && Expiry == null;
 }

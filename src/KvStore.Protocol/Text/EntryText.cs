@@ -16,7 +16,9 @@ public static class EntryText
     public static string Of(ReadOnlySpan<byte> name)
     {
         var entry = StorageKey.Parse(name);
-        var text = entry.IsMember ? $"{Quoted(entry.Key)} field {Quoted(entry.Member)}" : Quoted(entry.Key);
+        var text = entry.IsExpiry ? $"expiry of {Quoted(entry.Key)}"
+            : entry.IsMember ? $"{Quoted(entry.Key)} field {Quoted(entry.Member)}"
+            : Quoted(entry.Key);
         return entry.Database == 0 ? text : $"{text} in database {entry.Database}";
     }
 

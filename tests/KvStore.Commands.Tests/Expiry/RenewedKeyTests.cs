@@ -43,6 +43,17 @@ public sealed class RenewedKeyTests : IDisposable
         _store.Send("PERSIST h\nINFO keyspace\n").ShouldContain("keys=2,expires=1");
     }
 
+    [Fact]
+    public void A_hash_that_is_created_again_does_not_count_as_expiring()
+    {
+        _store.Replica.Advance(TestStore.StartMs + 10_000);
+        _store.Send("GET s\nHSET h g 1\nINFO keyspace\n").ShouldContain("keys=1,expires=0");
+    }
+
+    [Fact]
+    public void An_expiry_entry_is_shown_as_the_expiry_of_its_key() =>
+        Protocol.Text.EntryText.Of(new StorageKey(3, "k"u8).Expiry.ToArray()).ShouldBe("expiry of k in database 3");
+
     [Theory]
     [InlineData("s")]
     [InlineData("h")]

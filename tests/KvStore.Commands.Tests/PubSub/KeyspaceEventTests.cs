@@ -16,6 +16,20 @@ public sealed class KeyspaceEventTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Theory]
+    [InlineData("SET k v", "DEL k")]
+    [InlineData("HSET k f v", "DEL k")]
+    [InlineData("HSET k f v", "HDEL k f")]
+    public void Deleting_an_expired_key_publishes_only_its_expiry(string write, string delete)
+    {
+        _store.Send($"{write}\nPEXPIRE k 10\n");
+        _store.SendAs(_listener, "PSUBSCRIBE __keyevent@0__:*\n");
+        _store.Notify("EA");
+        _store.Replica.Advance(TestStore.StartMs + 10);
+        _store.Send($"{delete}\n").ShouldBe("0\n");
+        Read().ShouldBe("pmessage __keyevent@0__:* __keyevent@0__:expired k\n");
+    }
+
+    [Theory]
     [InlineData("", "")]
     [InlineData("KEA", "AKE")]
     [InlineData("KEAn", "AKE")]

@@ -74,7 +74,7 @@ public static class KvImportCommand
         {
             context.Reply.Error(refusal);
         }
-        else if (inBackup is { } version && context.Replica.Data.NewestVersion(context[2]) >= version)
+        else if (inBackup is { } version && IsOutdated(context.Replica.Data, context[2], version, expiresAtMs))
         {
             context.Reply.Integer(0);
         }
@@ -85,9 +85,7 @@ public static class KvImportCommand
         }
         else
         {
-            if (inBackup is { } older && LaterExpiry(context.Replica.Data, context[2], older) is > 0 and var later)
-                expiresAtMs = later;
-            context.Data.Import(context[2], context[3], expiresAtMs);
+            Store(ref context, inBackup, expiresAtMs);
             if (inBackup is null)
                 context.Reply.Ok();
             else
@@ -95,17 +93,54 @@ public static class KvImportCommand
         }
     }
 
-    // A member that came back without the expiry of its collection would keep that alive for ever. 0 for none.
-    private static long LaterExpiry(ReplicaData data, ReadOnlySpan<byte> name, VersionStamp inBackup)
+    private static bool IsOutdated(ReplicaData data, ReadOnlySpan<byte> name, VersionStamp inBackup, long expiresAtMs)
     {
-        var parsed = StorageKey.Parse(name);
-        if (!parsed.IsMember)
-            return 0;
-        var key = parsed.Owner.ToArray();
+        var newest = data.NewestVersion(name);
+        if (newest != inBackup)
+            return newest > inBackup;
+        // The same value with another deadline was renewed where the backup was made. The node's own renewal wins.
+        return data.RuleOf(name).Exists
+            || (expiresAtMs != 0 && expiresAtMs <= data.NowMs)
+            || (data.TryGet(name, out var entry) && entry.ExpiresAtMs == expiresAtMs);
+    }
+
+    private static void Store(ref CommandContext context, VersionStamp? inBackup, long expiresAtMs)
+    {
+        var data = context.Replica.Data;
+        var name = context[2];
+        if (inBackup is { } version)
+        {
+            if (data.TryGet(name, out var same) && same.Version == version)
+            {
+                data.SetExpiry(KeyOf(name), expiresAtMs);
+                return;
+            }
+            expiresAtMs = LaterExpiry(data, name, version) ?? expiresAtMs;
+        }
+        context.Data.Import(name, context[3], expiresAtMs);
+        // A member takes its collection's deadline. That is extended if the backup's is later, and never shortened,
+        // which would lose the other members early.
+        if (StorageKey.NamesMember(name) && data.TryGet(name, out var member) && member.ExpiresAtMs != 0
+            && (expiresAtMs == 0 || expiresAtMs > member.ExpiresAtMs))
+            data.SetExpiry(KeyOf(name), expiresAtMs);
+    }
+
+    /// <summary>The deadline that the key was given after the backup's entry was written; null for none.</summary>
+    private static long? LaterExpiry(ReplicaData data, ReadOnlySpan<byte> name, VersionStamp inBackup)
+    {
+        var rule = data.RuleOf(name);
+        if (rule.Version > inBackup && !rule.HasPassed(data.NowMs))
+            return rule.DeadlineMs;
+        if (!StorageKey.NamesMember(name))
+            return null;
+        // A member that came back without the expiry of its collection would keep that alive for ever.
+        var key = KeyOf(name);
         return data.ExpiryOfCollection(key) is > 0 and var expiresAtMs && data.NewestVersion(key) > inBackup
             ? expiresAtMs
-            : 0;
+            : null;
     }
+
+    private static byte[] KeyOf(ReadOnlySpan<byte> name) => StorageKey.Parse(name).Owner.ToArray();
 
     private static bool TryParse(ReadOnlySpan<byte> text, out ulong number) =>
         ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);

@@ -146,12 +146,6 @@ internal sealed class Contents : IDisposable
     /// <summary>Whether clients see a key: a string, a member, or a collection.</summary>
     public bool Exists(ReadOnlySpan<byte> key) => TryGet(key, out _, out var type) || type != KeyType.None;
 
-    /// <summary>Whether a string, a member or some members of a collection are about to be fetched again.</summary>
-    public bool IsMissing(ReadOnlySpan<byte> key) =>
-        Keyspace.RuleOf(key).Exists
-        && ((Keyspace.TryGet(key, out var entry) && entry.Kind == EntryKind.Missing)
-            || Keyspace.LapsedMembers(key).HasMissing);
-
     /// <summary>Turns the expired members of a collection into tombstones.</summary>
     public void ExpireMembers(ReadOnlySpan<byte> key) => Expiry.NoteFound(Keyspace.ExpireMembers(key, _context.NowMs));
 

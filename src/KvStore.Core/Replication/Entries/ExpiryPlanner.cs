@@ -41,6 +41,9 @@ internal sealed class ExpiryPlanner(ReplicaContext context, Contents contents)
     {
         if (!old.IsOfCollection || old.DeadlineMs <= context.NowMs || contents.Exists(key))
             return null;
+        // Without a sign that the members were removed, they may still be in flight from a third replica.
+        if (old.Version.Clock > contents.Absent.Clock && Keyspace.NewestVersion(key).Clock < old.FromClock)
+            return null;
         var (lapsedClock, hasMissing) = Keyspace.LapsedMembers(key);
         var fromClock = Math.Max(old.FromClock, Math.Max(lapsedClock, Keyspace.ExpiryStateOf(key).OwnClock) + 1);
         return hasMissing ? null : new(VersionStamp.None, 0, fromClock, Math.Max(context.NowMs, 1));

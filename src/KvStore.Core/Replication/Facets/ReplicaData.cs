@@ -93,6 +93,9 @@ public sealed class ReplicaData
     /// <inheritdoc cref="Keyspace.NewestVersion"/>
     public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _contents.Keyspace.NewestVersion(name);
 
+    /// <inheritdoc cref="Keyspace.RuleOf"/>
+    public ExpiryRule RuleOf(ReadOnlySpan<byte> name) => _contents.Keyspace.RuleOf(name);
+
     /// <inheritdoc cref="Keyspace.ExpiryOfCollection"/>
     public long ExpiryOfCollection(ReadOnlySpan<byte> key) => _contents.Keyspace.ExpiryOfCollection(key);
 
@@ -161,7 +164,7 @@ public sealed class ReplicaData
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0) =>
         _writes.Set(key, value, expiresAtMs);
 
-    /// <summary>Deletes a key. If it is absent, writes nothing and returns false.</summary>
+    /// <summary>Deletes a key. False if it is absent; then it writes a tombstone only over an expired key.</summary>
     public bool Delete(ReadOnlySpan<byte> key) => _writes.Delete(key);
 
     /// <summary>
@@ -170,7 +173,7 @@ public sealed class ReplicaData
     /// </summary>
     public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => _writes.SetExpiry(key, expiresAtMs);
 
-    /// <summary>Deletes all live keys of a database, from 0 to 15, one by one.</summary>
+    /// <summary>Deletes all keys of a database, from 0 to 15, one by one.</summary>
     public void FlushDatabase(int database) => _writes.FlushDatabase(database);
 
     /// <summary>Removes everything, by raising the flush version above every version this replica has seen.</summary>

@@ -31,7 +31,9 @@ internal sealed class ReplicaRecovery(
                 stream.Restore(mutations.Message);
                 break;
             case EntriesItem entries:
+                contents.Keyspace.IsRecovering = true;
                 Restore(entries);
+                contents.Keyspace.IsRecovering = false;
                 break;
             case FlushVersionItem flush when contents.IsPossible(flush.Version.Clock):
                 context.Clock.Observe(flush.Version.Clock);

@@ -10,16 +10,17 @@ namespace KvStore.Core.Replication.LogItems;
 /// </summary>
 internal static class FirstFormat
 {
-    /// <summary>The format number.</summary>
-    public const int Version = 1;
+    private const int Version = 1;
+    private const int VersionWithExpiryEntries = 3;
 
-    /// <summary>The item with storage keys as names.</summary>
+    /// <summary>An item from a file of any format, with storage keys as names.</summary>
     /// <exception cref="FormatException">Its records are malformed.</exception>
-    public static LogItem Convert(LogItem item) => item switch
+    public static LogItem Convert(LogItem item, int format) => item switch
     {
-        MutationsItem { Message: var old } =>
-            new MutationsItem(old with { Records = Convert(old.Records.Span, old.Origin) }),
-        EntriesItem entries => entries with { Records = Convert(entries.Records.Span, IncarnationId.None) },
+        MutationsItem { Message: var old } when HasOldName(old.Records.Span, old.Origin, format) =>
+            new MutationsItem(old with { Records = Convert(old.Records.Span, old.Origin, format) }),
+        EntriesItem entries when HasOldName(entries.Records.Span, IncarnationId.None, format) =>
+            entries with { Records = Convert(entries.Records.Span, IncarnationId.None, format) },
         _ => item,
     };
 
@@ -42,18 +43,32 @@ internal static class FirstFormat
         old.Value);
 
     /// <summary>The records with storage keys as names.</summary>
-    public static ReadOnlyMemory<byte> Convert(ReadOnlySpan<byte> records, IncarnationId origin)
+    public static ReadOnlyMemory<byte> Convert(ReadOnlySpan<byte> records, IncarnationId origin, int format = Version)
     {
         var converted = new ArrayBufferWriter<byte>(records.Length + EntryRecord.MaxSize(0, 0));
         byte[] buffer = [];
         while (!records.IsEmpty)
         {
             var old = EntryRecord.Read(ref records, origin);
-            var name = new StorageKey(0, old.Key).In(ref buffer);
+            var name = IsOldName(old.Key, format) ? new StorageKey(0, old.Key).In(ref buffer) : old.Key;
             var record = new EntryRecord(old.Kind, old.Version, old.Replaced, old.ExpiresAtMs, name, old.Value);
             converted.Advance(
                 record.Write(converted.GetSpan(EntryRecord.MaxSize(name.Length, old.Value.Length)), origin));
         }
         return converted.WrittenMemory;
+    }
+
+    // Format 2 has no expiry entries, so a name that looks like one is an unconverted key.
+    private static bool IsOldName(ReadOnlySpan<byte> name, int format) =>
+        format == Version || StorageKey.NamesExpiry(name);
+
+    private static bool HasOldName(ReadOnlySpan<byte> records, IncarnationId origin, int format)
+    {
+        while (format < VersionWithExpiryEntries && !records.IsEmpty)
+        {
+            if (IsOldName(EntryRecord.Read(ref records, origin).Key, format))
+                return true;
+        }
+        return false;
     }
 }

@@ -15,7 +15,7 @@ public abstract class LogItemSink : ILogSink
         foreach (var item in LogItemCodec.ReadAll(items))
         {
             counts += new ItemCounts(1, (item as MutationsItem)?.Message.Count ?? 0, (item as EntriesItem)?.Count ?? 0);
-            Apply(version == FirstFormat.Version ? FirstFormat.Convert(item) : item);
+            Apply(FirstFormat.Convert(item, version));
         }
         return counts;
     }

@@ -58,7 +58,8 @@ internal sealed class ClientWrites(
     public bool Delete(ReadOnlySpan<byte> key)
     {
         var exists = contents.Exists(key);
-        if (!exists && !contents.IsMissing(key))
+        // An expired key needs the tombstone too: a renewal that is still in flight would bring it back.
+        if (!exists && !contents.Keyspace.HasLapsed(key))
             return false;
         Write(key, new EntryView(clock.Stamp(), EntryKind.Deleted, 0, []));
         if (StorageKey.NamesMember(key))
@@ -98,7 +99,7 @@ internal sealed class ClientWrites(
         return true;
     }
 
-    /// <summary>Deletes all keys of a database that clients see, one by one.</summary>
+    /// <summary>Deletes all keys of a database, expired ones included, one by one.</summary>
     /// <param name="database">From 0 to 15.</param>
     public void FlushDatabase(int database)
     {
@@ -106,7 +107,7 @@ internal sealed class ClientWrites(
         var cursor = 0UL;
         do
         {
-            cursor = contents.Keyspace.ScanKeys(cursor, KeysPerWalk, database, context.NowMs, ref keys);
+            cursor = contents.Keyspace.ScanKeys(cursor, KeysPerWalk, database, Keyspace.Everything, ref keys);
             foreach (var key in keys.Names)
                 Delete(key);
             keys.Names.Clear();

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Core.Backup;
+using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
@@ -11,6 +12,8 @@ namespace KvStore.Core.Tests.Replication.Parts;
 /// <summary>Keys from before storage keys. Each character of a name is one byte.</summary>
 public sealed class FirstFormatTests
 {
+    private const string LikeExpiry = "\u00ff\u00f0\u0001kx";
+
     [Theory]
     [InlineData("\u00ff", "\u00ff\0\u00ff")]
     [InlineData("\u00ff\u00feabc", "\u00ff\0\u00ff\u00feabc")]
@@ -36,11 +39,39 @@ public sealed class FirstFormatTests
         BackupKeys.FromPlain(Record("\u00ff\u0001k", IncarnationId.None)).ToArray()
             .ShouldBe(Record("\u00ff\0\u00ff\u0001k", IncarnationId.None));
 
+    [Theory]
+    [InlineData(2, LikeExpiry, "\u00ff\0" + LikeExpiry)]
+    [InlineData(2, "\u00ff\u0001k", "\u00ff\u0001k")]
+    [InlineData(3, LikeExpiry, LikeExpiry)]
+    public void A_file_from_before_expiry_entries_contains_none(int format, string written, string expected)
+    {
+        var bytes = new ByteWriter();
+        LogItemCodec.Write(bytes, new EntriesItem(1, Record(written, IncarnationId.None)));
+        var sink = new LastItem();
+        sink.Apply(bytes.Bytes.ToArray(), format);
+        sink.Item.ShouldBeOfType<EntriesItem>().Records.ToArray().ShouldBe(Record(expected, IncarnationId.None));
+    }
+
+    [Fact]
+    public void A_backup_contains_no_expiry_entries()
+    {
+        byte[] buffer = [];
+        var name = BackupKeys.StorageKeyOf(Encoding.Latin1.GetBytes(LikeExpiry), KeyEncoding.Encoded, ref buffer);
+        Encoding.Latin1.GetString(name).ShouldBe("\u00ff\0" + LikeExpiry);
+    }
+
     private static byte[] Record(string name, IncarnationId origin)
     {
         var record = new EntryRecord(
             RecordKind.Value, new VersionStamp(5, new(9)), default, 0, Encoding.Latin1.GetBytes(name), "v"u8);
         var bytes = new byte[EntryRecord.MaxSize(name.Length, 1)];
         return bytes[..record.Write(bytes, origin)];
+    }
+
+    private sealed class LastItem : LogItemSink
+    {
+        public LogItem? Item { get; private set; }
+
+        public override void Apply(LogItem item) => Item = item;
     }
 }
