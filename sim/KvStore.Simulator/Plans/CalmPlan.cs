@@ -8,6 +8,8 @@ namespace KvStore.Simulator.Plans;
 /// <summary>Removes the faults from a plan, and the short timeouts that provoke failures.</summary>
 internal static class CalmPlan
 {
+    private const int CalmBacklogBytes = 1024 * 1024;
+
     /// <summary>The same cluster and clients without faults. Disks keep their latency, which is no fault.</summary>
     public static RunPlan Of(RunPlan plan)
     {
@@ -30,6 +32,8 @@ internal static class CalmPlan
         {
             // A handover must be safe in any order of messages, so only their loss is left out.
             Links = plan.Links with { Loss = 0 },
+            // A new node misses the first publications. With a tiny backlog it can catch up too slowly for its clients.
+            Replica = calm.Replica with { BacklogBytes = CalmBacklogBytes, BackfillBytes = defaults.BackfillBytes },
             Schedule = [.. LeaderPlan.Maintenance(plan)],
             Workload = plan.Workload with { HasDefaultLevels = false, Patience = LeaderPlan.LongPatience },
         };
