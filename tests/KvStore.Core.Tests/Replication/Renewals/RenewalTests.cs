@@ -123,6 +123,21 @@ public sealed class RenewalTests : IDisposable
     }
 
     [Fact]
+    public void A_replica_that_misses_the_expiry_of_a_hash_drops_its_fields_when_the_next_hash_is_renewed()
+    {
+        _stage.SetField(A, "old");
+        Deliver();
+        _stage.Cluster.Loses = static (_, _, message) => message is Mutations { First: 2 } or TransferChunk;
+        _stage.Expire(A, _stage.In(1_000));
+        _stage.Cluster.NowMs += 1_000;
+        _stage.SetField(A, "new");
+        var deadlineMs = _stage.In(60_000);
+        _stage.Expire(A, deadlineMs);
+        Deliver();
+        _stage.AllShouldShow("new", deadlineMs);
+    }
+
+    [Fact]
     public void The_expiry_entry_of_an_earlier_hash_is_collected_although_the_key_has_new_fields()
     {
         Create(isHash: true, _stage.In(1_000));
@@ -139,8 +154,12 @@ public sealed class RenewalTests : IDisposable
         _stage.Cluster.Turn(A, r => r.Data.Set(field, "v"u8, _stage.In(50)));
         Deliver();
         _stage.Cluster.NowMs += 50;
+        // On B the field is still live when the expiry entry arrives.
+        _stage.Cluster.AheadMs[B] = -40;
         _stage.SetField(A, "new");
+        _stage.Expire(A, _stage.In(60_000));
         _stage.Expire(A, 0);
+        Deliver();
         _stage.Heal();
         _stage.AllShouldShow("new");
     }
