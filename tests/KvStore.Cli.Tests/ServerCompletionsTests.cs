@@ -29,7 +29,7 @@ public sealed class ServerCompletionsTests : IDisposable
     [InlineData("DEL name mot", "motto")]
     [InlineData("SET name mot", "")]
     [InlineData("SET \"a b", "")]
-    [InlineData("kvcluster le", "leave")]
+    [InlineData("kvcluster le", "leader,leave")]
     [InlineData("CONFIG R", "RESETSTAT,REWRITE")]
     public async Task Tab_completes_commands_subcommands_and_keys(string text, string expected)
     {
