@@ -48,7 +48,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
             if (session.Waiting is null)
             {
                 session.UpdateLevels();
-                session.IsCaughtUp = false;
+                (session.IsCaughtUp, session.ExtraBarriers) = (false, 0);
             }
             session.Quorum?.BeginBatch();
         }

@@ -25,6 +25,9 @@ internal sealed class Forwarder(CommandExecutor executor)
     /// <summary>No further command joins a run of this size, so that one message carries many connections.</summary>
     private const int MaxRunBytes = 64 * 1024;
 
+    /// <summary>After this many, a batch reads anyway, so that a long repair cannot starve it.</summary>
+    private const int MaxExtraBarriers = 32;
+
     private readonly Replica _replica = executor.Views.Replica;
     private readonly ByteWriter _payload = new();
     private readonly ForwardedReads _reads = new(executor.Tracking);
@@ -50,7 +53,7 @@ internal sealed class Forwarder(CommandExecutor executor)
             ForwardFormat.WriteHeader(_payload, session, isTransaction);
             commands = isTransaction ? WriteTransaction(session, context.Reply.Format) : WriteRun(batch, in context);
         }
-        else if (session.Levels.Read != ConsistencyLevel.Leader || session.IsCaughtUp)
+        else if (session.Levels.Read != ConsistencyLevel.Leader || MayRead(session))
         {
             return Verdict.Run;
         }
@@ -121,6 +124,10 @@ internal sealed class Forwarder(CommandExecutor executor)
         (session.Forwarded, session.Waiting) = (null, null);
         return null;
     }
+
+    // Another barrier fetches the writes that are missing before those that came out of order.
+    private bool MayRead(ClientSession session) =>
+        session.IsCaughtUp && (!_replica.Leadership.HasWritesOutOfOrder || ++session.ExtraBarriers > MaxExtraBarriers);
 
     // EXEC answers here if it has nothing to write or will not run.
     private bool MayCommit(ClientSession session) =>

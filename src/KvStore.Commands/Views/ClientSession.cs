@@ -192,6 +192,9 @@ public sealed class ClientSession
     /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
     internal bool IsCaughtUp { get; set; }
 
+    /// <summary>The read barriers that the current batch has repeated.</summary>
+    internal int ExtraBarriers { get; set; }
+
     /// <summary>Its writes that ran on a leader.</summary>
     internal ForwardedWrites ForwardedWrites => field ??= new ForwardedWrites();
 

@@ -99,6 +99,25 @@ public sealed class ForwardedCommandTests : IDisposable
         _nodes.Lines(Follower, "WATCH k", "GET k", "MULTI", "DEL k", "EXEC").ShouldBe("OK newer OK QUEUED 1");
     }
 
+    [Fact]
+    public void A_read_at_level_leader_does_not_see_a_write_without_the_one_before_it()
+    {
+        var cluster = _nodes.Cluster;
+        _nodes.Lines(Follower, "CONSISTENCY READ leader");
+        cluster.Turn(Follower.Replica, _ => Follower.Send("MGET a b\n"));
+        cluster.DeliverAll();
+        cluster.Turn(Leader.Replica, static r => r.Leadership.TryTake(out _).ShouldBeFalse("it is only a barrier"));
+        cluster.DeliverAll();
+        cluster.Loses = static (_, _, m) => m is Mutations { First: 1 };
+        _nodes.Lines(Leader, "SET a 1");
+        _nodes.Lines(Leader, "SET b 1");
+        cluster.DeliverFirst<Mutations>(Follower.Replica);
+        cluster.Loses = static (_, _, _) => false;
+
+        cluster.Turn(Follower.Replica, _ => Follower.Resume().ShouldBeEmpty());
+        _nodes.Send(Follower, "").ShouldBe("1\n1\n\n");
+    }
+
     [Theory]
     [InlineData("SET k 1", "(nil)")]
     [InlineData("HSET k f 1", "(nil)")]

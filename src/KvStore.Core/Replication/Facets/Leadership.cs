@@ -15,6 +15,7 @@ public sealed class Leadership
 
     private readonly ReplicaContext _context;
     private readonly Peers _peers;
+    private readonly Origins _origins;
     private readonly Election _election;
     private readonly OutgoingCalls _outgoing;
     private readonly IncomingRequests _incoming;
@@ -31,7 +32,7 @@ public sealed class Leadership
         Backfills backfills,
         MutationStream stream)
     {
-        (_context, _peers) = (context, peers);
+        (_context, _peers, _origins) = (context, peers, origins);
         Causality = new(context, watermark, origins, backfills);
         _election = new(context, lifecycle, peers, guard, Causality);
         _outgoing = new(context, peers, _election, Causality);
@@ -63,6 +64,23 @@ public sealed class Leadership
     /// </summary>
     public bool HasHandedOver => !_peers.All.Any(
         p => _election.IsAlive(p) && (p.Leader.HasOldCalls || (p.Leader.IsEligible && p.Leader.Leader == Self)));
+
+    /// <summary>
+    /// True while this replica has writes of a live peer out of order, from beyond a gap or from anti-entropy. A read
+    /// could then see half of a transaction.
+    /// </summary>
+    public bool HasWritesOutOfOrder
+    {
+        get
+        {
+            foreach (var peer in _peers.All)
+            {
+                if (_origins.HoldsBeyond(peer.Replica) && _election.IsAlive(peer))
+                    return true;
+            }
+            return false;
+        }
+    }
 
     /// <summary>The calls of this replica's clients that are not finished.</summary>
     public int PendingCalls => _outgoing.Count;
