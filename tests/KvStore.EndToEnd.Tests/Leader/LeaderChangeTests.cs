@@ -65,7 +65,7 @@ public sealed class LeaderChangeTests(ITestOutputHelper output) : IAsyncLifetime
             + "local start = now() while now() - start < 3.5 do end return 'done'";
         var leader = await StartLoadAsync();
 
-        (await KvAsync(Nodes.First(node => node != leader), "EVAL", script, "0")).ShouldBe("done");
+        (await Nodes.First(node => node != leader).AskAsync($"EVAL \"{script}\" 0")).ShouldBe("done");
         await _load.FinishAsync();
 
         (await UntilOneLeaderAsync()).Name.ShouldBe(leader.Name);
