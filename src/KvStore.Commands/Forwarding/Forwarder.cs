@@ -6,6 +6,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Forwarding;
@@ -31,6 +32,7 @@ internal sealed class Forwarder(CommandExecutor executor)
     private readonly Replica _replica = executor.Views.Replica;
     private readonly ByteWriter _payload = new();
     private readonly ForwardedReads _reads = new(executor.Tracking);
+    private byte[] _name = [];
 
     /// <summary>Forwards the batch's current command, or lets it run here if it needs no leader.</summary>
     public Verdict Start(CommandBatch batch, ref CommandContext context)
@@ -48,7 +50,8 @@ internal sealed class Forwarder(CommandExecutor executor)
         // Only EXEC, WATCH and scripts get this far on a node that cannot apply the leader's writes. They refuse here.
         if (context.Server.Loading)
             return Verdict.Run;
-        if (context.Server.WriteRefusal is null && (isTransaction ? MayCommit(session) : spec.MayWrite))
+        if (context.Server.WriteRefusal is null
+            && (isTransaction ? MayCommit(session) : spec.MayWrite || ReadsExpiredKey(in context)))
         {
             ForwardFormat.WriteHeader(_payload, session, isTransaction);
             commands = isTransaction ? WriteTransaction(session, context.Reply.Format) : WriteRun(batch, in context);
@@ -128,6 +131,20 @@ internal sealed class Forwarder(CommandExecutor executor)
     // Another barrier fetches the writes that are missing before those that came out of order.
     private bool MayRead(ClientSession session) =>
         session.IsCaughtUp && (!_replica.Leadership.HasWritesOutOfOrder || ++session.ExtraBarriers > MaxExtraBarriers);
+
+    // The leader may have renewed the key in time, and only it can tell.
+    private bool ReadsExpiredKey(ref readonly CommandContext context)
+    {
+        if (!context.Session.IsCaughtUp || !context.Spec.Has(CommandFlags.ReadOnly) || context.Spec.Keys.First == 0)
+            return false;
+        for (var i = 1; i < context.Count; i++)
+        {
+            if (context.Spec.IsKey(i, context.Count)
+                && _replica.Data.HasExpired(new StorageKey(context.Session.Database, context[i]).In(ref _name)))
+                return true;
+        }
+        return false;
+    }
 
     // EXEC answers here if it has nothing to write or will not run.
     private bool MayCommit(ClientSession session) =>

@@ -118,6 +118,18 @@ public sealed class ForwardedCommandTests : IDisposable
         _nodes.Send(Follower, "").ShouldBe("1\n1\n\n");
     }
 
+    [Fact]
+    public void A_read_at_level_leader_finds_a_key_that_was_renewed_just_before_it_expired_on_the_follower()
+    {
+        _nodes.Lines(Leader, "SET k v PX 100");
+        _nodes.Cluster.DeliverAll();
+        _nodes.Lines(Leader, "PEXPIRE k 60000").ShouldBe("1");
+        _nodes.Cluster.NowMs += 100;
+        _nodes.Lines(Follower, "GET k").ShouldBe("(nil)");
+
+        _nodes.Lines(Follower, "CONSISTENCY READ leader", "GET k").ShouldBe("OK v");
+    }
+
     [Theory]
     [InlineData("SET k 1", "(nil)")]
     [InlineData("HSET k f 1", "(nil)")]

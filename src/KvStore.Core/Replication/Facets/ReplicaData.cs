@@ -77,6 +77,9 @@ public sealed class ReplicaData
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type) =>
         _contents.TryGet(key, out entry, out type);
 
+    /// <summary>Whether a key has expired here and is not collected yet, so that a renewal may be in flight.</summary>
+    public bool HasExpired(ReadOnlySpan<byte> key) => !_contents.Exists(key) && _contents.Keyspace.HasLapsed(key);
+
     /// <inheritdoc cref="Keyspace.FetchAhead"/>
     public void FetchAhead(ReadOnlySpan<byte> key) => _contents.Keyspace.FetchAhead(key);
 
