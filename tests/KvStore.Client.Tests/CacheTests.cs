@@ -98,9 +98,10 @@ public sealed class CacheTests : IAsyncLifetime
     [Fact]
     public async Task An_entry_is_not_read_after_its_absolute_end_even_if_the_store_still_has_it()
     {
-        await SetAsync(sliding: null, absolute: 300);
+        await SetAsync(sliding: null, absolute: 1);
         _leftMs = 600_000;
-        _time.Advance(TimeSpan.FromSeconds(300));
+        // A short step, because the connection's timeouts run on this clock too.
+        _time.Advance(TimeSpan.FromSeconds(1));
         (await Cache.GetStringAsync("key")).ShouldBeNull();
     }
 
