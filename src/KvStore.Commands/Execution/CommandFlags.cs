@@ -85,4 +85,10 @@ public enum CommandFlags
 
     /// <summary>Writes every member if its key is a collection.</summary>
     WritesAllMembers = 1048576,
+
+    /// <summary>May wait for another client to write one of its keys.</summary>
+    Blocking = 1 << 23,
+
+    /// <summary>Runs on the leader by default, even where it is a blind write, as SADD is.</summary>
+    Leader = 1 << 24,
 }

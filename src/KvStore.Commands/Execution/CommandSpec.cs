@@ -71,6 +71,12 @@ public sealed class CommandSpec : CommandShape
     public KeyPositions Keys { get; }
 
     /// <summary>
+    /// Finds the keys, besides <see cref="Keys"/>, whose positions depend on the arguments, as after a count or STORE.
+    /// It returns <see cref="KeyPositions.NoKey"/> if the arguments are malformed.
+    /// </summary>
+    internal Func<RequestArguments, KeyPositions>? MovableKeys { get; init; }
+
+    /// <summary>
     /// Which arguments name members of the collection under its key, and the type of that collection. The voters are
     /// asked about these members.
     /// </summary>

@@ -1,3 +1,5 @@
+using KvStore.Protocol.Resp;
+
 namespace KvStore.Commands.Execution;
 
 /// <summary>Which arguments of a command are keys.</summary>
@@ -17,6 +19,13 @@ public readonly record struct KeyPositions(int First, int Last, int Step)
 
     /// <summary>Keys and values alternate.</summary>
     public static KeyPositions KeysAndValues => new(1, -1, 2);
+
+    /// <summary>The keys after the count at <paramref name="index"/>; none if it is not a count that fits.</summary>
+    public static KeyPositions Counted(RequestArguments arguments, int index) =>
+        index < arguments.Count && AsciiInteger.TryParse(arguments[index], out var count)
+        && count > 0 && count < arguments.Count - index
+            ? new(index + 1, index + (int)count, 1)
+            : NoKey;
 
     /// <summary>How many keys a command of <paramref name="count"/> arguments has, the name included.</summary>
     public int Count(int count)

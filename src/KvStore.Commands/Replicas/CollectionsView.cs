@@ -20,6 +20,18 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     }
 
     /// <inheritdoc/>
+    public MemberList Members(ReadOnlySpan<byte> key)
+    {
+        var members = new MemberCopies();
+        Visit(key, ref members);
+        return new MemberList(type, members.All);
+    }
+
+    /// <inheritdoc/>
+    public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value) =>
+        Set(key, member, value);
+
+    /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry)
     {
         if (data.TryGet(Name(key, member), out entry))

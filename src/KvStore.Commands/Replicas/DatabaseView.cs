@@ -1,6 +1,7 @@
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Replicas;
 
@@ -132,6 +133,9 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
 
     /// <inheritdoc/>
     public ulong NextRandom() => data.NextRandom();
+
+    /// <inheritdoc/>
+    public VersionStamp NextStamp() => data.NextStamp();
 
     /// <inheritdoc/>
     public bool MakeRoom() => data.MakeRoom();

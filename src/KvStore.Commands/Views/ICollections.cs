@@ -12,19 +12,25 @@ public interface ICollections
     /// <summary>How many members a collection has; 0 if the key does not exist.</summary>
     int Count(ReadOnlySpan<byte> key);
 
+    /// <summary>The members in the order of their type; none if the key does not exist. Valid until the next write.</summary>
+    MemberList Members(ReadOnlySpan<byte> key);
+
     /// <summary>Finds a member. Its value is valid until the next write.</summary>
     bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry);
 
     /// <summary>Sets a member, which expires with the others. True if it is new.</summary>
     bool Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value);
 
+    /// <summary>As <see cref="Set"/>, without the lookup, for a member that the caller knows to be new.</summary>
+    void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value);
+
     /// <summary>
-    /// Deletes a member; false if there is none. The collection ends with its last member, which uncovers a string
-    /// that had lost a conflict with it.
+    /// Deletes a member, whose name may point into the keyspace; false if there is none. The key ends with its last
+    /// member.
     /// </summary>
     bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member);
 
-    /// <summary>Visits all members by name, in the order in which they arrived at this node.</summary>
+    /// <summary>Visits all members by name, in the order of their type.</summary>
     /// <param name="key">The collection; nothing is visited if it does not exist.</param>
     /// <param name="visitor">Must not write.</param>
     void Visit<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)

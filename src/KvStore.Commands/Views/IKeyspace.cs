@@ -1,4 +1,5 @@
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Views;
 
@@ -107,6 +108,9 @@ public interface IKeyspace
 
     /// <summary>A number by chance. The same calls on a replica of the same seed give the same.</summary>
     ulong NextRandom();
+
+    /// <summary>A version that no node will use again, above every version that this node has seen.</summary>
+    VersionStamp NextStamp();
 
     /// <summary>Brings memory below its limit, by evicting where that is allowed; false when it stays above.</summary>
     bool MakeRoom();

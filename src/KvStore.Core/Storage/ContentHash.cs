@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using KvStore.Core.Memory;
 
 namespace KvStore.Core.Storage;
 

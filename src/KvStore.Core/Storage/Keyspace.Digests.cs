@@ -1,3 +1,5 @@
+using KvStore.Core.Memory;
+using KvStore.Core.Slots;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;

@@ -1,3 +1,5 @@
+using KvStore.Core.Memory;
+
 namespace KvStore.Core.Storage;
 
 /// <summary>What a key costs, and since when clients have not used it.</summary>

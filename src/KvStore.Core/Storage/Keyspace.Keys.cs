@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Core.Memory;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;

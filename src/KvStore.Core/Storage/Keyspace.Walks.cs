@@ -1,3 +1,4 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Slots;
 
 namespace KvStore.Core.Storage;

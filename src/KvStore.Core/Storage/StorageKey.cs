@@ -179,6 +179,18 @@ public enum KeyType : byte
 
     /// <summary>A hash: a member's name is the field.</summary>
     Hash = 2,
+
+    /// <summary>A set: a member has a name and an empty value.</summary>
+    Set = 3,
+
+    /// <summary>A sorted set, ordered by the first 8 bytes of each value, which encode the score, then by name.</summary>
+    SortedSet = 4,
+
+    /// <summary>A list, ordered by name: a member's name is its position, and its value the element.</summary>
+    List = 5,
+
+    /// <summary>A stream, ordered by name: entries, groups, consumers and pending entries are all members.</summary>
+    Stream = 6,
 }
 
 /// <summary>Questions about a <see cref="KeyType"/>.</summary>

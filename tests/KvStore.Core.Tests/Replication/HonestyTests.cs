@@ -3,6 +3,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
 using KvStore.Core.Versioning;

@@ -1,4 +1,4 @@
-using KvStore.Core.Storage;
+using KvStore.Core.Memory;
 
 namespace KvStore.Core.Tests.Storage;
 

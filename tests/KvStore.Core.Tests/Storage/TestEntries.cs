@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Storage;
+using KvStore.Core.Slots;
 using KvStore.Core.Versioning;
 using KvStore.Protocol.Peer;
 

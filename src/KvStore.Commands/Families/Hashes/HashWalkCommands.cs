@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Keys;
 using KvStore.Commands.Patterns;
+using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -1,5 +1,5 @@
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Storage;
+using KvStore.Core.Slots;
 
 namespace KvStore.Core.Replication.AntiEntropy;
 

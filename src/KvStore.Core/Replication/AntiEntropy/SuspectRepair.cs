@@ -1,7 +1,9 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 

@@ -1,6 +1,7 @@
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 

@@ -1,3 +1,4 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Membership;

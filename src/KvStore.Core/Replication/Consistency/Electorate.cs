@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using KvStore.Core.Memory;
 using KvStore.Core.Replication.AntiEntropy;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;

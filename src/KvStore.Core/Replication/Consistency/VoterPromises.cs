@@ -1,8 +1,8 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
-using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Consistency;

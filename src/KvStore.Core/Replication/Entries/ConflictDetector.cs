@@ -1,3 +1,4 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;

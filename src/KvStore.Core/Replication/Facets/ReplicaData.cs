@@ -1,6 +1,7 @@
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Streams;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -159,6 +160,9 @@ public sealed class ReplicaData
 
     /// <summary>The digest of a slot, from 0 to 16383.</summary>
     public UInt128 SlotDigest(int slot) => _contents.Keyspace.SlotDigest(slot);
+
+    /// <summary>A version that no node will use again, above every version that this replica has seen.</summary>
+    public VersionStamp NextStamp() => _writes.NextStamp();
 
     /// <summary>Writes an entry.</summary>
     /// <param name="key">The storage key.</param>

@@ -6,6 +6,7 @@ using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Facets;

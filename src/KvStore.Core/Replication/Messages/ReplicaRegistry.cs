@@ -1,5 +1,5 @@
 using KvStore.Core.Binary;
-using KvStore.Core.Storage;
+using KvStore.Core.Memory;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Messages;

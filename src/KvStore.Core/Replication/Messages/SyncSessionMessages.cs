@@ -1,3 +1,4 @@
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 

@@ -47,6 +47,8 @@ internal sealed class ClientWrites(
     /// </summary>
     public bool IsUnderBallot { get; set; }
 
+    public VersionStamp NextStamp() => clock.Stamp();
+
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
     {
         if (StorageKey.NamesMember(key) && contents.Keyspace.RuleOf(key) is { IsOfCollection: true } rule)

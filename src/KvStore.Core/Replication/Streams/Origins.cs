@@ -1,7 +1,7 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Streams;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Core.Memory;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;

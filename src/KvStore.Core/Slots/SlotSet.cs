@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 
-namespace KvStore.Core.Storage;
+namespace KvStore.Core.Slots;
 
 /// <summary>
 /// Some of the 256 slots of one partition: those that two replicas found to differ. A slot is counted within its
@@ -10,15 +10,17 @@ namespace KvStore.Core.Storage;
 public sealed class SlotSet
 {
     /// <summary>What <see cref="Write"/> writes, in bytes: a bit for each slot.</summary>
-    public const int SizeBytes = Keyspace.SlotsPerPartition / 8;
+    public const int SizeBytes = Capacity / 8;
+
+    internal const int Capacity = 256;
 
     private const int WordBits = 64;
-    private const int SlotMask = Keyspace.SlotsPerPartition - 1;
+    private const int SlotMask = Capacity - 1;
 
-    private readonly ulong[] _words = new ulong[Keyspace.SlotsPerPartition / WordBits];
+    private readonly ulong[] _words = new ulong[Capacity / WordBits];
 
     /// <summary>True when all slots are in it.</summary>
-    public bool IsFull => Count == Keyspace.SlotsPerPartition;
+    public bool IsFull => Count == Capacity;
 
     /// <summary>How many slots are in it.</summary>
     public int Count

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
-namespace KvStore.Core.Storage;
+namespace KvStore.Core.Memory;
 
 /// <summary>
 /// A fast 64-bit hash of bytes by folded multiplication, the construction of wyhash. Not cryptographic: a secret seed
