@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Statistics;
@@ -41,13 +42,20 @@ internal sealed class Admission(
             pause.Hold(ref context);
             return Verdict.Wait;
         }
-        var level = CommandLevels.Of(spec, context.Arguments, session.Levels);
+        var level = LevelOf(spec, context.Arguments, session);
         if (CommandLevels.RefusalAt(level, spec, context.Arguments) is { } unsupported)
             return Verdict.Refuse(unsupported, spec.Role);
         if (level == ConsistencyLevel.Leader)
             return views.Replica.Leadership.IsLeading ? Verdict.Run : new Verdict(VerdictKind.Forward);
         return level == ConsistencyLevel.One ? Verdict.Run : new Verdict(VerdictKind.AskVoters);
     }
+
+    /// <summary>The level of a command on this node's data: that of DEL depends on the types of its keys.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ConsistencyLevel LevelOf(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        spec.DeletesKeys && MustDeleteOnLeader(arguments, session)
+            ? ConsistencyLevel.Leader
+            : CommandLevels.Of(spec, arguments, session.Levels);
 
     /// <summary>Why EXEC must discard a whole transaction; null if it may run. May evict a watched key.</summary>
     public string? RefusalOfTransaction(Transaction transaction)
@@ -123,6 +131,21 @@ internal sealed class Admission(
             : bytes > limits.MaxTransactionBytes ? RequestError.TransactionTooLong(bytes, limits).Message
             : null;
         return refusal is null ? new Verdict(VerdictKind.Queue) : Verdict.Refuse(refusal);
+    }
+
+    // A key that is absent here stays local, or every cache invalidation that misses would need the leader. The client
+    // cannot have seen such a key through this node, so the DEL counts as coming before its creation.
+    private bool MustDeleteOnLeader(RequestArguments arguments, ClientSession session)
+    {
+        if (session.Levels.OfOrderedWrites != ConsistencyLevel.Leader || views.Replica.Leadership.IsLeading)
+            return false;
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            if (views.Databases[session.Database].TypeOf(arguments[i]) is var type and not KeyType.Hash
+                && type.IsCollection())
+                return true;
+        }
+        return false;
     }
 
     private Verdict Reject(string error, TransactionRole role)

@@ -12,7 +12,7 @@ internal static class CommandLevels
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ConsistencyLevel Of(CommandSpec spec, RequestArguments arguments, ConsistencyLevels levels) =>
         spec.ExecutesOthers ? levels.Strongest
-            : spec.Writes ? (IsReadModifyWrite(spec, arguments) ? levels.OfConditionals : levels.Write)
+            : spec.Writes ? OfWrite(spec, arguments, levels)
             : spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin) ? levels.Read
             : spec.Has(CommandFlags.Watches) && levels.Read == ConsistencyLevel.Leader ? ConsistencyLevel.Leader
             : ConsistencyLevel.One;
@@ -27,6 +27,12 @@ internal static class CommandLevels
     /// <summary>Whether a ballot can cover a command. One without keys would need a ballot on all of them.</summary>
     public static bool IsLinearizable(CommandSpec spec) =>
         spec.Has(CommandFlags.Quorum | CommandFlags.Linearizable) && spec.Keys.First > 0;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ConsistencyLevel OfWrite(CommandSpec spec, RequestArguments arguments, ConsistencyLevels levels) =>
+        IsReadModifyWrite(spec, arguments) ? levels.OfConditionals
+            : spec.Has(CommandFlags.Leader) ? levels.OfOrderedWrites
+            : levels.Write;
 
     private static string? FindRefusal(ConsistencyLevel level, CommandSpec spec, RequestArguments arguments)
     {
@@ -49,5 +55,6 @@ internal static class CommandLevels
 
     // The writes that level quorum supports are exactly the blind ones.
     private static bool IsReadModifyWrite(CommandSpec spec, RequestArguments arguments) =>
-        spec.IsConditional?.Invoke(arguments) ?? (!spec.Has(CommandFlags.Quorum) && spec.Keys.First > 0);
+        spec.IsConditional?.Invoke(arguments)
+            ?? (!spec.Has(CommandFlags.Quorum) && (spec.Keys.First > 0 || spec.MovableKeys is not null));
 }

@@ -60,9 +60,10 @@ internal static class Errors
 
     public static string NotAtThisLevel(CommandSpec spec) =>
         $"ERR '{spec.Name}' is not supported at this consistency level; "
-        + (CommandLevels.IsLinearizable(spec) ? "use CONSISTENCY linearizable, or one "
-            : "use CONSISTENCY one ")
-        + "for single-node guarantees";
+        + (CommandLevels.IsLinearizable(spec) ? "use CONSISTENCY linearizable, or " : "use CONSISTENCY ")
+        + (spec.Has(CommandFlags.Leader) || spec.Group is "set" or "sorted-set" or "list" or "stream"
+            ? "leader"
+            : "one for single-node guarantees");
 
     public static string TooManyKeysForVoters(CommandSpec spec) =>
         $"ERR '{spec.Name}' names more than {QuorumRound.MaxKeys} keys, the maximum at level linearizable";

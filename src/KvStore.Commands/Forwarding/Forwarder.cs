@@ -113,7 +113,7 @@ internal sealed class Forwarder(CommandExecutor executor)
     {
         var (spec, session) = (context.Spec, context.Session);
         // A plain command that only went along needs no leader, unless it is a write that may have run there.
-        if (CommandLevels.Of(spec, context.Arguments, session.Levels) == ConsistencyLevel.One
+        if (executor.Admission.LevelOf(spec, context.Arguments, session) == ConsistencyLevel.One
             && (outcome == ForwardOutcome.NotApplied || !spec.MayWrite))
             return null;
         // EXECABORT would claim that nothing was applied.
@@ -184,7 +184,7 @@ internal sealed class Forwarder(CommandExecutor executor)
             var arguments = batch.ArgumentsOf(in request);
             if (request.Command is not CommandSpec spec || !MayJoin(spec, arguments, session))
                 break;
-            var level = CommandLevels.Of(spec, arguments, session.Levels);
+            var level = executor.Admission.LevelOf(spec, arguments, session);
             if (level > ConsistencyLevel.Leader || CommandLevels.RefusalAt(level, spec, arguments) is not null)
                 break;
             ForwardFormat.WriteCommand(_payload, arguments, request.IsText ? ReplyFormat.Text : session.Format);

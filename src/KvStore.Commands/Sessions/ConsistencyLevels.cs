@@ -13,6 +13,10 @@ public readonly record struct ConsistencyLevels(
     /// <summary>The level of a write that depends on what it finds.</summary>
     internal ConsistencyLevel OfConditionals => Conditional > Write ? Conditional : Write;
 
+    /// <summary>The level of a blind write to a set, sorted set, list or stream, which the leader orders.</summary>
+    internal ConsistencyLevel OfOrderedWrites =>
+        Write == ConsistencyLevel.One && Conditional != ConsistencyLevel.One ? ConsistencyLevel.Leader : Write;
+
     /// <summary>The level of a transaction or a script, which may do anything.</summary>
     internal ConsistencyLevel Strongest => Read > OfConditionals ? Read : OfConditionals;
 }
