@@ -1,0 +1,103 @@
+namespace KvStore.Commands.Tests.Differential;
+
+/// <summary>One seeded sequence of commands, sent to Redis and to a store. Fails at the first difference.</summary>
+internal sealed class DifferentialRun(RedisProcess redis, Type generator, int seed, string protocol) : IDisposable
+{
+    private const int ShownCommands = 25;
+    private const int StepsBetweenAudits = 20;
+
+    private readonly TestStore _store = new();
+    private readonly Random _random = new(seed);
+    private readonly List<string[]> _sent = [];
+
+    public void Run(int steps)
+    {
+        var family = (CommandGenerator)Activator.CreateInstance(generator, _random)!;
+        var keys = new KeyGenerator(_random);
+        redis.Call("FLUSHALL");
+        redis.Call("HELLO", protocol);
+        Call("HELLO", protocol);
+        for (var i = 1; i <= steps; i++)
+        {
+            var step = _random.Next(100) switch
+            {
+                < 12 => keys.Next(),
+                < 22 when family.Next() is { KeepsArguments: false } valid => keys.Damage(valid),
+                _ => family.Next(),
+            };
+            Compare(step);
+            if (i % StepsBetweenAudits == 0)
+                Audit(family, CommandGenerator.Keys[_random.Next(CommandGenerator.Keys.Count)]);
+        }
+        foreach (var key in CommandGenerator.Keys)
+            Audit(family, key);
+    }
+
+    public void Dispose() => _store.Dispose();
+
+    private void Audit(CommandGenerator family, string key)
+    {
+        Compare(new("TYPE", key));
+        Compare(new("PEXPIRETIME", key));
+        Compare(family.ReadAll(key));
+        if (!family.ExchangesDumps || Call("DUMP", key).Text is not { } ours)
+            return;
+        var theirs = redis.Call("DUMP", key).Text!;
+        _sent.Add(["RESTORE", "restored", "0", $"(the other server's DUMP of {key})"]);
+        Check(Call("RESTORE", "restored", "0", theirs), redis.Call("RESTORE", "restored", "0", ours));
+        Compare(family.ReadAll("restored"));
+        Compare(new("DEL", "restored"));
+    }
+
+    private void Compare(Step step)
+    {
+        _sent.Add(step.Arguments);
+        var ours = Send(step, Call);
+        if (!ours.IsError && step.Replay?.Invoke(step.Arguments, ours) is { } replay)
+        {
+            _sent.Add(["(to Redis instead)", .. replay.Arguments]);
+            Check(replay.Expected, redis.Call(replay.Arguments));
+            return;
+        }
+        var theirs = Send(step, redis.Call);
+        Check(ours.IsError ? ours : step.Normalize(ours), theirs.IsError ? theirs : step.Normalize(theirs));
+    }
+
+    private static RespValue Send(Step step, Func<string[], RespValue> call)
+    {
+        if (!step.InTransaction)
+            return call(step.Arguments);
+        call(["MULTI"]);
+        var queued = call(step.Arguments);
+        var executed = call(["EXEC"]);
+        return queued.IsError ? queued : executed.Items![0];
+    }
+
+    private RespValue Call(params string[] arguments)
+    {
+        using var replies = new StringReader(_store.Resp(arguments));
+        if (replies.Peek() < 0)
+            Fail("The store did not reply.");
+        var reply = RespValue.Read(replies);
+        if (replies.Peek() >= 0)
+            Fail($"The store sent more than one reply: {reply}, then {RespValue.Quote(replies.ReadToEnd())}");
+        return reply;
+    }
+
+    private void Check(RespValue ours, RespValue theirs)
+    {
+        if (ours.ToString() != theirs.ToString())
+            Fail($"KvStore: {ours}\nRedis:   {theirs}");
+    }
+
+    private void Fail(string difference)
+    {
+        var tail = _sent.TakeLast(ShownCommands)
+            .Select(static command => $"  {command[0]} {string.Join(' ', command.Skip(1).Select(RespValue.Quote))}");
+        Assert.Fail(string.Join('\n', [
+            $"{generator.Name}, seed {seed}, RESP{protocol}, command {_sent.Count}:",
+            .. tail,
+            difference,
+            .. _store.ServerInfo.Failures]));
+    }
+}

@@ -1,0 +1,35 @@
+namespace KvStore.Commands.Tests.Differential;
+
+/// <summary>
+/// Sends the same random commands to a store and to the installed Redis, which should be 7.0, and compares the replies.
+/// To repeat a failure, set <c>KV_SEED</c> to the seed that it prints.
+/// </summary>
+public sealed class DifferentialTests
+{
+    private const int StepsPerRun = 1000;
+
+    private static readonly Dictionary<string, Type> Generators = typeof(CommandGenerator).Assembly.GetTypes()
+        .Where(static type => type.IsSubclassOf(typeof(CommandGenerator)) && !type.IsAbstract)
+        .ToDictionary(static type => type.Name, StringComparer.Ordinal);
+
+    public static TheoryData<string> GeneratorNames => [.. Generators.Keys];
+
+    [ProgramsTheory(RedisProcess.Program)]
+    [MemberData(nameof(GeneratorNames))]
+    public Task Random_commands_get_the_replies_of_Redis(string generator) => RunAsync(generator, seeds: 2);
+
+    [ProgramsTheory(RedisProcess.Program)]
+    [MemberData(nameof(GeneratorNames))]
+    [Trait("Category", "Slow")]
+    public Task Many_more_seeds_get_the_replies_of_Redis(string generator) => RunAsync(generator, seeds: 100);
+
+    private static async Task RunAsync(string generator, int seeds)
+    {
+        using var redis = await RedisProcess.StartAsync();
+        for (var seed = TestSeed.Value; seed < TestSeed.Value + seeds; seed++)
+        {
+            using var run = new DifferentialRun(redis, Generators[generator], seed, seed % 2 == 0 ? "2" : "3");
+            run.Run(StepsPerRun);
+        }
+    }
+}
