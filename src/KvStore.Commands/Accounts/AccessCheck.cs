@@ -39,13 +39,14 @@ internal sealed class AccessCheck(CommandTable table)
     private Refusal? FindKey(CommandSpec spec, RequestArguments arguments, UserRules rules)
     {
         var uses = _uses[spec.Ordinal];
-        var positions = KeyAccess.PositionsOf(spec, arguments);
-        if (positions.First == 0)
-            return IsAboutAllKeys(spec) ? new(RefusalKind.Key, Encoding.ASCII.GetBytes("*")) : null;
-        var number = 0;
-        for (var i = positions.First; positions.Contains(i, arguments.Count); i += positions.Step)
+        if (!spec.HasKeys && IsAboutAllKeys(spec))
+            return new(RefusalKind.Key, Encoding.ASCII.GetBytes("*"));
+        var keys = KeyAccess.KeysOf(spec, arguments);
+        for (var number = 0; keys.MoveNext(); number++)
         {
-            var use = spec.Name == "set" ? KeyUse.OfSet(arguments) : uses[Math.Min(number++, uses.Length - 1)];
+            var i = keys.Current;
+            var use = spec.Name == "set" ? KeyUse.OfSet(arguments)
+                : uses[Math.Min(keys.IsMovable ? KeyAccess.Movable : number, uses.Length - 1)];
             if (!MayUse(rules, arguments[i], use))
                 return new(RefusalKind.Key, arguments[i].ToArray());
         }

@@ -22,7 +22,7 @@ internal static class AclCategories
     public static bool Contains(string category, CommandSpec spec) => category switch
     {
         // What an operator copies a whole database with comes with no category of data.
-        "write" => spec.Has(CommandFlags.Write) && !spec.Has(CommandFlags.Admin),
+        "write" => spec.Has(CommandFlags.Write) && (!spec.Has(CommandFlags.Admin) || spec.HasKeys),
         "read" => spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin) && spec.Group != "scripting",
         "fast" => spec.Has(CommandFlags.Fast),
         "slow" => !spec.Has(CommandFlags.Fast),
@@ -35,6 +35,9 @@ internal static class AclCategories
             || spec.Name is "wait" or "waitaof" or "asking" or "readonly" or "readwrite"
             || IsAboutCommands(spec),
         "transaction" => IsOf(spec, "transactions"),
+        "set" or "list" => IsOf(spec, category) || FlagNames.IsSort(spec),
+        "sortedset" => IsOf(spec, "sorted-set") || FlagNames.IsSort(spec),
+        "blocking" => spec.Has(CommandFlags.Blocking),
         "pubsub" => FlagNames.IsPubSub(spec),
         _ => IsOf(spec, category),
     };

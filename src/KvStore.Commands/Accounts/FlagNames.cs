@@ -16,6 +16,7 @@ internal static class FlagNames
         ("admin", static c => c.Has(CommandFlags.Admin)),
         ("pubsub", IsPubSub),
         ("noscript", static c => c.Has(CommandFlags.NoScript)),
+        ("blocking", static c => c.Has(CommandFlags.Blocking)),
         ("loading", static c => c.Has(CommandFlags.Loading)),
         ("stale", static c => c.Has(CommandFlags.Stale)),
         ("skip_monitor", IsScript),
@@ -25,7 +26,7 @@ internal static class FlagNames
         ("no_mandatory_keys", IsScript),
         ("no_async_loading", static c => c.Has(CommandFlags.NoAsyncLoading)),
         ("no_multi", static c => c.Has(CommandFlags.NoMulti)),
-        ("movablekeys", static c => IsScript(c) || c.Name is "sort" or "sort_ro"),
+        ("movablekeys", static c => IsScript(c) || IsSort(c) || c.MovableKeys is not null),
         ("allow_busy", static c => c.Has(CommandFlags.AllowBusy)),
     ];
 
@@ -35,6 +36,9 @@ internal static class FlagNames
     /// <summary>True for a command that publishes or subscribes, or asks about it.</summary>
     public static bool IsPubSub(CommandSpec spec) =>
         spec.Group == "pubsub" && spec.Subcommands.Count == 0 && spec.Name != "pubsub|help";
+
+    /// <summary>True for SORT and SORT_RO, which also read keys that their arguments do not name.</summary>
+    public static bool IsSort(CommandSpec spec) => spec.Name is "sort" or "sort_ro";
 
     /// <summary>True for commands that run a script: they say how many keys they have, and then which.</summary>
     public static bool IsScript(CommandSpec spec) => spec.Name is "eval" or "eval_ro" or "evalsha" or "evalsha_ro";

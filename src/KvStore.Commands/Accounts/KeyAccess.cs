@@ -9,59 +9,53 @@ namespace KvStore.Commands.Accounts;
 /// </summary>
 internal static class KeyAccess
 {
+    /// <summary>The number of any movable key, which selects the last access.</summary>
+    public const int Movable = int.MaxValue;
+
     private const string Overwrites = "OW update";
     private const string Changes = "RW update";
     private const string ReadsAndChanges = "RW access update";
     private const string ReadsAndDeletes = "RW access delete";
 
-    // What can't be told from a command's flags. A command with several has one for each key.
-    private static readonly Dictionary<string, string[]> Exceptions = new(StringComparer.Ordinal)
-    {
-        ["append"] = ["RW insert"],
-        ["bitfield"] = ["RW access update variable_flags"],
-        ["bitop"] = [Overwrites, "RO access"],
-        ["copy"] = ["RO access", Overwrites],
-        ["del"] = ["RM delete"],
-        ["eval"] = [ReadsAndChanges],
-        ["evalsha"] = [ReadsAndChanges],
-        ["exists"] = ["RO"],
-        ["expire"] = [Changes],
-        ["expireat"] = [Changes],
-        ["getdel"] = [ReadsAndDeletes],
-        ["hdel"] = ["RW delete"],
-        ["hexists"] = ["RO"],
-        ["hlen"] = ["RO"],
-        ["hmset"] = [Changes],
-        ["hset"] = [Changes],
-        ["hsetnx"] = ["RW insert"],
-        ["hstrlen"] = ["RO"],
-        ["memory|usage"] = ["RO"],
-        ["mset"] = [Overwrites],
-        ["msetnx"] = ["OW insert"],
-        ["object|encoding"] = ["RO"],
-        ["object|freq"] = ["RO"],
-        ["object|idletime"] = ["RO"],
-        ["object|refcount"] = ["RO"],
-        ["persist"] = [Changes],
-        ["pexpire"] = [Changes],
-        ["pexpireat"] = [Changes],
-        ["psetex"] = [Overwrites],
-        ["rename"] = [ReadsAndDeletes, Overwrites],
-        ["renamenx"] = [ReadsAndDeletes, "OW insert"],
-        ["restore"] = [Overwrites],
-        ["set"] = ["RW access update variable_flags"],
-        ["setex"] = [Overwrites],
-        ["setnx"] = ["OW insert"],
-        ["setrange"] = [Changes],
-        ["spublish"] = ["not_key"],
-        ["ssubscribe"] = ["not_key"],
-        ["strlen"] = ["RO"],
-        ["sunsubscribe"] = ["not_key"],
-        ["touch"] = ["RO"],
-        ["type"] = ["RO"],
-        ["unlink"] = ["RM delete"],
-        ["watch"] = ["RO"],
-    };
+    // Commands whose access does not follow from their flags. The last access applies to all remaining keys, and to
+    // the movable ones.
+    private static readonly (string[] Access, string Commands)[] Listed =
+    [
+        (["OW insert"], "msetnx setnx"),
+        ([Overwrites], "mset psetex restore setex"),
+        ([Overwrites, "RO access"], "bitop sdiffstore sunionstore zdiffstore zinterstore zrangestore zunionstore"),
+        (["RM delete"], "del unlink"),
+        (["RO"],
+            "exists hexists hlen hstrlen llen memory|usage object|encoding object|freq object|idletime "
+            + "object|refcount scard sismember strlen touch type watch xlen zcard"),
+        (["RO access"], "xreadgroup"),
+        (["RO access", Overwrites], "copy"),
+        (["RO access", "RO access"], "sort_ro"),
+        (["RO access", "RO access", Overwrites], "sort"),
+        (["RW access"], "pfcount pfdebug"),
+        ([ReadsAndDeletes],
+            "blmpop blpop brpop bzmpop bzpopmax bzpopmin getdel lmpop lpop rpop spop zmpop zpopmax zpopmin"),
+        ([ReadsAndDeletes, "OW insert"], "renamenx"),
+        ([ReadsAndDeletes, Overwrites], "rename"),
+        ([ReadsAndDeletes, "RW insert"], "blmove brpoplpush lmove rpoplpush smove"),
+        (["RW access insert", "RO access"], "pfmerge"),
+        ([ReadsAndChanges], "eval evalsha"),
+        (["RW access update variable_flags"], "bitfield set"),
+        (["RW delete"],
+            "hdel lrem ltrim srem xautoclaim xdel xgroup|delconsumer xgroup|destroy xtrim zrem zremrangebylex "
+            + "zremrangebyrank zremrangebyscore"),
+        (["RW insert"],
+            "append hsetnx linsert lpush lpushx pfadd rpush rpushx sadd xgroup|create xgroup|createconsumer"),
+        ([Changes],
+            "expire expireat hmset hset lset persist pexpire pexpireat setrange xack xadd xclaim xgroup|setid "
+            + "xsetid zadd"),
+        ([Changes, "RO access"], "sinterstore"),
+        (["not_key"], "spublish ssubscribe sunsubscribe"),
+    ];
+
+    private static readonly Dictionary<string, string[]> Exceptions = Listed
+        .SelectMany(static row => row.Commands.Split(' ').Select(command => (command, row.Access)))
+        .ToDictionary(StringComparer.Ordinal);
 
     /// <summary>What it does with its keys: one text for all of them, or one for each.</summary>
     public static string[] Of(CommandSpec spec) =>
@@ -69,7 +63,7 @@ internal static class KeyAccess
 
     /// <summary>What a whole command does with one of its keys.</summary>
     /// <param name="spec">The command.</param>
-    /// <param name="key">Which of its keys, counted from 0.</param>
+    /// <param name="key">Which of its keys, counted from 0; <see cref="Movable"/> for a movable one.</param>
     /// <param name="reads">Whether the arguments have the command answer the old value: SET with GET.</param>
     public static string Of(CommandSpec spec, int key, bool reads)
     {
@@ -79,17 +73,8 @@ internal static class KeyAccess
         return all[Math.Min(key, all.Length - 1)];
     }
 
-    /// <summary>Which arguments of a whole command are its keys.</summary>
-    public static KeyPositions PositionsOf(CommandSpec spec, RequestArguments arguments) =>
-        FlagNames.IsScript(spec) ? CountedKeys(arguments[2], arguments.Count) : spec.Keys;
-
-    /// <summary>
-    /// The keys of <c>EVAL script numkeys key …</c>; where the number is none, or too great, Redis finds none.
-    /// </summary>
-    /// <param name="number">How many, as the client says.</param>
-    /// <param name="count">How many arguments there are, the name included.</param>
-    public static KeyPositions CountedKeys(ReadOnlySpan<byte> number, int count) =>
-        AsciiInteger.TryParse(number, out var keys) && keys > 0 && keys < count - 2
-            ? new KeyPositions(3, 2 + (int)keys, 1)
-            : KeyPositions.NoKey;
+    /// <summary>The keys of a call, including those that are passed to a script.</summary>
+    public static CommandKeys KeysOf(CommandSpec spec, RequestArguments arguments) => FlagNames.IsScript(spec)
+        ? new(KeyPositions.NoKey, KeyPositions.Counted(arguments, 2), arguments.Count)
+        : spec.KeysIn(arguments);
 }

@@ -44,7 +44,7 @@ internal sealed class TrackedCommands : ICommandObserver
     void ICommandObserver.OnExecuting(ref readonly CommandContext context)
     {
         // NOLOOP covers only commands that name their keys: not FLUSHDB, nor the evictions between a script's calls.
-        _tracking.SetWriter(context.Spec is { Writes: true, Keys.First: > 0 } ? context.Session.Tracking : null);
+        _tracking.SetWriter(context.Spec is { Writes: true, HasKeys: true } ? context.Session.Tracking : null);
         // The first slice of a long read tracks all its keys, and their invalidations wait for the reply.
         _isLaterSlice = context.Session.Waiting is SlicedReply;
     }
@@ -63,10 +63,7 @@ internal sealed class TrackedCommands : ICommandObserver
     {
         if (!spec.Has(CommandFlags.ReadOnly))
             return;
-        for (var i = 1; i < arguments.Count; i++)
-        {
-            if (spec.IsKey(i, arguments.Count))
-                _tracking.Remember(reader, arguments[i]);
-        }
+        foreach (var i in spec.KeysIn(arguments))
+            _tracking.Remember(reader, arguments[i]);
     }
 }

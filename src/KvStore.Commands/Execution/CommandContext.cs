@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using KvStore.Commands.Notifications;
 using KvStore.Commands.Patterns;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
@@ -130,6 +131,14 @@ public ref struct CommandContext
         Session.Database = index;
         Keyspace = _views.Databases[index];
     }
+
+    /// <summary>
+    /// Names a keyspace event of this command; they are published in this order when it ends. A command that names any
+    /// gets none from <c>CollectionType.Events</c>. The events <c>new</c> and, after one that removes the last members,
+    /// <c>del</c> are added for it.
+    /// </summary>
+    internal readonly void Notify(KeyEvent keyEvent, ReadOnlySpan<byte> key) =>
+        Executor.NamedEvents?.Add((keyEvent, key.ToArray()));
 
     internal void Point(RequestArguments arguments) => _arguments = arguments;
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using KvStore.Commands.Notifications;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
 using KvStore.Commands.Statistics;
@@ -61,6 +62,9 @@ public sealed partial class CommandExecutor
     internal RequestLimits Limits { get; }
 
     internal WatchedKeys Watched { get; }
+
+    /// <summary>The events that the running command has named; null while notifications are off.</summary>
+    internal List<(KeyEvent Event, byte[] Key)>? NamedEvents { get; set; }
 
     /// <summary>Runs the commands that scripts call.</summary>
     internal ScriptCaller ScriptCaller => field ??= new ScriptCaller(this);

@@ -32,6 +32,11 @@ public sealed class CommandSpec : CommandShape
     // The most that a mutation record takes beside its key and value.
     private const int RecordOverheadBytes = 64;
 
+    // Room for what a type adds to a member: a list position, a stream id or a score.
+    private const int MemberOverheadBytes = 32;
+
+    private readonly CommandMethod _method;
+
     /// <summary>Creates an entry.</summary>
     /// <param name="group">Where the documentation lists it: string, generic, connection, server or cluster.</param>
     /// <param name="name">The name in lower case, as Redis reports it; a subcommand's is <c>container|sub</c>.</param>
@@ -47,10 +52,8 @@ public sealed class CommandSpec : CommandShape
         Arity = arity;
         Flags = flags;
         Keys = keys;
-        // Of OBJECT and MEMORY, whose keys stand further back, nothing is counted: to look for a key would use it.
-        Method = Has(CommandFlags.ReadOnly) && !Has(CommandFlags.CountsKeys) && keys.First == 1
-            ? KeyCounting.Before(method)
-            : Audit.Of(name, method);
+        _method = method;
+        Method = Wrap();
         var bar = name.IndexOf('|', StringComparison.Ordinal);
         LookupName = Encoding.ASCII.GetBytes(bar < 0 ? name : name[(bar + 1)..]);
     }
@@ -74,7 +77,18 @@ public sealed class CommandSpec : CommandShape
     /// Finds the keys, besides <see cref="Keys"/>, whose positions depend on the arguments, as after a count or STORE.
     /// It returns <see cref="KeyPositions.NoKey"/> if the arguments are malformed.
     /// </summary>
-    internal Func<RequestArguments, KeyPositions>? MovableKeys { get; init; }
+    internal Func<RequestArguments, KeyPositions>? MovableKeys
+    {
+        get;
+        init
+        {
+            field = value;
+            Method = Wrap();
+        }
+    }
+
+    /// <summary>True if its arguments name keys. The keys that are passed to a script do not count.</summary>
+    internal bool HasKeys => Keys.First > 0 || MovableKeys is not null;
 
     /// <summary>
     /// Which arguments name members of the collection under its key, and the type of that collection. The voters are
@@ -127,7 +141,7 @@ public sealed class CommandSpec : CommandShape
 
     internal bool Writes => Has(CommandFlags.Write);
 
-    internal CommandMethod Method { get; }
+    internal CommandMethod Method { get; private init; }
 
     /// <summary>Its place in the table, where what is counted of it stands too.</summary>
     internal int Ordinal { get; private set; }
@@ -146,6 +160,10 @@ public sealed class CommandSpec : CommandShape
     /// <inheritdoc/>
     public override bool IsKey(int index, int count) => Keys.Contains(index, count);
 
+    /// <summary>The fixed and movable keys of a call that satisfies the arity.</summary>
+    internal CommandKeys KeysIn(RequestArguments arguments) =>
+        new(Keys, MovableKeys?.Invoke(arguments) ?? KeyPositions.NoKey, arguments.Count);
+
     /// <summary>True when any of these flags holds for it.</summary>
     public bool Has(CommandFlags any) => (Flags & any) != CommandFlags.None;
 
@@ -154,13 +172,15 @@ public sealed class CommandSpec : CommandShape
 
     /// <summary>
     /// An upper bound on the records that a call writes from its arguments. Each member of a collection is a record
-    /// that repeats the key.
+    /// that repeats the key. Records that depend on the data, as those of SPOP or RENAME, are not counted.
     /// </summary>
     internal long MaxWrittenBytes(RequestArguments arguments)
     {
         var keys = Keys.Count(arguments.Count);
-        var records = Math.Max(1, Math.Max(keys, (arguments.Count - 1) / 2));
-        var bytes = (long)records * RecordOverheadBytes;
+        // Any argument of a write to a set, sorted set, list or stream may be a member. Other commands take pairs.
+        var takesMembers = keys == 1 && Has(CommandFlags.Leader);
+        var records = Math.Max(1, takesMembers ? arguments.Count - 2 : Math.Max(keys, (arguments.Count - 1) / 2));
+        var bytes = (long)records * (RecordOverheadBytes + (takesMembers ? MemberOverheadBytes : 0));
         for (var i = 0; i < arguments.Count; i++)
             bytes += arguments[i].Length;
         return keys == 1 ? bytes + ((records - 1L) * arguments[Keys.First].Length) : bytes;
@@ -181,5 +201,15 @@ public sealed class CommandSpec : CommandShape
                 return subcommand;
         }
         return null;
+    }
+
+    private CommandMethod Wrap()
+    {
+        // The keys of OBJECT and MEMORY are not counted, because the lookup would count as a use for eviction.
+        var isCounted = Has(CommandFlags.ReadOnly) && !Has(CommandFlags.CountsKeys)
+            && (Keys.First == 1 || MovableKeys is not null || Group == "stream");
+        var method = isCounted ? KeyCounting.Before(_method) : Audit.Of(Name, _method);
+        var writesInSubcommand = Writes && HasKeys && Name.Contains('|', StringComparison.Ordinal);
+        return MovableKeys is not null || writesInSubcommand ? KeyLengthCheck.Before(method) : method;
     }
 }

@@ -45,3 +45,28 @@ public readonly record struct KeyPositions(int First, int Last, int Step)
         return index <= last && (index - First) % Step == 0;
     }
 }
+
+/// <summary>The keys of one call of a command. Enumerates their indexes, the fixed ones first.</summary>
+internal struct CommandKeys(KeyPositions @fixed, KeyPositions movable, int count)
+{
+    private KeyPositions _positions = @fixed;
+
+    /// <summary>The index of the key among the arguments.</summary>
+    public int Current { get; private set; }
+
+    /// <summary>Whether the current key is one of the movable ones.</summary>
+    public bool IsMovable { get; private set; }
+
+    public readonly CommandKeys GetEnumerator() => this;
+
+    public bool MoveNext()
+    {
+        Current = Current == 0 ? _positions.First : Current + _positions.Step;
+        if (Current < count && _positions.Contains(Current, count))
+            return true;
+        if (IsMovable)
+            return false;
+        (_positions, IsMovable, Current) = (movable, true, 0);
+        return MoveNext();
+    }
+}

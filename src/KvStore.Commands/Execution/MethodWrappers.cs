@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text;
 using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
 
@@ -20,16 +21,30 @@ internal static class KeyCounting
     /// <summary>Looks for the keys of the command, and counts them.</summary>
     public static void Count(ref CommandContext context)
     {
-        for (var i = context.Spec.Keys.First; i < context.Count; i += context.Spec.Keys.Step)
+        foreach (var i in context.Spec.KeysIn(context.Arguments))
         {
-            if (!context.Spec.IsKey(i, context.Count))
-                break;
             if (context.Keyspace.TypeOf(context[i]) != KeyType.None)
                 context.Counters.Hits++;
             else
                 context.Counters.Misses++;
         }
     }
+}
+
+/// <summary>Applies the limit on keys to those that the parser cannot find: movable keys and a subcommand's.</summary>
+internal static class KeyLengthCheck
+{
+    public static CommandMethod Before(CommandMethod method) => (ref CommandContext context) =>
+    {
+        foreach (var i in context.Spec.KeysIn(context.Arguments))
+        {
+            if (RequestError.OfKey(context.Spec, context[i].Length, context.Limits) is not { } error)
+                continue;
+            context.Reply.Error(error.Message);
+            return;
+        }
+        method(ref context);
+    };
 }
 
 /// <summary>

@@ -1,3 +1,4 @@
+using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Tracking;
 using KvStore.Commands.Views;
@@ -11,8 +12,6 @@ namespace KvStore.Commands.Forwarding;
 /// </summary>
 internal sealed class ForwardedReads(ClientTracking tracking)
 {
-    private const int FirstScriptKey = 3;
-
     /// <summary>Tracks the keys of a command that is about to be forwarded.</summary>
     public void Track(ClientSession session, CommandSpec spec, RequestArguments arguments)
     {
@@ -31,15 +30,11 @@ internal sealed class ForwardedReads(ClientTracking tracking)
 
     private static List<byte[]> KeysOf(CommandSpec spec, RequestArguments arguments)
     {
-        var isScript = spec.Name is "eval" or "evalsha" or "eval_ro" or "evalsha_ro";
-        var declared = isScript && AsciiInteger.TryParse(arguments[2], out var count) ? count : 0;
         List<byte[]> keys = [];
-        for (var i = 1; i < arguments.Count; i++)
-        {
-            if ((i >= FirstScriptKey && i - FirstScriptKey < declared)
-                || (spec.Has(CommandFlags.ReadOnly) && spec.IsKey(i, arguments.Count)))
-                keys.Add(arguments[i].ToArray());
-        }
+        if (!spec.Has(CommandFlags.ReadOnly) && !FlagNames.IsScript(spec))
+            return keys;
+        foreach (var i in KeyAccess.KeysOf(spec, arguments))
+            keys.Add(arguments[i].ToArray());
         return keys;
     }
 }

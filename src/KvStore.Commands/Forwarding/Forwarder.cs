@@ -135,12 +135,11 @@ internal sealed class Forwarder(CommandExecutor executor)
     // The leader may have renewed the key in time, and only it can tell.
     private bool ReadsExpiredKey(ref readonly CommandContext context)
     {
-        if (!context.Session.IsCaughtUp || !context.Spec.Has(CommandFlags.ReadOnly) || context.Spec.Keys.First == 0)
+        if (!context.Session.IsCaughtUp || !context.Spec.Has(CommandFlags.ReadOnly))
             return false;
-        for (var i = 1; i < context.Count; i++)
+        foreach (var i in context.Spec.KeysIn(context.Arguments))
         {
-            if (context.Spec.IsKey(i, context.Count)
-                && _replica.Data.HasExpired(new StorageKey(context.Session.Database, context[i]).In(ref _name)))
+            if (_replica.Data.HasExpired(new StorageKey(context.Session.Database, context[i]).In(ref _name)))
                 return true;
         }
         return false;

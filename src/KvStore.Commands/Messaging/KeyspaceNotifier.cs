@@ -27,6 +27,7 @@ public sealed class KeyspaceNotifier(
     private const int MaxDistance = 4;
 
     private readonly List<KeyChange> _changes = [];
+    private readonly List<(KeyEvent Event, byte[] Key)> _named = [];
     private readonly HashSet<byte[]> _absent = new(BytesComparer.Instance);
 
     private readonly Dictionary<string, CommandEvents> _eventsByCommand = executor.Table.Types.All
@@ -74,13 +75,16 @@ public sealed class KeyspaceNotifier(
     void ICommandObserver.OnExecuted(ref readonly CommandContext context)
     {
         _depth--;
-        if (_changes.Count == 0)
+        if (_changes.Count == 0 && _named.Count == 0)
             return;
         var events = _eventsByCommand.GetValueOrDefault(context.Spec.Name);
-        if (events is { Moves: true })
+        if (_named.Count > 0)
+            PublishNamed(in context);
+        else if (events is { Moves: true })
             PublishMove(events);
         else
             PublishEach(events, in context);
+        _named.Clear();
         _changes.Clear();
     }
 
@@ -126,10 +130,12 @@ public sealed class KeyspaceNotifier(
         _evicted = replica.Status.Counters.Evicted;
         executor.Views.Observers.Remove(this);
         executor.RemoveObserver(this);
+        executor.NamedEvents = null;
         if ((peers.Published | peers.Wanted) == KeyspaceEventClasses.None)
             return;
         executor.Views.Observers.Add(this);
         executor.AddObserver(this);
+        executor.NamedEvents = _named;
     }
 
     private KeyEvent EventOf(bool isWritten, KeyType collection) => (isWritten, collection) switch
@@ -161,9 +167,9 @@ public sealed class KeyspaceNotifier(
     {
         var spec = context.Spec;
         var reads = spec.Has(CommandFlags.ReadOnly) || spec.Name is "getex" or "getdel" or "getset";
-        for (var i = 1; i < context.Count; i++)
+        foreach (var i in spec.KeysIn(context.Arguments))
         {
-            if (!spec.IsKey(i, context.Count) || context.Keyspace.TypeOf(context[i]) != KeyType.None)
+            if (context.Keyspace.TypeOf(context[i]) != KeyType.None)
                 continue;
             _absent.Add(context[i].ToArray());
             if (reads)
@@ -206,6 +212,24 @@ public sealed class KeyspaceNotifier(
             Publish(events.Removed, change);
         foreach (var change in _changes.Where(static c => c.IsWritten))
             Publish(events.Written, change);
+    }
+
+    private void PublishNamed(ref readonly CommandContext context)
+    {
+        foreach (var (keyEvent, key) in _named)
+        {
+            // Without a change there is no mutation for the event to travel with, so it stays on this node.
+            if (_changes.FindLast(c => c.Key.AsSpan().SequenceEqual(key)) is not { } change)
+            {
+                _local.Publish(keyEvent, context.Keyspace.Database, key);
+                continue;
+            }
+            if (change.IsWritten && _absent.Remove(key))
+                Publish(KeyEvent.New, change);
+            Publish(keyEvent, change);
+            if (keyEvent.RemovesMembers && context.Keyspace.TypeOf(key) == KeyType.None)
+                Publish(KeyEvent.Delete, change);
+        }
     }
 
     private void PublishEach(CommandEvents? events, ref readonly CommandContext context)

@@ -22,16 +22,16 @@ public enum KeyspaceEventClasses
     /// <summary><c>$</c>: commands on strings.</summary>
     Strings = 1 << 3,
 
-    /// <summary><c>l</c>: commands on lists, of which there are none.</summary>
+    /// <summary><c>l</c>: commands on lists.</summary>
     Lists = 1 << 4,
 
-    /// <summary><c>s</c>: commands on sets, of which there are none.</summary>
+    /// <summary><c>s</c>: commands on sets.</summary>
     Sets = 1 << 5,
 
     /// <summary><c>h</c>: commands on hashes.</summary>
     Hashes = 1 << 6,
 
-    /// <summary><c>z</c>: commands on sorted sets, of which there are none.</summary>
+    /// <summary><c>z</c>: commands on sorted sets.</summary>
     SortedSets = 1 << 7,
 
     /// <summary><c>x</c>: a key has expired.</summary>
@@ -40,7 +40,7 @@ public enum KeyspaceEventClasses
     /// <summary><c>e</c>: a key was evicted for want of memory.</summary>
     Evicted = 1 << 9,
 
-    /// <summary><c>t</c>: commands on streams, of which there are none.</summary>
+    /// <summary><c>t</c>: commands on streams.</summary>
     Streams = 1 << 10,
 
     /// <summary><c>d</c>: modules, of which there are none.</summary>

@@ -26,7 +26,10 @@ internal abstract class CollectionType
     /// <summary>As <see cref="MemberWritten"/>, for a member that was removed.</summary>
     public abstract KeyEvent MemberRemoved { get; }
 
-    /// <summary>The keyspace events of its commands, by command name.</summary>
+    /// <summary>
+    /// The keyspace events of its commands, by command name. A command whose events depend on its arguments, or that
+    /// has several, calls <c>CommandContext.Notify</c> instead.
+    /// </summary>
     public abstract IEnumerable<(string Command, CommandEvents Events)> Events { get; }
 
     /// <summary>The encoding that Redis would use for an existing key, for OBJECT ENCODING.</summary>

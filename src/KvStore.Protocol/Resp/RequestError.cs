@@ -59,6 +59,12 @@ public sealed record RequestError(RequestErrorKind Kind, string Message)
     {
         if (command?.IsKey(index, count) != true)
             return bytes > limits.MaxValueBytes ? ValueTooLong(bytes, limits) : null;
+        return OfKey(command, bytes, limits);
+    }
+
+    /// <summary>The limit that a key of this length would break; null for none.</summary>
+    public static RequestError? OfKey(CommandShape command, long bytes, RequestLimits limits)
+    {
         var longest = command.MayWrite ? limits.MaxKeyBytes : RequestLimits.LongestKeyBytes;
         return bytes > longest ? KeyTooLong(bytes, limits with { MaxKeyBytes = longest }) : null;
     }

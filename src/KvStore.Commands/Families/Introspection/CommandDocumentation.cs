@@ -18,7 +18,7 @@ internal static class CommandDocumentation
 
     private static void Write(ReplyWriter reply, CommandSpec spec)
     {
-        var arguments = SyntaxParser.Parse(spec.Syntax, hasKeys: spec.Keys.First > 0);
+        var arguments = SyntaxParser.Parse(spec.Syntax, spec.HasKeys);
         reply.Map(4 + (arguments.Count > 0 ? 1 : 0) + (spec.Subcommands.Count > 0 ? 1 : 0));
         reply.Field("summary", spec.Summary);
         reply.Field("since", spec.Since);

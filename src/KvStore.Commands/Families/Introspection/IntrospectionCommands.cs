@@ -107,7 +107,7 @@ internal static class IntrospectionCommands
             spec = count > 1 ? spec.FindSubcommand(context[3]) : spec;
         if (spec is null)
             context.Reply.Error("ERR Invalid command specified"u8);
-        else if (spec.Keys.First == 0 && !FlagNames.IsScript(spec))
+        else if (!spec.HasKeys && !FlagNames.IsScript(spec))
             context.Reply.Error("ERR The command has no key arguments"u8);
         else if (!spec.Accepts(count))
             context.Reply.Error("ERR Invalid number of arguments specified for command"u8);
@@ -117,24 +117,25 @@ internal static class IntrospectionCommands
 
     private static void WriteKeys(ref CommandContext context, CommandSpec spec, bool withFlags)
     {
-        var count = context.Count - 2;
-        var positions = FlagNames.IsScript(spec) ? KeyAccess.CountedKeys(context[4], count) : spec.Keys;
+        var arguments = context.Arguments.From(2);
+        if (!FlagNames.IsSort(spec) && spec.MovableKeys?.Invoke(arguments).First == 0)
+        {
+            context.Reply.Error("ERR Invalid arguments specified for command"u8);
+            return;
+        }
         var reads = false;
-        for (var i = 3; i < count; i++)
+        for (var i = 3; i < arguments.Count; i++)
             reads |= context.Is(i + 2, "GET"u8);
         var mark = context.Reply.BeginDeferred();
-        var keys = 0;
-        for (var i = 0; i < count; i++)
+        var count = 0;
+        for (var keys = KeyAccess.KeysOf(spec, arguments); keys.MoveNext(); count++)
         {
-            if (!positions.Contains(i, count))
-                continue;
             if (withFlags)
                 context.Reply.Array(2);
-            context.Reply.Bulk(context[i + 2]);
+            context.Reply.Bulk(arguments[keys.Current]);
             if (withFlags)
-                context.Reply.Names(KeyAccess.Of(spec, keys, reads).Split(' '));
-            keys++;
+                context.Reply.Names(KeyAccess.Of(spec, keys.IsMovable ? KeyAccess.Movable : count, reads).Split(' '));
         }
-        context.Reply.EndDeferredArray(mark, keys);
+        context.Reply.EndDeferredArray(mark, count);
     }
 }
