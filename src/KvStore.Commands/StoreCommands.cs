@@ -12,6 +12,7 @@ using KvStore.Commands.Families.Keys;
 using KvStore.Commands.Families.PubSub;
 using KvStore.Commands.Families.Scripts;
 using KvStore.Commands.Families.Server;
+using KvStore.Commands.Families.Sets;
 using KvStore.Commands.Families.Strings;
 using KvStore.Commands.Families.Transactions;
 using KvStore.Commands.Families.Transfers;
@@ -31,6 +32,7 @@ public static class StoreCommands
             .. StringTable.Commands,
             .. BitTable.Commands,
             .. HashTable.Commands,
+            .. SetTable.Commands,
             .. KeyTable.Commands,
             .. TransferTable.Commands,
             .. ObjectTable.Commands,
@@ -49,6 +51,6 @@ public static class StoreCommands
         ],
         [("delete", "del"), ("exit", "quit")])
     {
-        Types = new(new HashType()),
+        Types = new(new HashType(), new SetType()),
     };
 }

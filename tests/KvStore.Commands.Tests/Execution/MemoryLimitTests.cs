@@ -85,30 +85,14 @@ public sealed class MemoryLimitTests
         store.Resp("DBSIZE").ShouldBe($":{3_000 - evicted}\r\n");
     }
 
-    [Fact]
-    public void Every_command_that_writes_says_whether_it_may_make_the_data_grow_as_Redis_does()
-    {
-        // From COMMAND INFO of Redis 7.0.15; put, cas, lock and unlock are the store's own.
-        StoreCommands.Table.All
-            .Where(static c => (c.Flags & CommandFlags.DenyOom) != CommandFlags.None)
-            .Select(static c => c.Name)
-            .ShouldBe(
-                [
-                    "set", "put", "mset", "getset", "append", "incr", "decr", "incrby", "decrby", "hset", "hmset",
-                    "hsetnx", "hincrby", "hincrbyfloat", "setnx", "setex", "psetex", "msetnx", "setrange",
-                    "incrbyfloat", "setbit", "bitop", "bitfield", "copy", "restore", "cas", "lock",
-                ],
-                ignoreOrder: true);
-        StoreCommands.Table.All
-            .Where(static c => (c.Flags & (CommandFlags.Write | CommandFlags.DenyOom)) == CommandFlags.Write)
-            .Select(static c => c.Name)
-            .ShouldBe(
-                [
-                    "getdel", "getex", "del", "unlink", "hdel", "move", "rename", "renamenx", "expire", "pexpire",
-                    "expireat", "pexpireat", "persist", "flushall", "flushdb", "swapdb", "unlock",
-                ],
-                ignoreOrder: true);
-    }
+    // DescriptionTests compares the flags of the other commands with those of Redis.
+    [Theory]
+    [InlineData("put", true)]
+    [InlineData("cas", true)]
+    [InlineData("lock", true)]
+    [InlineData("unlock", false)]
+    public void The_stores_own_writes_say_whether_they_may_make_the_data_grow(string command, bool grows) =>
+        StoreCommands.Table.All.Single(spec => spec.Name == command).Has(CommandFlags.DenyOom).ShouldBe(grows);
 
     private static ReplicaSettings Settings(EvictionPolicy eviction) =>
         new() { MemoryLimitBytes = 1 << 20, Eviction = eviction };

@@ -1,0 +1,67 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Families.Keys;
+using KvStore.Commands.Patterns;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Members;
+
+/// <summary>Writes a member's stored value as one element of a reply, if the meter allows it.</summary>
+internal delegate void MemberValueWriter(ReplyWriter reply, ref ReplyMeter meter, ReadOnlySpan<byte> value);
+
+/// <summary>One call of HSCAN, SSCAN or ZSCAN: <c>key cursor [MATCH pattern] [COUNT count]</c>.</summary>
+internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOptions options)
+{
+    /// <summary>A collection up to this size is one page whatever COUNT says, as a packed one is in Redis.</summary>
+    public const int SinglePageMembers = 512;
+
+    private readonly ScanOptions _options = options;
+
+    public MemberList Members => members;
+
+    public ReadOnlySpan<byte> Pattern => _options.Pattern;
+
+    /// <summary>Reads the arguments. Returns false after replying, with an error or for a missing key.</summary>
+    public static bool TryRead(ref CommandContext context, KeyType type, out MemberScan scan)
+    {
+        scan = default;
+        if (!ScanCursor.TryRead(ref context, 2, out var cursor))
+            return false;
+        var members = context.Keyspace.Collections(type).Members(context[1]);
+        if (members.Count == 0)
+        {
+            context.Reply.EndDeferredScan(context.Reply.BeginDeferred(), cursor: 0, count: 0);
+            return false;
+        }
+        if (!ScanOptions.TryRead(ref context, 3, hasType: false, out var options))
+            return false;
+        scan = new(members, cursor, options);
+        return true;
+    }
+
+    /// <summary>Replies with the next cursor and the page's matching members.</summary>
+    /// <param name="reply">The command's reply.</param>
+    /// <param name="writeValue">Writes the value after each name; null for names only.</param>
+    /// <param name="minCount">A lower bound for COUNT.</param>
+    public void Write(ReplyWriter reply, MemberValueWriter? writeValue, int minCount = 1)
+    {
+        var wanted = Math.Max(_options.Count, members.Count <= SinglePageMembers ? SinglePageMembers : minCount);
+        var (first, count, next) = members.Page(cursor, wanted);
+        var meter = default(ReplyMeter);
+        int mark, matches;
+        do
+        {
+            (mark, matches) = (reply.BeginDeferred(), 0);
+            foreach (var member in members.Forward(first, count))
+            {
+                if (!GlobPattern.IsMatch(Pattern, member.Name))
+                    continue;
+                meter.Bulk(reply, member.Name);
+                writeValue?.Invoke(reply, ref meter, member.Value);
+                matches++;
+            }
+        }
+        while (meter.Restart(reply));
+        reply.EndDeferredScan(mark, next, writeValue is null ? matches : 2 * matches);
+    }
+}
