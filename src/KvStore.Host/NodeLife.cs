@@ -39,6 +39,9 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
             var runtime = await ActorEngine.StartAsync(NodeArguments.SystemName, config, logsJson);
             system = runtime.System;
             var node = new StoreNode(runtime, nodeSettings, identity, TimeProvider.System, disk);
+            var shutdown = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            node.ShutdownRequested = () => shutdown.TrySetResult();
+            stopRequested = Task.WhenAny(stopRequested, shutdown.Task);
             await ServeAsync(node, config, webSettings, collector, stopRequested);
             if (node.Failure is { } failure)
                 return (failure.Message, failure is DataFolderException ? ExitCodes.Data : ExitCodes.Failed);

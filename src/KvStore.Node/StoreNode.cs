@@ -69,6 +69,16 @@ public sealed class StoreNode
     /// <summary>Where it listens; complete when <see cref="StartAsync"/> has returned.</summary>
     public NodeEndpoints Endpoints { get; }
 
+    /// <summary>
+    /// Called when a client sends SHUTDOWN, on the store's thread, which it must not block. It should lead to
+    /// <see cref="StopAsync"/>. While it is null SHUTDOWN is refused, because stopping ends the actor system.
+    /// </summary>
+    public Action? ShutdownRequested
+    {
+        get => Endpoints.ShutdownRequested;
+        set => Endpoints.ShutdownRequested = value;
+    }
+
     /// <summary>True when the node ended because a part of it failed.</summary>
     public bool HasFailed => CoordinatedShutdown.Get(System).ShutdownReason is NodeFailed;
 

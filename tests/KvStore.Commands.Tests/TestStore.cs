@@ -206,6 +206,8 @@ internal sealed class TestServerInfo : IServerInfo
 
     public IUsersFile? UsersFile { get; set; }
 
+    public Action? RequestShutdown { get; set; }
+
     public string Version => "0.1.0";
 
     public string RunId => "0123456789abcdef0123456789abcdef01234567";

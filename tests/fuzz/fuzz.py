@@ -177,7 +177,8 @@ def value_of(key):
 
 
 # Behind these a connection executes next to nothing: they stand last, where they stand at all.
-ENDING = (b"quit", b"exit", b"reset", b"monitor", b"subscribe", b"psubscribe", b"ssubscribe", b"wait", b"auth", b"hello")
+ENDING = (b"quit", b"exit", b"reset", b"monitor", b"subscribe", b"psubscribe", b"ssubscribe", b"wait", b"auth", b"hello",
+          b"shutdown")
 
 
 class Nonsense:

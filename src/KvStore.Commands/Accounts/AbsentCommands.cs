@@ -21,7 +21,7 @@ internal static class AbsentCommands
         hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop hpersist hpexpire hpexpireat
         hpexpiretime hpttl hsetex httl increx lindex linsert llen lmove lmpop lpop lpos lpush lpushx lrange lrem lset
         ltrim migrate module|load module|loadex module|unload msetex pfadd pfcount pfdebug pfmerge pfselftest psync
-        replconf restore-asking rpop rpoplpush rpush rpushx sadd scard script|show sdiff sdiffstore shutdown sinter
+        replconf restore-asking rpop rpoplpush rpush rpushx sadd scard script|show sdiff sdiffstore sinter
         sintercard sinterstore sismember smembers smismember smove sort sort_ro spop srandmember srem sscan sunion
         sunionstore sync trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr
         vsim xack xackdel xadd xautoclaim xcfgset xclaim xdel xdelex xgroup xgroup|create xgroup|createconsumer

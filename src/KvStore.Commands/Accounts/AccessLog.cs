@@ -8,8 +8,6 @@ namespace KvStore.Commands.Accounts;
 /// </summary>
 internal sealed class AccessLog
 {
-    // As many as Redis keeps by default.
-    private const int MaxEntries = 128;
     private const long SameMs = 60_000;
 
     // A key, and the name that a stranger claims, may be as long as a message; the log is for people.
@@ -18,6 +16,9 @@ internal sealed class AccessLog
     private readonly List<AccessLogEntry> _entries = [];
 
     public IReadOnlyList<AccessLogEntry> Entries => _entries;
+
+    /// <summary>A lower limit takes effect with the next entry, as in Redis.</summary>
+    public int MaxEntries { get; set; } = 128;
 
     public void Clear() => _entries.Clear();
 
@@ -40,7 +41,7 @@ internal sealed class AccessLog
         (entry.AtMs, entry.Client) = (nowMs, client);
         _entries.Insert(0, entry);
         if (_entries.Count > MaxEntries)
-            _entries.RemoveAt(MaxEntries);
+            _entries.RemoveRange(MaxEntries, _entries.Count - MaxEntries);
     }
 
     private static string Shorten(string text) => text.Length > MaxNameLength ? text[..MaxNameLength] : text;

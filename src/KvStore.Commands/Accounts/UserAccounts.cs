@@ -118,6 +118,13 @@ public sealed class UserAccounts : IUsers
     public long CountRefusals(RefusalKind kind) => _refusals[(int)kind];
 
     /// <inheritdoc/>
+    public long LogLength
+    {
+        get => _log.MaxEntries;
+        set => _log.MaxEntries = (int)value;
+    }
+
+    /// <inheritdoc/>
     public void ClearLog() => _log.Clear();
 
     /// <inheritdoc/>
@@ -150,7 +157,7 @@ public sealed class UserAccounts : IUsers
         {
             CommandOrigin.Transaction => "multi",
             CommandOrigin.Script => "lua",
-            _ => "toplevel",
+            _ => session.Transaction is null ? "toplevel" : "multi",
         };
         Note(refusal, session, session.User.Name, context);
         return RefusalText.Of(refusal.Kind, spec, origin);

@@ -35,7 +35,12 @@ public sealed partial class CommandExecutor
         Tracking = new ClientTracking(views);
         Pause = new ClientPause(views.Time);
         Admission = new Admission(views, table.Types, limits, Pause, Counters);
-        Settings = new SettingTable([.. CommonSettings.Of(SlowLog), Tracking.Setting, .. views.Settings]);
+        Settings = new SettingTable(
+        [
+            .. CommonSettings.Of(SlowLog), .. Encodings.Settings, Tracking.Setting, .. views.Settings,
+            Setting.Number(
+                "acllog-max-len", 0, IUsers.MaxLogLength, () => views.Users.LogLength, v => views.Users.LogLength = v),
+        ]);
         SlowLog.ThresholdChanged = TimeNextCalls;
         Statistics = [.. table.WithSubcommands.Select(static c => new CommandStatistics(c.Name))];
     }
@@ -54,6 +59,8 @@ public sealed partial class CommandExecutor
     internal CommandViews Views { get; }
 
     internal TimeProvider Time => Views.Time;
+
+    internal EncodingLimits Encodings { get; } = new();
 
     internal ClientPause Pause { get; }
 

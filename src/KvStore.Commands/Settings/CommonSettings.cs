@@ -38,9 +38,6 @@ internal static class CommonSettings
     public static IEnumerable<Setting> Of(SlowLog slowLog) =>
     [
         .. Descriptions,
-        // At which size Redis lays out a hash in another way; here there is one way.
-        .. Kept(512, "hash-max-listpack-entries", "hash-max-ziplist-entries"),
-        .. Kept(64, "hash-max-listpack-value", "hash-max-ziplist-value"),
         Setting.Number(
             "slowlog-log-slower-than",
             -1,
@@ -49,10 +46,4 @@ internal static class CommonSettings
             v => slowLog.ThresholdMicroseconds = v),
         Setting.Number("slowlog-max-len", 0, 10_000, () => slowLog.MaxLength, v => slowLog.MaxLength = v),
     ];
-
-    /// <summary>
-    /// One value under several names, which is kept and answered, and from which nothing else follows.
-    /// </summary>
-    private static IEnumerable<Setting> Kept(long value, params string[] names) =>
-        names.Select(name => Setting.Number(name, 0, long.MaxValue, () => value, v => value = v));
 }

@@ -56,18 +56,14 @@ public sealed class Setting
             return null;
         });
 
-    /// <summary>
-    /// A number of bytes, which may be written with a unit: <c>100mb</c>. It is 0, or at least so many.
-    /// </summary>
-    public static Setting Memory(string name, Func<long> read, Action<long> write, long min = 0) => new(
+    /// <summary>A number of bytes, which may be written with a unit: <c>100mb</c>.</summary>
+    public static Setting Memory(string name, Func<long> read, Action<long> write) => new(
         name,
         () => read().ToString(),
         text =>
         {
             if (!MemorySize.TryParse(text, out var value))
                 return "argument must be a memory value";
-            if (value > 0 && value < min)
-                return $"argument must be 0 or at least {min}";
             write(value);
             return null;
         });

@@ -36,6 +36,9 @@ public interface IServerInfo
     /// </summary>
     Action<IReadOnlyList<string>>? KeepSettings => null;
 
+    /// <summary>Asks the node's owner to stop it, and returns at once. Null if the owner does not allow that.</summary>
+    Action? RequestShutdown => null;
+
     /// <summary>The file of ACL SAVE and ACL LOAD; null for none.</summary>
     IUsersFile? UsersFile => null;
 

@@ -19,11 +19,17 @@ public enum CommandOrigin
 /// <summary>Who may do what. Used on the store's turn.</summary>
 public interface IUsers
 {
+    /// <summary>The largest <see cref="LogLength"/>. Every refusal searches the log.</summary>
+    const int MaxLogLength = 10_000;
+
     /// <summary>All users, by name.</summary>
     IReadOnlyList<User> All { get; }
 
     /// <summary>What users were refused last, newest first.</summary>
     IReadOnlyList<AccessLogEntry> Log { get; }
+
+    /// <summary>How many entries <see cref="Log"/> keeps: <c>acllog-max-len</c>.</summary>
+    long LogLength { get; set; }
 
     /// <summary>The user of this name; null where there is none.</summary>
     User? Find(string name);

@@ -13,6 +13,7 @@ public sealed class NodeEndpoints
     private double _recovered = -1;
     private NodeStatus? _status;
     private bool _isStopping;
+    private Action? _shutdownRequested;
 
     /// <summary>The gateway; null until it is bound, and where there is none.</summary>
     public IPEndPoint? Gateway
@@ -55,4 +56,11 @@ public sealed class NodeEndpoints
 
     /// <summary>The remoting address, <c>host:port</c>.</summary>
     public string Remoting { get; internal set; } = "";
+
+    /// <summary>Set by the node's owner, and called by the store for SHUTDOWN.</summary>
+    internal Action? ShutdownRequested
+    {
+        get => Volatile.Read(ref _shutdownRequested);
+        set => Volatile.Write(ref _shutdownRequested, value);
+    }
 }

@@ -41,6 +41,8 @@ internal sealed class NodeInfo(
         ? lines => ConfigurationFile.Keep(file, lines)
         : null;
 
+    public Action? RequestShutdown => endpoints.ShutdownRequested;
+
     public IUsersFile? UsersFile { get; } = settings.UsersFile is { } users ? new UsersFile(users) : null;
 
     public string Version => ProductVersion;

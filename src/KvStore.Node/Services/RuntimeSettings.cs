@@ -30,8 +30,8 @@ internal static class RuntimeSettings
         Setting.Memory(
             "maxmemory",
             () => replica.Administration.Settings.MemoryLimitBytes,
-            bytes => replica.Administration.ChangeMemoryLimit(bytes, replica.Administration.Settings.Eviction),
-            NodeSettings.LeastMemoryBytes).In("kv.limits.memory"),
+            bytes => replica.Administration.ChangeMemoryLimit(bytes, replica.Administration.Settings.Eviction))
+            .In("kv.limits.memory", ValidAtStart),
         Setting.Choice(
             "maxmemory-policy",
             [Evicts, "noeviction"],
@@ -78,6 +78,10 @@ internal static class RuntimeSettings
         Setting.Fixed("client-query-buffer-limit", settings.Limits.MaxRequestBytes.ToString()),
         Setting.Fixed("client-output-buffer-limit", OutputLimits(settings.Gateway ?? new GatewaySettings())),
     ];
+
+    // CONFIG SET accepts any limit, as Redis does, but a node does not start with one below the minimum.
+    private static string ValidAtStart(string limit) =>
+        long.Parse(limit) is > 0 and < NodeSettings.LeastMemoryBytes ? $"{NodeSettings.LeastMemoryBytes}" : limit;
 
     private static string Quoted(string text) => $"\"{text}\"";
 

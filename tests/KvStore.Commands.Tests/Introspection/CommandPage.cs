@@ -47,7 +47,6 @@ internal static class CommandPage
         ["psync"] = Peers,
         ["replconf"] = Peers,
         ["restore-asking"] = Internal,
-        ["shutdown"] = "Not planned: stop the process with SIGTERM.",
         ["sync"] = Peers,
     };
 

@@ -27,6 +27,13 @@ public sealed class InfoTests
     }
 
     [Fact]
+    public void The_cached_scripts_are_counted()
+    {
+        _store.Send("SCRIPT LOAD PING\nSCRIPT LOAD TIME\nINFO memory\n").ShouldContain("\nnumber_of_cached_scripts:2\n");
+        _store.Send("SCRIPT FLUSH\nINFO memory\n").ShouldContain("\nnumber_of_cached_scripts:0\n");
+    }
+
+    [Fact]
     public void Calls_are_counted_and_what_they_take_is_estimated_from_those_that_were_timed()
     {
         _store.Time.Step = TimeSpan.FromMicroseconds(3);

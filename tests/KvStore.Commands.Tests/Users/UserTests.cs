@@ -29,6 +29,24 @@ public sealed class UserTests : IDisposable
     }
 
     [Fact]
+    public void The_log_says_multi_for_a_command_that_is_refused_when_it_is_queued()
+    {
+        var client = Enter("ACL SETUSER alice on nopass ~* +@all -incr\n", "alice");
+        _store.SendAs(client, "MULTI\nINCR k\n");
+        _store.Resp("ACL", "LOG").ShouldContain("context\r\n$5\r\nmulti\r\n");
+    }
+
+    [Fact]
+    public void The_log_is_cut_to_acllog_max_len_with_the_next_refusal()
+    {
+        var client = Enter("ACL SETUSER alice on nopass +@all\n", "alice");
+        _store.SendAs(client, "GET a\nGET b\nGET c\nGET d\n");
+        _store.Send("CONFIG SET acllog-max-len 2\n").ShouldBe("OK\n");
+        _store.SendAs(client, "GET e\n");
+        _store.Resp("ACL", "LOG").ShouldStartWith("*2\r\n");
+    }
+
+    [Fact]
     public void Who_is_deleted_is_disconnected_and_so_is_a_subscriber_who_loses_a_channel()
     {
         var client = Enter("ACL SETUSER alice on nopass ~* &a* &b +@all\n", "alice");

@@ -60,11 +60,16 @@ public sealed class FailureTests
         (await survivor.InfoAsync())["kvstore_members_reachable"].ShouldBe("2", "the failure is not detected yet");
     }
 
-    [Fact]
-    public async Task A_node_told_to_stop_leaves_and_the_others_forget_it()
+    [Theory]
+    [InlineData("SIGTERM")]
+    [InlineData("SHUTDOWN")]
+    public async Task A_node_told_to_stop_leaves_and_the_others_forget_it(string how)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(3);
-        cluster.Nodes[1].Terminate();
+        if (how == "SIGTERM")
+            cluster.Nodes[1].Terminate();
+        else
+            (await cluster.Nodes[1].AskAsync(how)).ShouldBe("OK");
         (await cluster.Nodes[1].WaitForExitAsync()).ShouldBe(0);
         foreach (var node in (NodeUnderTest[])[cluster.Nodes[0], cluster.Nodes[2]])
         {

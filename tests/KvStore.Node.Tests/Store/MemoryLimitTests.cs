@@ -18,6 +18,16 @@ public sealed class MemoryLimitTests : NodeSpec
     }
 
     [Fact]
+    public async Task CONFIG_SET_accepts_a_limit_of_one_byte_and_evicts_at_once()
+    {
+        await using var fixture = await StartNodeAsync();
+        (await fixture.TalkAsync("SET k v\nCONFIG SET maxmemory 1\nGET k\nSET k w\n"))
+            .ShouldStartWith("OK\nOK\nv\nERR OOM");
+        (await fixture.TalkAsync("CONFIG SET maxmemory-policy allkeys-lru maxmemory 1\nEXISTS k\n"))
+            .ShouldBe("OK\n0\n");
+    }
+
+    [Fact]
     public async Task A_full_cache_evicts()
     {
         await using var fixture = await StartNodeAsync("kv.limits { memory = 1m, eviction = allkeys-lru }");

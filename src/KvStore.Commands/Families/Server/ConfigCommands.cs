@@ -51,9 +51,15 @@ internal static class ConfigCommands
             changes.Add((setting, context.Text(i + 1)));
         }
         if (context.Settings.Change(changes) is var (refused, why))
+        {
             Refuse(ref context, refused.Name, why);
-        else
-            context.Reply.Ok();
+            return;
+        }
+        // As in Redis, a lower limit starts evicting without waiting for the next write.
+        if (changes.Exists(static c => c.Setting.Name == "maxmemory")
+            && context.Executor.Admission.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null })
+            context.Keyspace.MakeRoom();
+        context.Reply.Ok();
     }
 
     public static void ResetStat(ref CommandContext context)

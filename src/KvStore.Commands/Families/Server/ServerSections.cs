@@ -50,6 +50,9 @@ internal static class ServerSections
         info.Field("used_memory_peak_perc", Percent(used, peak));
         info.Field("used_memory_dataset", data);
         info.Field("used_memory_dataset_perc", Percent(data, used));
+        info.Field("used_memory_vm_eval", context.Scripts.InterpreterBytes);
+        info.Field("used_memory_scripts_eval", context.Scripts.TextBytes);
+        info.Field("number_of_cached_scripts", context.Scripts.Count);
         info.Field("maxmemory", limit);
         info.Field("maxmemory_human", MemorySize.Human(MemorySize.TryParse(limit, out var bytes) ? bytes : 0));
         info.Field("maxmemory_policy", context.Settings["maxmemory-policy"]);

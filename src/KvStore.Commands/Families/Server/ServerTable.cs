@@ -38,6 +38,13 @@ internal static class ServerTable
             Since = "5.0.0",
             Difference = "Draws nothing.",
         },
+        new(Group, "shutdown", -1, Admin | NoScript | Always | NoMulti | AllowBusy, NoKey, ShutdownCommand.Shutdown)
+        {
+            Syntax = "[NOSAVE | SAVE] [NOW] [FORCE] [ABORT]",
+            Summary = "Stop this node",
+            Difference = "Stops this node as SIGTERM does, and cannot be aborted. It syncs the log and writes no "
+                + "snapshot. SAVE without FORCE is refused if there is no working log.",
+        },
         new(Group, "module", -2, None, NoKey, ContainerCommands.Container)
         {
             Summary = "A container for module commands",

@@ -1,0 +1,60 @@
+using KvStore.Commands.Execution;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Server;
+
+/// <summary><c>SHUTDOWN [NOSAVE | SAVE] [NOW] [FORCE] [ABORT]</c>: stops this node as SIGTERM does.</summary>
+internal static class ShutdownCommand
+{
+    [Flags]
+    private enum Options
+    {
+        None = 0,
+        Save = 1,
+        NoSave = 2,
+        Now = 4,
+        Force = 8,
+        Abort = 16,
+        Unknown = 32,
+    }
+
+    public static void Shutdown(ref CommandContext context)
+    {
+        var options = Options.None;
+        for (var i = 1; i < context.Count; i++)
+            options |= OptionAt(in context, i);
+        if (RefusalOf(options, in context) is { } refusal)
+        {
+            context.Reply.Error(refusal);
+            return;
+        }
+        context.Server.RequestShutdown!();
+        // Redis's clients take any reply for a failure, and a closed connection for success.
+        if (context.Reply.Format == ReplyFormat.Text)
+            context.Reply.Ok();
+        context.Session.Closing = true;
+    }
+
+    private static string? RefusalOf(Options options, ref readonly CommandContext context)
+    {
+        if (options == Options.Abort)
+            return "ERR No shutdown in progress.";
+        if ((options & (Options.Unknown | Options.Abort)) != 0 || options.HasFlag(Options.Save | Options.NoSave))
+            return "ERR syntax error";
+        if (context.Server.RequestShutdown is null)
+            return "ERR this node is embedded in an application that does not allow SHUTDOWN";
+        var persistence = context.Snapshots.Persistence;
+        var canSave = persistence is { HasLog: true, LogFailure: null };
+        return options.HasFlag(Options.Save) && !options.HasFlag(Options.Force) && !canSave
+            ? "ERR this node has no working log, so it cannot save; use NOSAVE or FORCE to stop it anyway"
+            : null;
+    }
+
+    private static Options OptionAt(ref readonly CommandContext context, int index) =>
+        context.Is(index, "SAVE"u8) ? Options.Save
+            : context.Is(index, "NOSAVE"u8) ? Options.NoSave
+            : context.Is(index, "NOW"u8) ? Options.Now
+            : context.Is(index, "FORCE"u8) ? Options.Force
+            : context.Is(index, "ABORT"u8) ? Options.Abort
+            : Options.Unknown;
+}
