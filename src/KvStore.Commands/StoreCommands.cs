@@ -9,6 +9,7 @@ using KvStore.Commands.Families.Functions;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Families.Introspection;
 using KvStore.Commands.Families.Keys;
+using KvStore.Commands.Families.Lists;
 using KvStore.Commands.Families.PubSub;
 using KvStore.Commands.Families.Scripts;
 using KvStore.Commands.Families.Server;
@@ -32,6 +33,7 @@ public static class StoreCommands
             .. StringTable.Commands,
             .. BitTable.Commands,
             .. HashTable.Commands,
+            .. ListTable.Commands,
             .. SetTable.Commands,
             .. KeyTable.Commands,
             .. TransferTable.Commands,
@@ -51,6 +53,6 @@ public static class StoreCommands
         ],
         [("delete", "del"), ("exit", "quit")])
     {
-        Types = new(new HashType(), new SetType()),
+        Types = new(new HashType(), new ListType(), new SetType()),
     };
 }

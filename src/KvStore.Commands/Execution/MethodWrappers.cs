@@ -48,6 +48,28 @@ internal static class KeyLengthCheck
 }
 
 /// <summary>
+/// Makes the writes of a command one log item and one message, if they fit into one. Otherwise a crash could keep half
+/// of a move between keys. Commands on one string need none of this.
+/// </summary>
+internal static class AtomicWrites
+{
+    public static CommandMethod Around(CommandMethod method) => (ref CommandContext context) =>
+    {
+        var data = context.Replica.Data;
+        var hasBegun = data.TryBeginCommand();
+        try
+        {
+            method(ref context);
+        }
+        finally
+        {
+            if (hasBegun)
+                data.EndTransaction();
+        }
+    };
+}
+
+/// <summary>
 /// Logs who ran a command that changes users, settings, members or all data at once. Queries are not logged.
 /// </summary>
 internal static class Audit

@@ -1,3 +1,4 @@
+using KvStore.Commands.Types;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Storage;
@@ -79,9 +80,10 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
         if (type == KeyType.None)
             return false;
         var expiresAtMs = data.ExpiryOfCollection(Name(source));
-        var members = new MemberCopies();
-        data.VisitMembers(Name(source), ref members);
-        target.Collections(type).Replace(destination, members.All, expiresAtMs);
+        var members = new List<(byte[] Name, byte[] Value)>();
+        foreach (var member in Collections(type).Members(source))
+            members.Add((member.Name.ToArray(), member.Value.ToArray()));
+        target.Store(destination, type, members, expiresAtMs);
         return true;
     }
 

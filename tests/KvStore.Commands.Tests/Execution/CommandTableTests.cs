@@ -12,7 +12,7 @@ public sealed class CommandTableTests
         {
             Find(spec.Name).ShouldBeSameAs(spec);
             Find(spec.Name.ToUpperInvariant()).ShouldBeSameAs(spec);
-            Find(spec.Name + "x").ShouldBeNull();
+            Find(spec.Name + "q").ShouldBeNull();
             Find(spec.Name + " ").ShouldBeNull();
             Find(spec.Name + "\0").ShouldBeNull();
             Find(spec.Name[1..])?.Name.ShouldNotBe(spec.Name);

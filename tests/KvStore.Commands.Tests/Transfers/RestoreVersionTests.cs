@@ -66,7 +66,6 @@ public sealed class RestoreVersionTests : IDisposable
         "Valkey 9.1.0",
         "16020161c0011bc8a3f9b901000001620178ffffffffffffffff5000ef28c3a033587332",
         "own expiry")]
-    [InlineData("Redis 7.0.15", "1201020a0a0000000100816102ff0a0009b9edf594ded995", "is a list")]
     public void What_cannot_be_stored_is_refused_with_the_reason(string server, string payload, string reason)
     {
         _store.Resp("SET", "k", "old");

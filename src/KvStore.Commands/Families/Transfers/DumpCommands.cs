@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Rdb;
+using KvStore.Commands.Types;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Transfers;
@@ -62,7 +63,7 @@ internal static class DumpCommands
         else if (value.Type == KeyType.String)
             context.Keyspace.Set(context[1], value.Text, expiresAtMs);
         else
-            context.Keyspace.Collections(value.Type).Replace(context[1], value.Members, expiresAtMs);
+            context.Keyspace.Store(context[1], value.Type, value.Members, expiresAtMs);
         context.Reply.Ok();
     }
 

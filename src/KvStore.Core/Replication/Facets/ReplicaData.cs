@@ -205,6 +205,12 @@ public sealed class ReplicaData
     /// <param name="reservedBytes">Room in the message that the remaining commands need.</param>
     public void ContinueTransaction(long reservedBytes) => _stream.ContinueTransaction(reservedBytes);
 
+    /// <summary>
+    /// Begins a transaction of one command, which is split rather than refused if it is too long for a message. Returns
+    /// false, and does nothing, inside another transaction.
+    /// </summary>
+    public bool TryBeginCommand() => _stream.TryBeginCommand();
+
     /// <summary>Ends the transaction.</summary>
     public void EndTransaction() => _stream.EndTransaction();
 }

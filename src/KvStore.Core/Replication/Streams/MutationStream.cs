@@ -76,6 +76,16 @@ internal sealed partial class MutationStream(
         ContinueTransaction(0);
     }
 
+    /// <summary>Begins a transaction in which <see cref="MakeRoom"/> never throws, unless one is open.</summary>
+    public bool TryBeginCommand()
+    {
+        if (IsInTransaction)
+            return false;
+        BeginTransaction();
+        _commandHasWritten = true;
+        return true;
+    }
+
     /// <summary>The next command of the transaction begins; those behind it need so much of the message.</summary>
     public void ContinueTransaction(long reservedBytes)
     {

@@ -1,0 +1,68 @@
+using System.Buffers.Binary;
+using KvStore.Commands.Rdb;
+using KvStore.Commands.Types;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Lists;
+
+/// <summary>
+/// The RDB encodings of a list, for DUMP and RESTORE:
+/// <code>
+/// type 1  = count, { element }                      every version reads it
+/// type 10 = ziplist                                 before Redis 3.2
+/// type 14 = count, { ziplist }                      before Redis 7
+/// type 18 = count, { 1, element | 2, listpack }     Redis 7 and 8, and Valkey
+/// </code>
+/// </summary>
+internal static class ListDump
+{
+    private const byte Plain = 1;
+    private const byte Ziplist = 10;
+    private const byte Ziplists = 14;
+    private const byte Quicklist = 18;
+
+    private const ulong ElementNode = 1;
+    private const ulong ListpackNode = 2;
+
+    public static void Write(in MemberList elements, ReplyWriter reply)
+    {
+        var minBytes = 0L;
+        foreach (var element in elements)
+            minBytes += RdbText.MinSize(element.Value);
+        reply.ThrowIfTooLong(minBytes);
+        var output = DumpPayload.Begin(Plain);
+        RdbText.WriteLength(output, elements.Count);
+        foreach (var element in elements)
+            RdbText.Write(output, element.Value);
+        reply.Bulk(DumpPayload.Seal(output));
+    }
+
+    /// <summary>Names the members by their index. They get positions when they are stored.</summary>
+    public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong)
+    {
+        if (format.Type is not (Plain or Ziplist or Ziplists or Quicklist))
+            return null;
+        var members = new List<(byte[] Name, byte[] Value)>();
+        var nodes = format.Type == Ziplist ? 1 : RdbText.ReadLength(ref input);
+        for (; nodes > 0 && !input.HasFailed; nodes--)
+        {
+            var container = format.Type == Quicklist ? RdbText.ReadLength(ref input) : ElementNode;
+            var node = RdbText.Read(ref input, maxLength, ref isTooLong);
+            var elements = format.Type is Ziplist or Ziplists ? PackedList.ReadZiplist(node)
+                : container == ListpackNode ? PackedList.ReadListpack(node)
+                : container == ElementNode ? [node.ToArray()]
+                : null;
+            if (elements is null)
+                input.Fail();
+            foreach (var element in elements ?? [])
+            {
+                isTooLong |= element.Length > maxLength - ListPosition.MaxBytes;
+                var name = new byte[sizeof(int)];
+                BinaryPrimitives.WriteInt32BigEndian(name, members.Count);
+                members.Add((name, element));
+            }
+        }
+        return new(members);
+    }
+}

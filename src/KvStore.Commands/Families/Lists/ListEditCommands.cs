@@ -1,0 +1,106 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Types;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Families.Lists;
+
+/// <summary>The commands that change a list by index or by value.</summary>
+internal static class ListEditCommands
+{
+    /// <summary>LSET keeps the element's position, so two concurrent calls leave one element and not two.</summary>
+    public static void Set(ref CommandContext context)
+    {
+        var list = context.List(1);
+        var elements = list.Elements;
+        if (elements.Count == 0)
+        {
+            context.Reply.Error("ERR no such key"u8);
+            return;
+        }
+        if (!context.TryInteger(2, out var index) || !context.AreElements(3))
+            return;
+        if (ListReadCommands.Resolve(index, elements.Count) is not { } found)
+        {
+            context.Reply.Error("ERR index out of range"u8);
+            return;
+        }
+        list.Set(elements[found].Name, context[3]);
+        context.Reply.Ok();
+    }
+
+    public static void Insert(ref CommandContext context)
+    {
+        var isAfter = context.Is(2, "AFTER"u8);
+        if (!isAfter && !context.Is(2, "BEFORE"u8))
+        {
+            context.Reply.Error(Errors.Syntax);
+            return;
+        }
+        if (!context.AreElements(4))
+            return;
+        var list = context.List(1);
+        var elements = list.Elements;
+        var length = elements.Count;
+        var pivot = Find(elements, context[3], ListEnd.Head, skipped: 0);
+        if (pivot >= 0)
+            list.Insert(isAfter ? pivot + 1 : pivot, context[4]);
+        context.Reply.Integer(length == 0 ? 0 : pivot < 0 ? -1 : length + 1);
+    }
+
+    public static void Remove(ref CommandContext context)
+    {
+        if (!context.TryInteger(2, out var count))
+            return;
+        var list = context.List(1);
+        var end = count < 0 ? ListEnd.Tail : ListEnd.Head;
+        var (removed, skipped) = (0, 0);
+        do
+        {
+            var elements = list.Elements;
+            skipped = Find(elements, context[3], end, skipped);
+            if (skipped < 0)
+                break;
+            list.Remove(elements[end == ListEnd.Head ? skipped : elements.Count - 1 - skipped].Name);
+            removed++;
+        }
+        while (removed != count && -removed != count);
+        context.Reply.Integer(removed);
+    }
+
+    public static void Trim(ref CommandContext context)
+    {
+        if (!context.TryInteger(2, out var start) || !context.TryInteger(3, out var stop))
+            return;
+        var list = context.List(1);
+        var length = list.Elements.Count;
+        // A range that is empty in any list means DEL. A consumer's "LTRIM key 100 -1" does not, even if it leaves
+        // nothing here: a DEL would also remove what the other side of a partition pushed.
+        if (length > 0 && start > stop && (start < 0) == (stop < 0))
+        {
+            context.Keyspace.Delete(context[1]);
+        }
+        else
+        {
+            var (first, count) = ListReadCommands.Resolve(start, stop, length);
+            list.Remove(ListEnd.Head, first);
+            list.Remove(ListEnd.Tail, length - first - count);
+        }
+        if (length > 0)
+            context.Notify(ListType.Trimmed, context[1]);
+        context.Reply.Ok();
+    }
+
+    // Returns the distance from the end to the first match after the skipped elements; -1 if there is none.
+    private static int Find(in MemberList elements, ReadOnlySpan<byte> value, ListEnd end, int skipped)
+    {
+        var rest = elements.Count - skipped;
+        var candidates = end == ListEnd.Head ? elements.Forward(skipped, rest) : elements.Backward(rest - 1, rest);
+        foreach (var element in candidates)
+        {
+            if (element.Value.SequenceEqual(value))
+                return skipped;
+            skipped++;
+        }
+        return -1;
+    }
+}

@@ -1,0 +1,185 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Lists;
+
+/// <summary>The commands on lists.</summary>
+internal static class ListTable
+{
+    private const string Group = "list";
+    private const string InScripts = "Also allowed in scripts, where it does not block.";
+    private const CommandFlags Waiting = Write | Leader | CommandFlags.Blocking;
+
+    private static readonly KeyPositions SourceAndDestination = new(1, 2, 1);
+    private static readonly KeyPositions KeysAndTimeout = new(1, -2, 1);
+
+    public static CommandSpec[] Commands { get; } = [.. Pushes(), .. Pops(), .. Waits(), .. Reads(), .. Edits()];
+
+    private static CommandSpec[] Pushes() =>
+    [
+        new(Group, "lpush", -3, Write | DenyOom | Fast | Leader, OneKey, ListPushCommands.LeftPush)
+        {
+            Syntax = "key element [element ...]",
+            Summary = "Add elements to the head of a list",
+            Complexity = "O(1) for each element",
+        },
+        new(Group, "rpush", -3, Write | DenyOom | Fast | Leader, OneKey, ListPushCommands.RightPush)
+        {
+            Syntax = "key element [element ...]",
+            Summary = "Add elements to the tail of a list",
+            Complexity = "O(1) for each element",
+        },
+        new(Group, "lpushx", -3, Write | DenyOom | Fast | Leader, OneKey, ListPushCommands.LeftPushIfExists)
+        {
+            Syntax = "key element [element ...]",
+            Summary = "Add elements to the head of an existing list",
+            Since = "2.2.0",
+            Complexity = "O(1) for each element",
+        },
+        new(Group, "rpushx", -3, Write | DenyOom | Fast | Leader, OneKey, ListPushCommands.RightPushIfExists)
+        {
+            Syntax = "key element [element ...]",
+            Summary = "Add elements to the tail of an existing list",
+            Since = "2.2.0",
+            Complexity = "O(1) for each element",
+        },
+        new(Group, "lmove", 5, Write | DenyOom | Leader, SourceAndDestination, ListPushCommands.Move)
+        {
+            Syntax = "source destination <LEFT | RIGHT> <LEFT | RIGHT>",
+            Summary = "Move an element from an end of one list to an end of another",
+            Since = "6.2.0",
+        },
+        new(Group, "rpoplpush", 3, Write | DenyOom | Leader, SourceAndDestination, ListPushCommands.RightPopLeftPush)
+        {
+            Syntax = "source destination",
+            Summary = "Move the last element of one list to the head of another",
+            Since = "1.2.0",
+        },
+    ];
+
+    private static CommandSpec[] Pops() =>
+    [
+        new(Group, "lpop", -2, Write | Fast | Leader, OneKey, ListPopCommands.LeftPop)
+        {
+            Syntax = "key [count]",
+            Summary = "Take elements from the head of a list",
+            Complexity = "O(1) for each element",
+        },
+        new(Group, "rpop", -2, Write | Fast | Leader, OneKey, ListPopCommands.RightPop)
+        {
+            Syntax = "key [count]",
+            Summary = "Take elements from the tail of a list",
+            Complexity = "O(1) for each element",
+        },
+        new(Group, "lmpop", -4, Write | Leader, NoKey, ListPopCommands.MultiPop)
+        {
+            MovableKeys = static arguments => Counted(arguments, 1),
+            Syntax = "numkeys key [key ...] <LEFT | RIGHT> [COUNT count]",
+            Summary = "Take elements from the first list that has any",
+            Since = "7.0.0",
+            Complexity = "O(1) for each key and element",
+        },
+    ];
+
+    private static CommandSpec[] Waits() =>
+    [
+        new(Group, "blpop", -3, Waiting, KeysAndTimeout, ListPopCommands.BlockingLeftPop)
+        {
+            Syntax = "key [key ...] timeout",
+            Summary = "Take the head of the first list that has one, or wait for it",
+            Since = "2.0.0",
+            Complexity = "O(1) for each key",
+            Difference = InScripts,
+        },
+        new(Group, "brpop", -3, Waiting, KeysAndTimeout, ListPopCommands.BlockingRightPop)
+        {
+            Syntax = "key [key ...] timeout",
+            Summary = "Take the tail of the first list that has one, or wait for it",
+            Since = "2.0.0",
+            Complexity = "O(1) for each key",
+            Difference = InScripts,
+        },
+        new(Group, "blmpop", -5, Waiting, NoKey, ListPopCommands.BlockingMultiPop)
+        {
+            MovableKeys = static arguments => Counted(arguments, 2),
+            Syntax = "timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count]",
+            Summary = "Take elements from the first list that has any, or wait for them",
+            Since = "7.0.0",
+            Complexity = "O(1) for each key and element",
+        },
+        new(Group, "blmove", 6, Waiting | DenyOom, SourceAndDestination, ListPushCommands.BlockingMove)
+        {
+            Syntax = "source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout",
+            Summary = "Move an element from one list to another, or wait for one",
+            Since = "6.2.0",
+            Difference = InScripts,
+        },
+        new(Group, "brpoplpush", 4, Waiting | DenyOom, SourceAndDestination, ListPushCommands.BlockingRightPopLeftPush)
+        {
+            Syntax = "source destination timeout",
+            Summary = "Move the last element of one list to the head of another, or wait for one",
+            Since = "2.2.0",
+            Difference = InScripts,
+        },
+    ];
+
+    private static CommandSpec[] Reads() =>
+    [
+        new(Group, "llen", 2, ReadOnly | Fast, OneKey, ListReadCommands.Length)
+        {
+            Syntax = "key",
+            Summary = "Count the elements of a list",
+        },
+        new(Group, "lindex", 3, ReadOnly, OneKey, ListReadCommands.Index)
+        {
+            Syntax = "key index",
+            Summary = "Get the element at an index of a list",
+            Complexity = "O(log N)",
+        },
+        new(Group, "lrange", 4, ReadOnly, OneKey, ListReadCommands.Range)
+        {
+            Syntax = "key start stop",
+            Summary = "Get the elements between two indices of a list",
+            Complexity = "O(log N + M) for M elements returned",
+        },
+        new(Group, "lpos", -3, ReadOnly, OneKey, ListReadCommands.Position)
+        {
+            Syntax = "key element [RANK rank] [COUNT num-matches] [MAXLEN len]",
+            Summary = "Find the indices of an element in a list",
+            Since = "6.0.6",
+            Complexity = "O(N)",
+        },
+    ];
+
+    private static CommandSpec[] Edits() =>
+    [
+        new(Group, "lset", 4, Write | DenyOom | Leader, OneKey, ListEditCommands.Set)
+        {
+            Syntax = "key index element",
+            Summary = "Change the element at an index of a list",
+            Complexity = "O(log N)",
+            Difference = "If the other side of a partition pops the element, the later of the two wins.",
+        },
+        new(Group, "linsert", 5, Write | DenyOom | Leader, OneKey, ListEditCommands.Insert)
+        {
+            Syntax = "key <BEFORE | AFTER> pivot element",
+            Summary = "Add an element next to another in a list",
+            Since = "2.2.0",
+            Complexity = "O(N)",
+        },
+        new(Group, "lrem", 4, Write | Leader, OneKey, ListEditCommands.Remove)
+        {
+            Syntax = "key count element",
+            Summary = "Remove the elements of a list that equal a value",
+            Complexity = "O(N)",
+        },
+        new(Group, "ltrim", 4, Write | Leader, OneKey, ListEditCommands.Trim)
+        {
+            Syntax = "key start stop",
+            Summary = "Keep only the elements between two indices of a list",
+            Complexity = "O(1) for each element removed",
+            Difference = "A range that is empty in any list, such as `1 0`, is a `DEL`, also in a partition.",
+        },
+    ];
+}

@@ -1,0 +1,55 @@
+using KvStore.Commands.Notifications;
+using KvStore.Commands.Rdb;
+using KvStore.Commands.Types;
+using KvStore.Commands.Views;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Lists;
+
+/// <summary>A list is a collection whose members are named by their <see cref="ListPosition"/>.</summary>
+internal sealed class ListType : CollectionType
+{
+    private static readonly KeyEvent LeftPush = new(KeyspaceEventClasses.Lists, "lpush");
+    private static readonly KeyEvent RightPush = new(KeyspaceEventClasses.Lists, "rpush");
+    private static readonly KeyEvent LeftPop = Removal("lpop");
+    private static readonly KeyEvent RightPop = Removal("rpop");
+
+    public static KeyEvent Trimmed { get; } = Removal("ltrim");
+
+    public override KeyType Type => KeyType.List;
+
+    public override ReadOnlySpan<byte> Name => "list"u8;
+
+    public override KeyEvent MemberWritten => RightPush;
+
+    public override KeyEvent MemberRemoved => LeftPop;
+
+    public override IEnumerable<(string Command, CommandEvents Events)> Events =>
+    [
+        ("lpush", new(LeftPush, null)),
+        ("lpushx", new(LeftPush, null)),
+        ("rpush", new(RightPush, null)),
+        ("rpushx", new(RightPush, null)),
+        ("lpop", new(null, LeftPop)),
+        ("rpop", new(null, RightPop)),
+        ("linsert", new(new(KeyspaceEventClasses.Lists, "linsert"), null)),
+        ("lset", new(new(KeyspaceEventClasses.Lists, "lset"), null)),
+        ("lrem", new(null, Removal("lrem"))),
+    ];
+
+    public static KeyEvent Pushed(ListEnd end) => end == ListEnd.Head ? LeftPush : RightPush;
+
+    public static KeyEvent Popped(ListEnd end) => end == ListEnd.Head ? LeftPop : RightPop;
+
+    public override ReadOnlySpan<byte> EncodingOf(ICollections collections, ReadOnlySpan<byte> key) => "quicklist"u8;
+
+    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
+        ListDump.Write(collections.Members(key), reply);
+
+    public override DumpedMembers? ReadDump(
+        DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong) =>
+        ListDump.Read(format, ref input, maxLength, ref isTooLong);
+
+    private static KeyEvent Removal(string name) => new(KeyspaceEventClasses.Lists, name) { RemovesMembers = true };
+}

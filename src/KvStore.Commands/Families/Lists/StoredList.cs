@@ -1,0 +1,113 @@
+using KvStore.Commands.Types;
+using KvStore.Commands.Views;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Families.Lists;
+
+/// <summary>
+/// The list under a key, which need not exist. Each element is a member named by its <see cref="ListPosition"/>. Every
+/// method throws <see cref="WrongTypeException"/> for a key of another type, before it writes.
+/// </summary>
+internal readonly ref struct StoredList(IKeyspace keyspace, ReadOnlySpan<byte> key)
+{
+    private readonly ReadOnlySpan<byte> _key = key;
+    private readonly ICollections _lists = keyspace.Collections(KeyType.List);
+
+    /// <summary>The elements from head to tail. Valid until the next write.</summary>
+    public MemberList Elements => _lists.Members(_key);
+
+    /// <summary>The index of the element at one end of a list that is not empty.</summary>
+    public static int IndexOf(ListEnd end, in MemberList elements) => end == ListEnd.Head ? 0 : elements.Count - 1;
+
+    /// <summary>Enumerates <paramref name="count"/> elements from one end.</summary>
+    public static MemberList.Enumerator From(ListEnd end, in MemberList elements, int count) =>
+        end == ListEnd.Head ? elements.Forward(0, count) : elements.Backward(elements.Count - 1, count);
+
+    /// <summary>Adds an element, which may point into the keyspace, and returns the new length.</summary>
+    public int Push(ListEnd end, ReadOnlySpan<byte> element)
+    {
+        var elements = Elements;
+        var count = elements.Count;
+        Span<byte> position = stackalloc byte[ListPosition.MaxBytes];
+        var outermost = count == 0 ? [] : elements[IndexOf(end, elements)].Name;
+        var length = ListPosition.Beyond(outermost, end, keyspace.NextStamp(), position);
+        if (length > 0)
+            _lists.Add(_key, position[..length], element);
+        else
+            RenameAll(end == ListEnd.Head ? 0 : count, element);
+        return count + 1;
+    }
+
+    /// <summary>Adds an element so that it has this index, from 0 to the length of the list.</summary>
+    public void Insert(int index, ReadOnlySpan<byte> element)
+    {
+        var elements = Elements;
+        if (index == 0 || index == elements.Count)
+            Push(index == 0 ? ListEnd.Head : ListEnd.Tail, element);
+        else if (ListPosition.Between(elements[index - 1].Name, elements[index].Name, keyspace.NextStamp()) is { } free)
+            _lists.Add(_key, free, element);
+        else
+            RenameNeighbours(index, element);
+    }
+
+    /// <summary>Changes the element at a position.</summary>
+    public void Set(ReadOnlySpan<byte> position, ReadOnlySpan<byte> element) => _lists.Set(_key, position, element);
+
+    /// <summary>Removes the element at a position.</summary>
+    public void Remove(ReadOnlySpan<byte> position) => _lists.Delete(_key, position);
+
+    /// <summary>Removes elements from one end; no more than the list has.</summary>
+    public void Remove(ListEnd end, int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            var elements = Elements;
+            Remove(elements[IndexOf(end, elements)].Name);
+        }
+    }
+
+    // Doubles a window around the index until its elements can be spread out, as in the list-labeling problem.
+    private void RenameNeighbours(int index, ReadOnlySpan<byte> element)
+    {
+        var elements = Elements;
+        for (var reach = 1L; reach / 2 < elements.Count; reach *= 2)
+        {
+            var lower = (int)Math.Max(index - 1 - reach, 0);
+            var upper = (int)Math.Min(index + reach, elements.Count - 1);
+            var spread = ListPosition.Spread(
+                elements[lower].Name, elements[upper].Name, upper - lower, keyspace.NextStamp);
+            if (spread is not null)
+            {
+                Rename(lower + 1, spread, index, element);
+                return;
+            }
+        }
+        RenameAll(index, element);
+    }
+
+    private void RenameAll(int index, ReadOnlySpan<byte> element)
+    {
+        var positions = new byte[Elements.Count + 1][];
+        for (var i = 0; i < positions.Length; i++)
+            positions[i] = ListPosition.Next(keyspace.NextStamp());
+        Rename(0, positions, index, element);
+    }
+
+    // Gives the positions to the elements from `first` on and to the new one. Adding before removing keeps the key,
+    // and so its expiry, alive.
+    private void Rename(int first, byte[][] positions, int index, ReadOnlySpan<byte> element)
+    {
+        var old = new List<byte[]>(positions.Length);
+        var values = new List<byte[]>(positions.Length);
+        foreach (var member in Elements.Forward(first, positions.Length - 1))
+        {
+            old.Add(member.Name.ToArray());
+            values.Add(member.Value.ToArray());
+        }
+        values.Insert(index - first, element.ToArray());
+        for (var i = 0; i < positions.Length; i++)
+            _lists.Add(_key, positions[i], values[i]);
+        foreach (var position in old)
+            Remove(position);
+    }
+}
