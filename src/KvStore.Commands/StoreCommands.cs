@@ -14,6 +14,7 @@ using KvStore.Commands.Families.PubSub;
 using KvStore.Commands.Families.Scripts;
 using KvStore.Commands.Families.Server;
 using KvStore.Commands.Families.Sets;
+using KvStore.Commands.Families.SortedSets;
 using KvStore.Commands.Families.Strings;
 using KvStore.Commands.Families.Transactions;
 using KvStore.Commands.Families.Transfers;
@@ -35,6 +36,7 @@ public static class StoreCommands
             .. HashTable.Commands,
             .. ListTable.Commands,
             .. SetTable.Commands,
+            .. SortedSetTable.Commands,
             .. KeyTable.Commands,
             .. TransferTable.Commands,
             .. ObjectTable.Commands,
@@ -53,6 +55,6 @@ public static class StoreCommands
         ],
         [("delete", "del"), ("exit", "quit")])
     {
-        Types = new(new HashType(), new ListType(), new SetType()),
+        Types = new(new HashType(), new ListType(), new SetType(), new SortedSetType()),
     };
 }

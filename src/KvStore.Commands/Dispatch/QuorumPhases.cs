@@ -166,11 +166,12 @@ internal sealed class QuorumPhases(CommandExecutor executor)
 
     private static void AddKeys(QuorumRound round, CommandSpec spec, RequestArguments arguments, int database)
     {
+        var members = spec.MembersIn(arguments);
         for (var i = 1; i < arguments.Count; i++)
         {
             if (spec.Keys.Contains(i, arguments.Count))
                 round.Add(new StorageKey(database, arguments[i]).ToArray());
-            else if (spec.Members.Positions.Contains(i, arguments.Count))
+            else if (members.Contains(i, arguments.Count))
                 round.Add(new StorageKey(database, arguments[1], spec.Members.Collection, arguments[i]).ToArray());
         }
     }

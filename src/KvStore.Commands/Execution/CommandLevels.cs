@@ -49,7 +49,7 @@ internal static class CommandLevels
             return null;
         if (!IsLinearizable(spec))
             return Errors.NotAtThisLevel(spec);
-        var entries = spec.Keys.Count(arguments.Count) + spec.Members.Positions.Count(arguments.Count);
+        var entries = spec.Keys.Count(arguments.Count) + spec.MembersIn(arguments).Count(arguments.Count);
         return entries > QuorumRound.MaxKeys ? Errors.TooManyKeysForVoters(spec) : null;
     }
 

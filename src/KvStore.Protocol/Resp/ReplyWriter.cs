@@ -210,6 +210,12 @@ public sealed partial class ReplyWriter
             : double.IsNegativeInfinity(value) ? "-inf"u8
             : double.IsNaN(value) ? "nan"u8
             : digits[..(value.TryFormat(digits, out var written, "G17") ? written : 0)];
+        Double(text);
+    }
+
+    /// <summary>A floating point number that is already printed.</summary>
+    public void Double(ReadOnlySpan<byte> text)
+    {
         if (Format == ReplyFormat.Resp3)
             Line(',', text);
         else

@@ -117,6 +117,24 @@ public sealed class KeyspaceEventRedisTests
         HDEL h b c d e -> hdel h, del h
         HGET h a -> keymiss h
 
+        ZADD z 1 a 2 b 3 c 4 d 5 e 6 f 7 g 8 h -> new z, zadd z
+        ZADD z 1 a ->
+        ZADD z INCR 1 h -> zincr z
+        ZINCRBY z 0 h ->
+        ZINCRBY n 1 a -> new n, zincr n
+        ZREM n a -> zrem n, del n
+        ZRANGE n 0 -1 -> keymiss n
+        ZRANGESTORE n z 0 1 -> new n, zrangestore n
+        ZUNIONSTORE n 1 z -> zunionstore n
+        ZINTERSTORE n 2 n z -> zinterstore n
+        ZDIFFSTORE n 2 n z -> del n
+        ZREMRANGEBYRANK z 0 0 -> zremrangebyrank z
+        ZREMRANGEBYSCORE z 2 2 -> zremrangebyscore z
+        ZREMRANGEBYLEX z - [c -> zremrangebylex z
+        ZPOPMIN z -> zpopmin z
+        BZPOPMAX z 0 -> zpopmax z
+        ZMPOP 1 z MAX COUNT 9 -> zpopmax z, del z
+
         HSET h a 1 -> new h, hset h
         HINCRBYFLOAT h a 1.5 -> hincrbyfloat h
 

@@ -1,0 +1,75 @@
+using KvStore.Commands.Notifications;
+using KvStore.Commands.Rdb;
+using KvStore.Commands.Types;
+using KvStore.Commands.Views;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.SortedSets;
+
+/// <summary>A sorted set is a collection whose values are scores; see <see cref="Score"/>.</summary>
+internal sealed class SortedSetType : CollectionType
+{
+    // Redis stores sorted sets up to these sizes as listpacks.
+    private const int MaxListpackMembers = 128;
+    private const int MaxListpackBytes = 64;
+
+    public static KeyEvent Incremented { get; } = Event("zincr");
+
+    public static KeyEvent PoppedMin { get; } = Removal("zpopmin");
+
+    public static KeyEvent PoppedMax { get; } = Removal("zpopmax");
+
+    public override KeyType Type => KeyType.SortedSet;
+
+    public override ReadOnlySpan<byte> Name => "zset"u8;
+
+    public override KeyEvent MemberWritten => Event("zadd");
+
+    public override KeyEvent MemberRemoved => Removal("zrem");
+
+    // Increments and pops name their events themselves, because these depend on the arguments.
+    public override IEnumerable<(string Command, CommandEvents Events)> Events
+    {
+        get
+        {
+            foreach (var name in (string[])["zremrangebyrank", "zremrangebyscore", "zremrangebylex"])
+                yield return (name, new(null, Removal(name)));
+            foreach (var name in (string[])["zrangestore", "zunionstore", "zinterstore", "zdiffstore"])
+                yield return (name, new(Event(name), KeyEvent.Delete));
+        }
+    }
+
+    public override ReadOnlySpan<byte> EncodingOf(ICollections collections, ReadOnlySpan<byte> key)
+    {
+        var members = collections.Members(key);
+        if (members.Count > MaxListpackMembers)
+            return "skiplist"u8;
+        foreach (var member in members)
+        {
+            if (member.Name.Length > MaxListpackBytes)
+                return "skiplist"u8;
+        }
+        return "listpack"u8;
+    }
+
+    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
+        SortedSetDump.Write(collections.Members(key), reply);
+
+    public override DumpedMembers? ReadDump(
+        DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong) =>
+        SortedSetDump.Read(format, ref input, maxLength, ref isTooLong);
+
+    private static KeyEvent Event(string name) => new(KeyspaceEventClasses.SortedSets, name);
+
+    private static KeyEvent Removal(string name) => Event(name) with { RemovesMembers = true };
+}
+
+/// <summary>Shorthand for the commands of this family.</summary>
+internal static class SortedSetKeyspace
+{
+    extension(IKeyspace keyspace)
+    {
+        public ICollections SortedSets => keyspace.Collections(KeyType.SortedSet);
+    }
+}
