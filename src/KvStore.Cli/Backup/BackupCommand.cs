@@ -2,6 +2,7 @@ using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
+using KvStore.Client;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 
@@ -13,23 +14,32 @@ namespace KvStore.Cli.Backup;
 /// </summary>
 internal sealed class BackupCommand(CommandLine line, Terminal terminal)
 {
+    private static readonly string Format = $"{BackupFormat.Version}";
+
     /// <summary>Writes the backup and returns the exit code.</summary>
     public async Task<int> RunAsync()
     {
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var nowMs = await NodeClock.AskAsync(connection);
         // The first page before the file: a node that refuses leaves nothing behind.
-        var page = await AskAsync(connection, "0");
-        var hasPlainKeys = await HasPlainKeysAsync(connection);
+        var first = await connection.SendAsync("KVDATA", "EXPORT", "0", "FORMAT", Format);
+        var isOld = first.IsError && first.ToString().StartsWith("ERR wrong number", StringComparison.Ordinal);
+        var page = isOld ? await AskAsync(connection, "0", isOld)
+            : first.IsError ? throw new RefusedException(first)
+            : Read(first);
+        var hasPlainKeys = isOld && await HasPlainKeysAsync(connection);
         using var progress = new Progress(terminal);
         using var file = new BackupWriter(line.Data!.Words[0], nowMs);
         while (true)
         {
-            file.Write((hasPlainKeys ? BackupKeys.FromPlain(page.Records.Span) : page.Records).Span, page.Count);
+            var records = hasPlainKeys ? BackupKeys.FromPlain(page.Records.Span)
+                : isOld ? BackupKeys.FromHashesOnly(page.Records.Span)
+                : page.Records;
+            file.Write(records.Span, page.Count);
             progress.Show($"{file.Entries} keys");
             if (page.Next == "0")
                 break;
-            page = await AskAsync(connection, page.Next);
+            page = await AskAsync(connection, page.Next, isOld);
         }
         file.Complete();
         progress.Clear();
@@ -46,9 +56,14 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
         await connection.SendAsync(["HLEN"u8.ToArray(), []]) is { IsError: true } reply
         && reply.ToString().StartsWith("ERR unknown command", StringComparison.Ordinal);
 
-    private static async Task<Page> AskAsync(NodeConnection connection, string cursor)
+    private static async Task<Page> AskAsync(NodeConnection connection, string cursor, bool isOld) => Read(
+        await (isOld
+            ? connection.AskAsync("KVDATA", "EXPORT", cursor)
+            : connection.AskAsync("KVDATA", "EXPORT", cursor, "FORMAT", Format)));
+
+    private static Page Read(Reply reply)
     {
-        var parts = (await connection.AskAsync("KVDATA", "EXPORT", cursor)).Array(3);
+        var parts = reply.Array(3);
         var page = new Page(parts[0].ToString(), parts[1].Bytes, (int)parts[2].Integer);
         try
         {

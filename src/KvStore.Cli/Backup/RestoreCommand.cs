@@ -77,6 +77,12 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         var isOld = limits.IsError && limits.ToString().StartsWith("ERR wrong number", StringComparison.Ordinal);
         if (isOld && _onlyNewer)
             throw new FailedException("the node's release does not support --newer");
+        // It would store each member as a string.
+        if (plan.HasLaterTypes && (isOld || (!limits.IsError && limits.Find("backup-format") is null)))
+        {
+            throw new FailedException(
+                "nothing was changed: the backup has sets, sorted sets, lists or streams; upgrade the node first");
+        }
         var warning = isOld ? "the node's release does not report its limits, so entries are not checked against them"
             : limits.IsError ? throw new RefusedException(limits)
             : plan.CheckLimits(limits, nowMs, writesAll: !_onlyNewer);

@@ -22,6 +22,9 @@ internal sealed record RestorePlan(BackupReader File, long Entries, KeyEncoding 
     /// <summary>Says that the encoding was assumed; null if it is certain.</summary>
     public string? Warning { get; private init; }
 
+    /// <summary>Whether it has sets, sorted sets, lists or streams.</summary>
+    public bool HasLaterTypes { get; private init; }
+
     /// <summary>The key of an entry for an error message.</summary>
     public static string Shown(ReadOnlySpan<byte> name)
     {
@@ -40,18 +43,20 @@ internal sealed record RestorePlan(BackupReader File, long Entries, KeyEncoding 
         var version = file.Rewind();
         var keys = new BackupKeys(version);
         var entries = 0L;
+        var hasLaterTypes = false;
         while (file.TryRead(out var record))
         {
             if (record.Kind != RecordKind.Value)
                 throw new FailedException($"{file.FileName} has a record that is not a value ({record.Kind})");
             keys.Add(record.Key);
+            hasLaterTypes |= BackupFormat.VersionNeededBy(record.Key) > BackupFormat.HashesOnlyVersion;
             if (++entries % KeysPerUpdate == 0)
                 progress.Show($"checking the file: {entries} keys");
         }
         KeyEncoding? given = flags.Contains("--plain-keys") ? KeyEncoding.Plain
-            : flags.Contains("--encoded-keys") ? KeyEncoding.Encoded
+            : flags.Contains("--encoded-keys") ? keys.Encoded
             : null;
-        var encoding = keys.Encoding ?? given ?? KeyEncoding.Encoded;
+        var encoding = keys.Encoding ?? given ?? keys.Encoded;
         if (given is not null && given != encoding && (!keys.IsIrrelevant || version > BackupFormat.OldestVersion))
         {
             throw new FailedException(
@@ -60,6 +65,7 @@ internal sealed record RestorePlan(BackupReader File, long Entries, KeyEncoding 
         }
         return new RestorePlan(file, entries, encoding)
         {
+            HasLaterTypes = hasLaterTypes && encoding == KeyEncoding.Encoded,
             Warning = (keys.Encoding ?? given) is null
                 ? $"{file.FileName} has format 1 and names that begin with the byte 0xFF. They are read as hashes and "
                     + "keys of other databases; if its release had neither, restore it again with --plain-keys"

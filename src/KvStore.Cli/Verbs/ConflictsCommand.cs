@@ -4,6 +4,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Text;
 
 namespace KvStore.Cli.Verbs;
@@ -40,13 +41,22 @@ internal sealed class ConflictsCommand(CommandLine line, Terminal terminal)
             : "";
         var possible = conflict.Find("possible") is { Integer: not 0 } ? " | possible" : "";
         var field = conflict.Find("field") is { Kind: ReplyKind.Bulk } name
-            ? $" field {EntryText.Of(name.Bytes.Span)}"
+            ? $" {EntryText.OfMember(TypeOf(conflict), name.Bytes.Span)}"
             : "";
         var database = conflict.Find("database") is { Integer: > 0 } number
             ? $" in database {number.Integer}"
             : "";
         return $"{at}{EntryText.Of(key.Bytes.Span)}{field}{database} | {Write(conflict, "winner")} won over {Write(conflict, "loser")}{possible}";
     }
+
+    private static KeyType TypeOf(Reply conflict) => conflict.Find("type")?.ToString() switch
+    {
+        "set" => KeyType.Set,
+        "zset" => KeyType.SortedSet,
+        "list" => KeyType.List,
+        "stream" => KeyType.Stream,
+        _ => KeyType.Hash,
+    };
 
     private static string Write(Reply conflict, string which)
     {

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Backup;
 
@@ -21,8 +22,11 @@ public static class BackupFormat
     /// <summary>The extension of every backup file.</summary>
     public const string Extension = ".kvb";
 
-    /// <summary>The format that is written. Its keys are storage keys (<see cref="Storage.StorageKey"/>).</summary>
-    public const uint Version = 2;
+    /// <summary>The format that is written. Its keys are storage keys (<see cref="StorageKey"/>).</summary>
+    public const uint Version = 3;
+
+    /// <summary>The last format whose only collections are hashes. It has the same layout.</summary>
+    public const uint HashesOnlyVersion = 2;
 
     /// <summary>
     /// The oldest format that is read. It has the same layout, but its keys are either storage keys or plain client
@@ -41,6 +45,10 @@ public static class BackupFormat
 
     /// <summary>How every file begins.</summary>
     public static ReadOnlySpan<byte> Magic => "KVBACKUP"u8;
+
+    /// <summary>The oldest format in which a storage key keeps its meaning.</summary>
+    public static uint VersionNeededBy(ReadOnlySpan<byte> name) =>
+        StorageKey.Parse(name).Collection is KeyType.None or KeyType.Hash ? HashesOnlyVersion : Version;
 
     /// <summary>The checksum of the header's bytes before it.</summary>
     internal static uint HeaderChecksum(ReadOnlySpan<byte> header) => Crc32c.Of(header);

@@ -3,11 +3,14 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Backup;
 
-/// <summary>How the names in a backup are to be read. The two differ only for names that begin with 0xFF.</summary>
+/// <summary>How the names in a backup are to be read. They differ only for names that begin with 0xFF.</summary>
 public enum KeyEncoding
 {
     /// <summary>Names are <see cref="StorageKey"/>s, with databases and members of collections.</summary>
     Encoded,
+
+    /// <summary>As <see cref="Encoded"/>, from a release whose only collections were hashes.</summary>
+    HashesOnly,
 
     /// <summary>Names are keys of database 0 as clients gave them, from a release without collections.</summary>
     Plain,
@@ -29,13 +32,17 @@ public sealed class BackupKeys(uint version)
 
     /// <summary>The encoding of the names added so far; null where the file does not tell.</summary>
     public KeyEncoding? Encoding =>
-        !_encodingsDiffer ? KeyEncoding.Encoded
+        !_encodingsDiffer ? Encoded
         : (_encodedPartition, _plainPartition) switch
         {
-            (not null, null) => KeyEncoding.Encoded,
+            (not null, null) => Encoded,
             (null, not null) => KeyEncoding.Plain,
             _ => null,
         };
+
+    /// <summary>The encoding of the file if its names are not plain.</summary>
+    public KeyEncoding Encoded =>
+        version > BackupFormat.HashesOnlyVersion ? KeyEncoding.Encoded : KeyEncoding.HashesOnly;
 
     /// <summary>Whether both encodings give the same entries, or the format number settles it.</summary>
     public bool IsIrrelevant => !_encodingsDiffer;
@@ -43,7 +50,7 @@ public sealed class BackupKeys(uint version)
     /// <summary>The storage key for a name in a backup; it may point into <paramref name="buffer"/>.</summary>
     public static ReadOnlySpan<byte> StorageKeyOf(ReadOnlySpan<byte> name, KeyEncoding encoding, ref byte[] buffer) =>
         // A name that no encoder produces is a plain key that an earlier upgrade did not convert.
-        encoding == KeyEncoding.Encoded && IsEncoded(name, ref buffer)
+        encoding != KeyEncoding.Plain && IsEncoded(name, encoding, ref buffer)
             ? name
             : new StorageKey(0, name).In(ref buffer);
 
@@ -51,21 +58,26 @@ public sealed class BackupKeys(uint version)
     public static ReadOnlyMemory<byte> FromPlain(ReadOnlySpan<byte> records) =>
         FirstFormat.Convert(records, IncarnationId.None);
 
+    /// <summary>Converts records that a node without sets, sorted sets, lists and streams has exported.</summary>
+    public static ReadOnlyMemory<byte> FromHashesOnly(ReadOnlySpan<byte> records) =>
+        FirstFormat.Convert(records, IncarnationId.None, FirstFormat.VersionWithHashes);
+
     /// <summary>Adds the next name of the file.</summary>
     public void Add(ReadOnlySpan<byte> name)
     {
         if (version > BackupFormat.OldestVersion)
             return;
-        _encodingsDiffer |= !StorageKey.IsPlain(0, name) && IsEncoded(name, ref _name);
-        Follow(
-            ref _encodedPartition,
-            StorageKey.NamesExpiry(name) ? StorageKeyOf(name, KeyEncoding.Plain, ref _name) : name);
+        _encodingsDiffer |= !StorageKey.IsPlain(0, name) && IsEncoded(name, Encoded, ref _name);
+        var isOfLaterType = BackupFormat.VersionNeededBy(name) > BackupFormat.HashesOnlyVersion;
+        Follow(ref _encodedPartition, isOfLaterType ? StorageKeyOf(name, KeyEncoding.Plain, ref _name) : name);
         Follow(ref _plainPartition, StorageKeyOf(name, KeyEncoding.Plain, ref _name));
     }
 
     // No backup contains expiry entries.
-    private static bool IsEncoded(ReadOnlySpan<byte> name, ref byte[] buffer) =>
-        !StorageKey.NamesExpiry(name) && StorageKey.Parse(name).In(ref buffer).SequenceEqual(name);
+    private static bool IsEncoded(ReadOnlySpan<byte> name, KeyEncoding encoding, ref byte[] buffer) =>
+        !StorageKey.NamesExpiry(name)
+        && (encoding == KeyEncoding.Encoded || BackupFormat.VersionNeededBy(name) == BackupFormat.HashesOnlyVersion)
+        && StorageKey.Parse(name).In(ref buffer).SequenceEqual(name);
 
     private static void Follow(ref int? last, ReadOnlySpan<byte> storageKey)
     {

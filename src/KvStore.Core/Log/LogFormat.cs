@@ -14,9 +14,10 @@ public static class LogFormat
 {
     /// <summary>
     /// A folder that was written under a greater one is refused. Version 2 added an item, of what has expired, and its
-    /// entries are named by storage keys instead of the keys that clients gave. Version 3 added expiry entries.
+    /// entries are named by storage keys instead of the keys that clients gave. Version 3 added expiry entries, and
+    /// version 4 sets, sorted sets, lists and streams.
     /// </summary>
-    public const int Version = 3;
+    public const int Version = 4;
 
     /// <summary>
     /// The largest record: what a buffer may hold (<see cref="LogSettings.BufferBytes"/>) and, on top, what the longest

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Core.Storage;
+using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace KvStore.Protocol.Text;
 
@@ -9,7 +10,7 @@ namespace KvStore.Protocol.Text;
 public static class EntryText
 {
     /// <summary>
-    /// The key, and the field and the database where there is more to it, quoted and escaped where they are not plain
+    /// The key, and the member and the database where there is more to it, quoted and escaped where they are not plain
     /// text.
     /// </summary>
     /// <param name="name">A <see cref="StorageKey"/>; an ordinary key is one.</param>
@@ -17,10 +18,22 @@ public static class EntryText
     {
         var entry = StorageKey.Parse(name);
         var text = entry.IsExpiry ? $"expiry of {Quoted(entry.Key)}"
-            : entry.IsMember ? $"{Quoted(entry.Key)} field {Quoted(entry.Member)}"
+            : entry.IsMember ? $"{Quoted(entry.Key)} {OfMember(entry.Collection, entry.Member)}"
             : Quoted(entry.Key);
         return entry.Database == 0 ? text : $"{text} in database {entry.Database}";
     }
+
+    /// <summary>A member of a collection: <c>field name</c>, <c>member a</c>, <c>entry 5-0</c>.</summary>
+    public static string OfMember(KeyType type, ReadOnlySpan<byte> name) => type switch
+    {
+        KeyType.Set or KeyType.SortedSet => $"member {Quoted(name)}",
+        KeyType.List => $"position {Convert.ToHexStringLower(name)}",
+        // The name of a stream's entry begins with FF and the id. Its other members are the header and the groups.
+        KeyType.Stream when name.Length > 2 * sizeof(ulong) && name[0] == 0xFF =>
+            $"entry {ReadUInt64BigEndian(name[1..])}-{ReadUInt64BigEndian(name[(1 + sizeof(ulong))..])}",
+        KeyType.Stream => $"metadata {Quoted(name)}",
+        _ => $"field {Quoted(name)}",
+    };
 
     private static string Quoted(ReadOnlySpan<byte> bytes)
     {

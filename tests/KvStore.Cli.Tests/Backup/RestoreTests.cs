@@ -195,6 +195,8 @@ public sealed class RestoreTests : IDisposable
     [InlineData(1, "\u00ff")]
     [InlineData(1, "\u00ff\u00d8jpeg")]
     [InlineData(2, "\u00ff\0a")]
+    [InlineData(1, "\u00ff\u0020\u0001km")]
+    [InlineData(2, "\u00ff\u0020\u0001km")]
     public async Task A_name_that_is_no_storage_key_is_restored_as_the_key_that_it_spells(uint format, string name)
     {
         Write(format, (name, "v"));

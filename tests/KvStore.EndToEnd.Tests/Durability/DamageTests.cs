@@ -116,7 +116,7 @@ public sealed class DamageTests
     }
 
     [Theory]
-    [InlineData("log-*.kvl", "has format version 7, but this release supports versions up to 3")]
+    [InlineData("log-*.kvl", "has format version 7, but this release supports versions up to 4")]
     [InlineData("identity", "has layout version 7, but this release supports versions up to 1")]
     public async Task A_folder_of_a_later_version_is_left_alone(string pattern, string says)
     {

@@ -70,9 +70,9 @@ internal static class AdministrationTable
             Summary = "List the voters or the pending voter changes, or add or remove a voter",
             Since = "0.1.0",
         },
-        new(Group, "kvdata|export", 3, OnData | ReadOnly, NoKey, KvExportCommand.Export)
+        new(Group, "kvdata|export", -3, OnData | ReadOnly, NoKey, KvExportCommand.Export)
         {
-            Syntax = "cursor",
+            Syntax = "cursor [FORMAT number]",
             Summary = "Return a page of live entries with value and expiry",
             Since = "0.1.0",
             Complexity = "O(1) for every call. O(N) for a complete iteration.",

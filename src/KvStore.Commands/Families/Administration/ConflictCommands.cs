@@ -11,9 +11,10 @@ namespace KvStore.Commands.Families.Administration;
 /// <summary>
 /// CONFLICTS: what last writer wins has thrown away, as this node has seen it, newest first.
 /// <code>
-/// CONFLICTS [n] = array of map: key, field (of a hash, or null), database, cut (boolean), winner, winner-version,
-/// loser, loser-version, at-ms, possible (boolean) text = a line each: time, "conflict" or "possible", winner, "over",
-/// loser, key version = Unix milliseconds "." counter "@" incarnation id
+/// CONFLICTS [n] = array of map: key, field (the name of a member, or null), database, cut (boolean), winner,
+///                 winner-version, loser, loser-version, at-ms, possible (boolean), and type for a member
+/// text          = a line each: time, "conflict" or "possible", winner, "over", loser, key
+/// version       = Unix milliseconds "." counter "@" incarnation id
 /// </code>
 /// A winner or loser is the name of the node that accepted it, or its incarnation id where no replica is registered
 /// with that any more.
@@ -52,7 +53,8 @@ internal static class ConflictCommands
     {
         var reply = context.Reply;
         var entry = StorageKey.Parse(conflict.Key.Span);
-        reply.Map(10);
+        var hasType = entry.Collection.IsCollection();
+        reply.Map(hasType ? 11 : 10);
         reply.Bulk("key"u8);
         reply.Bulk(entry.Key);
         reply.Bulk("field"u8);
@@ -66,6 +68,8 @@ internal static class ConflictCommands
         WriteVersion(in context, "loser", conflict.Loser);
         reply.Field("at-ms", conflict.AtMs);
         reply.Field("possible", conflict.IsPossible);
+        if (hasType)
+            reply.Field("type", Encoding.ASCII.GetString(context.Table.Types.NameOf(entry.Collection)));
     }
 
     private static void WriteVersion(ref readonly CommandContext context, string field, VersionStamp version)

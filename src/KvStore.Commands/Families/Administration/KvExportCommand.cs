@@ -2,6 +2,7 @@ using System.Buffers;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Keys;
 using KvStore.Core;
+using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
@@ -10,9 +11,12 @@ namespace KvStore.Commands.Families.Administration;
 
 /// <summary>
 /// KVDATA EXPORT: the live entries page by page, for <c>kv backup</c>.
-/// <code>EXPORT cursor = array: next cursor ("0" at the end), records (as many <see cref="EntryRecord"/>s without
-/// origin), count</code> An entry that is there from the first page to the last is in one of them at least; one that is
-/// written meanwhile may be in two, the later page with the later value. A page may be empty before the end.
+/// <code>
+/// EXPORT cursor [FORMAT n] = array: next cursor ("0" at the end), records (without origin), count
+/// </code>
+/// An entry that is there from the first page to the last is in one of them at least; one that is written meanwhile
+/// may be in two, the later page with the later value. A page may be empty before the end. FORMAT is that of the file
+/// that the caller writes. A page that needs a later format is refused, because it would be restored as strings.
 /// </summary>
 internal static class KvExportCommand
 {
@@ -29,7 +33,7 @@ internal static class KvExportCommand
 
     public static void Export(ref CommandContext context)
     {
-        if (!ScanCursor.TryRead(ref context, 2, out var cursor))
+        if (!TryReadFormat(ref context, out var format) || !ScanCursor.TryRead(ref context, 2, out var cursor))
             return;
         var page = new Page();
         try
@@ -38,6 +42,11 @@ internal static class KvExportCommand
             do
                 cursor = context.Replica.Data.Scan(cursor, budget: 1, ref page);
             while (cursor != 0 && page.Length < PageBytes && ++steps < EntriesPerCall);
+            if (page.FormatNeeded > format)
+            {
+                context.Reply.Error($"ERR the data needs backup format {page.FormatNeeded}; use the node's own kv");
+                return;
+            }
             context.Reply.Array(3);
             context.Reply.Bulk($"{cursor}");
             context.Reply.Bulk(page.Records);
@@ -49,6 +58,16 @@ internal static class KvExportCommand
         }
     }
 
+    private static bool TryReadFormat(ref CommandContext context, out long format)
+    {
+        format = BackupFormat.HashesOnlyVersion;
+        if (context.Count == 5 && context.Is(3, "FORMAT"u8))
+            return context.TryInteger(4, out format);
+        if (context.Count > 3)
+            context.Reply.Error(Errors.WrongArity(context.Spec));
+        return context.Count == 3;
+    }
+
     private sealed class Page : IEntryVisitor, IDisposable
     {
         private byte[] _records = ArrayPool<byte>.Shared.Rent(2 * PageBytes);
@@ -56,6 +75,8 @@ internal static class KvExportCommand
         public int Length { get; private set; }
 
         public int Count { get; private set; }
+
+        public uint FormatNeeded { get; private set; }
 
         public ReadOnlySpan<byte> Records => _records.AsSpan(0, Length);
 
@@ -68,6 +89,7 @@ internal static class KvExportCommand
                 RecordKind.Value, entry.Version, VersionStamp.None, entry.ExpiresAtMs, key, entry.Value);
             Length += record.Write(_records.AsSpan(Length), IncarnationId.None);
             Count++;
+            FormatNeeded = Math.Max(FormatNeeded, BackupFormat.VersionNeededBy(key));
         }
 
         public void Dispose() => ArrayPool<byte>.Shared.Return(_records);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Commands.Execution;
+using KvStore.Core.Backup;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
@@ -58,12 +59,13 @@ public static class KvImportCommand
         // One line for a whole restore. Entries are never logged.
         context.Server.OnAdministered(context.Session, "KVDATA IMPORT CHECK");
         var (memoryBytes, eviction) = context.Replica.Status.MemoryLimit;
-        context.Reply.Map(5);
+        context.Reply.Map(6);
         context.Reply.Field("key-limit", context.Limits.MaxKeyBytes);
         context.Reply.Field("value-limit", context.Limits.MaxValueBytes);
         context.Reply.Field("request-limit", context.Limits.MaxRequestBytes);
         context.Reply.Field("memory-limit", memoryBytes);
         context.Reply.Field("evicts", eviction == EvictionPolicy.AllKeysLru);
+        context.Reply.Field("backup-format", BackupFormat.Version);
     }
 
     private static void Write(ref CommandContext context, VersionStamp? inBackup)

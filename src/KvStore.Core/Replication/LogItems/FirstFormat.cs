@@ -10,8 +10,12 @@ namespace KvStore.Core.Replication.LogItems;
 /// </summary>
 internal static class FirstFormat
 {
+    /// <summary>The format that introduced storage keys.</summary>
+    public const int VersionWithHashes = 2;
+
     private const int Version = 1;
     private const int VersionWithExpiryEntries = 3;
+    private const int VersionWithAllCollections = 4;
 
     /// <summary>An item from a file of any format, with storage keys as names.</summary>
     /// <exception cref="FormatException">Its records are malformed.</exception>
@@ -58,13 +62,18 @@ internal static class FirstFormat
         return converted.WrittenMemory;
     }
 
-    // Format 2 has no expiry entries, so a name that looks like one is an unconverted key.
+    // A name that looks like something that its format does not have is an unconverted key.
     private static bool IsOldName(ReadOnlySpan<byte> name, int format) =>
-        format == Version || StorageKey.NamesExpiry(name);
+        format == Version || StorageKey.Parse(name).Collection switch
+        {
+            KeyType.None or KeyType.Hash => false,
+            KeyTypes.Expiry => format < VersionWithExpiryEntries,
+            _ => format < VersionWithAllCollections,
+        };
 
     private static bool HasOldName(ReadOnlySpan<byte> records, IncarnationId origin, int format)
     {
-        while (format < VersionWithExpiryEntries && !records.IsEmpty)
+        while (format < VersionWithAllCollections && !records.IsEmpty)
         {
             if (IsOldName(EntryRecord.Read(ref records, origin).Key, format))
                 return true;

@@ -13,6 +13,7 @@ namespace KvStore.Core.Tests.Replication.Parts;
 public sealed class FirstFormatTests
 {
     private const string LikeExpiry = "\u00ff\u00f0\u0001kx";
+    private const string LikeSetMember = "\u00ff\u0020\u0001km";
 
     [Theory]
     [InlineData("\u00ff", "\u00ff\0\u00ff")]
@@ -39,11 +40,19 @@ public sealed class FirstFormatTests
         BackupKeys.FromPlain(Record("\u00ff\u0001k", IncarnationId.None)).ToArray()
             .ShouldBe(Record("\u00ff\0\u00ff\u0001k", IncarnationId.None));
 
+    [Fact]
+    public void An_export_of_a_node_without_sets_contains_none() =>
+        BackupKeys.FromHashesOnly(Record(LikeSetMember, IncarnationId.None)).ToArray()
+            .ShouldBe(Record("\u00ff\0" + LikeSetMember, IncarnationId.None));
+
     [Theory]
     [InlineData(2, LikeExpiry, "\u00ff\0" + LikeExpiry)]
     [InlineData(2, "\u00ff\u0001k", "\u00ff\u0001k")]
     [InlineData(3, LikeExpiry, LikeExpiry)]
-    public void A_file_from_before_expiry_entries_contains_none(int format, string written, string expected)
+    [InlineData(2, LikeSetMember, "\u00ff\0" + LikeSetMember)]
+    [InlineData(3, LikeSetMember, "\u00ff\0" + LikeSetMember)]
+    [InlineData(4, LikeSetMember, LikeSetMember)]
+    public void A_name_of_a_kind_that_its_format_lacks_is_a_plain_key(int format, string written, string expected)
     {
         var bytes = new ByteWriter();
         LogItemCodec.Write(bytes, new EntriesItem(1, Record(written, IncarnationId.None)));
