@@ -15,6 +15,7 @@ using KvStore.Commands.Families.Scripts;
 using KvStore.Commands.Families.Server;
 using KvStore.Commands.Families.Sets;
 using KvStore.Commands.Families.SortedSets;
+using KvStore.Commands.Families.Streams;
 using KvStore.Commands.Families.Strings;
 using KvStore.Commands.Families.Transactions;
 using KvStore.Commands.Families.Transfers;
@@ -37,6 +38,7 @@ public static class StoreCommands
             .. ListTable.Commands,
             .. SetTable.Commands,
             .. SortedSetTable.Commands,
+            .. StreamTable.Commands,
             .. KeyTable.Commands,
             .. TransferTable.Commands,
             .. ObjectTable.Commands,
@@ -55,6 +57,6 @@ public static class StoreCommands
         ],
         [("delete", "del"), ("exit", "quit")])
     {
-        Types = new(new HashType(), new ListType(), new SetType(), new SortedSetType()),
+        Types = new(new HashType(), new ListType(), new SetType(), new SortedSetType(), new StreamType()),
     };
 }

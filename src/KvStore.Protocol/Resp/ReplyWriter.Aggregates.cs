@@ -67,17 +67,11 @@ public sealed partial class ReplyWriter
     }
 
     /// <summary>Ends an array begun by <see cref="BeginDeferred"/>, of <paramref name="count"/> values.</summary>
-    public void EndDeferredArray(int mark, int count)
-    {
-        if (Format == ReplyFormat.Text)
-        {
-            TextEndArray();
-            return;
-        }
-        var tail = _buffer.Length;
-        Number('*', count);
-        _buffer.MoveTailTo(mark, tail);
-    }
+    public void EndDeferredArray(int mark, int count) => EndDeferred(mark, '*', count);
+
+    /// <summary>Ends a map begun by <see cref="BeginDeferred"/>, of <paramref name="count"/> pairs.</summary>
+    public void EndDeferredMap(int mark, int count) =>
+        EndDeferred(mark, Format == ReplyFormat.Resp3 ? '%' : '*', Format == ReplyFormat.Resp3 ? count : count * 2L);
 
     /// <summary>
     /// Ends a SCAN reply begun by <see cref="BeginDeferred"/>: the cursor, then <paramref name="count"/> keys.
@@ -95,6 +89,18 @@ public sealed partial class ReplyWriter
         _buffer.MoveTailTo(mark, tail);
         if (Format == ReplyFormat.Text)
             TextEndArray();
+    }
+
+    private void EndDeferred(int mark, char type, long count)
+    {
+        if (Format == ReplyFormat.Text)
+        {
+            TextEndArray();
+            return;
+        }
+        var tail = _buffer.Length;
+        Number(type, count);
+        _buffer.MoveTailTo(mark, tail);
     }
 
     private void Aggregate(char type, int count, long values)

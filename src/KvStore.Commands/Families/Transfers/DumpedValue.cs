@@ -59,7 +59,6 @@ internal readonly ref struct DumpedValue
             2 or 11 or 20 => "a set",
             3 or 5 or 12 or 17 => "a sorted set",
             6 or 7 => "of a module's type",
-            15 or 19 or 21 => "a stream",
             _ => $"of RDB type {type}",
         };
         return $"the value is {name}; only strings and hashes are supported";

@@ -1,0 +1,179 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Streams;
+
+/// <summary>The subcommands of XINFO: <c>XINFO subcommand key ...</c>.</summary>
+internal static class InfoCommands
+{
+    private const int DefaultCount = 10;
+
+    public static void Stream(ref CommandContext context)
+    {
+        if (!TryFind(ref context, out var stream) || !TryReadCount(ref context, out var count))
+            return;
+        var reply = context.Reply;
+        var isFull = context.Count > 3;
+        var entries = stream.Entries;
+        var state = stream.State;
+        // Redis's storage nodes are estimated, for tools that chart them.
+        var nodes = entries.Count == 0
+            ? 0
+            : ((entries.Count - 1) / TrimOptions.NodeSize(context.Executor.Encodings, entries[0])) + 1;
+        reply.Map(isFull ? 9 : 10);
+        reply.Field("length", entries.Count);
+        reply.Field("radix-tree-keys", nodes);
+        reply.Field("radix-tree-nodes", nodes + 1);
+        Field(reply, "last-generated-id", state.LastId);
+        Field(reply, "max-deleted-entry-id", state.MaxDeletedId);
+        reply.Field("entries-added", Math.Max(state.EntriesAdded, entries.Count));
+        Field(reply, "recorded-first-entry-id", entries.FirstId);
+        var groups = ConsumerGroup.CountIn(stream);
+        if (!isFull)
+        {
+            reply.Field("groups", groups);
+            Field(reply, "first-entry", entries, 0);
+            Field(reply, "last-entry", entries, entries.Count - 1);
+            return;
+        }
+        reply.Bulk("entries");
+        entries.Take(count).WriteTo(reply);
+        reply.Bulk("groups");
+        reply.Array(groups);
+        for (var i = 0; i < groups; i++)
+            WriteFullGroup(reply, stream, ConsumerGroup.At(stream, i), count);
+    }
+
+    public static void Groups(ref CommandContext context)
+    {
+        if (!TryFind(ref context, out var stream))
+            return;
+        var reply = context.Reply;
+        var groups = ConsumerGroup.CountIn(stream);
+        reply.Array(groups);
+        for (var i = 0; i < groups; i++)
+        {
+            var group = ConsumerGroup.At(stream, i);
+            BeginNamed(reply, 6, group.Name);
+            reply.Field("consumers", group.Consumers().Count);
+            reply.Field("pending", group.Pending().Count);
+            WritePosition(reply, stream, group.Position);
+        }
+    }
+
+    public static void Consumers(ref CommandContext context)
+    {
+        if (!TryFind(ref context, out var stream))
+            return;
+        var reply = context.Reply;
+        if (!ConsumerGroup.TryFind(stream, context[3], out var group))
+        {
+            reply.Error(GroupCommands.NoSuchGroup(in context));
+            return;
+        }
+        var consumers = group.Consumers();
+        reply.Array(consumers.Count);
+        foreach (var (name, seenAtMs) in consumers)
+        {
+            BeginNamed(reply, 3, name);
+            reply.Field("pending", group.PendingOf(name).Count);
+            reply.Field("idle", Math.Max(0, context.Keyspace.NowMs - seenAtMs));
+        }
+    }
+
+    private static bool TryFind(scoped ref CommandContext context, out StoredStream stream)
+    {
+        stream = new StoredStream(ref context, 2);
+        return stream.Exists || context.Refuse("ERR no such key"u8);
+    }
+
+    // [FULL [COUNT count]]
+    private static bool TryReadCount(ref CommandContext context, out long count)
+    {
+        count = DefaultCount;
+        if (context.Count == 3 || (context.Count == 4 && context.Is(3, "FULL"u8)))
+            return true;
+        if (context.Count != 6 || !context.Is(3, "FULL"u8) || !context.Is(4, "COUNT"u8))
+        {
+            context.Reply.Error(Errors.WrongArguments(in context));
+            return false;
+        }
+        var isInteger = context.TryInteger(5, out count);
+        if (count < 0)
+            count = DefaultCount;
+        return isInteger;
+    }
+
+    private static void WriteFullGroup(ReplyWriter reply, StoredStream stream, ConsumerGroup group, long count)
+    {
+        BeginNamed(reply, 7, group.Name);
+        WritePosition(reply, stream, group.Position);
+        WritePending(reply, group.Pending(), count, withConsumers: true);
+        var consumers = group.Consumers();
+        reply.Bulk("consumers");
+        reply.Array(consumers.Count);
+        foreach (var (name, seenAtMs) in consumers)
+        {
+            BeginNamed(reply, 4, name);
+            reply.Field("seen-time", seenAtMs);
+            WritePending(reply, group.PendingOf(name), count, withConsumers: false);
+        }
+    }
+
+    private static void WritePosition(ReplyWriter reply, StoredStream stream, GroupPosition position)
+    {
+        Field(reply, "last-delivered-id", position.LastDelivered);
+        Field(reply, "entries-read", position.EntriesRead == GroupPosition.Unknown ? null : position.EntriesRead);
+        Field(reply, "lag", new ReadProgress(stream).LagOf(position));
+    }
+
+    private static void WritePending(ReplyWriter reply, PendingList pending, long count, bool withConsumers)
+    {
+        reply.Field("pel-count", pending.Count);
+        reply.Bulk("pending");
+        var shown = pending.Take(count);
+        reply.Array(shown.Count);
+        for (var i = 0; i < shown.Count; i++)
+        {
+            var entry = shown[i];
+            reply.Array(withConsumers ? 4 : 3);
+            entry.Id.WriteTo(reply);
+            if (withConsumers)
+                reply.Bulk(entry.Consumer);
+            reply.Integer(entry.Delivery.AtMs);
+            reply.Integer(entry.Delivery.Count);
+        }
+    }
+
+    private static void BeginNamed(ReplyWriter reply, int fields, ReadOnlySpan<byte> name)
+    {
+        reply.Map(fields);
+        reply.Bulk("name");
+        reply.Bulk(name);
+    }
+
+    private static void Field(ReplyWriter reply, string name, StreamId id)
+    {
+        reply.Bulk(name);
+        id.WriteTo(reply);
+    }
+
+    private static void Field(ReplyWriter reply, string name, long? value)
+    {
+        reply.Bulk(name);
+        if (value is { } known)
+            reply.Integer(known);
+        else
+            reply.Null();
+    }
+
+    private static void Field(ReplyWriter reply, string name, EntryList entries, int index)
+    {
+        reply.Bulk(name);
+        if (entries.Count > 0)
+            entries[index].WriteTo(reply);
+        else
+            reply.Null();
+    }
+}

@@ -1,0 +1,220 @@
+using System.Text;
+using KvStore.Commands.Blocking;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Streams;
+
+/// <summary>XREAD and XREADGROUP.</summary>
+internal static class ReadCommands
+{
+    public static void Read(ref CommandContext context)
+    {
+        var request = default(ReadRequest);
+        if (!request.TryRead(ref context, isGroup: false) || !CheckStreams(ref context, request))
+            return;
+        var served = 0;
+        for (var key = request.Keys.First; key <= request.Keys.Last; key++)
+            served += Unread(ref context, request, key).Count > 0 ? 1 : 0;
+        if (served == 0)
+        {
+            Wait(ref context, request);
+            return;
+        }
+        if (context.Reply.Format == ReplyFormat.Resp3)
+            context.Reply.Map(served);
+        else
+            context.Reply.Array(served);
+        for (var key = request.Keys.First; key <= request.Keys.Last; key++)
+        {
+            var entries = Unread(ref context, request, key);
+            if (entries.Count == 0)
+                continue;
+            BeginStream(ref context, key);
+            entries.Take(request.Count).WriteTo(context.Reply);
+        }
+    }
+
+    public static void ReadGroup(ref CommandContext context)
+    {
+        var request = default(ReadRequest);
+        if (!request.TryRead(ref context, isGroup: true)
+            || !context.NamesFit(context[request.GroupAt], context[request.GroupAt + 1])
+            || !CheckStreams(ref context, request))
+            return;
+        // A key may be named twice, so the number of streams is known only once each has been served.
+        var (mark, served) = (0, 0);
+        for (var key = request.Keys.First; key <= request.Keys.Last; key++)
+        {
+            var stream = new StoredStream(ref context, key);
+            ConsumerGroup.TryFind(stream, context[request.GroupAt], out var group);
+            var after = context[key + request.StreamCount] is [(byte)'>']
+                ? StreamId.Max
+                : context.Id(key + request.StreamCount);
+            if (after == StreamId.Max && stream.Entries.LastId <= group.Position.LastDelivered)
+                continue;
+            if (served++ == 0)
+                mark = context.Reply.BeginDeferred();
+            BeginStream(ref context, key);
+            var count = after == StreamId.Max
+                ? DeliverNew(ref context, request, stream, group)
+                : DeliverAgain(ref context, request, stream, group, after.Next);
+            if (group.Touch(context[request.GroupAt + 1], context.Keyspace.NowMs, isIdlePoll: count == 0))
+                context.Notify(StreamType.ConsumerCreated, context[key]);
+        }
+        if (served == 0)
+            Wait(ref context, request);
+        else if (context.Reply.Format == ReplyFormat.Resp3)
+            context.Reply.EndDeferredMap(mark, served);
+        else
+            context.Reply.EndDeferredArray(mark, served);
+    }
+
+    private static bool CheckStreams(ref CommandContext context, in ReadRequest request)
+    {
+        var isGroup = request.GroupAt > 0;
+        for (var key = request.Keys.First; key <= request.Keys.Last; key++)
+        {
+            var stream = new StoredStream(ref context, key);
+            if (stream.Exists)
+                context.Counters.Hits++;
+            else
+                context.Counters.Misses++;
+            if (isGroup && !ConsumerGroup.TryFind(stream, context[request.GroupAt], out _))
+            {
+                context.Reply.Error($"NOGROUP No such key '{context.Text(key)}' or consumer group "
+                    + $"'{context.Text(request.GroupAt)}' in XREADGROUP with GROUP option");
+                return false;
+            }
+            var isValid = context[key + request.StreamCount] switch
+            {
+                [(byte)'$'] => !isGroup || context.Refuse(
+                    "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this "u8
+                    + "consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just "u8
+                    + "return an empty result set."u8),
+                [(byte)'>'] => isGroup || context.Refuse(
+                    "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> "u8
+                    + "option."u8),
+                _ => context.TryId(key + request.StreamCount, out _),
+            };
+            if (!isValid)
+                return false;
+        }
+        return true;
+    }
+
+    private static EntryList Unread(scoped ref CommandContext context, ReadRequest request, int key)
+    {
+        var id = key + request.StreamCount;
+        var after = context[id] is [(byte)'$'] ? StreamId.Max : context.Id(id);
+        return new StoredStream(ref context, key).Entries.After(after);
+    }
+
+    private static void BeginStream(ref CommandContext context, int key)
+    {
+        if (context.Reply.Format != ReplyFormat.Resp3)
+            context.Reply.Array(2);
+        context.Reply.Bulk(context[key]);
+    }
+
+    // The reply comes first: if it is too long, the group has not moved.
+    private static int DeliverNew(
+        ref CommandContext context, ReadRequest request, scoped StoredStream stream, scoped ConsumerGroup group)
+    {
+        var consumer = context[request.GroupAt + 1];
+        var nowMs = context.Keyspace.NowMs;
+        var progress = new ReadProgress(stream);
+        var position = group.Position;
+        var unread = stream.Entries.After(position.LastDelivered);
+        var page = unread.Take(request.Count);
+        page.WriteTo(context.Reply);
+        var first = stream.Entries.Count - unread.Count;
+        var end = first + page.Count;
+        for (var i = first; i < end; i++)
+        {
+            var entries = stream.Entries;
+            var entry = entries[i];
+            // Each side of a partition counts only its own entries, so the count restarts from the writer's.
+            position = i > 0 && entries[i - 1].Writer != entry.Writer && entries[i - 1].Number + 1 != entry.Number
+                ? new(entry.Id, entry.Number)
+                : progress.Advance(position, entry.Id);
+            if (!request.NeedsNoAck)
+                group.Assign(position.LastDelivered, consumer, new Delivery(nowMs, 1));
+        }
+        // Last, so that a replica with only some of these writes delivers again rather than never.
+        group.MoveTo(position);
+        return end - first;
+    }
+
+    private static int DeliverAgain(
+        ref CommandContext context, ReadRequest request, scoped StoredStream stream, scoped ConsumerGroup group,
+        StreamId start)
+    {
+        var consumer = context[request.GroupAt + 1];
+        var nowMs = context.Keyspace.NowMs;
+        var pending = group.PendingOf(consumer, start, StreamId.Max).Take(request.Count);
+        var count = pending.Count;
+        WritePending(context.Reply, pending, stream.Entries);
+        for (var i = 0; i < count; i++)
+        {
+            var entry = group.PendingOf(consumer, start, StreamId.Max)[i];
+            if (stream.Entries.WithId(entry.Id).Count > 0)
+                group.Assign(entry.Id, consumer, new Delivery(nowMs, entry.Delivery.Count + 1));
+        }
+        return count;
+    }
+
+    // An entry that was deleted since its delivery has no fields.
+    private static void WritePending(ReplyWriter reply, PendingList pending, EntryList entries)
+    {
+        var (count, bytes) = (0, 0L);
+        for (var i = 0; i < pending.Count; i++)
+        {
+            var found = entries.WithId(pending[i].Id);
+            count += Math.Max(1, found.Count);
+            bytes += found.Measure();
+        }
+        reply.ThrowIfTooLong(bytes);
+        reply.Array(count);
+        for (var i = 0; i < pending.Count; i++)
+        {
+            var found = entries.WithId(pending[i].Id);
+            found.WriteEach(reply);
+            if (found.Count > 0)
+                continue;
+            reply.Array(2);
+            pending[i].Id.WriteTo(reply);
+            reply.NullArray();
+        }
+    }
+
+    private static void Wait(ref CommandContext context, ReadRequest request)
+    {
+        if (request.TimeoutMs is not { } timeoutMs
+            || !BlockingCommand.TryWait(
+                ref context, KeyType.Stream, request.Keys, timeoutMs, Resolve(ref context, request)))
+            context.Reply.NullArray();
+    }
+
+    // The arguments with each $ replaced by the stream's last id; null if there is none.
+    private static byte[][]? Resolve(ref CommandContext context, ReadRequest request)
+    {
+        byte[][]? arguments = null;
+        for (var key = request.Keys.First; key <= request.Keys.Last; key++)
+        {
+            if (context[key + request.StreamCount] is not [(byte)'$'])
+                continue;
+            if (arguments is null)
+            {
+                arguments = new byte[context.Count][];
+                for (var i = 0; i < context.Count; i++)
+                    arguments[i] = context[i].ToArray();
+            }
+            var last = new StoredStream(ref context, key).State.LastId;
+            arguments[key + request.StreamCount] = Encoding.ASCII.GetBytes($"{last.Ms}-{last.Sequence}");
+        }
+        return arguments;
+    }
+}

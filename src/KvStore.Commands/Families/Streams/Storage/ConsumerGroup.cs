@@ -1,0 +1,188 @@
+using System.Buffers.Binary;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Families.Streams.Storage;
+
+/// <summary>
+/// A consumer group. It stays valid across writes, unless its name points into the keyspace. Only XGROUP CREATE and
+/// DESTROY write the member that defines it, so using a group on one side of a partition never undoes them.
+/// </summary>
+internal readonly ref struct ConsumerGroup
+{
+    public const int DefinitionSize = StreamNames.StampSize + GroupPosition.Size;
+
+    // A poll that finds nothing records that it was seen at most this often, since that is a replicated write.
+    private const int IdlePollResolutionMs = 1_000;
+
+    private readonly StoredStream _stream;
+    private readonly GroupKey _key;
+    private readonly GroupPosition _initial;
+
+    private ConsumerGroup(StoredStream stream, ReadOnlySpan<byte> name, ReadOnlySpan<byte> definition)
+    {
+        _stream = stream;
+        BinaryPrimitives.TryReadUInt128BigEndian(definition, out var generation);
+        _key = new GroupKey(name, generation);
+        _initial = GroupPosition.Read(definition.From(StreamNames.StampSize));
+    }
+
+    public ReadOnlySpan<byte> Name => _key.Name;
+
+    public GroupPosition Position => _stream.TryGet(StreamNames.Part(_key, GroupPart.Position), out var value)
+        ? GroupPosition.Read(value)
+        : _initial;
+
+    public static int CountIn(StoredStream stream) => StoredStream.RanksOf(stream.Members, StreamNames.Group([])).Count;
+
+    /// <summary>A group by its rank among the groups of a stream; valid until the next write.</summary>
+    public static ConsumerGroup At(StoredStream stream, int index)
+    {
+        var members = stream.Members;
+        var member = members[members.LowerBound([StreamNames.GroupTag]) + index];
+        return new(stream, member.Name[1..], member.Value);
+    }
+
+    public static bool TryFind(StoredStream stream, ReadOnlySpan<byte> name, out ConsumerGroup group)
+    {
+        var exists = stream.TryGet(StreamNames.Group(name), out var definition);
+        group = new(stream, name, definition);
+        return exists;
+    }
+
+    public static void WriteDefinition(Span<byte> value, UInt128 generation, GroupPosition position)
+    {
+        BinaryPrimitives.WriteUInt128BigEndian(value, generation);
+        position.Write(value[StreamNames.StampSize..]);
+    }
+
+    public static void Create(StoredStream stream, GroupKey key, GroupPosition position)
+    {
+        Span<byte> value = stackalloc byte[DefinitionSize];
+        WriteDefinition(value, key.Generation, position);
+        stream.Set(StreamNames.Group(key.Name), value);
+        DeleteParts(stream, key.Name);
+    }
+
+    public void Destroy()
+    {
+        _stream.Delete(StreamNames.Group(Name));
+        DeleteParts(_stream, Name);
+    }
+
+    public void MoveTo(GroupPosition position)
+    {
+        Span<byte> value = stackalloc byte[GroupPosition.Size];
+        position.Write(value);
+        _stream.Set(StreamNames.Part(_key, GroupPart.Position), value);
+    }
+
+    /// <summary>
+    /// The consumers in the order of their names. After a merge, entries may be pending for a consumer that was
+    /// deleted: it is listed too, so that they can be found.
+    /// </summary>
+    public List<(byte[] Name, long SeenAtMs)> Consumers()
+    {
+        var members = _stream.Members;
+        var prefixLength = StreamNames.PartLength(_key);
+        var consumers = new List<(byte[] Name, long SeenAtMs)>();
+        var (first, count) = StoredStream.RanksOf(members, StreamNames.Part(_key, GroupPart.Consumer));
+        foreach (var member in members.Forward(first, count))
+            consumers.Add((member.Name[prefixLength..].ToArray(), member.Value.Int64At(0)));
+        (first, count) = StoredStream.RanksOf(members, StreamNames.Part(_key, GroupPart.PendingByConsumer));
+        var pending = new PendingList(members, first, first + count, prefixLength);
+        for (var i = 0; i < count; i += Math.Max(1, PendingOf(pending[i].Consumer).Count))
+        {
+            if (!HasConsumer(pending[i].Consumer))
+                consumers.Add((pending[i].Consumer.ToArray(), pending[i].Delivery.AtMs));
+        }
+        consumers.Sort(static (a, b) => a.Name.AsSpan().SequenceCompareTo(b.Name));
+        return consumers;
+    }
+
+    public bool HasConsumer(scoped ReadOnlySpan<byte> consumer) =>
+        _stream.TryGet(StreamNames.Consumer(_key, consumer), out _);
+
+    /// <summary>Records that a consumer was seen. True if that has created it.</summary>
+    public bool Touch(scoped ReadOnlySpan<byte> consumer, long nowMs, bool isIdlePoll = false)
+    {
+        var name = StreamNames.Consumer(_key, consumer);
+        var exists = _stream.TryGet(name, out var seen);
+        if (exists && (ulong)(nowMs - seen.Int64At(0)) < (isIdlePoll ? IdlePollResolutionMs : 1UL))
+            return false;
+        Span<byte> value = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(value, nowMs);
+        _stream.Set(name, value);
+        return !exists;
+    }
+
+    /// <summary>Deletes a consumer with its pending entries, and returns how many those were.</summary>
+    public int DeleteConsumer(scoped ReadOnlySpan<byte> consumer)
+    {
+        var count = PendingOf(consumer).Count;
+        for (var i = 0; i < count; i++)
+            Release(PendingOf(consumer)[0].Id, consumer);
+        _stream.Delete(StreamNames.Consumer(_key, consumer));
+        return count;
+    }
+
+    public PendingList Pending() => Pending(StreamId.Zero, StreamId.Max);
+
+    public PendingList Pending(StreamId start, StreamId end)
+    {
+        var members = _stream.Members;
+        var first = members.LowerBound(StreamNames.Pending(_key, start));
+        return Between(members, first, StreamNames.Pending(_key, end));
+    }
+
+    public PendingList PendingOf(scoped ReadOnlySpan<byte> consumer) => PendingOf(consumer, StreamId.Zero, StreamId.Max);
+
+    public PendingList PendingOf(scoped ReadOnlySpan<byte> consumer, StreamId start, StreamId end)
+    {
+        var members = _stream.Members;
+        var first = members.LowerBound(StreamNames.PendingByConsumer(_key, consumer, start));
+        return Between(members, first, StreamNames.PendingByConsumer(_key, consumer, end));
+    }
+
+    /// <summary>Makes an id pending for this consumer and for no other.</summary>
+    public void Assign(StreamId id, scoped ReadOnlySpan<byte> consumer, Delivery delivery)
+    {
+        for (var i = Pending(id, id).Count - 1; i >= 0; i--)
+        {
+            var owner = Pending(id, id)[i].Consumer;
+            if (!owner.SequenceEqual(consumer))
+                Release(id, owner);
+        }
+        // Both members are always written, so that an acknowledgement on another side wins or loses against both.
+        Span<byte> value = stackalloc byte[Delivery.Size];
+        delivery.Write(value);
+        _stream.Set(StreamNames.Pending(_key, id, consumer), value);
+        _stream.Set(StreamNames.PendingByConsumer(_key, consumer, id), value);
+    }
+
+    /// <summary>Makes an id pending for no consumer. False if it was not pending.</summary>
+    public bool Acknowledge(StreamId id)
+    {
+        var owners = Pending(id, id).Count;
+        for (var i = 0; i < owners; i++)
+            Release(id, Pending(id, id)[0].Consumer);
+        return owners > 0;
+    }
+
+    // Includes the parts of earlier generations, which a merge may have left.
+    private static void DeleteParts(StoredStream stream, ReadOnlySpan<byte> name)
+    {
+        var (first, count) = StoredStream.RanksOf(stream.Members, StreamNames.AllParts(name));
+        stream.Delete(first, count);
+    }
+
+    private PendingList Between(MemberList members, int first, scoped Span<byte> last) =>
+        new(members, first, StoredStream.RankAfter(members, last), StreamNames.PartLength(_key));
+
+    private void Release(StreamId id, scoped ReadOnlySpan<byte> consumer)
+    {
+        // The consumer may point into the keyspace, so both names are made before the first write.
+        var byConsumer = StreamNames.PendingByConsumer(_key, consumer, id);
+        _stream.Delete(StreamNames.Pending(_key, id, consumer));
+        _stream.Delete(byConsumer);
+    }
+}

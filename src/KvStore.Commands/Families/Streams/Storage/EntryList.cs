@@ -1,0 +1,93 @@
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Streams.Storage;
+
+/// <summary>
+/// Consecutive entries of a stream, valid until the next write. After a partition several may have one id. Clients
+/// page by id, so a page never ends between them, even if it exceeds COUNT.
+/// </summary>
+internal readonly ref struct EntryList
+{
+    private readonly MemberList _members;
+    private readonly int _first;
+
+    /// <summary>All entries of a stream.</summary>
+    public EntryList(MemberList members)
+    {
+        _members = members;
+        _first = members.LowerBound([StreamNames.EntryTag]);
+        Count = members.Count - _first;
+    }
+
+    private EntryList(MemberList members, int first, int end)
+    {
+        _members = members;
+        _first = first;
+        Count = Math.Max(0, end - first);
+    }
+
+    public int Count { get; }
+
+    /// <summary>The id of the first entry; zero if there is none.</summary>
+    public StreamId FirstId => Count == 0 ? StreamId.Zero : this[0].Id;
+
+    /// <summary>The id of the last entry; zero if there is none.</summary>
+    public StreamId LastId => Count == 0 ? StreamId.Zero : this[Count - 1].Id;
+
+    private int End => _first + Count;
+
+    public StreamEntry this[int index] => new(_members[_first + index]);
+
+    /// <summary>The entries with an id of at least <paramref name="id"/>.</summary>
+    public EntryList From(StreamId id) => new(_members, Math.Max(_first, RankOf(id)), End);
+
+    /// <summary>The entries with an id above <paramref name="id"/>.</summary>
+    public EntryList After(StreamId id) => id == StreamId.Max ? new(_members, End, End) : From(id.Next);
+
+    /// <summary>The entries with an id of at most <paramref name="id"/>.</summary>
+    public EntryList UpTo(StreamId id) =>
+        id == StreamId.Max ? this : new(_members, _first, Math.Min(End, RankOf(id.Next)));
+
+    public EntryList WithId(StreamId id) => From(id).UpTo(id);
+
+    /// <summary>The page at the start; all entries if <paramref name="count"/> is not positive.</summary>
+    public EntryList Take(long count) => count <= 0 || count >= Count ? this : UpTo(this[(int)count - 1].Id);
+
+    /// <summary>The page at the end; all entries if <paramref name="count"/> is not positive.</summary>
+    public EntryList TakeLast(long count) => count <= 0 || count >= Count ? this : From(this[Count - (int)count].Id);
+
+    /// <summary>The name of an entry's member.</summary>
+    public ReadOnlySpan<byte> NameAt(int index) => _members[_first + index].Name;
+
+    /// <summary>A lower bound of the bytes that the entries take in a reply.</summary>
+    public long Measure()
+    {
+        var bytes = 0L;
+        foreach (var member in _members.Forward(_first, Count))
+            bytes += member.Value.Length;
+        return bytes;
+    }
+
+    /// <summary>Writes the entries as an array.</summary>
+    public void WriteTo(ReplyWriter reply, bool isReversed = false)
+    {
+        reply.ThrowIfTooLong(Measure());
+        reply.Array(Count);
+        WriteEach(reply, isReversed);
+    }
+
+    /// <summary>Writes the entries as values of an array that has begun.</summary>
+    public void WriteEach(ReplyWriter reply, bool isReversed = false)
+    {
+        foreach (var member in isReversed ? _members.Backward(End - 1, Count) : _members.Forward(_first, Count))
+            new StreamEntry(member).WriteTo(reply);
+    }
+
+    private int RankOf(StreamId id)
+    {
+        Span<byte> name = stackalloc byte[StreamNames.EntrySize];
+        StreamNames.WriteEntry(name, id, stamp: 0);
+        return _members.LowerBound(name);
+    }
+}

@@ -1,0 +1,226 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Streams;
+
+/// <summary>The commands on streams.</summary>
+internal static class StreamTable
+{
+    private const string Group = "stream";
+    private const string Since5 = "5.0.0";
+    private const string Since62 = "6.2.0";
+    private const string Search = "O(log N)";
+    private const string PerId = "O(log N) for each id";
+    private const string PerEntry = "O(log N + M) for M entries returned";
+    private const string Trimming = "<MAXLEN | MINID> [= | ~] threshold [LIMIT count]";
+    private const string SharedIds = "Entries that share an id after a partition come together, even beyond COUNT.";
+    private const CommandFlags Writes = Write | Leader;
+
+    private static readonly KeyPositions SecondArgument = new(2, 2, 1);
+
+    public static CommandSpec[] Commands { get; } = [.. OnEntries(), .. Readers(), .. OnPending(), .. Containers()];
+
+    private static CommandSpec[] OnEntries() =>
+    [
+        new(Group, "xadd", -5, Writes | DenyOom | Fast, OneKey, AddCommand.Add)
+        {
+            Syntax = $"key [NOMKSTREAM] [{Trimming}] <* | id> field value [field value ...]",
+            Summary = "Append an entry to a stream",
+            Since = Since5,
+            Complexity = "O(log N), and as much for each entry trimmed",
+            Difference = "A whole entry must fit kv.limits.value. Both sides of a partition may choose one id; "
+                + "both entries are kept.",
+        },
+        new(Group, "xlen", 2, ReadOnly | Fast, OneKey, EntryCommands.Length)
+        {
+            Syntax = "key",
+            Summary = "Count the entries of a stream",
+            Since = Since5,
+        },
+        new(Group, "xdel", -3, Writes | Fast, OneKey, EntryCommands.Delete)
+        {
+            Syntax = "key id [id ...]",
+            Summary = "Delete entries of a stream by id",
+            Since = Since5,
+            Complexity = PerId,
+            Difference = "Deletes and counts all entries that share an id after a partition.",
+        },
+        new(Group, "xtrim", -4, Writes, OneKey, EntryCommands.Trim)
+        {
+            Syntax = $"key {Trimming}",
+            Summary = "Delete the oldest entries of a stream",
+            Since = Since5,
+            Complexity = "O(log N) for each entry trimmed",
+            Difference = "With ~, it may stop at another entry than Redis does.",
+        },
+        new(Group, "xsetid", -3, Writes | DenyOom | Fast, OneKey, EntryCommands.SetId)
+        {
+            Syntax = "key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
+            Summary = "Set the last id and the counters of a stream",
+            Since = Since5,
+        },
+    ];
+
+    private static CommandSpec[] Readers() =>
+    [
+        new(Group, "xrange", -4, ReadOnly, OneKey, EntryCommands.Range)
+        {
+            Syntax = "key start end [COUNT count]",
+            Summary = "Get the entries in a range of ids",
+            Since = Since5,
+            Complexity = PerEntry,
+            Difference = SharedIds,
+        },
+        new(Group, "xrevrange", -4, ReadOnly, OneKey, EntryCommands.ReverseRange)
+        {
+            Syntax = "key end start [COUNT count]",
+            Summary = "Get the entries in a range of ids, newest first",
+            Since = Since5,
+            Complexity = PerEntry,
+            Difference = SharedIds,
+        },
+        new(Group, "xread", -4, ReadOnly | CountsKeys | CommandFlags.Blocking, NoKey, ReadCommands.Read)
+        {
+            MovableKeys = ReadRequest.FindKeys,
+            Syntax = "[COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]",
+            Summary = "Get the entries after an id from streams, or wait for some",
+            Since = Since5,
+            Complexity = PerEntry,
+            Difference = SharedIds,
+        },
+        new(Group, "xreadgroup", -7, Writes | CommandFlags.Blocking, NoKey, ReadCommands.ReadGroup)
+        {
+            MovableKeys = ReadRequest.FindKeys,
+            Syntax = "GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key ...] "
+                + "id [id ...]",
+            Summary = "Deliver new or pending entries to a consumer of a group, or wait for some",
+            Since = Since5,
+            Complexity = "O(log N) for each entry returned",
+            Difference = "An entry that arrives from the other side of a partition at or below the group's last "
+                + "delivered id is in the stream, but is delivered only after XGROUP SETID. " + SharedIds,
+        },
+    ];
+
+    private static CommandSpec[] OnPending() =>
+    [
+        new(Group, "xack", -4, Writes | Fast, OneKey, PendingCommands.Acknowledge)
+        {
+            Syntax = "key group id [id ...]",
+            Summary = "Acknowledge entries that a group has delivered",
+            Since = Since5,
+            Complexity = PerId,
+        },
+        new(Group, "xpending", -3, ReadOnly, OneKey, PendingCommands.Pending)
+        {
+            Syntax = "key group [[IDLE min-idle-time] start end count [consumer]]",
+            Summary = "List or summarize the entries that were delivered and not acknowledged",
+            Since = Since5,
+            Complexity = "O(log N) for each pending entry examined, or for each consumer in a summary",
+            Difference = "An entry that both sides of a partition delivered is listed for both consumers.",
+        },
+        new(Group, "xclaim", -6, Writes | Fast, OneKey, ClaimCommands.Claim)
+        {
+            Syntax = "key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] "
+                + "[RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id]",
+            Summary = "Give pending entries to another consumer",
+            Since = Since5,
+            Complexity = PerId,
+        },
+        new(Group, "xautoclaim", -6, Writes | Fast, OneKey, ClaimCommands.AutoClaim)
+        {
+            Syntax = "key group consumer min-idle-time start [COUNT count] [JUSTID]",
+            Summary = "Find idle pending entries and give them to another consumer",
+            Since = Since62,
+            Complexity = "O(log N) for each pending entry examined",
+        },
+    ];
+
+    private static CommandSpec[] Containers() =>
+    [
+        new(Group, "xgroup", -2, None, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for commands that manage consumer groups",
+            Since = Since5,
+            Complexity = "Depends on subcommand.",
+            Subcommands = GroupSubcommands(),
+        },
+        new(Group, "xinfo", -2, None, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for commands that describe streams",
+            Since = Since5,
+            Complexity = "Depends on subcommand.",
+            Subcommands = InfoSubcommands(),
+        },
+    ];
+
+    private static CommandSpec[] GroupSubcommands() =>
+    [
+        new(Group, "xgroup|create", -5, Writes | DenyOom, SecondArgument, GroupCommands.Create)
+        {
+            Syntax = "key group <id | $> [MKSTREAM] [ENTRIESREAD entries-read]",
+            Summary = "Create a consumer group",
+            Since = Since5,
+            Complexity = Search,
+            Difference = "If both sides of a partition create a group of one name, the later group is kept.",
+        },
+        new(Group, "xgroup|createconsumer", 5, Writes | DenyOom, SecondArgument, GroupCommands.CreateConsumer)
+        {
+            Syntax = "key group consumer",
+            Summary = "Add a consumer to a group",
+            Since = Since62,
+            Complexity = Search,
+        },
+        new(Group, "xgroup|delconsumer", 5, Writes, SecondArgument, GroupCommands.DeleteConsumer)
+        {
+            Syntax = "key group consumer",
+            Summary = "Delete a consumer and its pending entries",
+            Since = Since5,
+            Complexity = "O(log N) for each pending entry",
+        },
+        new(Group, "xgroup|destroy", 4, Writes, SecondArgument, GroupCommands.Destroy)
+        {
+            Syntax = "key group",
+            Summary = "Delete a group with its consumers and pending entries",
+            Since = Since5,
+            Complexity = "O(log N) for each consumer and pending entry",
+        },
+        new(Group, "xgroup|setid", -5, Writes, SecondArgument, GroupCommands.SetId)
+        {
+            Syntax = "key group <id | $> [ENTRIESREAD entries-read]",
+            Summary = "Set the last delivered id of a group",
+            Since = Since5,
+            Complexity = Search,
+        },
+        ContainerCommands.HelpOf(Group, "xgroup", Since5),
+    ];
+
+    private static CommandSpec[] InfoSubcommands() =>
+    [
+        new(Group, "xinfo|consumers", 4, ReadOnly, SecondArgument, InfoCommands.Consumers)
+        {
+            Syntax = "key group",
+            Summary = "List the consumers of a group",
+            Since = Since5,
+            Complexity = "O(log N) for each consumer",
+            Difference = "Reading an empty history resets idle at most once a second.",
+        },
+        new(Group, "xinfo|groups", 3, ReadOnly, SecondArgument, InfoCommands.Groups)
+        {
+            Syntax = "key",
+            Summary = "List the consumer groups of a stream",
+            Since = Since5,
+            Complexity = "O(log N) for each group and consumer",
+            Difference = "After a partition, lag and entries-read are inexact until the group has caught up.",
+        },
+        new(Group, "xinfo|stream", -3, ReadOnly, SecondArgument, InfoCommands.Stream)
+        {
+            Syntax = "key [FULL [COUNT count]]",
+            Summary = "Describe a stream",
+            Since = Since5,
+            Complexity = "O(log N), and with FULL as much for each item returned",
+            Difference = "radix-tree-keys and radix-tree-nodes are estimates.",
+        },
+        ContainerCommands.HelpOf(Group, "xinfo", Since5),
+    ];
+}
