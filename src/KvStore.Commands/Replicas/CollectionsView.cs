@@ -10,60 +10,67 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     private byte[] _name = [];
 
     /// <inheritdoc/>
-    public int Count(ReadOnlySpan<byte> key)
-    {
-        var members = data.CountMembers(Name(key));
-        var count = members.Type != type ? 0 : members.MayHaveExpired ? CountUnexpired(key) : members.Live;
-        if (count == 0)
-            ThrowIfOtherType(key);
-        return count;
-    }
+    public int Count(ReadOnlySpan<byte> key) => Members(key).Count;
 
     /// <inheritdoc/>
     public MemberList Members(ReadOnlySpan<byte> key)
     {
-        var members = new MemberCopies();
-        Visit(key, ref members);
-        return new MemberList(type, members.All);
+        var members = data.Members(Name(key), out var found);
+        return found == type || found == KeyType.None ? members : throw new WrongTypeException();
     }
-
-    /// <inheritdoc/>
-    public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value) =>
-        Set(key, member, value);
 
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry)
     {
         if (data.TryGet(Name(key, member), out entry))
             return true;
-        ThrowIfOtherType(key);
+        // Throws for a key of another type.
+        Members(key);
         return false;
     }
 
     /// <inheritdoc/>
     public bool Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value)
     {
-        var exists = TryGet(key, member, out var entry);
-        var expiresAtMs = exists ? entry.ExpiresAtMs : data.ExpiryOfCollection(Name(key));
-        data.Set(Name(key, member), value, expiresAtMs);
-        return !exists;
+        var name = Name(key, member);
+        if (data.TryGet(name, out var entry))
+        {
+            data.Set(name, value, entry.ExpiresAtMs);
+            return false;
+        }
+        Add(key, member, value);
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value)
+    {
+        var members = Members(key);
+        // A large collection expires in slices. Deleting the rest is O(1), while sorting it out of the new one is not.
+        if (members.Count == 0 && !data.IsUnderBallot && data.CountMembers(Name(key)).Live > 0)
+            data.Delete(Name(key));
+        data.Set(Name(key, member), value, members.ExpiresAtMs);
     }
 
     /// <inheritdoc/>
     public bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member)
     {
-        if (data.Delete(Name(key, member)))
-            return true;
-        ThrowIfOtherType(key);
-        return false;
+        var isLast = Members(key).Count == 1;
+        if (!data.Delete(Name(key, member)))
+            return false;
+        // A value that lost a conflict with the collection must not reappear. Under a ballot it stays: deleting the
+        // key could also delete members that only the voters have.
+        if (isLast && !data.IsUnderBallot && HasValue(key))
+            data.Delete(Name(key));
+        return true;
     }
 
     /// <inheritdoc/>
     public void Visit<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct
     {
-        ThrowIfOtherType(key);
-        data.VisitMembers(Name(key), ref visitor);
+        if (Members(key).Count > 0)
+            data.VisitMembers(Name(key), ref visitor);
     }
 
     /// <inheritdoc/>
@@ -74,30 +81,12 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
             data.Set(Name(key, member), value, expiresAtMs);
     }
 
-    private int CountUnexpired(ReadOnlySpan<byte> key)
-    {
-        var counter = new Counter();
-        data.VisitMembers(Name(key), ref counter);
-        return counter.Count;
-    }
-
-    private void ThrowIfOtherType(ReadOnlySpan<byte> key)
-    {
-        data.TryGet(Name(key), out _, out var found);
-        if (found != type && found != KeyType.None)
-            throw new WrongTypeException();
-    }
+    private bool HasValue(ReadOnlySpan<byte> key) =>
+        data.TryGet(Name(key), out _, out var found) || found != KeyType.None;
 
     // A name is valid until the next one is made.
     private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key) => new StorageKey(database, key).In(ref _name);
 
     private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member) =>
         new StorageKey(database, key, type, member).In(ref _name);
-
-    private struct Counter : IEntryVisitor
-    {
-        public int Count { get; private set; }
-
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) => Count++;
-    }
 }

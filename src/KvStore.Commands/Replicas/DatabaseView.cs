@@ -99,8 +99,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     }
 
     /// <inheritdoc/>
-    public bool TryMeasure(ReadOnlySpan<byte> key, int samples, out KeyUsage usage) =>
-        data.TryMeasure(Name(key), samples, out usage);
+    public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage) => data.TryMeasure(Name(key), out usage);
 
     /// <inheritdoc/>
     public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => data.SetExpiry(Name(key), expiresAtMs);

@@ -75,11 +75,8 @@ public interface IKeyspace
     /// see it.
     /// </summary>
     /// <param name="key">The key.</param>
-    /// <param name="samples">
-    /// How many members of a collection are looked at; the others are taken to be like them.
-    /// </param>
     /// <param name="usage">What was found.</param>
-    bool TryMeasure(ReadOnlySpan<byte> key, int samples, out KeyUsage usage);
+    bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage);
 
     /// <summary>
     /// Gives a key of any type another expiry, 0 for none; a time that has passed deletes it. False when clients do not

@@ -44,6 +44,9 @@ internal sealed unsafe class Arena : IDisposable
     /// <summary>Bytes in blocks that are in use, after rounding up.</summary>
     public long UsedBytes { get; private set; }
 
+    /// <summary>About how many of <see cref="UsedBytes"/> are garbage that is being freed in slices.</summary>
+    public long PendingBytes { get; set; }
+
     /// <summary>
     /// Bytes of the bucket arrays. They lie on the collected heap, and are counted here with the rest.
     /// </summary>

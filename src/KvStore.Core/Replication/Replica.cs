@@ -91,7 +91,7 @@ public sealed class Replica : IDisposable
         var watermark = new Watermark(_context);
         _contents = new(_context, log, watermark);
         _origins = new(_context, _lifecycle, durability, registrations);
-        var conflicts = new ConflictDetector(_context, _lifecycle);
+        var conflicts = new ConflictDetector(_context, _lifecycle, _contents.Keyspace);
         _backfills = new(_context, _lifecycle, _peers, _origins);
         _stream = new(
             _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, conflicts, _backfills);
@@ -213,6 +213,7 @@ public sealed class Replica : IDisposable
         if (Data.SweepsExpired && (Ready || !(_lifecycle.IsRecovering || _lifecycle.IsComplete)))
             _contents.Expiry.ExpireDue();
         _scheduler.CheckSuspects();
+        _contents.Reclaim();
         _contents.Scrub();
         Leadership.Update();
         _status.SendIfLeaderChanged();

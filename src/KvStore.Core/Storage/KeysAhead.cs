@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics.X86;
+using KvStore.Core.Slots;
 
 namespace KvStore.Core.Storage;
 
@@ -20,7 +21,7 @@ internal sealed unsafe class KeysAhead(Partition[] partitions)
         if (!Sse.IsSupported || _count == _keys.Length)
             return;
         var partition = slot / Keyspace.SlotsPerPartition;
-        Sse.Prefetch0(Unsafe.AsPointer(ref partitions[partition].Bucket(hash)));
+        Sse.Prefetch0(Unsafe.AsPointer(ref partitions[partition].KeyBuckets[hash]));
         partitions[partition].Digests.FetchAhead(slot);
         _keys[_count++] = (partition, hash, 0);
     }
@@ -34,13 +35,13 @@ internal sealed unsafe class KeysAhead(Partition[] partitions)
         var keys = _keys.AsSpan(0, _count);
         foreach (ref var key in keys)
         {
-            key.Link = partitions[key.Partition].Bucket(key.Hash);
+            key.Link = partitions[key.Partition].KeyBuckets[key.Hash];
             Fetch(key.Link, key.Hash);
         }
         foreach (var (_, hash, link) in keys)
         {
-            if (link != 0 && !Partition.MayLeadTo(link, hash))
-                Fetch(Partition.RecordAt(link)->Next, hash);
+            if (link != 0 && !BucketTable.MayLeadTo(link, hash))
+                Fetch(BucketTable.Next(link), hash);
         }
         _count = 0;
     }
@@ -50,9 +51,9 @@ internal sealed unsafe class KeysAhead(Partition[] partitions)
     {
         if (link == 0)
             return;
-        var record = (byte*)Partition.RecordAt(link);
+        var record = (byte*)BucketTable.AddressOf(link);
         Sse.Prefetch0(record);
-        if (!Partition.MayLeadTo(link, hash))
+        if (!BucketTable.MayLeadTo(link, hash))
             return;
         Sse.Prefetch0(record + CacheLineBytes);
         Sse.Prefetch0(record + (2 * CacheLineBytes) - 1);

@@ -35,8 +35,11 @@ public sealed unsafe partial class Keyspace
     private long _nowMs;
     private ulong _random;
 
-    /// <summary>Bytes in records, after rounding up, and in what finds and digests them.</summary>
-    public long MemoryBytes => _arena.UsedBytes + _arena.BucketBytes + DigestBytes;
+    /// <summary>
+    /// Bytes in records, after rounding up, and in what finds and digests them. Deleted collections that wait to be
+    /// freed are left out, so that they cause no eviction.
+    /// </summary>
+    public long MemoryBytes => _arena.UsedBytes - _arena.PendingBytes + _arena.BucketBytes + DigestBytes;
 
     /// <summary>Those of them that are in tombstones.</summary>
     public long TombstoneBytes => Sum(static p => p.TombstoneBytes);
@@ -65,8 +68,8 @@ public sealed unsafe partial class Keyspace
             entry = Record.View(record, _incarnationIds);
             return true;
         }
-        hasMembers = partition.RingOf(record).Live > 0;
-        if (hasMembers || record->IsBare)
+        hasMembers = partition.MembersOf(record).WithValues != null;
+        if (hasMembers || record->IsBare || (record->Form == RecordForm.Member && partition.IsHidden(record, _nowMs)))
             return false;
         entry = partition.Effective(record);
         return true;
@@ -77,17 +80,13 @@ public sealed unsafe partial class Keyspace
     /// </summary>
     /// <param name="key">The key, or that of a collection.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
-    /// <param name="samples">
-    /// How many members of a collection are looked at, from 1; the others are taken to be like them.
-    /// </param>
     /// <param name="usage">What was found.</param>
-    public bool TryMeasure(ReadOnlySpan<byte> key, long nowMs, int samples, out KeyUsage usage)
+    public bool TryMeasure(ReadOnlySpan<byte> key, long nowMs, out KeyUsage usage)
     {
         var partition = PartitionOf(Slot.Of(key));
         var record = partition.FindAny(key, ByteHash.Of(key, _seed));
         usage = default;
-        if (record == null
-            || !partition.TryMeasure(record, nowMs, samples, _accessTime, out var idleUnits, out var bytes))
+        if (record == null || !partition.TryMeasure(record, nowMs, _accessTime, out var idleUnits, out var bytes))
             return false;
         usage = new KeyUsage((long)idleUnits << AccessUnitShift, bytes);
         return true;
@@ -106,7 +105,7 @@ public sealed unsafe partial class Keyspace
     public bool SampleLeastRecentlyUsed(long nowMs, bool mustFree, out ReadOnlySpan<byte> key)
     {
         key = default;
-        var live = Live;
+        var live = Sum(static p => p.Keys);
         if (live == 0)
             return false;
         Record* oldest = null;
@@ -119,7 +118,7 @@ public sealed unsafe partial class Keyspace
             if (record == null)
                 continue;
             samples++;
-            var idle = partition.IdleUnits(record, _accessTime);
+            var idle = Partition.IdleUnits(record, _accessTime);
             if (idle <= longest)
                 continue;
             oldest = record;
@@ -131,16 +130,16 @@ public sealed unsafe partial class Keyspace
         return true;
     }
 
-    /// <summary>The partition that has the live entry of this number, so that each entry has the same chance.</summary>
+    /// <summary>The partition that has the key of this number, so that each key has the same chance.</summary>
     private Partition PartitionOfLive(long number)
     {
         foreach (var partition in _partitions)
         {
-            number -= partition.Count - partition.Tombstones;
+            number -= partition.Keys;
             if (number < 0)
                 return partition;
         }
-        throw new CorruptStateException("The partitions hold fewer live entries than the keyspace.");
+        throw new CorruptStateException("The partitions hold fewer keys than the keyspace.");
     }
 
     /// <summary>

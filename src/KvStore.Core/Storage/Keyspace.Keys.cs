@@ -18,9 +18,8 @@ public record struct DatabaseCounts
 /// <summary>The members of a collection that have a value, including expired ones not found yet.</summary>
 /// <param name="Type">The type of the collection; <see cref="KeyType.None"/> if there are no such members.</param>
 /// <param name="Live">How many there are.</param>
-/// <param name="MayHaveExpired">False if it is certain that none of them has expired.</param>
 [StructLayout(LayoutKind.Auto)]
-public readonly record struct MemberCounts(KeyType Type, int Live, bool MayHaveExpired);
+public readonly record struct MemberCounts(KeyType Type, int Live);
 
 /// <summary>The state of a key from which its next expiry entry is derived.</summary>
 /// <param name="Rule">Its expiry entry; the default if it has none.</param>
@@ -46,8 +45,8 @@ public interface IKeyVisitor
 public sealed unsafe partial class Keyspace
 {
     /// <summary>
-    /// A walk over keys may pass this many buckets, whatever its budget: the members of a large collection, or the keys
-    /// of other databases, lie between. They take well under a millisecond.
+    /// A walk over keys may pass this many buckets, whatever its budget: tombstones, or the keys of other databases,
+    /// lie between. They take well under a millisecond.
     /// </summary>
     private const long MinBucketsOfKeys = 4_096;
 
@@ -67,7 +66,7 @@ public sealed unsafe partial class Keyspace
     /// <summary>The type of the collection under a key; <see cref="KeyType.None"/> if it has no live member.</summary>
     /// <param name="key">The storage key.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
-    public KeyType TypeOfCollection(ReadOnlySpan<byte> key, long nowMs) => RingOf(key).TypeAt(nowMs);
+    public KeyType TypeOfCollection(ReadOnlySpan<byte> key, long nowMs) => MembersOf(key).TypeAt(nowMs);
 
     /// <summary>
     /// The latest version that conflicts with an entry of this storage key: its own entry or tombstone, the flush
@@ -85,28 +84,65 @@ public sealed unsafe partial class Keyspace
     }
 
     /// <summary>When the collection under a storage key expires, in Unix milliseconds; 0 for never.</summary>
-    public long ExpiryOfCollection(ReadOnlySpan<byte> key) => RingOf(key).ExpiresAtMs();
+    public long ExpiryOfCollection(ReadOnlySpan<byte> key)
+    {
+        var members = MembersOf(key);
+        return members.ExpiresAtMs(members.VisibleAt(_nowMs));
+    }
 
     /// <summary>Counts the members under a storage key, in constant time.</summary>
-    public MemberCounts CountMembers(ReadOnlySpan<byte> key)
+    public MemberCounts CountMembers(ReadOnlySpan<byte> key) =>
+        MembersOf(key).WithValues is var set && set != null ? new(set->Type, set->Live) : default;
+
+    /// <summary>The collection that clients see under a storage key; empty if there is none. It counts as a use.</summary>
+    /// <param name="key">The storage key.</param>
+    /// <param name="nowMs">Unix milliseconds.</param>
+    /// <param name="mayHaveExpired">Whether it may include members that <see cref="ExpireMembers"/> would take.</param>
+    public MemberList Members(ReadOnlySpan<byte> key, long nowMs, out bool mayHaveExpired)
     {
-        var members = RingOf(key);
-        return new(members.Type, members.Live, members.MayHaveExpired(_nowMs));
+        var partition = PartitionOf(Slot.Of(key));
+        var record = partition.FindAny(key, ByteHash.Of(key, _seed));
+        var members = partition.MembersOf(record);
+        var set = members.VisibleAt(nowMs);
+        mayHaveExpired = set != null && members.MayHaveExpired(set, nowMs);
+        if (set == null)
+            return default;
+        partition.Touch(record, _accessTime);
+        return new MemberList(set, members.ExpiresAtMs(set));
+    }
+
+    /// <summary>
+    /// If a member is the only one of its type with a value, and its key has members of another type: the newest
+    /// versions of the type that wins and of the one that loses. Otherwise null.
+    /// </summary>
+    public (VersionStamp Winner, VersionStamp Loser)? TypeConflictOf(ReadOnlySpan<byte> member)
+    {
+        var partition = PartitionOf(Slot.Of(member));
+        var members = partition.MembersOf(partition.FindOwner(member));
+        var own = members.OfType(StorageKey.Parse(member).Collection);
+        if (own == null || own->Live != 1)
+            return null;
+        var other = members.First;
+        while (other != null && (other == own || other->Live == 0))
+            other = other->Next;
+        return other == null ? null
+            : other->Type > own->Type ? (other->Newest, own->Newest)
+            : (own->Newest, other->Newest);
     }
 
     /// <summary>The expiry entry of a key, or of the key of a member; the default if there is none.</summary>
     public ExpiryRule RuleOf(ReadOnlySpan<byte> name)
     {
         var partition = PartitionOf(Slot.Of(name));
-        return partition.Rules == 0 ? default : partition.RingOf(partition.FindOwner(name)).Rule;
+        return partition.Rules == 0 ? default : partition.MembersOf(partition.FindOwner(name)).Rule;
     }
 
     /// <summary>The state of a storage key's expiry, in constant time.</summary>
     public ExpiryState ExpiryStateOf(ReadOnlySpan<byte> key)
     {
-        var members = RingOf(key);
+        var members = MembersOf(key);
         var ownClock = TryGet(key, out var own) ? own.Version.Clock : 0;
-        return new(members.Rule, ownClock, members.Live > 0 ? members.Head.OldestClock : 0);
+        return new(members.Rule, ownClock, members.OldestClock);
     }
 
     /// <summary>Whether a string, a member or a member of a collection has expired and awaits collection.</summary>
@@ -125,16 +161,25 @@ public sealed unsafe partial class Keyspace
     }
 
     /// <summary>
-    /// Visits the live members of a collection by name, in the order in which they arrived. Expired ones become
-    /// tombstones.
+    /// Visits the live members of a collection by name, in the order of its type. Expired ones become tombstones.
     /// </summary>
     /// <param name="key">The storage key of the collection.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
     /// <param name="visitor">Must not change the keyspace.</param>
     /// <returns>How many had expired.</returns>
     public int VisitMembers<TVisitor>(ReadOnlySpan<byte> key, long nowMs, ref TVisitor visitor)
-        where TVisitor : IEntryVisitor, allows ref struct =>
-        RingOf(key).Visit(nowMs, ref visitor) ? 0 : ExpireMembers(key, nowMs);
+        where TVisitor : IEntryVisitor, allows ref struct
+    {
+        var expired = ExpireMembers(key, nowMs);
+        var members = MembersOf(key);
+        var set = members.VisibleAt(nowMs);
+        if (set == null)
+            return expired;
+        var rule = members.Rule;
+        for (var walk = new MemberWalk(set->Values, 0, set->Live, step: 1); walk.MoveNext();)
+            visitor.Visit(Record.Key(walk.Current), members.View(walk.Current, rule));
+        return expired;
+    }
 
     /// <summary>Turns expired members into tombstones of the same version, and returns how many.</summary>
     /// <param name="key">The storage key of the collection.</param>
@@ -169,10 +214,10 @@ public sealed unsafe partial class Keyspace
         return (within << PartitionBits) | (uint)partition;
     }
 
-    private MemberRing RingOf(ReadOnlySpan<byte> key)
+    private KeyMembers MembersOf(ReadOnlySpan<byte> key)
     {
         var partition = PartitionOf(Slot.Of(key));
-        return partition.RingOf(partition.FindAny(key, ByteHash.Of(key, _seed)));
+        return partition.MembersOf(partition.FindAny(key, ByteHash.Of(key, _seed)));
     }
 
     /// <summary>Whether a new member is older than what its key was given since.</summary>

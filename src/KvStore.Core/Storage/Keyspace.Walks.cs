@@ -17,6 +17,9 @@ public sealed unsafe partial class Keyspace
     /// </summary>
     private const long BucketsPerEntry = 10;
 
+    // Partitions take turns to be first, so that one busy queue cannot use every budget.
+    private int _firstCollected;
+
     /// <summary>
     /// Walks on from <paramref name="cursor"/> until at least <paramref name="budget"/> entries, or ten times as many
     /// buckets, were visited. An entry that is there from the first call to the last is visited at least once.
@@ -129,6 +132,28 @@ public sealed unsafe partial class Keyspace
     {
         var partition = PartitionOf(Slot.Of(key));
         partition.ExpireRecord(partition.Find(key, ByteHash.Of(key, _seed)));
+    }
+
+    /// <summary>
+    /// Removes up to <paramref name="budget"/> of the oldest deleted members from collections that have many, without
+    /// a walk over the buckets, and returns how many. The caller knows what <see cref="Collect"/> needs.
+    /// </summary>
+    /// <param name="upToClock">Tombstones stay whose version's clock is above this.</param>
+    /// <param name="budget">How many at most.</param>
+    public int CollectOldestMembers(ulong upToClock, int budget)
+    {
+        var collected = 0;
+        _firstCollected = (_firstCollected + 1) % Partitions;
+        for (var i = 0; i < Partitions && budget > 0; i++)
+            collected += _partitions[(_firstCollected + i) % Partitions].Reclaimer.CollectOldest(upToClock, ref budget);
+        return collected;
+    }
+
+    /// <summary>Frees up to so many members of deleted collections, and shrinks tables that have become sparse.</summary>
+    public void Reclaim(int budget)
+    {
+        for (var i = 0; i < Partitions && budget > 0; i++)
+            budget -= _partitions[i].Reclaim(budget);
     }
 
     /// <summary>

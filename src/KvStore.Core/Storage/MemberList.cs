@@ -1,3 +1,7 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using KvStore.Core.Memory;
+
 namespace KvStore.Core.Storage;
 
 /// <summary>A member of a collection. The spans are valid until the next write.</summary>
@@ -12,79 +16,130 @@ public readonly ref struct Member(ReadOnlySpan<byte> name, ReadOnlySpan<byte> va
 
 /// <summary>
 /// The members of one collection by rank, in the order of its <see cref="KeyType"/>; hashes and sets are in the order
-/// of arrival at this replica. Access by rank and searches take O(log n). Valid until the next write.
+/// of arrival at this replica. Access by rank and searches take O(log n). It points into the keyspace, and only
+/// <see cref="Count"/> may be used after a write. The default value is empty.
 /// </summary>
-public readonly struct MemberList
+[StructLayout(LayoutKind.Auto)]
+public readonly unsafe struct MemberList
 {
-    private readonly List<(byte[] Name, byte[] Value)> _all;
-    private readonly KeyType _type;
+    private readonly MemberSet* _set;
+    private readonly CountedTree _values;
 
-    /// <summary>Sorts copies of the members.</summary>
-    public MemberList(KeyType type, List<(byte[] Name, byte[] Value)> all)
+    internal MemberList(MemberSet* set, long expiresAtMs)
     {
-        (_type, _all) = (type, all);
-        if (type >= KeyType.SortedSet)
-            all.Sort((a, b) => Compare(type, a, b.Value, b.Name));
+        _set = set;
+        (_values, Count, ExpiresAtMs) = (set->Values, set->Live, expiresAtMs);
     }
 
     /// <summary>How many members there are.</summary>
-    public int Count => _all?.Count ?? 0;
+    public int Count { get; }
+
+    /// <summary>When the collection expires, in Unix milliseconds; 0 for never.</summary>
+    public long ExpiresAtMs { get; }
+
+    /// <summary>The type of the collection; <see cref="KeyType.None"/> if it is empty.</summary>
+    public KeyType Type => _set == null ? KeyType.None : _set->Type;
 
     /// <summary>The member of a rank, from 0 to <see cref="Count"/> − 1.</summary>
-    public Member this[int rank] => new(_all[rank].Name, _all[rank].Value);
+    public Member this[int rank] => MemberOf((Record*)_values[rank]);
 
     /// <summary>In a list or stream: how many members have a name below this one.</summary>
-    public int LowerBound(ReadOnlySpan<byte> name) => LowerBound([], name);
+    public int LowerBound(scoped ReadOnlySpan<byte> name)
+    {
+        var probe = new MemberProbe(MemberOrder.Name, 0, name);
+        return _values.LowerBound(ref probe);
+    }
 
     /// <summary>In a sorted set: how many members sort below this value and name.</summary>
-    public int LowerBound(ReadOnlySpan<byte> value, ReadOnlySpan<byte> name)
+    public int LowerBound(scoped ReadOnlySpan<byte> value, scoped ReadOnlySpan<byte> name)
     {
-        var rank = 0;
-        while (rank < Count && Compare(_type, _all[rank], value, name) < 0)
-            rank++;
-        return rank;
+        var probe = new MemberProbe(MemberOrder.Score, MemberProbe.ScoreOf(value), name);
+        return _values.LowerBound(ref probe);
     }
 
     /// <summary>
-    /// The ranks of the next page of a scan, and the cursor after it; 0 at the end. A member that exists throughout is
-    /// in at least one page, unless it changes its place in the order. Not for lists and streams.
+    /// The next page of a scan of a hash, set or sorted set. Pages follow the order of arrival, so a member that exists
+    /// throughout is in one of them, whatever happens to its value.
     /// </summary>
-    /// <param name="cursor">0, or the result of the last call.</param>
-    /// <param name="count">About how many members the page should have.</param>
-    public (int First, int Count, ulong Next) Page(ulong cursor, int count) => (0, Count, 0);
+    /// <param name="cursor">0, or <paramref name="next"/> of the last call.</param>
+    /// <param name="count">How many members the page should have, from 1.</param>
+    /// <param name="next">The cursor after the page; 0 at the end.</param>
+    public Enumerator Page(ulong cursor, int count, out ulong next)
+    {
+        next = 0;
+        if (Count == 0 || (cursor == 0 && count >= Count))
+            return GetEnumerator();
+        // Downwards, so that a scan ends although members keep arriving.
+        var arrivals = _set->Arrivals;
+        var probe = new MemberProbe(MemberOrder.Sequence, cursor, []);
+        var end = cursor == 0 ? Count : arrivals.LowerBound(ref probe);
+        var first = Math.Max(end - Math.Max(count, 1), 0);
+        // Sequence numbers repeat once they have wrapped around, and a page must not end between equal ones.
+        while (first > 0 && Record.Sequence((Record*)arrivals[first - 1]) == Record.Sequence((Record*)arrivals[first]))
+            first--;
+        next = first == 0 ? 0 : Record.Sequence((Record*)arrivals[first]);
+        return new(new(arrivals, first, end - first, step: 1));
+    }
 
     /// <summary>Enumerates <paramref name="count"/> members upwards from a rank, in O(1) each.</summary>
-    public Enumerator Forward(int first, int count) => new(this, first, count, step: 1);
+    public Enumerator Forward(int first, int count) => new(new(_values, first, count, step: 1));
 
     /// <summary>Enumerates <paramref name="count"/> members downwards from a rank, in O(1) each.</summary>
-    public Enumerator Backward(int first, int count) => new(this, first, count, step: -1);
+    public Enumerator Backward(int first, int count) => new(new(_values, first, count, step: -1));
 
     /// <summary>Enumerates all members.</summary>
     public Enumerator GetEnumerator() => Forward(0, Count);
 
-    private static int Compare(
-        KeyType type, (byte[] Name, byte[] Value) a, ReadOnlySpan<byte> value, ReadOnlySpan<byte> name) =>
-        type == KeyType.SortedSet && a.Value.AsSpan(0, 8).SequenceCompareTo(value[..8]) is not 0 and var order
-            ? order
-            : a.Name.AsSpan().SequenceCompareTo(name);
+    private static Member MemberOf(Record* record) => new(Record.Key(record), Record.Value(record));
 
     /// <summary>A range of members.</summary>
-    public struct Enumerator(MemberList list, int first, int count, int step)
+    [StructLayout(LayoutKind.Auto)]
+    public struct Enumerator
     {
-        private int _rank = first - step;
-        private int _left = count;
+        private MemberWalk _walk;
+
+        internal Enumerator(MemberWalk walk) => _walk = walk;
 
         /// <summary>The current member.</summary>
-        public readonly Member Current => list[_rank];
+        public readonly Member Current => MemberOf(_walk.Current);
 
         /// <summary>For <c>foreach</c>.</summary>
         public readonly Enumerator GetEnumerator() => this;
 
         /// <summary>Advances; false at the end.</summary>
-        public bool MoveNext()
+        public bool MoveNext() => _walk.MoveNext();
+    }
+}
+
+/// <summary>Walks over a range of an index, leaf by leaf. The index must not change meanwhile.</summary>
+[StructLayout(LayoutKind.Auto)]
+internal unsafe struct MemberWalk(CountedTree tree, int first, int count, int step)
+{
+    private int _rank = first - step;
+    private int _left = count;
+    private int _leftInLeaf;
+    private nint* _at;
+
+    public readonly Record* Current => (Record*)*_at;
+
+    public static MemberWalk FromLast(CountedTree tree, int limit = int.MaxValue) =>
+        new(tree, tree.Count - 1, Math.Min(tree.Count, limit), step: -1);
+
+    public bool MoveNext()
+    {
+        if (_left <= 0)
+            return false;
+        _left--;
+        _rank += step;
+        if (_leftInLeaf-- > 0)
         {
-            _rank += step;
-            return _left-- > 0;
+            _at += step;
+            return true;
         }
+        var index = _rank;
+        var leaf = tree.LeafAt(ref index);
+        _at = (nint*)Unsafe.AsPointer(ref leaf[index]);
+        _leftInLeaf = step > 0 ? leaf.Length - 1 - index : index;
+        return true;
     }
 }

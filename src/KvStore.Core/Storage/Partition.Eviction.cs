@@ -6,7 +6,7 @@ namespace KvStore.Core.Storage;
 internal sealed unsafe partial class Partition
 {
     /// <summary>
-    /// A live record of a random bucket, or of the first after it that has one; null when there was none.
+    /// A live key of a random bucket, or of the first after it that has one; null when there was none.
     /// </summary>
     /// <param name="random">Any number.</param>
     /// <param name="probes">How many buckets may be looked at.</param>
@@ -14,15 +14,14 @@ internal sealed unsafe partial class Partition
     /// <param name="mustFree">Leaves out those whose tombstone would be as large.</param>
     public Record* Sample(ulong random, int probes, long nowMs, bool mustFree)
     {
-        var mask = (ulong)_buckets.Length - 1;
-        for (var at = random & mask; probes-- > 0; at = (at + 1) & mask)
+        for (var at = random; probes-- > 0; at++)
         {
             var seen = 0UL;
             Record* chosen = null;
-            for (var link = _buckets[at]; link != 0; link = RecordAt(link)->Next)
+            for (var link = _keys[at]; link != 0; link = RecordAt(link)->Next)
             {
                 var record = RecordAt(link);
-                if (!IsLive(record, nowMs))
+                if (MembersOf(record).VisibleAt(nowMs) == null && !IsLive(record, nowMs))
                     continue;
                 if (mustFree && !FreesMemory(record))
                     continue;
@@ -37,16 +36,16 @@ internal sealed unsafe partial class Partition
     }
 
     /// <summary>As <see cref="Keyspace.TryMeasure"/>, in units of access times.</summary>
-    public bool TryMeasure(Record* key, long nowMs, int samples, uint accessTime, out int idleUnits, out long bytes)
+    public bool TryMeasure(Record* key, long nowMs, uint accessTime, out int idleUnits, out long bytes)
     {
         idleUnits = IdleUnits(key, accessTime);
         bytes = Arena.Capacity(key->Size);
-        var members = RingOf(key);
-        if (members.Live == 0)
+        if (MembersOf(key).WithValues == null)
             return IsLive(key, nowMs);
-        if (!members.HasLiveMember(nowMs))
+        var set = MembersOf(key).VisibleAt(nowMs);
+        if (set == null)
             return false;
-        bytes += members.EstimateBytes(samples);
+        bytes += set->TotalBytes - set->TombstoneBytes - (sizeof(nint) * (long)set->Tombstones.Count);
         return true;
     }
 
@@ -55,25 +54,18 @@ internal sealed unsafe partial class Partition
     /// </summary>
     public void Touch(Record* record, uint accessTime)
     {
+        var key = KeyOf(record);
         // A line of memory that is not written to need not be written back.
-        if (record->LastAccess == accessTime)
-            return;
-        record->LastAccess = accessTime;
-        if (record->IsMember)
-            OwnerOf(record)->LastAccess = accessTime;
+        if (key->LastAccess != accessTime)
+            key->LastAccess = accessTime;
     }
 
     /// <summary>
-    /// For how long a record was not used, or the collection of a member. Of a clock that was set back since, it counts
-    /// as just used.
+    /// For how long a key was not used. Of a clock that was set back since, it counts as just used.
     /// </summary>
-    public int IdleUnits(Record* record, uint accessTime)
-    {
-        var used = record->IsMember ? OwnerOf(record) : record;
-        return Math.Max((int)(accessTime - used->LastAccess), 0);
-    }
+    public static int IdleUnits(Record* key, uint accessTime) => Math.Max((int)(accessTime - key->LastAccess), 0);
 
-    // A member goes with its whole collection, which leaves one tombstone.
-    private static bool FreesMemory(Record* record) =>
-        record->IsMember || Arena.Capacity(record->TombstoneSize) < Arena.Capacity(record->Size);
+    // A collection leaves one tombstone, whatever its size.
+    private bool FreesMemory(Record* key) =>
+        MembersOf(key).WithValues != null || Arena.Capacity(key->TombstoneSize) < Arena.Capacity(key->Size);
 }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using KvStore.Core.Slots;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
@@ -21,25 +20,27 @@ internal sealed unsafe partial class Partition
 
     /// <summary>The rule of the key that a record belongs to; the default if there is none.</summary>
     public ExpiryRule RuleOf(Record* record) =>
-        Rules == 0 || record->Form == RecordForm.Plain ? default : RingOf(KeyOf(record)).Rule;
+        Rules == 0 || record->Form == RecordForm.Plain ? default : MembersOf(KeyOf(record)).Rule;
 
     /// <summary>The entry of a string or member as clients see it: with its effective deadline.</summary>
-    public EntryView Effective(Record* record) => RingOf(null).View(record, RuleOf(record));
+    public EntryView Effective(Record* record) => MembersOf(null).View(record, RuleOf(record));
 
     /// <summary>Whether a record is a string or member that clients see.</summary>
     public bool IsLive(Record* record, long nowMs) =>
-        !record->IsBare && !record->IsExpiry && Effective(record).IsLive(nowMs);
+        IsEntry(record) && !record->IsExpiry && Effective(record).IsLive(nowMs);
 
     /// <summary>Whether a record, or one of its members, is the tombstone of an expired value.</summary>
-    public bool HasLapsed(Record* record) => record->IsLapsed || RingOf(record).Head.Lapsed > 0;
+    public bool HasLapsed(Record* record) => record->IsLapsed || MembersOf(record).HasLapsed;
 
     /// <summary>As <see cref="HasLapsed"/>, and no value is left.</summary>
     public bool HasOnlyLapsed(Record* record) =>
-        HasLapsed(record) && RingOf(record).Live == 0 && (record->IsBare || record->Kind != EntryKind.Value);
+        HasLapsed(record) && MembersOf(record).WithValues == null
+        && (record->IsBare || record->Kind != EntryKind.Value);
 
     /// <summary>Whether the key of an expiry entry has a string or members, expired or not.</summary>
     public bool HasValues(Record* expiry) =>
-        OwnerOf(expiry) is var key && (RingOf(key).Live > 0 || (!key->IsBare && key->Kind == EntryKind.Value));
+        OwnerOf(expiry) is var key
+        && (MembersOf(key).WithValues != null || (!key->IsBare && key->Kind == EntryKind.Value));
 
     /// <summary>
     /// Turns what has expired in one bucket, of versions up to a clock, into tombstones of the same version; the next
@@ -47,8 +48,7 @@ internal sealed unsafe partial class Partition
     /// </summary>
     public ulong Expire(ulong cursor, long nowMs, ulong upToClock, ref int expired)
     {
-        var mask = (ulong)_buckets.Length - 1;
-        var link = _buckets[cursor & mask];
+        var link = BucketAt(cursor);
         while (link != 0)
         {
             var record = RecordAt(link);
@@ -65,48 +65,47 @@ internal sealed unsafe partial class Partition
             ExpireRecord(record);
             expired++;
         }
-        return BucketCursor.Next(cursor, mask);
+        return After(cursor);
     }
 
     /// <summary>Turns a value that has expired into a tombstone of the same version.</summary>
     public void ExpireRecord(Record* record)
     {
-        var entry = Record.View(record, incarnations);
+        var entry = Record.View(record, _incarnations);
         Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(valueHash, ContentHash.OfValue(entry.Value));
         var tombstone = new EntryView(entry.Version, EntryKind.Expired, entry.ExpiresAtMs, valueHash);
-        record = Rewrite(record, Hash(Record.Key(record)), tombstone);
-        Observer?.OnExpired(Record.Key(record));
+        record = Rewrite(record, HashOf(record), tombstone);
+        Observer?.OnExpired(NameOf(record));
     }
 
     /// <summary>
-    /// Turns expired members into tombstones of the same version, and returns how many. It also makes
-    /// <see cref="RingHead.OldestClock"/> exact.
+    /// Turns expired members into tombstones of the same version, and returns how many. Of a set that has expired as a
+    /// whole it takes only a slice, and leaves the rest to the sweep. The bounds of the other sets become exact.
     /// </summary>
     public int ExpireMembers(Record* key, long nowMs)
     {
-        var ring = RingOf(key);
-        var (rule, expired, oldest) = (ring.Rule, 0, ulong.MaxValue);
-        var member = ring.Last;
-        for (var left = ring.Live; left > 0; left--)
+        var members = MembersOf(key);
+        var (rule, expired) = (members.Rule, 0);
+        for (var set = members.First; set != null; set = set->Next)
         {
-            // Read first, because a tombstone moves to the front of the ring.
-            var next = MemberRing.Previous(member);
-            if (ring.View(member, rule).IsLive(nowMs))
+            if (set->Live == 0 || !set->MayHaveExpired(rule, nowMs))
+                continue;
+            var stop = set->HasExpiredWhole(rule, nowMs) ? Math.Max(set->Live - MembersPerStep, 0) : 0;
+            var bounds = stop > 0 ? set->Bounds : MemberBounds.Empty;
+            for (var rank = set->Live - 1; rank >= stop; rank--)
             {
-                oldest = Math.Min(oldest, member->Clock);
-            }
-            else
-            {
+                var member = (Record*)set->Values[rank];
+                if (members.View(member, rule).IsLive(nowMs))
+                {
+                    bounds.Include(member);
+                    continue;
+                }
                 ExpireRecord(member);
                 expired++;
             }
-            member = next;
-        }
-        if (ring.Live > 0)
-        {
             TallyKey(key, -1);
-            Record.SetHead(key, ring.Head with { OldestClock = oldest });
+            set->Bounds = bounds;
             TallyKey(key, +1);
         }
         return expired;
@@ -120,41 +119,37 @@ internal sealed unsafe partial class Partition
     {
         if (!record->IsExpiry && !record->IsCollection)
         {
-            if (!record->IsLapsed)
-                return;
-            if (record->IsMember)
-                RingOf(OwnerOf(record)).SetLapsedAreFinal(false);
-            Review(record, RuleOf(record), nowMs);
+            if (record->IsLapsed)
+                Review(record, RuleOf(record), nowMs);
             return;
         }
         var key = KeyOf(record);
-        var ring = RingOf(key);
-        var rule = ring.Rule;
+        var rule = MembersOf(key).Rule;
         if (key->IsLapsed)
             Review(key, rule, nowMs);
-        if (ring.Head.LapsedAreFinal)
+        if (Record.Head(key)->LapsedAreFinal)
             return;
         var areFinal = true;
-        for (var member = ring.FirstIfLapsed; member != null; member = ring.NextTombstone(member))
+        for (var set = MembersOf(key).First; set != null; set = set->Next)
         {
-            if (!member->IsLapsed)
-                continue;
-            Review(member, rule, nowMs);
-            areFinal &= member->Clock < rule.FromClock;
+            for (var walk = MemberWalk.FromLast(set->Tombstones); set->Lapsed > 0 && walk.MoveNext();)
+            {
+                if (!walk.Current->IsLapsed)
+                    continue;
+                Review(walk.Current, rule, nowMs);
+                areFinal &= walk.Current->Clock < rule.FromClock;
+            }
         }
-        ring.SetLapsedAreFinal(areFinal);
+        Record.Head(key)->LapsedAreFinal = areFinal;
     }
 
     /// <summary>Reviews every key, after a flush that may have dropped expiry entries but not their members.</summary>
     public void ReviewAll(long nowMs)
     {
-        foreach (var head in _buckets)
+        foreach (Record* record in AllRecords())
         {
-            for (var link = head; link != 0; link = RecordAt(link)->Next)
-            {
-                if (RecordAt(link)->IsCollection)
-                    Review(RecordAt(link), nowMs);
-            }
+            if (record->IsCollection)
+                Review(record, nowMs);
         }
     }
 
@@ -162,19 +157,18 @@ internal sealed unsafe partial class Partition
     public (ulong Clock, bool HasMissing) LapsedMembers(Record* key)
     {
         var (clock, hasMissing) = (0UL, false);
-        for (var member = RingOf(key).FirstIfLapsed; member != null; member = RingOf(key).NextTombstone(member))
+        for (var set = MembersOf(key).First; set != null; set = set->Next)
         {
-            if (!member->IsLapsed)
-                continue;
-            clock = Math.Max(clock, member->Clock);
-            hasMissing |= member->Kind == EntryKind.Missing;
+            hasMissing |= set->Missing > 0;
+            for (var walk = MemberWalk.FromLast(set->Tombstones); set->Lapsed > 0 && walk.MoveNext();)
+                clock = walk.Current->IsLapsed ? Math.Max(clock, walk.Current->Clock) : clock;
         }
         return (clock, hasMissing);
     }
 
     private void Review(Record* lapsed, in ExpiryRule rule, long nowMs)
     {
-        var deadlineMs = RingOf(null).View(lapsed, rule).ExpiresAtMs;
+        var deadlineMs = MembersOf(null).View(lapsed, rule).ExpiresAtMs;
         // Without a rule, a deadline in the future only means that another clock was ahead of this one.
         var isMissing = deadlineMs == 0 || (rule.Exists && deadlineMs > nowMs);
         if (isMissing == (lapsed->Kind == EntryKind.Missing))
@@ -185,32 +179,29 @@ internal sealed unsafe partial class Partition
 
     private void SetKind(Record* record, EntryKind kind)
     {
-        var key = Record.Key(record);
-        var entry = Record.View(record, incarnations);
+        var key = NameOf(record);
+        var entry = Record.View(record, _incarnations);
         Replace(record, Hash(key), Slot.Of(key), new EntryView(entry.Version, kind, entry.ExpiresAtMs, entry.Value));
     }
 
     /// <summary>Whether a record's deadline has passed, by entries up to a clock.</summary>
     private bool IsDue(Record* record, long nowMs, ulong upToClock)
     {
-        if (record->IsBare || record->IsExpiry || (!record->HasExpiry && record->Form == RecordForm.Plain))
+        if ((!record->HasExpiry && record->Form == RecordForm.Plain) || record->IsExpiry || !IsEntry(record))
             return false;
         var rule = RuleOf(record);
         return Math.Max(record->Clock, rule.Version.Clock) <= upToClock
-            && RingOf(null).View(record, rule).ExpiresAtMs is not 0 and var deadlineMs
+            && MembersOf(null).View(record, rule).ExpiresAtMs is not 0 and var deadlineMs
             && deadlineMs <= nowMs;
     }
 
     private void NoteIfSpent(Record* key, long nowMs)
     {
-        var head = Record.Head(key);
-        if (head.Expiry == null || RingOf(key).IsSpent(nowMs, out var oldestClock) == head.IsSpent)
+        if (Record.Head(key)->Expiry == null)
             return;
-        head.IsSpent = !head.IsSpent;
-        if (head.IsSpent)
-            head.OldestClock = oldestClock;
+        // The check may tighten bounds that the counts depend on.
         TallyKey(key, -1);
-        Record.SetHead(key, head);
+        Record.Head(key)->IsSpent = MembersOf(key).IsSpent(nowMs);
         TallyKey(key, +1);
     }
 
@@ -220,16 +211,17 @@ internal sealed unsafe partial class Partition
     private bool TallyHead(Record* key, int by, ref bool isExpiring)
     {
         var head = Record.Head(key);
-        if (head.IsSpent)
+        var set = MembersOf(key).WithValues;
+        if (head->IsSpent)
             Tombstones += by;
-        if (head.Live > 0)
-            isExpiring = head.Expiring > 0;
+        if (set != null)
+            isExpiring = set->Expiring > 0;
         // Members stamped after the deadline are a new collection, which the entry does not govern.
-        var isOutlived = head.Live > 0 && head.DeadlineMs != 0
-            && new VersionStamp(head.OldestClock, IncarnationId.None).UnixMs >= head.DeadlineMs;
-        if (head.Expiry != null && !head.IsSpent && !isOutlived)
-            isExpiring = head.DeadlineMs != 0;
-        return head.Live > 0 || (!key->IsBare && key->Kind == EntryKind.Value);
+        var isOutlived = set != null && head->DeadlineMs != 0
+            && new VersionStamp(set->Bounds.OldestClock, IncarnationId.None).UnixMs >= head->DeadlineMs;
+        if (head->Expiry != null && !head->IsSpent && !isOutlived)
+            isExpiring = head->DeadlineMs != 0;
+        return set != null || (!key->IsBare && key->Kind == EntryKind.Value);
     }
 
     private Record* KeyOf(Record* record) => record->IsMember ? OwnerOf(record) : record;

@@ -1,20 +1,35 @@
+using KvStore.Core.Memory;
+using KvStore.Core.Slots;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 
 /// <content>
-/// Collections. A member is an entry of its own, whose <see cref="StorageKey"/> names the collection. The record of
-/// that key has the head of the <see cref="MemberRing"/>. Usually the key has no entry, and its record is bare.
+/// Collections. A member is an entry of its own, whose <see cref="StorageKey"/> names the collection. Its record has
+/// only the member's name and the handle of its <see cref="MemberSet"/>, which the key's record leads to. Usually the
+/// key has no entry, and its record is bare.
 /// </content>
 internal sealed unsafe partial class Partition
 {
-    // Bare records that lost their last member. They are removed once no walk holds a link into a bucket.
-    private readonly List<nint> _emptied = [];
-    private byte[] _name = [];
-    private int _bare;
+    /// <summary>Up to this many members are removed or expired in one step: well under a millisecond.</summary>
+    public const int MembersPerStep = 1_024;
+
+    private readonly HandleTable _sets = new();
+    private byte[] _ownerName = [];
+    private byte[] _memberName = [];
 
     /// <summary>The members under a key's record; none if the record is null or not a collection's.</summary>
-    public MemberRing RingOf(Record* key) => new(key, incarnations);
+    public KeyMembers MembersOf(Record* key) => new(key, _incarnations);
+
+    /// <summary>The storage key of a record. That of a member is valid until the next call.</summary>
+    public ReadOnlySpan<byte> NameOf(Record* record)
+    {
+        if (record->Form != RecordForm.Member)
+            return Record.Key(record);
+        var set = SetOf(record);
+        var owner = StorageKey.Parse(Record.Key(set->Key));
+        return new StorageKey(owner.Database, owner.Key, set->Type, Record.Key(record)).In(ref _memberName);
+    }
 
     /// <summary>
     /// The version at or below which members are gone: that of their key's own entry, a deletion or a string.
@@ -25,161 +40,271 @@ internal sealed unsafe partial class Partition
     /// <summary>The latest version of a record and of its members, tombstones included.</summary>
     public VersionStamp NewestVersion(Record* record)
     {
-        var (own, members) = (OwnVersion(record), RingOf(record).NewestVersion());
+        var (own, members) = (OwnVersion(record), MembersOf(record).NewestVersion());
         return members > own ? members : own;
     }
 
+    /// <summary>Whether a member has lost to members of a higher type under the same key.</summary>
+    public bool IsHidden(Record* member, long nowMs) =>
+        SetOf(member) is var set
+        && MembersOf(set->Key) is var members
+        && members.First != set
+        && members.TypeAt(nowMs) > set->Type;
+
     /// <summary>
     /// Removes the members and the expiry entry up to a version, and returns the newest member's; None if there were
-    /// none.
+    /// none. The key must have an entry.
     /// </summary>
     public VersionStamp DropMembers(Record* key, VersionStamp upTo)
     {
         var newest = VersionStamp.None;
-        if (RingOf(key).Head.Expiry is var expiry && expiry != null && Record.Version(expiry, incarnations) <= upTo)
-            Remove(ref LinkTo(expiry, Hash(Record.Key(expiry))));
-        var last = RingOf(key).Last;
-        for (var member = RingOf(key).First; member != null;)
+        if (MembersOf(key).Expiry is var expiry && expiry != null && Record.Version(expiry, _incarnations) <= upTo)
+            Remove(expiry);
+        for (var set = MembersOf(key).First; set != null;)
         {
-            var next = member == last ? null : MemberRing.Next(member);
-            var version = Record.Version(member, incarnations);
-            if (version <= upTo)
-            {
-                if (version > newest)
-                    newest = version;
-                Remove(ref LinkTo(member, Hash(Record.Key(member))));
-            }
-            member = next;
+            var next = set->Next;
+            var dropped = set->Newest <= upTo && set->Count > MembersPerStep ? DropWhole(set) : DropEach(set, upTo);
+            newest = dropped > newest ? dropped : newest;
+            set = next;
         }
         return newest;
     }
 
-    private VersionStamp OwnVersion(Record* record) =>
-        record == null || record->IsBare ? VersionStamp.None : Record.Version(record, incarnations);
-
     /// <summary>The record of the key that a member belongs to; null if there is none.</summary>
     public Record* FindOwner(ReadOnlySpan<byte> member)
     {
-        var name = StorageKey.Parse(member).Owner.In(ref _name);
-        return FindAny(name, Hash(name));
+        var name = StorageKey.Parse(member).Owner.In(ref _ownerName);
+        return FindIn(in _keys, name, Hash(name));
+    }
+
+    /// <summary>The set with a handle; null if there is none any more.</summary>
+    public MemberSet* SetAt(int handle) => (MemberSet*)_sets[handle];
+
+    /// <summary>Frees a member of a dropped set.</summary>
+    public void FreeDropped(Record* member)
+    {
+        _members.Remove(ref LinkTo(member));
+        _arena.Free((byte*)member, member->Size);
+    }
+
+    /// <summary>Frees a set that is in no key's chain, but not its members.</summary>
+    public void Free(MemberSet* set)
+    {
+        if (set->IsDropped)
+            _arena.Free((byte*)set->Key, set->Key->Size);
+        set->ClearIndexes(_arena);
+        _sets.Remove(set->Handle);
+        _arena.Free((byte*)set, sizeof(MemberSet));
+    }
+
+    private MemberSet* SetOf(Record* member) => SetAt(member->SetHandle);
+
+    /// <summary>False for a bare record, and for a member of a dropped set.</summary>
+    private bool IsEntry(Record* record) =>
+        record->Form == RecordForm.Member ? !SetOf(record)->IsDropped : !record->IsBare;
+
+    private VersionStamp OwnVersion(Record* record) =>
+        record == null || record->IsBare ? VersionStamp.None : Record.Version(record, _incarnations);
+
+    private Record* FindMarked(ReadOnlySpan<byte> name, ulong hash)
+    {
+        var parsed = StorageKey.Parse(name);
+        if (!parsed.IsMember)
+            return FindIn(in _keys, name, hash);
+        for (var link = _members[hash]; link != 0; link = BucketTable.Next(link))
+        {
+            var record = RecordAt(link);
+            if (!BucketTable.MayLeadTo(link, hash))
+                continue;
+            if (record->IsExpiry ? Record.Key(record).SequenceEqual(name) : IsNamed(record, parsed))
+                return record;
+        }
+        return null;
+    }
+
+    private bool IsNamed(Record* member, StorageKey name)
+    {
+        var set = SetOf(member);
+        var owner = StorageKey.Parse(Record.Key(set->Key));
+        return !set->IsDropped && set->Type == name.Collection && owner.Database == name.Database
+            && owner.Key.SequenceEqual(name.Key) && Record.Key(member).SequenceEqual(name.Member);
     }
 
     private Record* OwnerOf(Record* member)
     {
-        var key = FindOwner(Record.Key(member));
+        var key = member->IsExpiry ? FindOwner(Record.Key(member)) : SetOf(member)->Key;
         return key != null && key->IsCollection
             ? key
             : throw new CorruptStateException("Memory corruption detected: a member of a collection has no key.");
     }
 
-    private void Attach(Record* member)
+    private Record* InsertMember(StorageKey name, in EntryView entry)
     {
-        var key = OpenCollection(StorageKey.Parse(Record.Key(member)).Owner.In(ref _name));
+        // So a collection that is replaced again and again is freed faster than it is written.
+        Reclaimer.FreeDropped(budget: 2);
+        var key = OpenCollection(name.Owner.In(ref _ownerName));
+        var set = MembersOf(key).OfType(name.Collection);
+        if (set == null)
+            set = AddSet(key, name.Collection);
+        var member = Allocate(name.Member, entry, RecordForm.Member);
+        member->SetHandle = set->Handle;
+        Record.SetSequence(member, ++set->Sequence);
         TallyKey(key, -1);
-        RingOf(key).Add(member);
+        Admit(set, member);
+        set->Index(member, _arena);
+        TallyKey(key, +1);
+        Reclaimer.OnWritten(set);
+        return member;
+    }
+
+    private Record* RewriteMember(Record* member, ulong hash, in EntryView entry)
+    {
+        var set = SetOf(member);
+        var hasValue = entry.Kind == EntryKind.Value;
+        var changesIndex = hasValue != (member->Kind == EntryKind.Value);
+        var isMoved = changesIndex || !Record.Fits(member, entry);
+        var isRescored = !isMoved && hasValue && set->Type == KeyType.SortedSet;
+        TallyKey(set->Key, -1);
+        set->Tally(member, -1);
+        if (isMoved)
+            set->Unindex(member, _arena);
+        else if (isRescored)
+            MemberSet.Remove(ref set->Sorted, member, MemberOrder.Score, _arena);
+        member = Overwrite(member, hash, entry);
+        if (changesIndex)
+            Record.SetSequence(member, ++set->Sequence);
+        Admit(set, member);
+        if (isMoved)
+            set->Index(member, _arena);
+        else if (isRescored)
+            MemberSet.Insert(ref set->Sorted, member, MemberOrder.Score, _arena);
+        TallyKey(set->Key, +1);
+        Reclaimer.OnWritten(set);
+        return member;
+    }
+
+    private void Admit(MemberSet* set, Record* member)
+    {
+        set->Note(member, Record.Version(member, _incarnations));
+        set->Tally(member, +1);
+        if (member->IsLapsed)
+            Record.Head(set->Key)->LapsedAreFinal = false;
+    }
+
+    private void AttachExpiry(Record* expiry)
+    {
+        var key = OpenCollection(StorageKey.Parse(Record.Key(expiry)).Owner.In(ref _ownerName));
+        var head = Record.Head(key);
+        TallyKey(key, -1);
+        head->Expiry = expiry;
+        (head->DeadlineMs, head->IsSpent) = (Record.ExpiresAtMs(expiry), false);
         TallyKey(key, +1);
     }
 
+    /// <summary>Takes a member or an expiry entry from its key, and removes a bare key that has nothing left.</summary>
     private void Detach(Record* member)
     {
         var key = OwnerOf(member);
         TallyKey(key, -1);
-        RingOf(key).Remove(member);
+        if (member->IsExpiry)
+        {
+            *Record.Head(key) = new KeyHead { Sets = Record.Head(key)->Sets };
+        }
+        else
+        {
+            var set = SetOf(member);
+            set->Tally(member, -1);
+            set->Unindex(member, _arena);
+            if (set->Count == 0)
+                Free(Unlink(set));
+        }
         TallyKey(key, +1);
-        if (key->IsBare && RingOf(key).Head.IsEmpty)
-            _emptied.Add((nint)key);
+        if (key->IsBare && MembersOf(key).IsEmpty)
+            Unlink(ref LinkTo(key));
     }
 
-    private void OnMemberChanged(Record* member, MemberState before)
+    private VersionStamp DropEach(MemberSet* set, VersionStamp upTo)
     {
-        var key = OwnerOf(member);
-        TallyKey(key, -1);
-        RingOf(key).OnChanged(member, before);
-        TallyKey(key, +1);
+        var newest = VersionStamp.None;
+        // Counted first, because the set is freed with its last member.
+        var (live, count) = (set->Live, set->Count);
+        for (var rank = count - 1; rank >= 0; rank--)
+        {
+            var member = (Record*)(rank >= live ? set->Tombstones[rank - live] : set->Values[rank]);
+            var version = Record.Version(member, _incarnations);
+            if (version > upTo)
+                continue;
+            newest = version > newest ? version : newest;
+            Remove(member);
+        }
+        return newest;
     }
 
-    /// <summary>The record of a key, with room for the head of a ring. A bare one is added if there is none.</summary>
+    // The members stop being entries at once, and the reclaimer frees them later.
+    private VersionStamp DropWhole(MemberSet* set)
+    {
+        var key = set->Key;
+        TallyKey(key, -1);
+        Unlink(set);
+        TallyKey(key, +1);
+        (Count, Members) = (Count - set->Count, Members - set->Count);
+        (Tombstones, TombstoneBytes) = (Tombstones - set->Tombstones.Count, TombstoneBytes - set->TombstoneBytes);
+        (Expiring, Missing) = (Expiring - set->Expiring, Missing - set->Missing);
+        Digests.Add(Slot.Of(Record.Key(key)), 0, -set->Digest);
+        // A running scrub has passed an unknown part of the members.
+        Digests.RestartScrub();
+        set->Key = AllocateBare(Record.Key(key), default);
+        set->IsDropped = true;
+        Reclaimer.Drop(set);
+        return set->Newest;
+    }
+
+    private MemberSet* AddSet(Record* key, KeyType type)
+    {
+        var set = (MemberSet*)_arena.Allocate(sizeof(MemberSet));
+        var link = &Record.Head(key)->Sets;
+        while (*link != null && (*link)->Type > type)
+            link = &(*link)->Next;
+        *set = new MemberSet { Key = key, Next = *link, Type = type, Handle = _sets.Add((nint)set) };
+        return *link = set;
+    }
+
+    private static MemberSet* Unlink(MemberSet* set)
+    {
+        var link = &Record.Head(set->Key)->Sets;
+        while (*link != set)
+            link = &(*link)->Next;
+        *link = set->Next;
+        return set;
+    }
+
+    /// <summary>The record of a key, with room for a <see cref="KeyHead"/>. A bare one is added if there is none.</summary>
     private Record* OpenCollection(ReadOnlySpan<byte> key)
     {
         var hash = Hash(key);
-        var record = FindAny(key, hash);
+        var record = FindIn(in _keys, key, hash);
         if (record == null)
         {
             record = AllocateBare(key, head: default);
-            AddToBucket(record, hash);
-            _bare++;
+            _keys.Add((nint)record, hash, this);
             return record;
         }
         if (record->IsCollection)
             return record;
-        var entry = Record.View(record, incarnations);
         Tally(record, -1);
-        var opened = Allocate(key, entry.Value.Length, record->HasExpiry, RecordForm.Collection);
-        Record.SetEntry(opened, entry, incarnations.IndexOf(entry.Version.Incarnation));
-        Record.SetHead(opened, default);
-        opened->Next = record->Next;
-        opened->LastAccess = record->LastAccess;
-        LinkTo(record, hash) = Link(opened, hash);
-        arena.Free((byte*)record, record->Size);
+        var opened = Allocate(key, Record.View(record, _incarnations), RecordForm.Collection);
+        *Record.Head(opened) = default;
+        Move(ref _keys.LinkTo((nint)record, hash), opened);
         Tally(opened, +1);
         return opened;
     }
 
-    /// <summary>A bare record that takes over the members of a record that loses its entry.</summary>
-    private Record* Strip(Record* record)
+    private Record* AllocateBare(ReadOnlySpan<byte> key, KeyHead head)
     {
-        var bare = AllocateBare(Record.Key(record), Record.Head(record));
-        bare->LastAccess = record->LastAccess;
-        _bare++;
-        return bare;
-    }
-
-    private Record* AllocateBare(ReadOnlySpan<byte> key, RingHead head)
-    {
-        var bare = Allocate(key, 0, hasExpiry: false, RecordForm.Collection);
+        var bare = (Record*)_arena.Allocate(Record.SizeOf(key.Length, 0, hasExpiry: false, RecordForm.Collection));
+        Record.SetKey(bare, key, RecordForm.Collection);
         Record.SetBare(bare);
-        Record.SetHead(bare, head);
+        *Record.Head(bare) = head;
         return bare;
-    }
-
-    /// <summary>Rebuilds all rings from the storage keys alone, because links may be corrupt or dangling.</summary>
-    private void RebuildRings()
-    {
-        var members = new List<nint>();
-        foreach (var head in _buckets)
-        {
-            for (var link = head; link != 0; link = RecordAt(link)->Next)
-            {
-                var record = RecordAt(link);
-                if (record->IsMember)
-                    members.Add((nint)record);
-                else if (record->IsCollection)
-                    Record.SetHead(record, default);
-            }
-        }
-        foreach (var member in members)
-            Attach((Record*)member);
-        foreach (var head in _buckets)
-        {
-            for (var link = head; link != 0; link = RecordAt(link)->Next)
-            {
-                if (RecordAt(link)->IsBare && Record.Head(RecordAt(link)).IsEmpty)
-                    _emptied.Add((nint)RecordAt(link));
-            }
-        }
-        SweepEmptied();
-    }
-
-    /// <summary>Removes the bare records that lost their last member. No link into a bucket may be held.</summary>
-    private void SweepEmptied()
-    {
-        foreach (var emptied in _emptied)
-        {
-            var record = (Record*)emptied;
-            LinkTo(record, Hash(Record.Key(record))) = record->Next;
-            arena.Free((byte*)record, record->Size);
-            _bare--;
-        }
-        _emptied.Clear();
     }
 }

@@ -1,3 +1,4 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Slots;
 using KvStore.Core.Versioning;
 
@@ -5,6 +6,7 @@ namespace KvStore.Core.Storage;
 
 /// <content>
 /// Walks, a bucket at a time where they may be long; at the end those that sort out what memory has changed by itself.
+/// The lowest bit of a cursor selects the table, members first, and the bits above are its <see cref="BucketCursor"/>.
 /// </content>
 internal sealed unsafe partial class Partition
 {
@@ -19,33 +21,31 @@ internal sealed unsafe partial class Partition
         where TVisitor : IEntryVisitor, allows ref struct
     {
         visited = 0;
-        var mask = (ulong)_buckets.Length - 1;
-        for (var link = _buckets[cursor & mask]; link != 0; link = RecordAt(link)->Next)
+        for (var link = BucketAt(cursor); link != 0; link = RecordAt(link)->Next)
         {
             visited++;
-            if (RecordAt(link)->IsBare)
-                continue;
             var record = RecordAt(link);
+            if (!IsEntry(record))
+                continue;
             if (liveAtMs == Keyspace.Everything)
-                visitor.Visit(Record.Key(record), Record.View(record, incarnations));
-            else if (IsLive(record, liveAtMs) && !RingOf(record).HasLiveMember(liveAtMs))
-                visitor.Visit(Record.Key(record), Effective(record));
+                visitor.Visit(NameOf(record), Record.View(record, _incarnations));
+            else if (IsLive(record, liveAtMs) && MembersOf(record).VisibleAt(liveAtMs) == null)
+                visitor.Visit(NameOf(record), Effective(record));
         }
-        return BucketCursor.Next(cursor, mask);
+        return After(cursor);
     }
 
-    /// <summary>As <see cref="Visit"/>, for the keys of a database that clients see; how many.</summary>
+    /// <summary>As <see cref="Visit"/>, for the keys of a database that clients see, with the keys' own cursor.</summary>
     public ulong VisitKeys<TVisitor>(ulong cursor, int database, long nowMs, ref TVisitor visitor, out int shown)
         where TVisitor : IKeyVisitor, allows ref struct
     {
         shown = 0;
-        var mask = (ulong)_buckets.Length - 1;
-        for (var link = _buckets[cursor & mask]; link != 0; link = RecordAt(link)->Next)
+        for (var link = _keys[cursor]; link != 0; link = RecordAt(link)->Next)
         {
             var record = RecordAt(link);
-            if (record->IsMember || StorageKey.DatabaseOf(Record.Key(record)) != database)
+            if (StorageKey.DatabaseOf(Record.Key(record)) != database)
                 continue;
-            var collection = RingOf(record).TypeAt(nowMs);
+            var collection = MembersOf(record).TypeAt(nowMs);
             if (collection == KeyType.None && !IsLive(record, nowMs)
                 && !(nowMs == Keyspace.Everything && HasLapsed(record)))
                 continue;
@@ -53,36 +53,36 @@ internal sealed unsafe partial class Partition
             visitor.Visit(StorageKey.ClientKey(Record.Key(record)), type);
             shown++;
         }
-        return BucketCursor.Next(cursor, mask);
+        return BucketCursor.Next(cursor, _keys.MaskAt(cursor));
     }
 
     /// <summary>
     /// As <see cref="Visit"/>, for entries of any kind in some of the slots, null for all: either members of
-    /// collections, or the others.
+    /// collections, or the others. The cursor is that table's own.
     /// </summary>
     public ulong VisitSlots<TVisitor>(
         ulong cursor, SlotSet? slots, bool isOfMembers, long nowMs, ref TVisitor visitor, out int visited)
         where TVisitor : IEntryVisitor, allows ref struct
     {
         visited = 0;
-        var mask = (ulong)_buckets.Length - 1;
-        for (var link = _buckets[cursor & mask]; link != 0; link = RecordAt(link)->Next)
+        ref var table = ref isOfMembers ? ref _members : ref _keys;
+        for (var link = table[cursor]; link != 0; link = RecordAt(link)->Next)
         {
             visited++;
             var record = RecordAt(link);
-            if (record->IsBare || record->IsMember != isOfMembers)
+            if (!IsEntry(record))
                 continue;
-            var key = Record.Key(record);
+            var key = NameOf(record);
             if (slots != null && !slots.Contains(Slot.Of(key)))
                 continue;
             // An expired member and its expiry entry may both be collected before the walk reaches the latter.
             if (isOfMembers && Rules > 0 && record->Kind != EntryKind.Deleted && !record->IsExpiry
                 && !IsLive(record, nowMs)
-                && RingOf(OwnerOf(record)).Head.Expiry is var expiry && expiry != null)
-                visitor.Visit(Record.Key(expiry), Record.View(expiry, incarnations));
-            visitor.Visit(key, Record.View(record, incarnations));
+                && MembersOf(OwnerOf(record)).Expiry is var expiry && expiry != null)
+                visitor.Visit(Record.Key(expiry), Record.View(expiry, _incarnations));
+            visitor.Visit(key, Record.View(record, _incarnations));
         }
-        return BucketCursor.Next(cursor, mask);
+        return BucketCursor.Next(cursor, table.MaskAt(cursor));
     }
 
     /// <summary>
@@ -90,19 +90,18 @@ internal sealed unsafe partial class Partition
     /// </summary>
     public ulong Collect(ulong cursor, ulong upToClock, long expiredByMs, ulong expiredUpToClock, ref int collected)
     {
-        var mask = (ulong)_buckets.Length - 1;
-        ref var link = ref _buckets[cursor & mask];
+        ref var link = ref BucketAt(cursor);
         while (link != 0)
         {
             var record = RecordAt(link);
             var isCollectable = record->Kind switch
             {
-                EntryKind.Deleted => true,
+                EntryKind.Deleted => IsEntry(record),
                 EntryKind.Expired => IsDue(record, expiredByMs, expiredUpToClock),
                 _ => record->IsExpiry
                     && record->Clock <= expiredUpToClock
-                    && RingOf(OwnerOf(record)) is { Head.IsSpent: true } ring
-                    && ring.IsSpent(expiredByMs, out _),
+                    && Record.Head(OwnerOf(record))->IsSpent
+                    && MembersOf(OwnerOf(record)).IsSpent(expiredByMs),
             };
             if (!isCollectable || record->Clock > upToClock)
             {
@@ -112,8 +111,25 @@ internal sealed unsafe partial class Partition
             Remove(ref link);
             collected++;
         }
-        SweepEmptied();
-        return BucketCursor.Next(cursor, mask);
+        return After(cursor);
+    }
+
+    /// <summary>Frees members of dropped sets and shrinks sparse tables, and returns how much of a budget it used.</summary>
+    public int Reclaim(int budget)
+    {
+        // Merging a bucket, which is empty as a rule, costs a fraction of freeing a member.
+        const int bucketsPerMember = 8;
+        var freed = Reclaimer.FreeDropped(budget);
+        var buckets = (int)Math.Min((long)(budget - freed) * bucketsPerMember, int.MaxValue);
+        var merged = _members.Shrink(buckets);
+        merged += _keys.Shrink(buckets - merged);
+        // A merged bucket may have records on both sides of a scrub's cursor.
+        if (merged > 0)
+            Digests.RestartScrub();
+        // One long name must not keep its buffer.
+        if (_memberName.Length + _ownerName.Length > Arena.MaxSmall)
+            (_memberName, _ownerName) = ([], []);
+        return freed + (merged / bucketsPerMember);
     }
 
     /// <summary>
@@ -121,14 +137,15 @@ internal sealed unsafe partial class Partition
     /// </summary>
     public int DropUpTo(VersionStamp flushVersion)
     {
-        var dropped = 0;
-        for (var i = 0; i < _buckets.Length; i++)
+        Reclaimer.FreeDropped(int.MaxValue);
+        var (dropped, cursor) = (0, 0UL);
+        do
         {
-            ref var link = ref _buckets[i];
+            ref var link = ref BucketAt(cursor);
             while (link != 0)
             {
                 var record = RecordAt(link);
-                if (record->IsBare || Record.Version(record, incarnations) > flushVersion)
+                if (record->IsBare || Record.Version(record, _incarnations) > flushVersion)
                 {
                     link = ref record->Next;
                     continue;
@@ -136,8 +153,9 @@ internal sealed unsafe partial class Partition
                 Remove(ref link);
                 dropped++;
             }
+            cursor = After(cursor);
         }
-        SweepEmptied();
+        while (cursor != 0);
         if (Count == 0)
             Clear();
         return dropped;
@@ -157,17 +175,16 @@ internal sealed unsafe partial class Partition
         cost = 1;
         if (Count == 0 && Digests.ScrubCursor == 0)
             return false;
-        var mask = (ulong)_buckets.Length - 1;
-        for (var link = _buckets[Digests.ScrubCursor & mask]; link != 0; link = RecordAt(link)->Next)
+        for (var link = BucketAt(Digests.ScrubCursor); link != 0; link = RecordAt(link)->Next)
         {
-            if (RecordAt(link)->IsBare)
+            if (!IsEntry(RecordAt(link)))
                 continue;
-            var key = Record.Key(RecordAt(link));
-            var entry = Record.View(RecordAt(link), incarnations);
+            var key = NameOf(RecordAt(link));
+            var entry = Record.View(RecordAt(link), _incarnations);
             Digests.Derive(Slot.Of(key), ContentHash.DigestTerm(key, entry));
             cost += entry.Value.Length / bytesPerBucket;
         }
-        return Digests.PassBucket(mask);
+        return Digests.PassBucket(MaskAt(Digests.ScrubCursor));
     }
 
     /// <summary>
@@ -175,8 +192,8 @@ internal sealed unsafe partial class Partition
     /// </summary>
     private bool IsFound(Record* record)
     {
-        var key = Record.Key(record);
-        return (Slot.Of(key) & ~(Keyspace.SlotsPerPartition - 1)) == first && Find(key, Hash(key)) == record;
+        var key = NameOf(record);
+        return (Slot.Of(key) & ~(Keyspace.SlotsPerPartition - 1)) == _first && Find(key, Hash(key)) == record;
     }
 
     /// <summary>
@@ -188,43 +205,117 @@ internal sealed unsafe partial class Partition
     public int Sift<TJudge>(SlotSet slots, ref TJudge judge)
         where TJudge : IEntryJudge, allows ref struct
     {
-        var removed = 0;
+        var (removed, cursor) = (0, 0UL);
         _isSifting = true;
-        for (var i = 0; i < _buckets.Length; i++)
+        do
         {
-            ref var link = ref _buckets[i];
+            ref var link = ref BucketAt(cursor);
             while (link != 0)
             {
                 var record = RecordAt(link);
-                var key = Record.Key(record);
-                if (record->IsBare || !slots.Contains(Slot.Of(key))
-                    || (IsFound(record) && judge.MayStay(key, Record.View(record, incarnations))))
+                var key = NameOf(record);
+                if (record->IsMember && !IsEntry(record))
+                {
+                    Unlink(ref link);
+                }
+                else if (record->IsBare || !slots.Contains(Slot.Of(key))
+                    || (IsFound(record) && judge.MayStay(key, Record.View(record, _incarnations))))
                 {
                     link = ref record->Next;
-                    continue;
                 }
-                Remove(ref link);
-                removed++;
+                else
+                {
+                    Remove(ref link);
+                    removed++;
+                }
             }
+            cursor = After(cursor);
         }
+        while (cursor != 0);
         _isSifting = false;
+        RebuildSets();
         if (removed > 0)
-        {
-            RebuildRings();
             Digests.RestartScrub();
-        }
-        CountAnew();
+        ClearCounts();
+        foreach (Record* record in AllRecords())
+            Tally(record, +1);
         return removed;
     }
 
-    private void CountAnew()
+    /// <summary>Derives all indexes and sums from the records again, because some were corrupt or are gone.</summary>
+    private void RebuildSets()
     {
-        (Tombstones, TombstoneBytes, Expiring, Members, Rules, Missing) = (0, 0, 0, 0, 0, 0);
-        Array.Clear(_databases);
-        foreach (var head in _buckets)
+        Reclaimer.Clear();
+        var sets = Enumerable.Range(0, _sets.Length).Select(handle => _sets[handle]).Where(set => set != 0).ToList();
+        foreach (MemberSet* set in sets)
         {
-            for (var link = head; link != 0; link = RecordAt(link)->Next)
-                Tally(RecordAt(link), +1);
+            set->ClearIndexes(_arena);
+            (set->Digest, set->Newest, set->Bytes, set->TombstoneBytes) = (0, VersionStamp.None, 0, 0);
+            (set->Expiring, set->Lapsed, set->Missing, set->IsCrowded) = (0, 0, 0, false);
+        }
+        var expiries = new List<nint>();
+        foreach (Record* record in AllRecords())
+        {
+            if (record->IsCollection)
+            {
+                *Record.Head(record) = new KeyHead { Sets = Record.Head(record)->Sets };
+            }
+            else if (record->IsExpiry)
+            {
+                expiries.Add((nint)record);
+            }
+            else if (record->IsMember)
+            {
+                var set = SetOf(record);
+                set->Digest += ContentHash.DigestTerm(NameOf(record), Record.View(record, _incarnations));
+                Admit(set, record);
+                set->Index(record, _arena);
+            }
+        }
+        foreach (Record* expiry in expiries)
+            AttachExpiry(expiry);
+        foreach (MemberSet* set in sets)
+        {
+            if (set->Count == 0)
+                Free(set->IsDropped ? set : Unlink(set));
+        }
+        RemoveEmptyKeys();
+    }
+
+    // By link, because the name of a bare record may be corrupt.
+    private void RemoveEmptyKeys()
+    {
+        for (var cursor = Keyspace.AfterMembers; cursor != 0; cursor = After(cursor))
+        {
+            ref var link = ref BucketAt(cursor);
+            while (link != 0)
+            {
+                if (RecordAt(link)->IsBare && MembersOf(RecordAt(link)).IsEmpty)
+                    Unlink(ref link);
+                else
+                    link = ref RecordAt(link)->Next;
+            }
         }
     }
+
+    /// <summary>The records of both tables. None may be added, moved or removed meanwhile.</summary>
+    private IEnumerable<nint> AllRecords()
+    {
+        var cursor = 0UL;
+        do
+        {
+            for (var link = BucketAt(cursor); link != 0; link = BucketTable.Next(link))
+                yield return BucketTable.AddressOf(link);
+            cursor = After(cursor);
+        }
+        while (cursor != 0);
+    }
+
+    private ref BucketTable TableAt(ulong cursor) => ref (cursor & 1) == 0 ? ref _members : ref _keys;
+
+    private ref ulong BucketAt(ulong cursor) => ref TableAt(cursor)[cursor >> 1];
+
+    private ulong MaskAt(ulong cursor) => (TableAt(cursor).MaskAt(cursor >> 1) << 1) | 1;
+
+    private ulong After(ulong cursor) => BucketCursor.Next(cursor, MaskAt(cursor));
 }

@@ -1,30 +1,43 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Slots;
 
 namespace KvStore.Core.Storage;
 
 /// <summary>
-/// A chained hash table over one range of slots. Buckets hold links: an address in the low 48 bits and 16 bits of the
-/// hash above, so that most records that do not match are passed without being compared.
+/// The entries of one range of slots, in two hash tables: one of keys, and one of members and expiry entries. So a
+/// large collection does not slow down a walk over the keys.
 /// </summary>
 /// <remarks>
-/// A keyspace of millions of keys that doubled at once would stop the store for tens of milliseconds; the
-/// <see cref="Keyspace"/> has 64 of these, each of which doubles on its own.
-/// By aspect: this file finds and changes one record; Members keeps the rings of collections up to date;
+/// By aspect: this file finds and changes one record; Members keeps the sets of collections up to date;
 /// Expiry applies deadlines; Walks goes over all of them; Eviction picks one at random.
 /// </remarks>
-/// <param name="arena">Where records lie.</param>
-/// <param name="incarnations">What the indices in versions stand for.</param>
-/// <param name="seed">Of the hash that finds records.</param>
-/// <param name="first">The first slot of the range.</param>
-internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incarnations, ulong seed, int first)
+internal sealed unsafe partial class Partition : IRecordHasher
 {
-    public const int InitialBuckets = 16;
-
-    private const ulong AddressMask = (1UL << 48) - 1;
-
+    private readonly Arena _arena;
+    private readonly IncarnationIds _incarnations;
+    private readonly ulong _seed;
+    private readonly int _first;
     private readonly DatabaseCounts[] _databases = new DatabaseCounts[StorageKey.Databases];
-    private ulong[] _buckets = NewBuckets(arena, InitialBuckets, replaced: 0);
+    private BucketTable _keys;
+    private BucketTable _members;
+
+    /// <summary>Creates an empty partition.</summary>
+    /// <param name="arena">Where records lie.</param>
+    /// <param name="incarnations">What the indices in versions stand for.</param>
+    /// <param name="seed">Of the hash that finds records.</param>
+    /// <param name="first">The first slot of the range.</param>
+    public Partition(Arena arena, IncarnationIds incarnations, ulong seed, int first)
+    {
+        (_arena, _incarnations, _seed, _first) = (arena, incarnations, seed, first);
+        (_keys, _members) = (new BucketTable(arena), new BucketTable(arena));
+        Reclaimer = new Reclaimer(this, arena);
+    }
+
+    public Reclaimer Reclaimer { get; }
+
+    /// <summary>The table of keys.</summary>
+    public ref readonly BucketTable KeyBuckets => ref _keys;
 
     /// <summary>As <see cref="Keyspace.Observer"/>.</summary>
     public IKeyspaceObserver? Observer { get; set; }
@@ -47,6 +60,9 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
     /// <summary>What clients see of each database.</summary>
     public ReadOnlySpan<DatabaseCounts> Databases => _databases;
 
+    /// <summary>Keys that clients see, in all databases.</summary>
+    public int Keys { get; private set; }
+
     /// <summary>How many of the entries are members of collections.</summary>
     public int Members { get; private set; }
 
@@ -61,25 +77,18 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
     /// As <see cref="Find(ReadOnlySpan{byte}, ulong)"/>, or the record on which the members of a key without an entry
     /// hang.
     /// </summary>
-    public Record* FindAny(ReadOnlySpan<byte> key, ulong hash)
-    {
-        for (var link = Bucket(hash); link != 0; link = RecordAt(link)->Next)
-        {
-            if (MayLeadTo(link, hash) && Record.Key(RecordAt(link)).SequenceEqual(key))
-                return RecordAt(link);
-        }
-        return null;
-    }
+    public Record* FindAny(ReadOnlySpan<byte> key, ulong hash) =>
+        StorageKey.IsMarked(key) ? FindMarked(key, hash) : FindIn(in _keys, key, hash);
 
     /// <summary>An entry whose key has this hash; two of one partition have it once in 2^64 pairs.</summary>
     public Record* Find(ulong hash)
     {
-        for (var link = Bucket(hash); link != 0; link = RecordAt(link)->Next)
+        foreach (var bucket in (ReadOnlySpan<ulong>)[_keys[hash], _members[hash]])
         {
-            if (MayLeadTo(link, hash) && !RecordAt(link)->IsBare
-                && Hash(Record.Key(RecordAt(link))) == hash)
+            for (var link = bucket; link != 0; link = BucketTable.Next(link))
             {
-                return RecordAt(link);
+                if (BucketTable.MayLeadTo(link, hash) && IsEntry(RecordAt(link)) && HashOf(RecordAt(link)) == hash)
+                    return RecordAt(link);
             }
         }
         return null;
@@ -88,27 +97,25 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
     /// <summary>Adds a record for a key that has none. When it was last accessed is for the caller to say.</summary>
     public Record* Insert(ReadOnlySpan<byte> key, ulong hash, int slot, in EntryView entry)
     {
-        var form = !StorageKey.NamesMember(key) ? RecordForm.Plain
-            : StorageKey.NamesExpiry(key) ? RecordForm.Member | RecordForm.Expiry
-            : RecordForm.Member;
-        var record = Allocate(key, entry.Value.Length, entry.ExpiresAtMs != 0, form);
-        Record.SetEntry(record, entry, incarnations.IndexOf(entry.Version.Incarnation));
-        AddToBucket(record, hash);
-        if (form != RecordForm.Plain)
-            Attach(record);
+        var name = StorageKey.Parse(key);
+        var record = !name.IsMember ? Allocate(key, entry, RecordForm.Plain)
+            : name.IsExpiry ? Allocate(key, entry, RecordForm.Member | RecordForm.Expiry)
+            : InsertMember(name, entry);
+        if (name.IsExpiry)
+            AttachExpiry(record);
+        TableOf(record).Add((nint)record, hash, this);
         Count++;
         Tally(record, +1);
-        Digests.Add(slot, hash, ContentHash.DigestTerm(key, entry));
+        AddTerm(record, slot, hash, ContentHash.DigestTerm(key, entry));
         return record;
     }
 
     /// <summary>Gives an entry to a record that had none, on which members hang.</summary>
     public Record* Fill(Record* record, ulong hash, int slot, in EntryView entry)
     {
-        _bare--;
         record = Rewrite(record, hash, entry);
         Count++;
-        Digests.Add(slot, hash, ContentHash.DigestTerm(Record.Key(record), Record.View(record, incarnations)));
+        AddTerm(record, slot, hash, ContentHash.DigestTerm(Record.Key(record), Record.View(record, _incarnations)));
         return record;
     }
 
@@ -118,66 +125,88 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
     /// </summary>
     public Record* Replace(Record* record, ulong hash, int slot, in EntryView entry)
     {
-        var key = ContentHash.OfKey(Record.Key(record));
-        var change = ContentHash.Term(key, entry) - ContentHash.Term(key, Record.View(record, incarnations));
+        var key = ContentHash.OfKey(NameOf(record));
+        var change = ContentHash.Term(key, entry) - ContentHash.Term(key, Record.View(record, _incarnations));
         record = Rewrite(record, hash, entry);
-        Digests.Add(slot, hash, change);
+        AddTerm(record, slot, hash, change);
         return record;
     }
+
+    /// <summary>Takes out an entry. No link into the table of keys may be in use.</summary>
+    public void Remove(Record* record) => Remove(ref LinkTo(record));
 
     /// <summary>Forgets every record; the arena gives their memory back.</summary>
     public int Clear()
     {
         var dropped = Count;
-        _buckets = NewBuckets(arena, InitialBuckets, _buckets.Length);
+        _keys.Clear();
+        _members.Clear();
+        _sets.Clear();
+        Reclaimer.Clear();
         Count = 0;
-        Tombstones = 0;
-        TombstoneBytes = 0;
-        Expiring = 0;
-        Members = 0;
-        Rules = 0;
-        Missing = 0;
-        _bare = 0;
-        Array.Clear(_databases);
+        ClearCounts();
         Digests.Clear();
         return dropped;
+    }
+
+    ulong IRecordHasher.HashOf(nint record) => HashOf((Record*)record);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Record* FindIn(ref readonly BucketTable table, ReadOnlySpan<byte> key, ulong hash)
+    {
+        for (var link = table[hash]; link != 0; link = BucketTable.Next(link))
+        {
+            if (BucketTable.MayLeadTo(link, hash) && Record.Key(RecordAt(link)).SequenceEqual(key))
+                return RecordAt(link);
+        }
+        return null;
     }
 
     /// <summary>As <see cref="Replace"/>, where the digest does not change.</summary>
     private Record* Rewrite(Record* record, ulong hash, in EntryView entry)
     {
-        var size = Record.SizeOf(Record.Key(record).Length, entry.Value.Length, entry.ExpiresAtMs != 0, record->Form);
-        var startIndex = incarnations.IndexOf(entry.Version.Incarnation);
-        var before = MemberRing.StateOf(record);
         if (record->IsExpiry && !Record.Value(record).SequenceEqual(entry.Value))
-            RingOf(OwnerOf(record)).SetLapsedAreFinal(false);
+            Record.Head(OwnerOf(record))->LapsedAreFinal = false;
         Tally(record, -1);
+        record = record->Form == RecordForm.Member
+            ? RewriteMember(record, hash, entry)
+            : Overwrite(record, hash, entry);
+        if (record->IsExpiry)
+            AttachExpiry(record);
+        Tally(record, +1);
+        return record;
+    }
+
+    /// <summary>Writes an entry into a record, or into a new one in its place if it does not fit.</summary>
+    private Record* Overwrite(Record* record, ulong hash, in EntryView entry)
+    {
+        var startIndex = _incarnations.IndexOf(entry.Version.Incarnation);
         var written = record;
-        if (Arena.Capacity(size) != Arena.Capacity(record->Size))
+        if (!Record.Fits(record, entry))
         {
-            written = (Record*)arena.Allocate(size);
-            Record.SetKey(written, Record.Key(record), record->Form);
-            written->Next = record->Next;
-            written->LastAccess = record->LastAccess;
+            var key = Record.Key(record);
+            written = (Record*)_arena.Allocate(
+                Record.SizeOf(key.Length, entry.Value.Length, entry.ExpiresAtMs != 0, record->Form));
+            Record.SetKey(written, key, record->Form);
         }
-        var oldSize = record->Size;
         if (record->Form == RecordForm.Plain)
             Record.SetEntry(written, entry, startIndex);
         else
             Record.SetEntryAndTail(written, entry, startIndex, tailFrom: record);
         if (written != record)
-        {
-            LinkTo(record, hash) = Link(written, hash);
-            if (record->Form == RecordForm.Member)
-                RingOf(OwnerOf(written)).OnMoved(record, written);
-            arena.Free((byte*)record, oldSize);
-        }
-        if (written->IsExpiry)
-            Attach(written);
-        else if (MemberRing.StateOf(written) != before)
-            OnMemberChanged(written, before);
-        Tally(written, +1);
+            Move(ref TableOf(record).LinkTo((nint)record, hash), written);
         return written;
+    }
+
+    /// <summary>Puts a copy in the place of the record that a link leads to, and frees that.</summary>
+    private void Move(ref ulong link, Record* copy)
+    {
+        var record = RecordAt(link);
+        copy->LastAccess = record->LastAccess;
+        for (var set = MembersOf(copy).First; set != null; set = set->Next)
+            set->Key = copy;
+        BucketTable.Replace(ref link, (nint)copy);
+        _arena.Free((byte*)record, record->Size);
     }
 
     /// <summary>
@@ -187,65 +216,58 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
     private void Remove(ref ulong link)
     {
         var record = RecordAt(link);
-        var key = Record.Key(record);
-        var hash = Hash(key);
-        Digests.Add(Slot.Of(key), hash, -ContentHash.DigestTerm(key, Record.View(record, incarnations)));
+        var key = NameOf(record);
+        AddTerm(record, Slot.Of(key), Hash(key), -ContentHash.DigestTerm(key, Record.View(record, _incarnations)));
         Tally(record, -1);
         Count--;
         if (record->IsMember && !_isSifting)
             Detach(record);
-        if (!RingOf(record).Head.IsEmpty)
+        if (MembersOf(record).IsEmpty)
         {
-            var bare = Strip(record);
-            bare->Next = record->Next;
-            link = Link(bare, hash);
-            Tally(bare, +1);
+            Unlink(ref link);
+            return;
         }
-        else
-        {
-            link = record->Next;
-        }
-        arena.Free((byte*)record, record->Size);
+        Move(ref link, AllocateBare(key, *Record.Head(record)));
+        Tally(RecordAt(link), +1);
     }
 
-    private Record* Allocate(ReadOnlySpan<byte> key, int valueLength, bool hasExpiry, RecordForm form)
+    private void Unlink(ref ulong link)
     {
-        var record = (Record*)arena.Allocate(Record.SizeOf(key.Length, valueLength, hasExpiry, form));
+        var record = RecordAt(link);
+        TableOf(record).Remove(ref link);
+        _arena.Free((byte*)record, record->Size);
+    }
+
+    private Record* Allocate(ReadOnlySpan<byte> key, in EntryView entry, RecordForm form)
+    {
+        var size = Record.SizeOf(key.Length, entry.Value.Length, entry.ExpiresAtMs != 0, form);
+        var record = (Record*)_arena.Allocate(size);
         Record.SetKey(record, key, form);
+        Record.SetEntry(record, entry, _incarnations.IndexOf(entry.Version.Incarnation));
         return record;
     }
 
-    private void AddToBucket(Record* record, ulong hash)
+    private void AddTerm(Record* record, int slot, ulong hash, UInt128 term)
     {
-        if (Count + _bare >= _buckets.Length)
-            Grow();
-        ref var bucket = ref Bucket(hash);
-        record->Next = bucket;
-        bucket = Link(record, hash);
+        Digests.Add(slot, (hash << 1) | (record->IsMember ? 0 : Keyspace.AfterMembers), term);
+        if (record->Form == RecordForm.Member)
+            SetOf(record)->Digest += term;
     }
 
-    private static ulong[] NewBuckets(Arena arena, int count, int replaced)
+    private static Record* RecordAt(ulong link) => (Record*)BucketTable.AddressOf(link);
+
+    private ulong Hash(ReadOnlySpan<byte> key) => ByteHash.Of(key, _seed);
+
+    private ulong HashOf(Record* record) => Hash(NameOf(record));
+
+    private ref BucketTable TableOf(Record* record) => ref record->IsMember ? ref _members : ref _keys;
+
+    private ref ulong LinkTo(Record* record) => ref TableOf(record).LinkTo((nint)record, HashOf(record));
+
+    private void ClearCounts()
     {
-        arena.BucketBytes += (count - replaced) * sizeof(ulong);
-        return new ulong[count];
-    }
-
-    public static Record* RecordAt(ulong link) => (Record*)(link & AddressMask);
-
-    public static bool MayLeadTo(ulong link, ulong hash) => ((link ^ hash) & ~AddressMask) == 0;
-
-    private static ulong Link(Record* record, ulong hash) => (ulong)record | (hash & ~AddressMask);
-
-    private ulong Hash(ReadOnlySpan<byte> key) => ByteHash.Of(key, seed);
-
-    public ref ulong Bucket(ulong hash) => ref _buckets[hash & ((ulong)_buckets.Length - 1)];
-
-    private ref ulong LinkTo(Record* record, ulong hash)
-    {
-        ref var link = ref Bucket(hash);
-        while (RecordAt(link) != record)
-            link = ref RecordAt(link)->Next;
-        return ref link;
+        (Tombstones, TombstoneBytes, Expiring, Keys, Members, Rules, Missing) = (0, 0, 0, 0, 0, 0, 0);
+        Array.Clear(_databases);
     }
 
     private void Tally(Record* record, int by)
@@ -281,27 +303,9 @@ internal sealed unsafe partial class Partition(Arena arena, IncarnationIds incar
         if (record->IsCollection ? !TallyHead(record, by, ref isExpiring) : record->Kind != EntryKind.Value)
             return;
         ref var database = ref _databases[StorageKey.DatabaseOf(Record.Key(record))];
+        Keys += by;
         database.Keys += by;
         if (isExpiring)
             database.Expiring += by;
-    }
-
-    private void Grow()
-    {
-        var old = _buckets;
-        _buckets = NewBuckets(arena, old.Length * 2, old.Length);
-        foreach (var head in old)
-        {
-            var link = head;
-            while (link != 0)
-            {
-                var record = RecordAt(link);
-                var next = record->Next;
-                ref var bucket = ref Bucket(Hash(Record.Key(record)));
-                record->Next = bucket;
-                bucket = link;
-                link = next;
-            }
-        }
     }
 }

@@ -13,10 +13,11 @@ namespace KvStore.Core.Storage;
 ///  16  4  version: index of the incarnation id in <see cref="IncarnationIds"/> (24 bits), kind and flags (8 bits)
 ///  20  4  key length
 ///  24  4  value length
-///  28  4  when a client last read or wrote it, in the units of <see cref="Keyspace.Advance"/>
-///  32     key, value, 8 bytes of expiry if the flag says so, a collection's RingHead or a member's RecordLinks
+///  28  4  when a client last used the key, in the units of <see cref="Keyspace.Advance"/>; a member's set
+///  32     key, value, 8 bytes of expiry if the flag says so, a collection's KeyHead or a member's sequence number
 /// </code>
 /// The incarnation id is an index because 8 bytes a key are worth saving; what few keys have stands last.
+/// The key of a member is only its name within the collection.
 /// </summary>
 [StructLayout(LayoutKind.Sequential, Pack = 4)]
 internal unsafe struct Record
@@ -29,7 +30,7 @@ internal unsafe struct Record
     private const uint FormMask = (uint)(RecordForm.Member | RecordForm.Collection | RecordForm.Expiry);
     private const int StartIndexShift = 8;
 
-    /// <summary>The next record of the same bucket, as <see cref="Partition"/> encodes links; 0 for none.</summary>
+    /// <summary>The next record of the same bucket, as <see cref="Slots.BucketTable"/> encodes links; 0 for none.</summary>
     public ulong Next;
 
     private ulong _clock;
@@ -41,6 +42,13 @@ internal unsafe struct Record
     /// Wraps around: only the difference to now has a meaning. That of a collection's key counts for all its members.
     /// </summary>
     public uint LastAccess;
+
+    /// <summary>Of a member, which has no access time: the handle of its <see cref="MemberSet"/>.</summary>
+    public int SetHandle
+    {
+        readonly get => (int)LastAccess;
+        set => LastAccess = (uint)value;
+    }
 
     public readonly ulong Clock => _clock;
 
@@ -74,10 +82,15 @@ internal unsafe struct Record
         checked(HeaderBytes + keyLength + valueLength + (hasExpiry ? sizeof(long) : 0)
             + TailBytes(form));
 
+    /// <summary>Whether a record's block has the right size for another entry.</summary>
+    public static bool Fits(Record* record, in EntryView entry) =>
+        Arena.Capacity(SizeOf(record->_keyLength, entry.Value.Length, entry.ExpiresAtMs != 0, record->Form))
+        == Arena.Capacity(record->Size);
+
     private static int TailBytes(RecordForm form) =>
         form == RecordForm.Plain ? 0
-        : (form & RecordForm.Collection) != RecordForm.Plain ? RingHead.SizeBytes
-        : form == RecordForm.Member ? RecordLinks.SizeBytes
+        : (form & RecordForm.Collection) != RecordForm.Plain ? KeyHead.SizeBytes
+        : form == RecordForm.Member ? sizeof(uint)
         : 0;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -117,31 +130,29 @@ internal unsafe struct Record
     }
 
     /// <summary>The end of a collection's record.</summary>
-    public static RingHead Head(Record* record) => Unsafe.ReadUnaligned<RingHead>(End(record));
+    public static KeyHead* Head(Record* record) => (KeyHead*)End(record);
 
-    public static void SetHead(Record* record, RingHead head) => Unsafe.WriteUnaligned(End(record), head);
-
-    /// <summary>Writes the entry of a record that is not plain, and the head or links of its old form.</summary>
+    /// <summary>Writes the entry of a record that is not plain, and the head or sequence number of its old form.</summary>
     public static void SetEntryAndTail(Record* record, in EntryView entry, int startIndex, Record* tailFrom)
     {
-        Span<byte> tail = stackalloc byte[RingHead.SizeBytes];
+        Span<byte> tail = stackalloc byte[KeyHead.SizeBytes];
         tail = tail[..TailBytes(tailFrom->Form)];
         new ReadOnlySpan<byte>(End(tailFrom), tail.Length).CopyTo(tail);
         SetEntry(record, entry, startIndex);
         tail.CopyTo(new Span<byte>(End(record), tail.Length));
     }
 
-    /// <summary>The end of a member's record.</summary>
-    public static RecordLinks Links(Record* record) => Unsafe.ReadUnaligned<RecordLinks>(End(record));
+    /// <summary>A member's place in the order of arrival in its <see cref="MemberSet"/>.</summary>
+    public static uint Sequence(Record* record) => Unsafe.ReadUnaligned<uint>(End(record));
 
-    public static void SetLinks(Record* record, RecordLinks links) => Unsafe.WriteUnaligned(End(record), links);
+    public static void SetSequence(Record* record, uint sequence) => Unsafe.WriteUnaligned(End(record), sequence);
 
     private static byte* End(Record* record) =>
         (byte*)record + HeaderBytes + record->_keyLength + record->_valueLength
         + (record->HasExpiry ? sizeof(long) : 0);
 
     /// <summary>
-    /// Writes everything but the key and the links, whose place may be another then. The value may be the record's own.
+    /// Writes everything but the key and the tail, whose place may be another then. The value may be the record's own.
     /// </summary>
     public static void SetEntry(Record* record, in EntryView entry, int startIndex)
     {
@@ -164,55 +175,33 @@ internal enum RecordForm : uint
     /// <summary>Not part of a collection.</summary>
     Plain = 0,
 
-    /// <summary>A member: it ends with links to its neighbours in the <see cref="MemberRing"/>.</summary>
+    /// <summary>A member: it ends with its sequence number.</summary>
     Member = 0x08,
 
-    /// <summary>The key of a collection: it ends with the head of the <see cref="MemberRing"/>.</summary>
+    /// <summary>The key of a collection: it ends with a <see cref="KeyHead"/>.</summary>
     Collection = 0x10,
 
     /// <summary>The key has no entry of its own: the record is not counted, digested or shown.</summary>
     Bare = 0x20,
 
-    /// <summary>With <see cref="Member"/>: the key's expiry entry, which is not in the ring.</summary>
+    /// <summary>With <see cref="Member"/>: the key's expiry entry, which has its whole name and is in no set.</summary>
     Expiry = 0x40,
 }
 
-/// <summary>A member's neighbours in the <see cref="MemberRing"/>.</summary>
-[StructLayout(LayoutKind.Sequential)]
-internal unsafe struct RecordLinks
+/// <summary>The end of the record of a key that has members or an expiry entry. It is not aligned.</summary>
+[StructLayout(LayoutKind.Sequential, Pack = 1)]
+internal unsafe struct KeyHead
 {
-    public const int SizeBytes = 16;
+    public const int SizeBytes = 26;
 
-    public Record* Next;
-    public Record* Previous;
-}
-
-/// <summary>The end of the record of a key that has members or an expiry entry.</summary>
-[StructLayout(LayoutKind.Sequential, Pack = 4)]
-internal unsafe struct RingHead
-{
-    public const int SizeBytes = 48;
-
-    /// <summary>The first member; null if there is none.</summary>
-    public Record* First;
+    /// <summary>The chain of the key's sets, from the highest type down; null if there is none.</summary>
+    public MemberSet* Sets;
 
     /// <summary>The expiry entry; null if there is none.</summary>
     public Record* Expiry;
 
     /// <summary>A copy of that entry's deadline, so that keys can be counted without following a link.</summary>
     public long DeadlineMs;
-
-    /// <summary>A lower bound of the clocks of the members that have a value.</summary>
-    public ulong OldestClock;
-
-    /// <summary>How many members have a value, including expired ones that have not been found yet.</summary>
-    public int Live;
-
-    /// <summary>How many of those were written with a deadline of their own.</summary>
-    public int Expiring;
-
-    /// <summary>How many members are tombstones of expired values.</summary>
-    public int Lapsed;
 
     /// <summary>Whether the last sweep found that the expiry entry applies to nothing any more.</summary>
     public bool IsSpent;
@@ -222,6 +211,4 @@ internal unsafe struct RingHead
     /// bounds need not review them.
     /// </summary>
     public bool LapsedAreFinal;
-
-    public readonly bool IsEmpty => First == null && Expiry == null;
 }

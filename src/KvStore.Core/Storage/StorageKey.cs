@@ -70,6 +70,9 @@ public readonly ref struct StorageKey
     public static bool IsPlain(int database, ReadOnlySpan<byte> key) =>
         database == 0 && (key.IsEmpty || key[0] != Marker);
 
+    /// <summary>False if an encoded storage key is certainly a key of database 0.</summary>
+    public static bool IsMarked(ReadOnlySpan<byte> name) => name.Length >= 2 && name[0] == Marker;
+
     /// <summary>Whether an encoded storage key names a member of a collection.</summary>
     public static bool NamesMember(ReadOnlySpan<byte> name) =>
         name.Length >= 2 && name[0] == Marker && Parse(name).IsMember;
@@ -157,8 +160,10 @@ public readonly ref struct StorageKey
             length |= (source[i] & 0x7F) << (7 * i);
             if (source[i] > 0x7F)
                 continue;
+            // A member's name is encoded again from its parts, so each must have one encoding.
+            var isShortest = i == 0 || (source[i] != 0 && length >> (7 * i) == source[i]);
             source = source[(i + 1)..];
-            return length >= 0 && length <= source.Length;
+            return isShortest && length >= 0 && length <= source.Length;
         }
         return false;
     }
@@ -167,7 +172,7 @@ public readonly ref struct StorageKey
 /// <summary>
 /// The type of a key. Every type after <see cref="String"/> is a collection: each of its members is an entry of its
 /// own. The numbers are stored as part of each member's <see cref="StorageKey"/>, so they never change, and a new type
-/// takes the next one, up to 15.
+/// takes the next one, up to 15. If a key gets members of two types concurrently, the higher number wins.
 /// </summary>
 public enum KeyType : byte
 {

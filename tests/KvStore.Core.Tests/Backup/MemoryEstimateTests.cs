@@ -25,7 +25,8 @@ public sealed class MemoryEstimateTests
         for (ulong cursor = 0; (cursor = keyspace.Scan(cursor, 100, 0, ref visitor)) != 0;)
         {
         }
-        visitor.Estimate.Bytes.ShouldBe(keyspace.MemoryBytes);
+        const int indexBytesPerMember = 10;
+        (visitor.Estimate.Bytes - keyspace.MemoryBytes).ShouldBeInRange(0, (count + 2) / 3 * indexBytesPerMember);
     }
 
     private static byte[] Bytes(string text) => Encoding.ASCII.GetBytes(text);

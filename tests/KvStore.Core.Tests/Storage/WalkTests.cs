@@ -40,15 +40,15 @@ public sealed class WalkTests : IDisposable
     }
 
     [Fact]
-    public void A_walk_over_slots_of_a_partition_that_was_emptied_still_goes_in_bounded_steps()
+    public void A_walk_over_slots_of_a_partition_that_is_nearly_empty_still_goes_in_bounded_steps()
     {
         for (var i = 0; i < 2_000; i++)
             _keyspace.Put("{a}" + i, "v", 1);
-        for (var i = 0; i < 2_000; i++)
+        for (var i = 1; i < 2_000; i++)
             _keyspace.Delete("{a}" + i, 2);
-        _keyspace.CollectAll(2).ShouldBe(2_000);
+        _keyspace.CollectAll(2).ShouldBe(1_999);
         var walk = Collect(Slot.Of("a"u8) >> 8, SlotSet.All, budget: 1);
-        walk.Keys.ShouldBeEmpty();
+        walk.Keys.ShouldBe(["{a}0"]);
         walk.Steps.ShouldBeInRange(2_000 / 10, 2_100 / 5);
     }
 

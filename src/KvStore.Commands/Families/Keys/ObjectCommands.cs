@@ -16,8 +16,6 @@ internal static class ObjectCommands
     // Redis shares the integers below this one between all keys that have them.
     private const int SharedIntegers = 10_000;
 
-    private const int DefaultSamples = 5;
-
     public static void Encoding(ref CommandContext context)
     {
         if (context.Keyspace.TryGet(context[2], out var entry, out var type))
@@ -41,7 +39,7 @@ internal static class ObjectCommands
 
     public static void IdleTime(ref CommandContext context)
     {
-        if (context.Keyspace.TryMeasure(context[2], samples: int.MaxValue, out var usage))
+        if (context.Keyspace.TryMeasure(context[2], out var usage))
             context.Reply.Integer(usage.IdleMs / 1000);
         else
             context.Reply.Null();
@@ -49,7 +47,7 @@ internal static class ObjectCommands
 
     public static void Frequency(ref CommandContext context)
     {
-        if (!context.Keyspace.TryMeasure(context[2], samples: 1, out _))
+        if (!context.Keyspace.TryMeasure(context[2], out _))
         {
             context.Reply.Null();
             return;
@@ -59,10 +57,10 @@ internal static class ObjectCommands
             + "switching between policies at runtime LRU and LFU data will take some time to adjust."u8);
     }
 
-    /// <summary><c>MEMORY USAGE key [SAMPLES count]</c>: bytes as this store spends them.</summary>
+    /// <summary><c>MEMORY USAGE key [SAMPLES count]</c>: bytes as this store spends them, without sampling.</summary>
     public static void MemoryUsage(ref CommandContext context)
     {
-        var samples = (long)DefaultSamples;
+        var samples = 0L;
         for (var i = 3; i < context.Count; i += 2)
         {
             var isSamples = context.Is(i, "SAMPLES"u8) && i + 1 < context.Count;
@@ -74,8 +72,7 @@ internal static class ObjectCommands
                 return;
             }
         }
-        var looked = samples == 0 ? int.MaxValue : (int)Math.Min(samples, int.MaxValue);
-        if (context.Keyspace.TryMeasure(context[2], looked, out var usage))
+        if (context.Keyspace.TryMeasure(context[2], out var usage))
             context.Reply.Integer(usage.Bytes);
         else
             context.Reply.Null();

@@ -46,13 +46,13 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
     public void Write(ReplyWriter reply, MemberValueWriter? writeValue, int minCount = 1)
     {
         var wanted = Math.Max(_options.Count, members.Count <= SinglePageMembers ? SinglePageMembers : minCount);
-        var (first, count, next) = members.Page(cursor, wanted);
+        var page = members.Page(cursor, wanted, out var next);
         var meter = default(ReplyMeter);
         int mark, matches;
         do
         {
             (mark, matches) = (reply.BeginDeferred(), 0);
-            foreach (var member in members.Forward(first, count))
+            foreach (var member in page)
             {
                 if (!GlobPattern.IsMatch(Pattern, member.Name))
                     continue;

@@ -12,7 +12,7 @@ namespace KvStore.Core.Replication.Entries;
 /// process, this process had not seen when it replaced something older. What loses to the write of a third is judged
 /// there. A lost expiry entry is no lost value, and is not recorded.
 /// </summary>
-internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecycle)
+internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecycle, Keyspace keyspace)
 {
     private readonly OwnWrites _ownWrites = new();
 
@@ -27,6 +27,7 @@ internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecyc
     public void NoteApplied(in EntryRecord record, VersionStamp previous)
     {
         context.Counters.Applied++;
+        NoteTypeConflict(record, isPossible: false);
         if (previous <= record.Replaced || StorageKey.NamesExpiry(record.Key))
             return;
         context.Counters.Conflicts++;
@@ -52,12 +53,29 @@ internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecyc
     /// <summary>An entry that came without what it replaced has taken the place of a write of this process.</summary>
     public void NoteOverwritten(in EntryRecord record, VersionStamp previous)
     {
+        // A sync session may bring the members of a new collection before the deletions of the old one.
+        if (lifecycle.IsServing)
+            NoteTypeConflict(record, isPossible: true);
         if (!lifecycle.IsServing
             || previous.Incarnation != context.Identity.Incarnation
             || StorageKey.NamesExpiry(record.Key))
             return;
         context.Counters.PossibleConflicts++;
         Journal.Add(record.Key, record.Version, previous, context.NowMs, isPossible: true);
+    }
+
+    // The members of the losing type stay hidden until the key is deleted. The journal names the key.
+    private void NoteTypeConflict(in EntryRecord record, bool isPossible)
+    {
+        if (record.Kind != RecordKind.Value
+            || !StorageKey.NamesMember(record.Key)
+            || keyspace.TypeConflictOf(record.Key) is not var (winner, loser))
+            return;
+        if (isPossible)
+            context.Counters.PossibleConflicts++;
+        else
+            context.Counters.Conflicts++;
+        Journal.Add(StorageKey.Parse(record.Key).Owner.ToArray(), winner, loser, context.NowMs, isPossible);
     }
 
     private ulong KeyHash(ReadOnlySpan<byte> key) => ByteHash.Of(key, context.HashSeed);

@@ -18,6 +18,9 @@ internal sealed class Contents : IDisposable
     // would find more.
     private const int ScrubPauseTicks = 10;
 
+    // Several milliseconds of a tick. A million members are freed within four seconds.
+    private const int MembersFreedPerTick = 25_000;
+
     private readonly ReplicaContext _context;
     private readonly Watermark _watermark;
     private int _scrubPause;
@@ -149,13 +152,29 @@ internal sealed class Contents : IDisposable
     /// <summary>Turns the expired members of a collection into tombstones.</summary>
     public void ExpireMembers(ReadOnlySpan<byte> key) => Expiry.NoteFound(Keyspace.ExpireMembers(key, _context.NowMs));
 
+    /// <summary>The live members of the collection under a key, and the key's type, which may also be a string.</summary>
+    public MemberList Members(ReadOnlySpan<byte> key, out KeyType type)
+    {
+        var members = Keyspace.Members(key, _context.NowMs, out var mayHaveExpired);
+        type = members.Type;
+        if (type == KeyType.None)
+            TryGet(key, out _, out type);
+        if (!mayHaveExpired)
+            return members;
+        ExpireMembers(key);
+        return Keyspace.Members(key, _context.NowMs, out _);
+    }
+
+    /// <summary>Frees a slice of the memory of deleted collections.</summary>
+    public void Reclaim() => Keyspace.Reclaim(MembersFreedPerTick);
+
     /// <summary>Whether clients see a collection under a key.</summary>
     public bool IsCollection(ReadOnlySpan<byte> key) => Keyspace.TypeOfCollection(key, _context.NowMs) != KeyType.None;
 
     /// <summary>As <see cref="Keyspace.TryMeasure"/>.</summary>
-    public bool TryMeasure(ReadOnlySpan<byte> key, int samples, out KeyUsage usage)
+    public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage)
     {
-        var isSeen = Keyspace.TryMeasure(key, _context.NowMs, samples, out usage);
+        var isSeen = Keyspace.TryMeasure(key, _context.NowMs, out usage);
         // A key that has expired becomes a tombstone, so that it stays away.
         if (!isSeen)
             Exists(key);

@@ -44,6 +44,9 @@ public sealed class ReplicaData
     /// </summary>
     public bool SweepsExpired { get; set; } = true;
 
+    /// <summary>True while a command runs at level linearizable, where it may write only the entries it names.</summary>
+    public bool IsUnderBallot => _writes.IsUnderBallot;
+
     /// <summary>Entries with a value, including expired ones that have not been found yet.</summary>
     public long Count => _contents.Keyspace.Live;
 
@@ -89,10 +92,8 @@ public sealed class ReplicaData
 
     /// <summary>Measures a key's size and idle time, without counting as a use. False if the key is absent.</summary>
     /// <param name="key">The storage key.</param>
-    /// <param name="samples">How many members of a collection to measure, from 1; the rest are extrapolated.</param>
     /// <param name="usage">The result.</param>
-    public bool TryMeasure(ReadOnlySpan<byte> key, int samples, out KeyUsage usage) =>
-        _contents.TryMeasure(key, samples, out usage);
+    public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage) => _contents.TryMeasure(key, out usage);
 
     /// <inheritdoc cref="Keyspace.NewestVersion"/>
     public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _contents.Keyspace.NewestVersion(name);
@@ -106,7 +107,10 @@ public sealed class ReplicaData
     /// <inheritdoc cref="Keyspace.CountMembers"/>
     public MemberCounts CountMembers(ReadOnlySpan<byte> key) => _contents.Keyspace.CountMembers(key);
 
-    /// <summary>Visits the live members of a collection, in the order in which they arrived at this replica.</summary>
+    /// <summary>The live members of the collection under a key, and the key's type, which may also be a string.</summary>
+    public MemberList Members(ReadOnlySpan<byte> key, out KeyType type) => _contents.Members(key, out type);
+
+    /// <summary>Visits the live members of a collection, in the order of its type.</summary>
     /// <param name="key">The storage key of the collection.</param>
     /// <param name="visitor">Must not change the replica.</param>
     public void VisitMembers<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)

@@ -35,6 +35,9 @@ internal sealed class TombstoneCollector(
     /// </summary>
     private const int BucketsPerTick = 10_000;
 
+    /// <summary>A million a second is more than a node can pop, and takes about 20 ms of a tick.</summary>
+    private const int MembersPerTick = 100_000;
+
     /// <summary>
     /// Each step writes a vector into the log; no client needs the memory of a deleted key within the second.
     /// </summary>
@@ -56,11 +59,13 @@ internal sealed class TombstoneCollector(
             _nextWatermarkMs = context.ElapsedMs + IntervalMs;
             ComputeWatermark();
         }
-        if (_walkCursor == 0 && !StartWalk())
-            return;
-        var collected = 0;
-        _walkCursor = contents.Keyspace.Collect(
-            _walkCursor, BucketsPerTick, _walkClock, _horizon.TimeMs, ref collected, _horizon.Clock);
+        var isWalkDue = RaiseWalkClock();
+        var collected = contents.Keyspace.CollectOldestMembers(_walkClock, MembersPerTick);
+        if (isWalkDue || _walkCursor != 0)
+        {
+            _walkCursor = contents.Keyspace.Collect(
+                _walkCursor, BucketsPerTick, _walkClock, _horizon.TimeMs, ref collected, _horizon.Clock);
+        }
         context.Counters.Collected += collected;
     }
 
@@ -88,11 +93,11 @@ internal sealed class TombstoneCollector(
     /// <summary>The keyspace is empty: the walk begins anew.</summary>
     public void Clear()
     {
-        _walkCursor = 0;
+        (_walkCursor, _walkClock) = (0, 0);
         _horizon.Clear();
     }
 
-    private bool StartWalk()
+    private bool RaiseWalkClock()
     {
         if (watermark.Clock == 0 || context.ElapsedMs < _nextWalkMs)
             return false;

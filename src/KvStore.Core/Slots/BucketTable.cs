@@ -1,0 +1,160 @@
+using System.Runtime.CompilerServices;
+using KvStore.Core.Memory;
+
+namespace KvStore.Core.Slots;
+
+/// <summary>Computes the hash under which a record is in a <see cref="BucketTable"/>.</summary>
+internal interface IRecordHasher
+{
+    ulong HashOf(nint record);
+}
+
+/// <summary>
+/// The buckets of a chained hash table. A bucket and the first 8 bytes of a record hold a link: an address in the low
+/// 48 bits and 16 bits of the hash above, so that most records that do not match are passed without a comparison.
+/// The table doubles and halves a few buckets at a time (linear hashing), so no write waits for a whole rehash.
+/// </summary>
+internal unsafe struct BucketTable
+{
+    public const int InitialBuckets = 16;
+
+    private const ulong AddressMask = (1UL << 48) - 1;
+
+    // A few microseconds for one insertion.
+    private const int SplitsPerInsertion = 64;
+
+    // The table halves when it has this many buckets for each record.
+    private const int SparseBucketsPerRecord = 8;
+
+    private readonly Arena _arena;
+    private ulong[] _buckets = [];
+
+    // The buckets from here on are not in use: their records are in the lower half of the array.
+    private uint _used;
+
+    public BucketTable(Arena arena)
+    {
+        _arena = arena;
+        Clear();
+    }
+
+    /// <summary>How many records are linked.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>The bucket of a hash or a cursor. The reference is valid until the table grows or shrinks.</summary>
+    public readonly ref ulong this[ulong hash]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get
+        {
+            var buckets = _buckets;
+            var index = (uint)hash & (uint)(buckets.Length - 1);
+            return ref buckets[index < _used ? index : index - ((uint)buckets.Length >> 1)];
+        }
+    }
+
+    public static nint AddressOf(ulong link) => (nint)(link & AddressMask);
+
+    public static bool MayLeadTo(ulong link, ulong hash) => ((link ^ hash) & ~AddressMask) == 0;
+
+    /// <summary>The link that the record of a link has to the next one.</summary>
+    public static ref ulong Next(ulong link) => ref *(ulong*)AddressOf(link);
+
+    /// <summary>Puts a record in the place of the one that a link leads to, which has the same hash.</summary>
+    public static void Replace(ref ulong link, nint record)
+    {
+        *(ulong*)record = Next(link);
+        link = (ulong)record | (link & ~AddressMask);
+    }
+
+    /// <summary>The bits of a cursor that select its bucket, for <see cref="BucketCursor.Next"/>.</summary>
+    public readonly ulong MaskAt(ulong cursor)
+    {
+        var mask = (ulong)_buckets.Length - 1;
+        var upper = (cursor & mask) | ((ulong)_buckets.Length >> 1);
+        return Count == 0 ? 0 : upper < _used ? mask : mask >> 1;
+    }
+
+    /// <summary>The link that leads to a record, which must be in the table.</summary>
+    public readonly ref ulong LinkTo(nint record, ulong hash)
+    {
+        ref var link = ref this[hash];
+        while (AddressOf(link) != record)
+        {
+            if (link == 0)
+                throw new CorruptStateException("Memory corruption detected: a record is not in its bucket.");
+            link = ref Next(link);
+        }
+        return ref link;
+    }
+
+    public void Add(nint record, ulong hash, IRecordHasher hasher)
+    {
+        if (Count >= (_used < _buckets.Length ? _buckets.Length / 2 : _buckets.Length))
+            Grow(hasher);
+        ref var bucket = ref this[hash];
+        *(ulong*)record = bucket;
+        bucket = (ulong)record | (hash & ~AddressMask);
+        Count++;
+    }
+
+    /// <summary>Unlinks the record that a link leads to. The link then leads to the next one.</summary>
+    public void Remove(ref ulong link)
+    {
+        link = Next(link);
+        Count--;
+    }
+
+    /// <summary>Merges up to so many buckets if the table is sparse, and returns how many it merged.</summary>
+    public int Shrink(int budget)
+    {
+        var merged = 0;
+        for (; merged < budget && _used > InitialBuckets && Count < _buckets.Length / SparseBucketsPerRecord; merged++)
+        {
+            var half = _buckets.Length / 2;
+            if (_used > half && _buckets[--_used] != 0)
+            {
+                ref var end = ref _buckets[_used - half];
+                while (end != 0)
+                    end = ref Next(end);
+                (end, _buckets[_used]) = (_buckets[_used], 0);
+            }
+            if (_used == half)
+                Resize(half);
+        }
+        return merged;
+    }
+
+    /// <summary>Forgets all records.</summary>
+    public void Clear()
+    {
+        Resize(InitialBuckets);
+        Array.Clear(_buckets);
+        (_used, Count) = (InitialBuckets, 0);
+    }
+
+    private void Grow(IRecordHasher hasher)
+    {
+        if (_used == _buckets.Length)
+            Resize(2 * _buckets.Length);
+        var half = (uint)_buckets.Length >> 1;
+        for (var left = SplitsPerInsertion; left > 0 && _used < _buckets.Length; left--, _used++)
+        {
+            var link = _buckets[_used - half];
+            _buckets[_used - half] = 0;
+            while (link != 0)
+            {
+                var next = Next(link);
+                ref var bucket = ref _buckets[(hasher.HashOf(AddressOf(link)) & half) == 0 ? _used - half : _used];
+                Next(link) = bucket;
+                (bucket, link) = (link, next);
+            }
+        }
+    }
+
+    private void Resize(int length)
+    {
+        _arena.BucketBytes += (long)(length - _buckets.Length) * sizeof(ulong);
+        Array.Resize(ref _buckets, length);
+    }
+}
