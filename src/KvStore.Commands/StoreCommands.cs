@@ -7,6 +7,7 @@ using KvStore.Commands.Families.Diagnostics;
 using KvStore.Commands.Families.Expiry;
 using KvStore.Commands.Families.Functions;
 using KvStore.Commands.Families.Hashes;
+using KvStore.Commands.Families.HyperLogLogs;
 using KvStore.Commands.Families.Introspection;
 using KvStore.Commands.Families.Keys;
 using KvStore.Commands.Families.Lists;
@@ -34,6 +35,7 @@ public static class StoreCommands
         [
             .. StringTable.Commands,
             .. BitTable.Commands,
+            .. HyperLogLogTable.Commands,
             .. HashTable.Commands,
             .. ListTable.Commands,
             .. SetTable.Commands,

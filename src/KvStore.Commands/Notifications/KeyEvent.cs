@@ -74,6 +74,8 @@ internal sealed record CommandEvents(KeyEvent? Written, KeyEvent? Removed)
             table[name] = new(new(Classes.Strings, "incrby"), KeyEvent.Delete);
         foreach (var name in (string[])["append", "setrange", "incrbyfloat", "setbit"])
             table[name] = new(new(Classes.Strings, name), KeyEvent.Delete);
+        foreach (var name in (string[])["pfadd", "pfmerge"])
+            table[name] = new(new(Classes.Strings, "pfadd"), KeyEvent.Delete);
         foreach (var name in (string[])["persist", "restore"])
             table[name] = new(new(Classes.Generic, name), KeyEvent.Delete);
         return table;

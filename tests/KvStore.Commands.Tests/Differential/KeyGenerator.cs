@@ -21,7 +21,7 @@ internal sealed class KeyGenerator(Random random) : CommandGenerator(random)
         _ => OneOf<Step>(ReadAll(Key()), new("HLEN", Key())),
     };
 
-    public override Step ReadAll(string key) => new("GET", key);
+    public override Step ReadAll(string key) => new("STRLEN", key);
 
     /// <summary>Removes, inserts or replaces one argument.</summary>
     public Step Damage(Step step)

@@ -44,6 +44,7 @@ internal static class CommandPage
         ["module|load"] = NoModules,
         ["module|loadex"] = NoModules,
         ["module|unload"] = NoModules,
+        ["pfselftest"] = Internal,
         ["psync"] = Peers,
         ["replconf"] = Peers,
         ["restore-asking"] = Internal,

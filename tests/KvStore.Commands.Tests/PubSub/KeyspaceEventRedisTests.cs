@@ -148,6 +148,22 @@ public sealed class KeyspaceEventRedisTests
         COPY g f -> new f, copy_to f
         SET g 1 -> set g
 
+        SADD s a b c d -> new s, sadd s
+        SADD s a ->
+        SREM s a x -> srem s
+        SMOVE s t b -> srem s, new t, sadd t
+        SUNIONSTORE u s t -> new u, sunionstore u
+        SDIFFSTORE u s t -> sdiffstore u
+        SINTERSTORE u s t -> del u
+        SMOVE t s b -> srem t, del t, sadd s
+        SPOP s -> spop s
+        SPOP s 5 -> spop s, del s
+
+        PFADD h a -> new h, pfadd h
+        PFADD h a ->
+        PFCOUNT h ->
+        PFMERGE g h -> new g, pfadd g
+
         MSET a 1 b 2 -> new a, set a, new b, set b
         FLUSHDB ->
         SET a 1 -> new a, set a

@@ -56,7 +56,6 @@ internal readonly ref struct DumpedValue
     {
         var name = type switch
         {
-            2 or 11 or 20 => "a set",
             3 or 5 or 12 or 17 => "a sorted set",
             6 or 7 => "of a module's type",
             _ => $"of RDB type {type}",

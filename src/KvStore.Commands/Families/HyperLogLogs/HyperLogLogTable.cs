@@ -1,0 +1,47 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.HyperLogLogs;
+
+/// <summary>The commands on HyperLogLogs.</summary>
+internal static class HyperLogLogTable
+{
+    private const string Group = "hyperloglog";
+    private const string Since = "2.8.9";
+
+    public static CommandSpec[] Commands { get; } =
+    [
+        new(Group, "pfadd", -2, Write | DenyOom | Fast | Linearizable, OneKey, HyperLogLogCommands.Add)
+        {
+            Difference = "A change replicates the whole string, up to 12 KB. After a partition the later string wins; "
+                + "the two are not merged.",
+            Syntax = "key [element [element ...]]",
+            Summary = "Add elements to a HyperLogLog",
+            Since = Since,
+            Complexity = "O(N) for N elements.",
+        },
+        new(Group, "pfcount", -2, ReadOnly | Quorum, AllKeys, HyperLogLogCommands.Count)
+        {
+            Difference = "Does not cache the count in the value.",
+            Syntax = "key [key ...]",
+            Summary = "Estimate the number of distinct elements in the union of HyperLogLogs",
+            Since = Since,
+            Complexity = "O(K) for K keys.",
+        },
+        new(Group, "pfmerge", -2, Write | DenyOom, AllKeys, HyperLogLogCommands.Merge)
+        {
+            Syntax = "destkey [sourcekey [sourcekey ...]]",
+            Summary = "Merge HyperLogLogs into the first one",
+            Since = Since,
+            Complexity = "O(K) for K keys.",
+        },
+        new(Group, "pfdebug", 3, Write | DenyOom | Admin, new(2, 2, 1), HyperLogLogCommands.Debug)
+        {
+            Difference = "Has no DECODE, and GETREG leaves a sparse value sparse.",
+            Syntax = "<ENCODING | GETREG | TODENSE> key",
+            Summary = "Inspect a HyperLogLog, or convert it to the dense encoding",
+            Since = Since,
+        },
+    ];
+}
