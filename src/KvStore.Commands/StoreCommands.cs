@@ -16,6 +16,7 @@ using KvStore.Commands.Families.Scripts;
 using KvStore.Commands.Families.Server;
 using KvStore.Commands.Families.Sets;
 using KvStore.Commands.Families.SortedSets;
+using KvStore.Commands.Families.Sorting;
 using KvStore.Commands.Families.Streams;
 using KvStore.Commands.Families.Strings;
 using KvStore.Commands.Families.Transactions;
@@ -35,13 +36,14 @@ public static class StoreCommands
         [
             .. StringTable.Commands,
             .. BitTable.Commands,
-            .. HyperLogLogTable.Commands,
             .. HashTable.Commands,
             .. ListTable.Commands,
             .. SetTable.Commands,
             .. SortedSetTable.Commands,
             .. StreamTable.Commands,
+            .. HyperLogLogTable.Commands,
             .. KeyTable.Commands,
+            .. SortTable.Commands,
             .. TransferTable.Commands,
             .. ObjectTable.Commands,
             .. ExpiryTable.Commands,

@@ -26,6 +26,18 @@ internal sealed class AccessCheck(CommandTable table)
         return refusal;
     }
 
+    /// <summary>Whether the user's own rules, or one selector, allow both the call and reading every key.</summary>
+    public bool MayReadAnyKey(CommandSpec spec, RequestArguments arguments, UserRules rules)
+    {
+        foreach (var selector in rules.Selectors.Prepend(rules))
+        {
+            if (selector.Keys.Any(static keys => keys is { Reads: true, Pattern: [(byte)'*'] })
+                && FindIn(spec, arguments, selector) is null)
+                return true;
+        }
+        return false;
+    }
+
     private Refusal? FindIn(CommandSpec spec, RequestArguments arguments, UserRules rules)
     {
         // AUTH, HELLO and their like are everybody's.

@@ -144,6 +144,13 @@ public sealed class UserAccounts : IUsers
     }
 
     /// <inheritdoc/>
+    public bool MayReadAnyKey(CommandShape command, RequestArguments arguments, User user)
+    {
+        ArgumentNullException.ThrowIfNull(user);
+        return _check.MayReadAnyKey((CommandSpec)command, arguments, user.Rules);
+    }
+
+    /// <inheritdoc/>
     public string? RefusalOf(
         CommandShape command, RequestArguments arguments, ClientSession session, CommandOrigin origin)
     {

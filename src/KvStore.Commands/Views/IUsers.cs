@@ -72,6 +72,9 @@ public interface IUsers
     /// <summary>What a user may not do of what a command does; null where it may do all.</summary>
     Refusal? FindRefusal(CommandShape command, RequestArguments arguments, User user);
 
+    /// <summary>Whether a user may run a command that also reads keys it does not name, as SORT BY does.</summary>
+    bool MayReadAnyKey(CommandShape command, RequestArguments arguments, User user);
+
     /// <summary>
     /// Why the user of a connection may not execute a command, as a whole error line with its code; null where it may.
     /// </summary>

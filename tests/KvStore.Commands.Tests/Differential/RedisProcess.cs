@@ -17,9 +17,13 @@ internal sealed class RedisProcess : IDisposable
     private readonly Process _process;
     private StreamReader? _replies;
 
-    private RedisProcess() => _process = Process.Start(
-        Program,
-        ["--port", "0", "--unixsocket", SocketPath, "--save", "", "--dir", _folder.FullName, "--logfile", "log"]);
+    private RedisProcess()
+    {
+        string[] arguments =
+            ["--port", "0", "--unixsocket", SocketPath, "--save", "", "--dir", _folder.FullName, "--logfile", "log"];
+        // SORT ALPHA follows the locale.
+        _process = Process.Start(new ProcessStartInfo(Program, arguments) { Environment = { ["LC_ALL"] = "C" } })!;
+    }
 
     private string SocketPath => Path.Combine(_folder.FullName, "socket");
 

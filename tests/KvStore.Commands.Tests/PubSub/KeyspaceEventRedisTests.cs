@@ -159,6 +159,13 @@ public sealed class KeyspaceEventRedisTests
         SPOP s -> spop s
         SPOP s 5 -> spop s, del s
 
+        SADD s 2 1 -> new s, sadd s
+        SORT s ->
+        SORT s STORE l -> new l, sortstore l
+        SORT s STORE s -> sortstore s
+        SORT s LIMIT 0 0 STORE l -> del l
+        SORT s LIMIT 0 0 STORE l ->
+
         PFADD h a -> new h, pfadd h
         PFADD h a ->
         PFCOUNT h ->

@@ -3,7 +3,7 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Sets;
 
-/// <summary>What the differential test cannot compare: order, randomness, limits, and other servers' payloads.</summary>
+/// <summary>What the differential test cannot compare: order, randomness, limits, and foreign payloads.</summary>
 public sealed class SetTests
 {
     [Theory]

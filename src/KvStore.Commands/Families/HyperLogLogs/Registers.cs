@@ -15,7 +15,7 @@ internal static class Registers
     private const int RankBits = 64 - IndexBits;
     private const ulong Seed = 0xadc83b19;
 
-    /// <summary>An element's register, and the position of the lowest set bit in the rest of its hash, from 1.</summary>
+    /// <summary>An element's register, and one more than the trailing zeros in the rest of its hash.</summary>
     public static (int Index, byte Rank) Locate(ReadOnlySpan<byte> element)
     {
         var hash = Hash(element);

@@ -1,0 +1,96 @@
+using System.Buffers;
+using KvStore.Commands.Families.Sets;
+using KvStore.Commands.Numbers;
+using KvStore.Commands.Views;
+using KvStore.Core.Memory;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Families.Sorting;
+
+/// <summary>Copies the elements that a SORT selects, in their order.</summary>
+internal static class SortOrder
+{
+    // Null, a missing weight, comes first.
+    private static readonly Comparer<byte[]?> Bytewise = Comparer<byte[]?>.Create(static (a, b) =>
+        a is null || b is null ? (b is null).CompareTo(a is null) : a.AsSpan().SequenceCompareTo(b));
+
+    /// <summary>The elements within LIMIT; null if a weight is not a number.</summary>
+    /// <param name="keyspace">The database of the key and of the weights.</param>
+    /// <param name="key">A list, set or sorted set.</param>
+    /// <param name="type">Its type.</param>
+    /// <param name="options">How to sort.</param>
+    /// <param name="mustRepeat">Whether the order of an unsorted set must be the same on every node.</param>
+    public static List<byte[]>? Select(
+        IKeyspace keyspace, ReadOnlySpan<byte> key, KeyType type, SortOptions options, bool mustRepeat)
+    {
+        var members = keyspace.Collections(type).Members(key);
+        var (first, count) = options.Window(members.Count);
+        if (options.SkipsSorting && type != KeyType.Set && options.IsDescending)
+            return Copy(members.Backward(members.Count - 1 - first, count), type);
+        if (options.SkipsSorting && (type != KeyType.Set || (!mustRepeat && !IntegerSet.Fits(members))))
+            return Copy(members.Forward(first, count), type);
+        var elements = Copy(members.Forward(0, members.Count), type);
+        if (options.SkipsSorting && !mustRepeat)
+        {
+            IntegerSet.SortIfFits(elements);
+            return elements.GetRange(first, count);
+        }
+        var sorted = options.SkipsSorting || options.IsAlphabetic
+            ? Alphabetic(keyspace, elements, options)
+            : Numeric(keyspace, elements, options);
+        return sorted?.Skip(first).Take(count).ToList();
+    }
+
+    private static List<byte[]> Copy(MemberList.Enumerator members, KeyType type)
+    {
+        var elements = new List<byte[]>();
+        foreach (var member in members)
+            elements.Add((type == KeyType.List ? member.Value : member.Name).ToArray());
+        return elements;
+    }
+
+    private static IEnumerable<byte[]> Alphabetic(IKeyspace keyspace, List<byte[]> elements, SortOptions options)
+    {
+        Func<byte[], byte[]?> weightOf = static element => element;
+        if (options.By.NamesKeys && !options.SkipsSorting)
+        {
+            // One copy per distinct element, so that a list of repeats cannot multiply a large weight.
+            var weights = new Dictionary<byte[], byte[]?>(BytesComparer.Instance);
+            var key = new ArrayBufferWriter<byte>();
+            foreach (var element in elements.Where(element => !weights.ContainsKey(element)))
+                weights[element] = options.By.TryFind(keyspace, element, key, out var found) ? found.ToArray() : null;
+            weightOf = element => weights[element];
+        }
+        return options.IsDescending
+            ? elements.OrderByDescending(weightOf, Bytewise)
+            : elements.OrderBy(weightOf, Bytewise);
+    }
+
+    // Equal numbers are ordered by their elements' bytes.
+    private static IEnumerable<byte[]>? Numeric(IKeyspace keyspace, List<byte[]> elements, SortOptions options)
+    {
+        var weighted = new (double Weight, byte[] Element)[elements.Count];
+        var key = new ArrayBufferWriter<byte>();
+        for (var i = 0; i < elements.Count; i++)
+        {
+            options.By.TryFind(keyspace, elements[i], key, out var text);
+            if (!TryParseWeight(text, out var weight))
+                return null;
+            weighted[i] = (weight, elements[i]);
+        }
+        Array.Sort(weighted, static (a, b) =>
+            a.Weight.CompareTo(b.Weight) is not 0 and var order ? order : Bytewise.Compare(a.Element, b.Element));
+        if (options.IsDescending)
+            Array.Reverse(weighted);
+        return weighted.Select(static pair => pair.Element);
+    }
+
+    // As in C: the text ends at a NUL, may begin with white space, and is 0 if it is empty.
+    private static bool TryParseWeight(ReadOnlySpan<byte> text, out double weight)
+    {
+        weight = 0;
+        if (text.IndexOf((byte)0) is >= 0 and var end)
+            text = text[..end];
+        return text.IsEmpty || DoubleText.TryParse(text.TrimStart(" \t\n\v\f\r"u8), out weight);
+    }
+}

@@ -1,0 +1,66 @@
+using System.Buffers;
+using KvStore.Commands.Views;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Sorting;
+
+/// <summary>
+/// The argument of BY or GET, which finds a value for each element:
+/// <code>
+/// pattern = "#"                               the element itself
+///         | prefix "*" suffix                 the string at the key with the element in place of the first "*"
+///         | prefix "*" suffix "->" field      a field of the hash at that key
+/// </code>
+/// Anything else finds nothing.
+/// </summary>
+internal readonly struct SortPattern
+{
+    private readonly byte[] _text;
+    private readonly int _star;
+    private readonly int _keyEnd;
+
+    public SortPattern(ReadOnlySpan<byte> text)
+    {
+        _text = text.ToArray();
+        _star = text.IndexOf((byte)'*');
+        var arrow = _star + 1 + text[(_star + 1)..].IndexOf("->"u8);
+        _keyEnd = arrow > _star && arrow + 2 < text.Length ? arrow : text.Length;
+    }
+
+    /// <summary>The pattern <c>#</c>.</summary>
+    public static SortPattern Element { get; } = new("#"u8);
+
+    public bool NamesKeys => _star >= 0;
+
+    /// <summary>Finds an element's value, valid until the next write. A key of another type has none.</summary>
+    /// <param name="keyspace">The database to read.</param>
+    /// <param name="element">The element.</param>
+    /// <param name="key">A buffer for the key's name.</param>
+    /// <param name="value">The value; empty if there is none.</param>
+    public bool TryFind(IKeyspace keyspace, byte[] element, ArrayBufferWriter<byte> key, out ReadOnlySpan<byte> value)
+    {
+        value = [];
+        if (_text is [(byte)'#'])
+        {
+            value = element;
+            return true;
+        }
+        if (!NamesKeys)
+            return false;
+        key.ResetWrittenCount();
+        key.Write(_text.AsSpan(0, _star));
+        key.Write(element);
+        key.Write(_text.AsSpan((_star + 1).._keyEnd));
+        if (key.WrittenCount > RequestLimits.LongestKeyBytes)
+            return false;
+        keyspace.TryGet(key.WrittenSpan, out var entry, out var type);
+        var isFound = _keyEnd == _text.Length
+            ? type == KeyType.String
+            : type == KeyType.Hash
+                && keyspace.Collections(type).TryGet(key.WrittenSpan, _text.AsSpan(_keyEnd + 2), out entry);
+        if (isFound)
+            value = entry.Value;
+        return isFound;
+    }
+}
