@@ -45,7 +45,7 @@ public sealed class HashReplicaTests
     }
 
     [Fact]
-    public void A_very_large_hash_is_walked_in_a_bounded_number_of_calls()
+    public void A_large_hash_is_scanned_in_pages_of_at_least_512_fields()
     {
         using var store = new TestStore();
         var fields = Enumerable.Range(0, 50_000).SelectMany(static i => (string[])[$"f{i}", "v"]);
@@ -62,7 +62,7 @@ public sealed class HashReplicaTests
         }
         while (cursor != "0");
         seen.ShouldBe(50_000);
-        calls.ShouldBeLessThan(35);
+        calls.ShouldBe((50_000 / 512) + 1);
     }
 
     [Theory]

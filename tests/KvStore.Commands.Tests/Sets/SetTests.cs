@@ -58,6 +58,26 @@ public sealed class SetTests
         counts.ShouldAllBe(static pair => pair.Value > 150 && pair.Value < 250);
     }
 
+    [Fact]
+    public void A_scan_returns_every_member_that_stays_while_others_come_and_go()
+    {
+        using var store = Filled(2000);
+        var (cursor, calls) = ("0", 0);
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        do
+        {
+            var lines = Lines(store, $"SSCAN s {cursor} COUNT 50");
+            cursor = lines[0];
+            seen.UnionWith(lines.Skip(1));
+            store.Resp(["SADD", "s", .. Enumerable.Range(0, 60).Select(i => $"new{calls}-{i}")]);
+            store.Resp("SREM", "s", $"m{calls}", $"m{1999 - calls}");
+            calls++;
+        }
+        while (cursor != "0");
+        calls.ShouldBeInRange(38, 40);
+        Enumerable.Range(40, 1920).ShouldAllBe(i => seen.Contains($"m{i}"));
+    }
+
     [Theory]
     [InlineData("SMEMBERS s")]
     [InlineData("SUNION s s")]

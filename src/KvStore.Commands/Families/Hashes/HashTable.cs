@@ -133,7 +133,7 @@ internal static class HashTable
             Syntax = "key [count [WITHVALUES]]",
             Summary = "Get one or multiple random fields from a hash",
             Since = "6.2.0",
-            Complexity = "O(N) where N is the size of the hash.",
+            Complexity = "O(M log N) for M fields of a hash of N.",
         },
         new(Group, "hscan", -3, ReadOnly, OneKey, HashWalkCommands.Scan)
         {
@@ -141,7 +141,7 @@ internal static class HashTable
             Syntax = "key cursor [MATCH pattern] [COUNT count]",
             Summary = "Incrementally iterate hash fields and associated values",
             Since = "2.8.0",
-            Complexity = "O(N) for every call, where N is the size of the hash.",
+            Complexity = "O(log N + M) for a page of M fields of a hash of N.",
         },
     ];
 }

@@ -29,8 +29,12 @@ internal static class SetCommands
         var removed = 0;
         for (var i = 2; i < context.Count; i++)
         {
-            if (sets.Delete(context[1], context[i]))
-                removed++;
+            if (!sets.Delete(context[1], context[i]))
+                continue;
+            removed++;
+            // Under a ballot the last member may uncover a value of another type.
+            if (context.IsConfined && context.Keyspace.TypeOf(context[1]) != KeyType.Set)
+                break;
         }
         context.Reply.Integer(removed);
     }
