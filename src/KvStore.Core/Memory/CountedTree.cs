@@ -30,7 +30,7 @@ internal unsafe struct CountedTree
     /// <summary>The leaf that has the item of a rank. The rank becomes its index in that leaf.</summary>
     public readonly Span<nint> LeafAt(scoped ref int rank)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)rank, (uint)Count);
+        CheckRank(rank, Count);
         var node = _root;
         while (node->Height > 0)
             node = Branches(node)[BranchAt(node, ref rank)].Child;
@@ -58,7 +58,7 @@ internal unsafe struct CountedTree
 
     public void InsertAt(int rank, nint item, Arena arena)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)rank, (uint)Count);
+        CheckRank(rank, Count + 1);
         if (_root == null)
         {
             _root = NewNode(height: 0, capacity: 1, arena);
@@ -81,7 +81,7 @@ internal unsafe struct CountedTree
 
     public void RemoveAt(int rank, Arena arena)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)rank, (uint)Count);
+        CheckRank(rank, Count);
         Remove(_root, rank, arena);
         while (_root != null && _root->Count == (_root->Height > 0 ? 1 : 0))
         {
@@ -97,6 +97,12 @@ internal unsafe struct CountedTree
         if (_root != null)
             FreeAll(_root, arena);
         _root = null;
+    }
+
+    private static void CheckRank(int rank, int limit)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(rank);
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(rank, limit);
     }
 
     // Returns the new right sibling if the node was split.

@@ -1,6 +1,5 @@
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
-using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.AntiEntropy;
 

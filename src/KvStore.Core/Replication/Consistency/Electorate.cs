@@ -6,7 +6,6 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Consistency;
 
