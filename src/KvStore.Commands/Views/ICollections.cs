@@ -12,7 +12,9 @@ public interface ICollections
     /// <summary>How many members a collection has; 0 if the key does not exist.</summary>
     int Count(ReadOnlySpan<byte> key);
 
-    /// <summary>The members in the order of their type; none if the key does not exist. Valid until the next write.</summary>
+    /// <summary>
+    /// The members in the order of their type; none if the key does not exist. Valid until the next write.
+    /// </summary>
     MemberList Members(ReadOnlySpan<byte> key);
 
     /// <summary>Finds a member. Its value is valid until the next write.</summary>

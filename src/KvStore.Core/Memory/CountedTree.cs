@@ -282,7 +282,9 @@ internal unsafe struct CountedTree
         Free(node, arena);
     }
 
-    /// <summary>The header of a node. Items follow it in a leaf, which has height 0, and branches in the others.</summary>
+    /// <summary>
+    /// The header of a node. Items follow it in a leaf, which has height 0, and branches in the others.
+    /// </summary>
     [StructLayout(LayoutKind.Sequential, Size = 8)]
     private struct Node
     {

@@ -123,7 +123,9 @@ internal readonly unsafe struct KeyMembers(Record* key, IncarnationIds incarnati
         return true;
     }
 
-    /// <summary>When the last member of a set expires, in Unix milliseconds; 0 for never, or if the set is null.</summary>
+    /// <summary>
+    /// When the last member of a set expires, in Unix milliseconds; 0 for never, or if the set is null.
+    /// </summary>
     public long ExpiresAtMs(MemberSet* set)
     {
         if (set == null || (set->Expiring == 0 && Expiry == null))

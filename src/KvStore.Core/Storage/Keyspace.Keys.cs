@@ -94,7 +94,9 @@ public sealed unsafe partial class Keyspace
     public MemberCounts CountMembers(ReadOnlySpan<byte> key) =>
         MembersOf(key).WithValues is var set && set != null ? new(set->Type, set->Live) : default;
 
-    /// <summary>The collection that clients see under a storage key; empty if there is none. It counts as a use.</summary>
+    /// <summary>
+    /// The collection that clients see under a storage key; empty if there is none. It counts as a use.
+    /// </summary>
     /// <param name="key">The storage key.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
     /// <param name="mayHaveExpired">Whether it may include members that <see cref="ExpireMembers"/> would take.</param>

@@ -149,7 +149,9 @@ public sealed unsafe partial class Keyspace
         return collected;
     }
 
-    /// <summary>Frees up to so many members of deleted collections, and shrinks tables that have become sparse.</summary>
+    /// <summary>
+    /// Frees up to so many members of deleted collections, and shrinks tables that have become sparse.
+    /// </summary>
     public void Reclaim(int budget)
     {
         for (var i = 0; i < Partitions && budget > 0; i++)

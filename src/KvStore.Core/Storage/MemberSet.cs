@@ -155,7 +155,9 @@ internal unsafe struct MemberSet
             ? Newest.Clock < rule.FromClock || (rule.HasPassed(nowMs) && rule.Governs(Newest))
             : Expiring == Live && Bounds.LatestOwnMs <= nowMs;
 
-    /// <summary>The deadline of the members with a value, if it is certain that all have the same; 0 for never.</summary>
+    /// <summary>
+    /// The deadline of the members with a value, if it is certain that all have the same; 0 for never.
+    /// </summary>
     public readonly long? SharedDeadline(in ExpiryRule rule)
     {
         if (!rule.Exists)
@@ -194,7 +196,9 @@ internal unsafe struct MemberSet
         || (Bounds.EarliestOwnMs > rule.SinceMs && rule.Governs(new(Bounds.NewestOwnClock, new(ulong.MaxValue))));
 }
 
-/// <summary>Bounds on the clocks of members, and on the deadlines that some were written with. They may be loose.</summary>
+/// <summary>
+/// Bounds on the clocks of members, and on the deadlines that some were written with. They may be loose.
+/// </summary>
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct MemberBounds
 {

@@ -278,7 +278,9 @@ internal sealed unsafe partial class Partition
         return set;
     }
 
-    /// <summary>The record of a key, with room for a <see cref="KeyHead"/>. A bare one is added if there is none.</summary>
+    /// <summary>
+    /// The record of a key, with room for a <see cref="KeyHead"/>. A bare one is added if there is none.
+    /// </summary>
     private Record* OpenCollection(ReadOnlySpan<byte> key)
     {
         var hash = Hash(key);

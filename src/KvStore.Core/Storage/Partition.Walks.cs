@@ -35,7 +35,9 @@ internal sealed unsafe partial class Partition
         return After(cursor);
     }
 
-    /// <summary>As <see cref="Visit"/>, for the keys of a database that clients see, with the keys' own cursor.</summary>
+    /// <summary>
+    /// As <see cref="Visit"/>, for the keys of a database that clients see, with the keys' own cursor.
+    /// </summary>
     public ulong VisitKeys<TVisitor>(ulong cursor, int database, long nowMs, ref TVisitor visitor, out int shown)
         where TVisitor : IKeyVisitor, allows ref struct
     {
@@ -114,7 +116,9 @@ internal sealed unsafe partial class Partition
         return After(cursor);
     }
 
-    /// <summary>Frees members of dropped sets and shrinks sparse tables, and returns how much of a budget it used.</summary>
+    /// <summary>
+    /// Frees members of dropped sets and shrinks sparse tables, and returns how much of a budget it used.
+    /// </summary>
     public int Reclaim(int budget)
     {
         // Merging a bucket, which is empty as a rule, costs a fraction of freeing a member.

@@ -30,7 +30,9 @@ internal unsafe struct Record
     private const uint FormMask = (uint)(RecordForm.Member | RecordForm.Collection | RecordForm.Expiry);
     private const int StartIndexShift = 8;
 
-    /// <summary>The next record of the same bucket, as <see cref="Slots.BucketTable"/> encodes links; 0 for none.</summary>
+    /// <summary>
+    /// The next record of the same bucket, as <see cref="Slots.BucketTable"/> encodes links; 0 for none.
+    /// </summary>
     public ulong Next;
 
     private ulong _clock;
@@ -132,7 +134,9 @@ internal unsafe struct Record
     /// <summary>The end of a collection's record.</summary>
     public static KeyHead* Head(Record* record) => (KeyHead*)End(record);
 
-    /// <summary>Writes the entry of a record that is not plain, and the head or sequence number of its old form.</summary>
+    /// <summary>
+    /// Writes the entry of a record that is not plain, and the head or sequence number of its old form.
+    /// </summary>
     public static void SetEntryAndTail(Record* record, in EntryView entry, int startIndex, Record* tailFrom)
     {
         Span<byte> tail = stackalloc byte[KeyHead.SizeBytes];

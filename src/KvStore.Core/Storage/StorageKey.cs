@@ -188,7 +188,9 @@ public enum KeyType : byte
     /// <summary>A set: a member has a name and an empty value.</summary>
     Set = 3,
 
-    /// <summary>A sorted set, ordered by the first 8 bytes of each value, which encode the score, then by name.</summary>
+    /// <summary>
+    /// A sorted set, ordered by the first 8 bytes of each value, which encode the score, then by name.
+    /// </summary>
     SortedSet = 4,
 
     /// <summary>A list, ordered by name: a member's name is its position, and its value the element.</summary>

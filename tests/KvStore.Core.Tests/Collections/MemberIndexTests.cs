@@ -7,7 +7,8 @@ namespace KvStore.Core.Tests.Collections;
 /// <summary>The type and the order of a collection depend on its entries alone.</summary>
 public sealed class MemberIndexTests
 {
-    private static readonly KeyType[] Types = [KeyType.Hash, KeyType.Set, KeyType.SortedSet, KeyType.List, KeyType.Stream];
+    private static readonly KeyType[] Types =
+        [KeyType.Hash, KeyType.Set, KeyType.SortedSet, KeyType.List, KeyType.Stream];
 
     [Fact]
     public void Any_order_and_duplication_of_writes_gives_the_same_collection()
@@ -32,7 +33,8 @@ public sealed class MemberIndexTests
                 (type >= KeyType.SortedSet ? texts : [.. texts.Order(StringComparer.Ordinal)]).ShouldBe(expected);
                 keyspace.KeptDigests().SequenceEqual(keyspace.DerivedDigests()).ShouldBeTrue($"seed {seed}");
             }
-            (shuffled.Digest(), shuffled.Count, shuffled.Live).ShouldBe((inOrder.Digest(), inOrder.Count, inOrder.Live));
+            (shuffled.Digest(), shuffled.Count, shuffled.Live)
+                .ShouldBe((inOrder.Digest(), inOrder.Count, inOrder.Live));
 
             shuffled.Write("k"u8.ToArray(), null, clock: 1_000_000);
             shuffled.Reclaim(int.MaxValue);

@@ -152,7 +152,9 @@ internal sealed class Contents : IDisposable
     /// <summary>Turns the expired members of a collection into tombstones.</summary>
     public void ExpireMembers(ReadOnlySpan<byte> key) => Expiry.NoteFound(Keyspace.ExpireMembers(key, _context.NowMs));
 
-    /// <summary>The live members of the collection under a key, and the key's type, which may also be a string.</summary>
+    /// <summary>
+    /// The live members of the collection under a key, and the key's type, which may also be a string.
+    /// </summary>
     public MemberList Members(ReadOnlySpan<byte> key, out KeyType type)
     {
         var members = Keyspace.Members(key, _context.NowMs, out var mayHaveExpired);

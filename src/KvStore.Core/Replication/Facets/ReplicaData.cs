@@ -44,7 +44,9 @@ public sealed class ReplicaData
     /// </summary>
     public bool SweepsExpired { get; set; } = true;
 
-    /// <summary>True while a command runs at level linearizable, where it may write only the entries it names.</summary>
+    /// <summary>
+    /// True while a command runs at level linearizable, where it may write only the entries it names.
+    /// </summary>
     public bool IsUnderBallot => _writes.IsUnderBallot;
 
     /// <summary>Entries with a value, including expired ones that have not been found yet.</summary>
@@ -107,7 +109,9 @@ public sealed class ReplicaData
     /// <inheritdoc cref="Keyspace.CountMembers"/>
     public MemberCounts CountMembers(ReadOnlySpan<byte> key) => _contents.Keyspace.CountMembers(key);
 
-    /// <summary>The live members of the collection under a key, and the key's type, which may also be a string.</summary>
+    /// <summary>
+    /// The live members of the collection under a key, and the key's type, which may also be a string.
+    /// </summary>
     public MemberList Members(ReadOnlySpan<byte> key, out KeyType type) => _contents.Members(key, out type);
 
     /// <summary>Visits the live members of a collection, in the order of its type.</summary>
