@@ -21,7 +21,7 @@ internal sealed class TestChannels : ISubscriptionsHost
     public void Forward(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message) =>
         Forwarded.Add((isSharded ? "shard " : "") + Latin1(channel) + ": " + Latin1(message));
 
-    public void RetrySuspended() => Retries++;
+    public void RetrySuspended(ClientSession session) => Retries++;
 
     private static string Latin1(ReadOnlySpan<byte> bytes) => Encoding.Latin1.GetString(bytes);
 

@@ -57,7 +57,8 @@ internal sealed class TestNodes : IDisposable
 
     public void Dispose() => Cluster.Dispose();
 
-    private void Exchange()
+    /// <summary>Delivers messages and runs forwarded and blocked commands until nothing moves.</summary>
+    public void Exchange()
     {
         do
         {
@@ -66,8 +67,15 @@ internal sealed class TestNodes : IDisposable
             {
                 Cluster.Turn(store.Replica, replica =>
                 {
+                    store.Executor.Blocked.Tick();
+                    store.Dispatcher.ServeWaiters();
                     while (replica.Leadership.TryTake(out var request))
-                        replica.Leadership.Answer(request, executor.Run(request));
+                    {
+                        if (executor.Run(request) is { } reply)
+                            replica.Leadership.Answer(request, reply);
+                    }
+                    while (executor.Served.TryDequeue(out var served))
+                        replica.Leadership.Answer(served.Request, served.Reply);
                 });
             }
         }

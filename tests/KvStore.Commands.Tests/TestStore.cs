@@ -202,6 +202,8 @@ internal sealed class TestServerInfo : IServerInfo
 
     public bool Loading { get; set; }
 
+    public bool Stopping { get; set; }
+
     public string? WriteRefusal { get; set; }
 
     public IUsersFile? UsersFile { get; set; }

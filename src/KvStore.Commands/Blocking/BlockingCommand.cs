@@ -1,32 +1,38 @@
-using System.Globalization;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Numbers;
+using KvStore.Commands.Waiting;
 using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Blocking;
 
 /// <summary>What the method of a blocking command calls.</summary>
 internal static class BlockingCommand
 {
-    /// <summary>Reads a timeout in seconds, as BLPOP takes it, or replies with Redis's error and returns false.</summary>
+    /// <summary>Reads a timeout in seconds, as BLPOP takes it, or replies with an error and returns false.</summary>
     public static bool TryReadSeconds(ref CommandContext context, int index, out long timeoutMs)
     {
-        timeoutMs = 0;
-        if (!double.TryParse(context[index], NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds))
-            context.Reply.Error("ERR timeout is not a float or out of range"u8);
-        else if (seconds < 0)
-            context.Reply.Error("ERR timeout is negative"u8);
-        else
+        if (AsciiInteger.TryParse(context[index], out var whole) && whole is >= 0 and <= int.MaxValue)
         {
-            timeoutMs = (long)Math.Ceiling(seconds * 1000);
+            timeoutMs = whole * 1000;
             return true;
         }
+        timeoutMs = 0;
+        if (!ExtendedFloat.TryParse(context[index], out var seconds))
+            context.Reply.Error("ERR timeout is not a float or out of range"u8);
+        // Redis's conversion overflows to a negative number.
+        else if (!seconds.TryCeiling(1000, out timeoutMs) || timeoutMs < 0)
+            context.Reply.Error("ERR timeout is negative"u8);
+        else
+            return true;
         return false;
     }
 
     /// <summary>
     /// Call it when there is nothing to take and nothing was written. If it returns true, write no reply: the method
-    /// runs again when one of the keys is written and has this type, or is deleted if it is a stream, and the client
-    /// gets a null array when the time is up. If it returns false, as in a transaction or script, reply at once.
+    /// runs again when one of the keys is written and has this type, and the client gets a null array when the time is
+    /// up. A write that waits for a stream gets an error when that is deleted. If it returns false, as in a transaction
+    /// or script, reply at once.
     /// </summary>
     /// <param name="context">The command.</param>
     /// <param name="type">The type that it waits for.</param>
@@ -34,5 +40,26 @@ internal static class BlockingCommand
     /// <param name="timeoutMs">0 for no limit.</param>
     /// <param name="retry">The arguments of later runs, with the name, if they differ: XREAD resolves <c>$</c>.</param>
     public static bool TryWait(
-        ref CommandContext context, KeyType type, KeyPositions keys, long timeoutMs, byte[][]? retry = null) => false;
+        ref CommandContext context, KeyType type, KeyPositions keys, long timeoutMs, byte[][]? retry = null)
+    {
+        if (context.IsNested || context.IsRepeated)
+            return context.IsRepeated;
+        var arguments = new ArgumentList();
+        if (retry is null)
+            arguments.Add(context.Arguments);
+        foreach (var argument in retry ?? [])
+            arguments.Add(argument);
+        var positions = new int[keys.Count(arguments.Count)];
+        for (var i = 0; i < positions.Length; i++)
+            positions[i] = keys.First + (i * keys.Step);
+        var waiter = new Waiter(context.Spec, arguments.Take(0, arguments.Count), positions, type, timeoutMs)
+        {
+            Format = ReplyWriter.RelayFormatOf(context.Reply.Format),
+        };
+        if (context.Executor.Waiters.HasRoomFor(waiter))
+            context.Waiter = waiter;
+        else
+            context.Reply.Error($"ERR blocked commands exceed the limit of {WaitQueues.MaxBytes} bytes; not applied");
+        return true;
+    }
 }

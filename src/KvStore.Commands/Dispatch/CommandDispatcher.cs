@@ -1,9 +1,11 @@
 using KvStore.Commands.Access;
+using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Hints;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Commands.Waiting;
 using KvStore.Core;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -22,9 +24,20 @@ public sealed class CommandDispatcher(CommandExecutor executor)
     private readonly QuorumPhases _quorum = new(executor);
     private readonly Forwarder _forwarder = new(executor);
     private readonly TrackedCommands _tracked = new(executor);
+    private readonly BlockedCommands _blocked = new(executor);
+    private readonly WaiterRunner _waiters = new(executor);
 
     /// <summary>Runs the commands that are admitted.</summary>
     public CommandExecutor Executor => executor;
+
+    /// <summary>True while keys have changed whose waiters <see cref="ServeWaiters"/> has not run yet.</summary>
+    public bool HasReadyWaiters => _waiters.HasReady;
+
+    /// <summary>
+    /// Runs the blocking commands whose keys have changed; false if it ran none. Call it after every input that is not
+    /// a batch, before any other command runs.
+    /// </summary>
+    public bool ServeWaiters() => _waiters.Serve();
 
     /// <summary>
     /// Runs the batch from where it stopped, until it ends, its output is full, the connection must close or a command
@@ -38,6 +51,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         if (session.Closing)
         {
             session.Forwarded?.Call.IsCancelled = true;
+            executor.Blocked.Check(session);
             return Close(batch);
         }
         if (session.User == User.Anonymous)
@@ -105,6 +119,9 @@ public sealed class CommandDispatcher(CommandExecutor executor)
                 Dispatch(batch, (CommandSpec)request.Command, ref context, in state);
             if (context.IsSuspended)
                 return Suspend(batch, ref context);
+            // Above level leader, the write phase must start before anything else writes the keys.
+            if (_waiters.HasReady && context.MayRunInSlices)
+                _waiters.Serve();
             if (request.IsText)
                 TypingHints.AppendTo(batch.Reply, context.Arguments);
             if (isResumed)
@@ -134,9 +151,10 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         }
         context.Spec = spec;
         context.Session.LastCommand = spec.Name;
-        var verdict = context.Session.Forwarded is { } run && _forwarder.Resume(run, ref context) is { } resumed
-            ? resumed
-            : _admission.Decide(spec, ref context, in state);
+        var resumed = context.Session.Forwarded is { } run ? _forwarder.Resume(run, ref context)
+            : context.Session.Waiting is BlockedClient client ? _blocked.Resume(client, ref context)
+            : null;
+        var verdict = resumed ?? _admission.Decide(spec, ref context, in state);
         if (verdict.Kind == VerdictKind.AskVoters)
             verdict = _quorum.Read(batch, ref context);
         else if (verdict.Kind == VerdictKind.Forward)
@@ -145,6 +163,8 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         {
             case VerdictKind.Run:
                 executor.Call(spec, ref context);
+                if (context.Waiter is { } waiter)
+                    _blocked.Wait(waiter, ref context);
                 break;
             case VerdictKind.Queue:
                 context.Session.Transaction!.Add(spec, context.Arguments, spec.MaxWrittenBytes(context.Arguments));

@@ -6,6 +6,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
 using KvStore.Commands.Statistics;
 using KvStore.Commands.Views;
+using KvStore.Commands.Waiting;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
@@ -99,6 +100,12 @@ public ref struct CommandContext
     internal long StartedAt { get; set; }
 
     internal bool IsSuspended { get; set; }
+
+    /// <summary>True when a blocking command runs again. It was counted and monitored the first time.</summary>
+    internal bool IsRepeated { get; init; }
+
+    /// <summary>Set by a blocking command that has to wait, for its caller to take.</summary>
+    internal Waiter? Waiter { get; set; }
 
     /// <summary>True if the command must not write any entry that its arguments do not name.</summary>
     internal readonly bool IsConfined =>

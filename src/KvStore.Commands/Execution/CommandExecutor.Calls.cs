@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Statistics;
+using KvStore.Core;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
 
@@ -112,6 +113,24 @@ public sealed partial class CommandExecutor
         statistics.Calls++;
         if (context.Reply.HasError)
             CountFailure(statistics, context.Reply);
+    }
+
+    /// <summary>Runs a blocking command that no batch dispatches: a forwarded one, or one whose key is ready.</summary>
+    internal void CallBlocking(ref CommandContext context)
+    {
+        try
+        {
+            if (context.IsRepeated)
+                Invoke(context.Spec, ref context);
+            else
+                Call(context.Spec, ref context);
+            if (context.Reply.HasError)
+                CountFailure(Statistics[context.Spec.Ordinal], context.Reply);
+        }
+        catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))
+        {
+            Recover(ref context, error);
+        }
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

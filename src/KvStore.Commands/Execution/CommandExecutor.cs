@@ -5,6 +5,7 @@ using KvStore.Commands.Settings;
 using KvStore.Commands.Statistics;
 using KvStore.Commands.Tracking;
 using KvStore.Commands.Views;
+using KvStore.Commands.Waiting;
 using KvStore.Core;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -32,6 +33,8 @@ public sealed partial class CommandExecutor
         Views = views;
         Limits = limits;
         Watched = new WatchedKeys(views.Observers);
+        Waiters = new WaitQueues(views.Observers);
+        Blocked = new BlockedClients(views.Replica, views.Server, Waiters);
         Tracking = new ClientTracking(views);
         Pause = new ClientPause(views.Time);
         Admission = new Admission(views, table.Types, limits, Pause, Counters);
@@ -53,6 +56,12 @@ public sealed partial class CommandExecutor
 
     /// <summary>The connections that cache what they read.</summary>
     public ClientTracking Tracking { get; }
+
+    /// <summary>This node's connections that are in a blocking command.</summary>
+    public BlockedClients Blocked { get; }
+
+    /// <summary>The blocking commands that wait on this node, whichever gateway they came from.</summary>
+    internal WaitQueues Waiters { get; }
 
     internal CommandTable Table { get; }
 
@@ -221,7 +230,7 @@ public sealed partial class CommandExecutor
         }
         if (context.Spec is { } spec)
         {
-            Statistics[spec.Ordinal].Calls++;
+            Statistics[spec.Ordinal].Calls += context.IsRepeated ? 0 : 1;
             CountFailure(Statistics[spec.Ordinal], context.Reply);
         }
     }

@@ -97,6 +97,8 @@ internal static class Errors
     public const string LeaderLost =
         "TIMEOUT the leader failed or did not answer in time; the command may have been applied";
 
+    public const string Unblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
+
     public static string TooLongToForward(int bytes) =>
         $"ERR a request of {bytes} bytes is too large to forward to the leader; not applied. "
         + "Split it, or raise maximum-frame-size";

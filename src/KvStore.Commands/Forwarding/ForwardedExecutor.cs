@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Access;
 using KvStore.Commands.Accounts;
+using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Core.Binary;
@@ -30,13 +31,18 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
     private readonly List<(CommandSpec Spec, int First, int Count, ReplyFormat Format)> _commands = [];
     private readonly ArgumentList _arguments = new();
     private readonly ByteWriter _result = new();
+    private readonly WaiterRunner _waiters = new(executor);
+    private readonly ParkedRequests _parked = new(executor);
     private readonly ReplyBuffer _output = new(executor.Limits.MaxReplyBytes);
     private readonly ClientSession _session = new(id: 0, address: "", localAddress: "", connectedAtMs: 0);
 
     private ReplyWriter Reply => field ??= new ReplyWriter(_output);
 
-    /// <summary>Runs a request and returns the reply for its gateway.</summary>
-    public byte[] Run(IncomingRequest request)
+    /// <summary>Parked requests that have been served since. The caller must take and answer them.</summary>
+    public Queue<(IncomingRequest Request, byte[] Reply)> Served => _parked.Served;
+
+    /// <summary>Runs a request and returns the reply for its gateway; null if the request is parked.</summary>
+    public byte[]? Run(IncomingRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
         var session = _session;
@@ -46,14 +52,16 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
         else if (isTransaction)
             RunTransaction(session, isWatchBroken);
         else
-            RunPipeline(session);
+            RunPipeline(session, request);
+        if (_waiters.HasReady)
+            _waiters.Serve();
         if (request.Payload.Length > RetainedBytes)
             _arguments.Release();
         _output.Clear();
-        return _result.Bytes.ToArray();
+        return _result.Length == 0 ? null : _result.Bytes.ToArray();
     }
 
-    private void RunPipeline(ClientSession session)
+    private void RunPipeline(ClientSession session, IncomingRequest request)
     {
         _result.Byte((byte)RunStatus.Ran);
         var state = executor.Admission.ReadState(hasStarted: true);
@@ -66,11 +74,19 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
             Begin(format);
             if (executor.Admission.RefusalByNode(spec, in state) is { } refusal)
                 executor.RefuseNested(spec, refusal, Reply);
+            else if (spec.Has(CommandFlags.Blocking) && _commands.Count == 1)
+                _parked.Run(request, spec, _arguments.Take(first, count), Reply, session);
             else if (spec.IsConstantTime)
                 executor.CallNested(spec, _arguments.Take(first, count), Reply, session);
             else
                 RunTimed(spec, _arguments.Take(first, count), session);
-            _result.Block(_output.Written);
+            // Only a command that was parked has no reply.
+            if (_output.Length == 0)
+                _result.CutTo(0);
+            else
+                _result.Block(_output.Written);
+            if (_waiters.HasReady)
+                _waiters.Serve();
         }
     }
 

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Commands.Waiting;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
@@ -62,6 +63,8 @@ internal sealed class Forwarder(CommandExecutor executor)
         }
         if (_payload.Length > _replica.Leadership.MaxPayloadBytes)
             return Verdict.Refuse(Errors.TooLongToForward(_payload.Length), spec.Role);
+        if (commands > 0 && spec.Has(CommandFlags.Blocking))
+            return StartBlocking(ref context);
         var call = _replica.Leadership.Forward(_payload.Bytes.ToArray());
         context.Suspend(session.Forwarded = new ForwardedRun(call, commands, executor.Time.GetTimestamp()));
         return Verdict.Wait;
@@ -109,6 +112,15 @@ internal sealed class Forwarder(CommandExecutor executor)
         return Verdict.Answered;
     }
 
+    private Verdict StartBlocking(ref CommandContext context)
+    {
+        // Monitors see it when it arrives, since it may never be served.
+        if (context.Session.Waiting is not BlockedClient)
+            executor.NoteRelayed(context.Spec, context.Arguments, context.Session, context.Reply);
+        context.Suspend(executor.Blocked.Forward(context.Session, _payload.Bytes.ToArray()));
+        return Verdict.Wait;
+    }
+
     private Verdict? Fail(ForwardOutcome outcome, ref readonly CommandContext context)
     {
         var (spec, session) = (context.Spec, context.Session);
@@ -132,9 +144,11 @@ internal sealed class Forwarder(CommandExecutor executor)
     private bool MayRead(ClientSession session) =>
         session.IsCaughtUp && (!_replica.Leadership.HasWritesOutOfOrder || ++session.ExtraBarriers > MaxExtraBarriers);
 
-    // The leader may have renewed the key in time, and only it can tell.
+    // The leader may have renewed the key in time, and only it can tell. XREAD stays here, where it can wait.
     private bool ReadsExpiredKey(ref readonly CommandContext context)
     {
+        if (context.Spec.Has(CommandFlags.Blocking))
+            return false;
         if (!context.Session.IsCaughtUp || !context.Spec.Has(CommandFlags.ReadOnly))
             return false;
         foreach (var i in context.Spec.KeysIn(context.Arguments))
@@ -173,8 +187,8 @@ internal sealed class Forwarder(CommandExecutor executor)
         var session = context.Session;
         ForwardFormat.WriteCommand(_payload, context.Arguments, context.Reply.Format);
         _reads.Track(session, context.Spec, context.Arguments);
-        // CLIENT CACHING applies to this command only.
-        if (session.Tracking is { HasCachingFlag: true })
+        // CLIENT CACHING applies to this command only, and a blocking command travels alone.
+        if (session.Tracking is { HasCachingFlag: true } || context.Spec.Has(CommandFlags.Blocking))
             return 1;
         var (commands, length) = (1, _payload.Length);
         for (var at = batch.Next; at < batch.Count && _payload.Length < MaxRunBytes; at++)
@@ -199,6 +213,7 @@ internal sealed class Forwarder(CommandExecutor executor)
     private bool MayJoin(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         (spec.MayWrite || (spec.Has(CommandFlags.ReadOnly) && spec.Has(CommandFlags.Fast) && spec.Keys.First > 0))
         && spec.Role == TransactionRole.Queued
+        && !spec.Has(CommandFlags.Blocking)
         && spec.Accepts(arguments.Count)
         && (session.User.MayDoAll || executor.Views.Users.FindRefusal(spec, arguments, session.User) is null);
 

@@ -14,7 +14,7 @@ public interface ISubscriptionsHost
     /// A message came for a connection whose batch is with the store, since its next command waits: the batch is to be
     /// run again, which takes the message to the client.
     /// </summary>
-    void RetrySuspended();
+    void RetrySuspended(ClientSession session);
 
     /// <summary>A connection did not keep up and is closed; it had so many bytes to read.</summary>
     void OnCutOff(ClientSession session, long bytes);

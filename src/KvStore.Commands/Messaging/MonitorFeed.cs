@@ -44,7 +44,7 @@ public sealed class MonitorFeed : ICommandObserver
     {
         if (IsScript(context.Spec))
             _scripts--;
-        else if (!context.IsSuspended && !context.Spec.Has(CommandFlags.Admin))
+        else if (!context.IsSuspended && !context.IsRepeated && !context.Spec.Has(CommandFlags.Admin))
             Tell(in context);
     }
 

@@ -186,7 +186,7 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         if (session.Pushes?.TryAdd(message) == false)
             _overrun.Add(session);
         else if (session.Waiting is not null)
-            host.RetrySuspended();
+            host.RetrySuspended(session);
     }
 
     // Not while its subscriptions are gone over.

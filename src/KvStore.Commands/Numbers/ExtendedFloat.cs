@@ -51,6 +51,20 @@ internal readonly partial struct ExtendedFloat
         return TryRound(exact.Sign < 0, BigInteger.Abs(exact), BigInteger.One, exponent, out sum);
     }
 
+    /// <summary>Multiplies by a positive factor and rounds up; false if the result is not a long.</summary>
+    public bool TryCeiling(int factor, out long result)
+    {
+        result = 0;
+        if (_isInfinite || !TryRound(_isNegative, (BigInteger)_significand * factor, 1, _exponent, out var product))
+            return false;
+        // A right shift rounds down, so the negated value rounds up.
+        var ceiling = -(-product.Scaled(product._exponent) << product._exponent);
+        if (ceiling < long.MinValue || ceiling > long.MaxValue)
+            return false;
+        result = (long)ceiling;
+        return true;
+    }
+
     /// <summary>
     /// The number as Redis prints it for people: no exponent, 17 decimals at most, no zeros at the end.
     /// </summary>

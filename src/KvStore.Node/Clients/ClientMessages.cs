@@ -9,6 +9,12 @@ namespace KvStore.Node.Clients;
 internal sealed record ClientGone(ClientSession Session) : INoSerializationVerificationNeeded;
 
 /// <summary>
+/// A client has ended its input during a blocking command, which must stop waiting. If this is lost, the next tick
+/// notices.
+/// </summary>
+internal sealed record ClientLeft(ClientSession Session) : INoSerializationVerificationNeeded;
+
+/// <summary>
 /// Asks the store to answer with <see cref="Done"/> once its peers have every write that was accepted here. A node that
 /// gets no answer leaves anyway, and its peers get the rest when it is back.
 /// </summary>

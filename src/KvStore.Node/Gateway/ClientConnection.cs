@@ -5,6 +5,7 @@ using KvStore.Commands.Access;
 using KvStore.Commands.Dispatch;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Commands.Waiting;
 using KvStore.Loop;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
@@ -138,7 +139,14 @@ internal sealed class ClientConnection(
     /// Counts the client as gone: a command that waits for something need not wait on. Called from any thread, also
     /// when the client has only ended its sending.
     /// </summary>
-    public void Leave() => Session.IsGone = true;
+    public void Leave()
+    {
+        if (Session.IsGone)
+            return;
+        Session.IsGone = true;
+        if (Session.Waiting is BlockedClient)
+            store.Tell(new ClientLeft(Session), ActorRefs.NoSender);
+    }
 
     /// <summary>
     /// Ends the connection if its client has sent nothing for so long: the gateway stops, and one that is in the middle

@@ -219,6 +219,7 @@ internal sealed class GatewayServer
         var connection = new ClientConnection(transport, session, _limits, _store, _clients, _time);
         _clients.Add(session);
         _connections[id] = connection;
+        transport.Features.Get<PollConnection>()?.InputEnded = connection.Leave;
         transport.Features.Get<LoopScheduler>()?.Begin();
         try
         {

@@ -68,6 +68,7 @@ internal sealed class PollConnection : DefaultConnectionContext, IPolled, IThrea
         LocalEndPoint = socket.LocalEndPoint;
         RemoteEndPoint = socket.RemoteEndPoint;
         ConnectionClosed = _gone.Token;
+        Features.Set(this);
         Features.Set(loop);
         Features.Set(_readSize);
         Features.Set(scheduler as LoopScheduler);
@@ -75,6 +76,11 @@ internal sealed class PollConnection : DefaultConnectionContext, IPolled, IThrea
         loop.Hold();
         _sending = SendAsync();
     }
+
+    /// <summary>
+    /// Called on the loop when the input ends, and so before any command that another client sends afterwards.
+    /// </summary>
+    public Action? InputEnded { get; set; }
 
     /// <inheritdoc/>
     public void OnReady(PollEvents events)
@@ -191,6 +197,7 @@ internal sealed class PollConnection : DefaultConnectionContext, IPolled, IThrea
         if (_hasEnded)
             return;
         _hasEnded = true;
+        InputEnded?.Invoke();
         _input.Writer.Complete(error);
         // Its listeners are not to run here, where they would keep all others waiting.
         ThreadPool.UnsafeQueueUserWorkItem(static gone => gone.Cancel(), _gone, preferLocal: false);

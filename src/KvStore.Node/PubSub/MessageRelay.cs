@@ -78,8 +78,9 @@ internal sealed class MessageRelay : ISubscriptionsHost
     }
 
     /// <inheritdoc/>
-    void ISubscriptionsHost.RetrySuspended()
+    void ISubscriptionsHost.RetrySuspended(ClientSession session)
     {
+        _shard.Gate.Wake(session);
         if (_isRetryQueued)
             return;
         _isRetryQueued = true;

@@ -59,7 +59,7 @@ internal sealed class StatusReporter(
         return new ClientFigures(
             sessions.Count,
             clients.MaxClients,
-            sessions.Count(static s => s.Waiting is not null),
+            sessions.Count(static s => s.Waiting is { IsBlocked: true }),
             sessions.Count(static s => s.IsSubscribed),
             clients.Received,
             clients.Rejected,

@@ -2,6 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands.Dispatch;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Slices;
+using KvStore.Commands.Views;
+using KvStore.Commands.Waiting;
 using KvStore.Core.Replication.Context;
 using KvStore.Node.Clients;
 
@@ -18,6 +20,10 @@ internal sealed class ReplyGate
     private readonly Queue<ClientBatch> _awaitingClock = new();
     private readonly List<ClientBatch> _suspended = [];
 
+    // Batches in a blocking command. There may be many, so they are not searched but woken.
+    private readonly Dictionary<ClientSession, ClientBatch> _blocked = [];
+    private readonly Queue<ClientBatch> _woken = new();
+
     // So many of the suspended batches are tried again, whatever they wait for.
     private int _retries;
 
@@ -30,11 +36,14 @@ internal sealed class ReplyGate
     /// <summary>Called with each error that replaces the replies of a batch.</summary>
     public Action<string>? Failed { get; set; }
 
+    /// <summary>True if <see cref="TryResume"/> has a batch that was in a blocking command.</summary>
+    public bool HasWoken => _woken.Count > 0;
+
     /// <summary>How many batches, or messages to peers, are held for a reason.</summary>
     public int Count(HoldReason reason) => reason switch
     {
         HoldReason.ClockReservation => _awaitingClock.Count,
-        HoldReason.Suspension => _suspended.Count,
+        HoldReason.Suspension => _suspended.Count + _blocked.Count + _woken.Count,
         HoldReason.Sync => _awaitingSync.Count,
         HoldReason.Voters => _awaitingVoters.Count,
         HoldReason.Announcement => _awaitingPeers.Count,
@@ -73,6 +82,13 @@ internal sealed class ReplyGate
     /// </summary>
     public void RetrySuspended() => _retries = _suspended.Count;
 
+    /// <summary>Resumes a connection's batch next, if it is held in a blocking command.</summary>
+    public void Wake(ClientSession session)
+    {
+        if (_blocked.Remove(session, out var batch))
+            _woken.Enqueue(batch);
+    }
+
     /// <summary>
     /// Has the long command go on that has waited longest for its next slice of the store's time; false where none
     /// waits.
@@ -92,7 +108,11 @@ internal sealed class ReplyGate
     /// <summary>Takes out the next batch whose command has what it has waited for.</summary>
     public bool TryResume([NotNullWhen(true)] out ClientBatch? batch)
     {
-        batch = null;
+        if (_woken.TryDequeue(out batch))
+        {
+            batch.HeldFor = null;
+            return true;
+        }
         var at = _retries > 0 ? 0 : _suspended.FindIndex(static b => b.MayResume);
         if (at < 0 || _suspended.Count == 0)
             return false;
@@ -119,7 +139,10 @@ internal sealed class ReplyGate
         if (status == BatchStatus.Suspended)
         {
             Hold(HoldReason.Suspension, batch);
-            _suspended.Add(batch);
+            if (batch.Session.Waiting is BlockedClient { IsOver: false })
+                _blocked.Add(batch.Session, batch);
+            else
+                _suspended.Add(batch);
         }
         else if (batch.Session.Announcement is { IsOver: false })
         {
@@ -232,11 +255,13 @@ internal sealed class ReplyGate
         ClientBatch[] others =
         [
             .. _awaitingVoters.Select(static held => held.Batch), .. _awaitingPeers.Select(static held => held.Batch),
-            .. _suspended, .. _awaitingClock,
+            .. _suspended, .. _blocked.Values, .. _woken, .. _awaitingClock,
         ];
         _awaitingPeers.Clear();
         _awaitingVoters.Clear();
         _suspended.Clear();
+        _blocked.Clear();
+        _woken.Clear();
         _awaitingClock.Clear();
         foreach (var batch in others)
         {

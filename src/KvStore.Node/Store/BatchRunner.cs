@@ -2,6 +2,7 @@ using KvStore.Commands.Dispatch;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Sharing;
 using KvStore.Commands.Slices;
+using KvStore.Commands.Waiting;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
 using KvStore.Node.Shards;
@@ -14,32 +15,50 @@ namespace KvStore.Node.Store;
 /// </summary>
 internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, PeerLinks links, IActorRef store)
 {
+    /// <summary>A client's timeout may be longer than a timer can be.</summary>
+    private const long MaxTimerMs = 60_000;
+
     private readonly ReplyGate _gate = shard.Gate;
     private readonly Reminder _nextSlice = new(store, NextSlice.Instance);
     private readonly ForwardedRunner _forwarded = new(shard, new ForwardedExecutor(dispatcher.Executor), links);
+    private readonly BlockedClients _blocked = dispatcher.Executor.Blocked;
+    private ITimerScheduler _timers = null!;
     private bool _isSliceQueued;
 
-    /// <summary>Runs a batch that has arrived or resumed.</summary>
+    // When the timer for blocking commands fires, on the replica's clock.
+    private long _timerAtMs = long.MaxValue;
+
+    private bool HasUnblocked => _gate.HasWoken || _forwarded.HasServed;
+
+    /// <summary>Call it before the first batch.</summary>
+    public void Start(ITimerScheduler timers) => (_timers, _blocked.Woken) = (timers, _gate.Wake);
+
+    /// <summary>Does the periodic work.</summary>
+    public void Tick() => _blocked.Tick();
+
+    /// <summary>Runs a batch that has arrived, and those of the blocking commands that it has served.</summary>
     public void Run(ClientBatch batch)
     {
-        if (_gate.Admits(batch, shard.AwaitsClockReservation))
-        {
-            Execute(batch);
-            return;
-        }
-        shard.Replica.Persistence.ExtendClockReservation();
-        shard.Drain();
+        Admit(batch);
+        if (HasUnblocked || dispatcher.HasReadyWaiters || _blocked.DueAtMs < _timerAtMs)
+            RunWaiting();
     }
 
     /// <summary>Runs or returns the batches whose wait is over, after the invalidations of this turn.</summary>
     public void RunWaiting()
     {
-        _forwarded.RunWaiting();
-        dispatcher.Executor.Tracking.Flush();
-        while (_gate.TryAdmit(shard.AwaitsClockReservation, out var batch))
-            Execute(batch);
-        while (_gate.TryResume(out var resumed))
-            Run(resumed);
+        do
+        {
+            ServeBlocked();
+            _forwarded.RunWaiting();
+            dispatcher.Executor.Tracking.Flush();
+            while (_gate.TryAdmit(shard.AwaitsClockReservation, out var batch))
+                Execute(batch);
+            while (_gate.TryResume(out var resumed))
+                Admit(resumed);
+            ServeBlocked();
+        }
+        while (HasUnblocked);
         _gate.ReturnHeld(shard.Log.Answerable);
         _gate.ReturnAnnounced(shard.Log.Answerable);
     }
@@ -52,6 +71,12 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
             case ClientGone gone:
                 dispatcher.Executor.End(gone.Session);
                 return true;
+            case ClientLeft left:
+                _blocked.Check(left.Session);
+                return true;
+            case BlockedDue:
+                _timerAtMs = long.MaxValue;
+                return true;
             case NextSlice:
                 _isSliceQueued = false;
                 // Another long command may be waiting too.
@@ -61,6 +86,38 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
             default:
                 return false;
         }
+    }
+
+    private void Admit(ClientBatch batch)
+    {
+        if (_gate.Admits(batch, shard.AwaitsClockReservation))
+            Execute(batch);
+        else
+            ExtendClockReservation();
+    }
+
+    private void ExtendClockReservation()
+    {
+        shard.Replica.Persistence.ExtendClockReservation();
+        shard.Drain();
+    }
+
+    // Ends the blocking commands whose time is up, and runs those whose keys have changed.
+    private void ServeBlocked()
+    {
+        var nowMs = shard.Replica.ElapsedMs;
+        var isDue = _blocked.DueAtMs <= nowMs;
+        if (isDue)
+            _blocked.EndOverdue();
+        if (dispatcher.ServeWaiters() || isDue)
+            shard.Drain();
+        if (dispatcher.HasReadyWaiters && shard.AwaitsClockReservation)
+            ExtendClockReservation();
+        if (_blocked.DueAtMs >= _timerAtMs)
+            return;
+        _timerAtMs = Math.Min(_blocked.DueAtMs, nowMs + MaxTimerMs);
+        var delay = TimeSpan.FromMilliseconds(_timerAtMs - nowMs);
+        _timers.StartSingleTimer(BlockedDue.Instance, BlockedDue.Instance, delay);
     }
 
     private void Execute(ClientBatch batch)

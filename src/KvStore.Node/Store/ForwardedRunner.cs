@@ -18,6 +18,9 @@ internal sealed class ForwardedRunner(Shard shard, ForwardedExecutor executor, P
     private readonly Queue<(ISuspension Peers, IncomingRequest Request, byte[] Reply)> _awaitingPeers = new();
     private readonly Queue<(long Items, IncomingRequest Request, byte[] Reply)> _awaitingLog = new();
 
+    /// <summary>True if parked requests have been served, and need <see cref="RunWaiting"/>.</summary>
+    public bool HasServed => executor.Served.Count > 0;
+
     /// <summary>Runs the requests that may run, and sends the replies that may leave.</summary>
     public void RunWaiting()
     {
@@ -26,6 +29,8 @@ internal sealed class ForwardedRunner(Shard shard, ForwardedExecutor executor, P
             RunRequests();
         else if (leadership.HasRequests)
             ExtendClockReservation();
+        if (HasServed)
+            AwaitLog();
         while (_awaitingPeers.TryPeek(out var announced) && announced.Peers.IsOver)
         {
             _awaitingPeers.Dequeue();
@@ -49,15 +54,22 @@ internal sealed class ForwardedRunner(Shard shard, ForwardedExecutor executor, P
         while (shard.Replica.Leadership.TryTake(out var request))
         {
             var lastChange = links.LastChange;
-            var reply = executor.Run(request);
+            if (executor.Run(request) is not { } reply)
+                continue;
             shard.Replica.Leadership.Reserve(request, reply.Length);
             if (links.LastChange == lastChange)
                 _ran.Add((request, reply));
             else
                 _awaitingPeers.Enqueue((links.AwaitPeers(), request, reply));
         }
-        if (_ran.Count == 0 && links.LastChange == firstChange)
-            return;
+        if (_ran.Count > 0 || links.LastChange != firstChange)
+            AwaitLog();
+    }
+
+    private void AwaitLog()
+    {
+        while (executor.Served.TryDequeue(out var served))
+            _ran.Add(served);
         shard.Drain();
         foreach (var (request, reply) in _ran)
             _awaitingLog.Enqueue((shard.Log.Awaited, request, reply));

@@ -42,6 +42,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         _cluster.Start();
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval);
         _shard.Start(Timers);
+        _batches.Start(Timers);
         _busy.Start();
     }
 
@@ -80,6 +81,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         {
             case Tick:
                 _services.AnnounceGateway();
+                _batches.Tick();
                 _shard.Tick(_services.IsStopping);
                 _cluster.Tick();
                 _services.Tick();

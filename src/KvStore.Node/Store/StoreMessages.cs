@@ -15,5 +15,11 @@ internal sealed record NextSlice : INoSerializationVerificationNeeded
     public static readonly NextSlice Instance = new();
 }
 
+/// <summary>The time of a blocking command is up. If this is lost, the next tick ends the command.</summary>
+internal sealed record BlockedDue : INoSerializationVerificationNeeded
+{
+    public static readonly BlockedDue Instance = new();
+}
+
 /// <summary>The host has read the node's settings again. If it is lost, they apply from the next start.</summary>
 internal sealed record SettingsRead(NodeSettings Settings) : INoSerializationVerificationNeeded;

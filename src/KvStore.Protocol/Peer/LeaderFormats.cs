@@ -6,7 +6,7 @@ namespace KvStore.Protocol.Peer;
 /// <summary>
 /// The messages between gateways and the leader.
 /// <code>
-/// requests  gateway 8, leader 8, position, floor 8, count 4, each: id 8, reply offset 4, payload block
+/// requests  gateway 8, leader 8, position, floor 8, count 4, each: id 8, reply offset 4, payload block, step 1
 /// replies   leader 8, gateway 8, position, count 4, each: id 8, outcome 1, offset 4, is-last 1, block
 /// move      successor 8
 /// busy      replica 8
@@ -14,7 +14,7 @@ namespace KvStore.Protocol.Peer;
 /// </summary>
 internal static class LeaderFormats
 {
-    private const int RequestBytes = 16;
+    private const int RequestBytes = 17;
     private const int ReplyBytes = 18;
     private const int FixedBytes = 40;
 
@@ -53,6 +53,7 @@ internal static class LeaderFormats
             to.Int64(request.Id);
             to.Int32(request.ReplyOffset);
             to.Block(request.Payload.Span);
+            to.Byte((byte)request.Step);
         }
     }
 
@@ -61,7 +62,7 @@ internal static class LeaderFormats
         var (gateway, leader, position, floor) = (from.Incarnation(), from.Incarnation(), from.Vector(), from.Number());
         var requests = new ForwardRequest[from.Count(RequestBytes)];
         foreach (ref var request in requests.AsSpan())
-            request = new ForwardRequest(from.Number(), Offset(ref from), from.Block());
+            request = new ForwardRequest(from.Number(), Offset(ref from), from.Block(), Step(ref from));
         return new ForwardRequests(gateway, leader, position, floor, requests);
     }
 
@@ -93,8 +94,13 @@ internal static class LeaderFormats
     private static int Offset(ref ByteReader from) =>
         from.Int32() is >= 0 and var offset ? offset : throw from.Malformed("a negative offset");
 
+    private static ForwardStep Step(ref ByteReader from) =>
+        (ForwardStep)from.Byte() is <= ForwardStep.Release and var step
+            ? step
+            : throw from.Malformed("an unknown step");
+
     private static ForwardOutcome Outcome(ref ByteReader from) =>
-        (ForwardOutcome)from.Byte() is > ForwardOutcome.Pending and <= ForwardOutcome.Unknown and var outcome
+        (ForwardOutcome)from.Byte() is > ForwardOutcome.Pending and <= ForwardOutcome.Parked and var outcome
             ? outcome
             : throw from.Malformed("an unknown outcome");
 }

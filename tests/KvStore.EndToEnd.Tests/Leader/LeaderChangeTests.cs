@@ -33,12 +33,12 @@ public sealed class LeaderChangeTests(ITestOutputHelper output) : IAsyncLifetime
         await _load.FinishAsync();
 
         CounterLoad.ShouldHaveLostAtMostOneReply(_load.Clients.Where(c => c.Node != killed.Name));
-        var successor = await UntilOneLeaderAsync(except: killed);
+        var successor = await _cluster.UntilOneLeaderAsync(except: killed);
         var counter = await CounterAsync(successor);
         _load.ShouldExplain(counter, killed.Name);
         await _cluster.RestartAsync(killed);
         await _cluster.WaitUntilReadyAsync();
-        (await UntilOneLeaderAsync()).Name.ShouldBe(successor.Name);
+        (await _cluster.UntilOneLeaderAsync()).Name.ShouldBe(successor.Name);
         (await ConvergedCounterAsync()).ShouldBe(counter);
     }
 
@@ -48,12 +48,12 @@ public sealed class LeaderChangeTests(ITestOutputHelper output) : IAsyncLifetime
         var paused = await StartLoadAsync();
 
         paused.Pause();
-        var successor = await UntilOneLeaderAsync(except: paused);
+        var successor = await _cluster.UntilOneLeaderAsync(except: paused);
         await _load.UntilProgressAsync(exceptOn: paused.Name);
         paused.Resume();
         await _load.FinishAsync();
 
-        (await UntilOneLeaderAsync()).Name.ShouldBe(successor.Name);
+        (await _cluster.UntilOneLeaderAsync()).Name.ShouldBe(successor.Name);
         CounterLoad.ShouldHaveLostAtMostOneReply(_load.Clients);
         _load.ShouldExplain(await ConvergedCounterAsync(), paused.Name);
     }
@@ -68,7 +68,7 @@ public sealed class LeaderChangeTests(ITestOutputHelper output) : IAsyncLifetime
         (await Nodes.First(node => node != leader).AskAsync($"EVAL \"{script}\" 0")).ShouldBe("done");
         await _load.FinishAsync();
 
-        (await UntilOneLeaderAsync()).Name.ShouldBe(leader.Name);
+        (await _cluster.UntilOneLeaderAsync()).Name.ShouldBe(leader.Name);
         ShouldHaveNoErrors(stopped: []);
         _load.ShouldExplain(await ConvergedCounterAsync());
     }
@@ -83,7 +83,7 @@ public sealed class LeaderChangeTests(ITestOutputHelper output) : IAsyncLifetime
         await _load.FinishAsync();
 
         ShouldHaveNoErrors(stopped: _load.Clients.Where(c => c.Node == leaving.Name));
-        _load.ShouldExplain(await CounterAsync(await UntilOneLeaderAsync(except: leaving)));
+        _load.ShouldExplain(await CounterAsync(await _cluster.UntilOneLeaderAsync(except: leaving)));
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class LeaderChangeTests(ITestOutputHelper output) : IAsyncLifetime
             await _cluster.WaitUntilReadyAsync();
             await AddClientsAsync(restarted);
             await _load.UntilProgressAsync();
-            leader = await UntilOneLeaderAsync();
+            leader = await _cluster.UntilOneLeaderAsync();
             leader.Name.ShouldNotBe(restarted.Name);
         }
         await _load.FinishAsync();
@@ -122,7 +122,7 @@ public sealed class LeaderChangeTests(ITestOutputHelper output) : IAsyncLifetime
         {
             (await KvAsync(asked, "cluster", "leader", next.Name)).ShouldBe(next.Name);
             await _load.UntilProgressAsync();
-            (await UntilOneLeaderAsync()).Name.ShouldBe(next.Name);
+            (await _cluster.UntilOneLeaderAsync()).Name.ShouldBe(next.Name);
         }
         await _load.FinishAsync();
 
@@ -178,7 +178,7 @@ public sealed class LeaderChangeTests(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>Starts clients on every node, and returns the leader.</summary>
     private async Task<NodeUnderTest> StartLoadAsync()
     {
-        var leader = await UntilOneLeaderAsync();
+        var leader = await _cluster.UntilOneLeaderAsync();
         foreach (var node in Nodes)
             await AddClientsAsync(node);
         await _load.UntilProgressAsync();
@@ -194,22 +194,6 @@ public sealed class LeaderChangeTests(ITestOutputHelper output) : IAsyncLifetime
             await socket.ConnectAsync(IPAddress.Loopback, node.GatewayPort);
             return new NetworkStream(socket, ownsSocket: true);
         });
-    }
-
-    /// <summary>Waits until the nodes agree on one of them as their leader, and returns it.</summary>
-    private async Task<NodeUnderTest> UntilOneLeaderAsync(NodeUnderTest? except = null)
-    {
-        var nodes = Nodes.Where(node => node != except).ToList();
-        NodeUnderTest? leader = null;
-        await Eventually.AreTrueAsync(
-            async () =>
-            {
-                var infos = await Task.WhenAll(nodes.Select(static node => node.InfoAsync()));
-                leader = nodes.Where((_, i) => infos[i]["is_leader"] == "1").FirstOrDefault();
-                return leader is not null && Array.TrueForAll(infos, info => info["leader"] == leader.Name);
-            },
-            () => $"the nodes do not agree on a leader:\n{Logs()}");
-        return leader!;
     }
 
     private string Logs() => string.Join("\n\n", Nodes.Select(static node => node.Output));

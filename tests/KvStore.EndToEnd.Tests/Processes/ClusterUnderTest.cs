@@ -78,6 +78,22 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
         },
         () => "the nodes did not become identical:\n" + string.Join("\n\n", _nodes.Select(static n => n.Output)));
 
+    /// <summary>Waits until the nodes agree on one of them as their leader, and returns it.</summary>
+    public async Task<NodeUnderTest> UntilOneLeaderAsync(NodeUnderTest? except = null)
+    {
+        var nodes = Nodes.Where(node => node != except).ToList();
+        NodeUnderTest? leader = null;
+        await Eventually.AreTrueAsync(
+            async () =>
+            {
+                var infos = await Task.WhenAll(nodes.Select(static node => node.InfoAsync()));
+                leader = nodes.Where((_, i) => infos[i]["is_leader"] == "1").FirstOrDefault();
+                return leader is not null && Array.TrueForAll(infos, info => info["leader"] == leader.Name);
+            },
+            () => "the nodes do not agree on a leader:\n" + string.Join("\n\n", nodes.Select(static n => n.Output)));
+        return leader!;
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var node in _nodes)

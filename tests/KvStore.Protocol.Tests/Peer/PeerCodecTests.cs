@@ -111,6 +111,7 @@ public sealed class PeerCodecTests
         new StillBusy(new(1)),
         new ReplicaStatus(new(7), "", "", Ready: true, 0, Vector) { Leader = new(1, new(2), 3, true, false) },
         new ForwardRequests(new(1), new(2), Vector, 3, [new(4, 0, new byte[] { 5, 6 }), new(7, 8, default)]),
+        new ForwardRequests(new(1), new(2), Vector, 3, [new(4, 0, default, ForwardStep.Release)]),
         new ForwardReplies(new(1), new(2), Vector, [new(3, ForwardOutcome.Answered, 4, true, new byte[] { 5 })]),
         new LeaderMove(new(9)),
     ];
@@ -133,7 +134,7 @@ public sealed class PeerCodecTests
     /// </summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("F235732A452EE007", "version 8");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("ABC6A34D71972840", "version 8");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(

@@ -107,7 +107,7 @@ internal static class ClientCommands
         context.Reply.Ok();
     }
 
-    /// <summary><c>CLIENT UNBLOCK id [TIMEOUT | ERROR]</c>: ends the WAIT of another connection.</summary>
+    /// <summary><c>CLIENT UNBLOCK id [TIMEOUT | ERROR]</c>: ends the wait of another connection.</summary>
     public static void Unblock(ref CommandContext context)
     {
         if (context.Count > 4)
@@ -209,7 +209,7 @@ internal static class ClientCommands
     private static string Flags(ClientSession session)
     {
         var flags = (session.IsMonitor ? "O" : "") + (session.IsSubscribed ? "P" : "")
-            + (session.Transaction is null ? "" : "x") + (session.Waiting is null ? "" : "b")
+            + (session.Transaction is null ? "" : "x") + (session.Waiting is { IsBlocked: true } ? "b" : "")
             + (session.Tracking is null ? "" : "t") + (session.Tracking is { IsRedirectBroken: true } ? "R" : "")
             + (session.Tracking is { Mode: TrackingMode.Broadcast } ? "B" : "")
             + (session.Closing ? "c" : "") + (session.IsSpared ? "e" : "");

@@ -63,7 +63,7 @@ internal static class WaitCommand
             return false;
         }
         if (wait.HasFailed)
-            context.Reply.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK"u8);
+            context.Reply.Error(Errors.Unblocked);
         return !wait.HasFailed;
     }
 

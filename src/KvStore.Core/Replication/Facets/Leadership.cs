@@ -46,6 +46,9 @@ public sealed class Leadership
     /// <summary>True if commands at level leader may run here now.</summary>
     public bool IsLeading => _election.IsLeading;
 
+    /// <summary>True if this replica has the role, even if it may not run commands yet.</summary>
+    public bool IsClaiming => _election.IsClaiming;
+
     /// <summary>The name of the leader as this replica sees it; null during an election.</summary>
     public string? LeaderName => _election.IsClaiming ? _context.Identity.Name : _election.Followed?.Name;
 
@@ -82,7 +85,7 @@ public sealed class Leadership
         }
     }
 
-    /// <summary>The calls of this replica's clients that are not finished.</summary>
+    /// <summary>The calls of this replica's clients that are neither finished nor parked.</summary>
     public int PendingCalls => _outgoing.Count;
 
     /// <summary>The longest payload of a call.</summary>
@@ -104,10 +107,35 @@ public sealed class Leadership
     /// The commands. An empty payload is a read barrier: when it is answered, this replica has applied everything that
     /// the leader had at some moment after this call.
     /// </param>
-    public ForwardedCall Forward(ReadOnlyMemory<byte> payload)
+    /// <param name="caller">
+    /// Set for a blocking command. The leader may park it for any time, and it is sent to the next leader if that one
+    /// is lost, so it may run twice.
+    /// </param>
+    public ForwardedCall Forward(ReadOnlyMemory<byte> payload, IBlockingCaller? caller = null)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(payload.Length, MaxPayloadBytes, nameof(payload));
-        return _outgoing.Add(payload);
+        return _outgoing.Add(payload, caller);
+    }
+
+    /// <inheritdoc cref="OutgoingCalls.Withdraw"/>
+    public void Withdraw(ForwardedCall call)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        _outgoing.Withdraw(call);
+    }
+
+    /// <summary>
+    /// Parks a blocking request on the turn that took it. Call <see cref="Reserve"/> as soon as it has been served.
+    /// </summary>
+    /// <param name="request">The request.</param>
+    /// <param name="note">A few bytes for its gateway.</param>
+    /// <param name="drop">
+    /// Called if it must no longer be served: it was withdrawn, its gateway is silent, or the leadership has moved.
+    /// </param>
+    public void Park(IncomingRequest request, ReadOnlyMemory<byte> note, Action drop)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        _incoming.Park(request, note, drop);
     }
 
     /// <summary>

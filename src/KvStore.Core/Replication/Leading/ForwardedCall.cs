@@ -15,7 +15,15 @@ public sealed class ForwardedCall
     /// <see cref="ForwardOutcome.Answered"/> only once this replica has applied what the leader had when it replied.
     /// <see cref="ForwardOutcome.Moved"/> means that this replica has become the leader.
     /// </summary>
-    public ForwardOutcome Outcome { get; internal set; }
+    public ForwardOutcome Outcome
+    {
+        get;
+        internal set
+        {
+            field = value;
+            Observer?.OnEnded(this);
+        }
+    }
 
     /// <summary>The leader's reply.</summary>
     public ReadOnlyMemory<byte> Reply { get; internal set; }
@@ -30,6 +38,11 @@ public sealed class ForwardedCall
     public bool IsCancelled { get; set; }
 
     internal ReadOnlyMemory<byte> Payload { get; }
+
+    /// <summary>Set for a blocking command, which the leader may park.</summary>
+    internal IBlockingCaller? Observer { get; init; }
+
+    internal bool IsWithdrawn { get; set; }
 
     /// <summary>A read barrier runs nothing, so it may be repeated at another leader.</summary>
     internal bool IsBarrier => Payload.IsEmpty;
@@ -50,4 +63,14 @@ public sealed class ForwardedCall
     internal long SinceMs { get; set; }
 
     internal long RepeatAtMs { get; set; }
+}
+
+/// <summary>Follows the call of a blocking command. Its methods must not call the replica.</summary>
+public interface IBlockingCaller
+{
+    /// <summary>A leader has parked the call, with the note that it gave to <c>Leadership.Park</c>.</summary>
+    void OnParked(ReadOnlySpan<byte> note);
+
+    /// <summary>The call has its outcome.</summary>
+    void OnEnded(ForwardedCall forwarded);
 }

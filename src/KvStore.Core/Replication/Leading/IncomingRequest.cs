@@ -27,6 +27,15 @@ public sealed class IncomingRequest
     /// <summary>The bytes that its reply counts towards the gateway's bound.</summary>
     internal int ReservedBytes { get; set; }
 
+    /// <summary>While it is parked and may still run: removes it from the queues of its keys.</summary>
+    internal Action? Drop { get; set; }
+
+    /// <summary>When its gateway last asked about it.</summary>
+    internal long RenewedAtMs { get; set; }
+
+    /// <summary>The gateway has withdrawn it before its turn.</summary>
+    internal bool IsWithdrawn { get; set; }
+
     /// <summary>The gateway has finished with it.</summary>
     internal bool IsForgotten { get; set; }
 }

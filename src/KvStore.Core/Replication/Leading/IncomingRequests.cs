@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.Leading;
 /// The leader's side of forwarding. A request waits until this replica leads and has applied what its gateway had. Its
 /// outcome, a refusal too, is stored until the gateway has finished with it, so a repeated request never runs again.
 /// </summary>
-internal sealed class IncomingRequests(
+internal sealed partial class IncomingRequests(
     ReplicaContext context, Registrations registrations, Peers peers, Election election, Causality causality)
 {
     /// <summary>A gateway's requests beyond this many are ignored. It repeats them.</summary>
@@ -25,7 +25,7 @@ internal sealed class IncomingRequests(
     /// <summary>What a reply takes in a message beside its bytes.</summary>
     private const int ReplyOverheadBytes = 20;
 
-    private readonly Dictionary<IncarnationId, Gateway> _gateways = [];
+    private readonly Dictionary<IncarnationId, GatewayRequests> _gateways = [];
     private int _waiting;
 
     public bool NeedsFlush { get; private set; }
@@ -37,21 +37,31 @@ internal sealed class IncomingRequests(
         if (message.Leader != context.Identity.Incarnation || peers.Find(message.Gateway) is null)
             return;
         if (!_gateways.TryGetValue(message.Gateway, out var gateway))
-            _gateways.Add(message.Gateway, gateway = new Gateway());
+            _gateways.Add(message.Gateway, gateway = new GatewayRequests());
         gateway.ForgetBelow(message.Floor);
         foreach (var request in message.Requests)
         {
             if (gateway.Known.TryGetValue(request.Id, out var known))
             {
-                if (known.Outcome != ForwardOutcome.Pending)
-                    QueueReply(gateway, known, request.ReplyOffset);
+                OnRepeated(gateway, known, request);
+            }
+            else if (request.Step == ForwardStep.Release)
+            {
+                continue;
+            }
+            else if (request.Step != ForwardStep.Run && request.Id < gateway.Floor)
+            {
+                QueueNotice(gateway, request.Id, ForwardOutcome.Unknown, default);
             }
             else if (request.Id >= gateway.Floor
                 && request.ReplyOffset == 0
                 && gateway.Known.Count < MaxRequestsPerGateway
                 && gateway.WaitingBytes < MaxWaitingBytesPerGateway)
             {
-                gateway.Add(new IncomingRequest(message.Gateway, request, message.Position, election.RunningMs));
+                gateway.Add(new IncomingRequest(message.Gateway, request, message.Position, election.RunningMs)
+                {
+                    IsWithdrawn = request.Step != ForwardStep.Run,
+                });
                 _waiting++;
             }
         }
@@ -70,9 +80,9 @@ internal sealed class IncomingRequests(
                 Dequeue(gateway);
                 if (next.IsForgotten)
                     continue;
-                if (next.Payload.IsEmpty)
+                if (next.IsWithdrawn || next.Payload.IsEmpty)
                 {
-                    Complete(next, ForwardOutcome.Answered, default);
+                    Complete(next, next.IsWithdrawn ? ForwardOutcome.NotApplied : ForwardOutcome.Answered, default);
                     continue;
                 }
                 context.Counters.ForwardsRun++;
@@ -85,6 +95,7 @@ internal sealed class IncomingRequests(
 
     public void Reserve(IncomingRequest request, int replyBytes)
     {
+        request.Drop = null;
         if (request.IsForgotten)
             return;
         _gateways[request.Gateway].ReplyBytes += replyBytes - request.ReservedBytes;
@@ -106,10 +117,13 @@ internal sealed class IncomingRequests(
     /// </summary>
     public void Settle()
     {
-        if (_waiting == 0 || election.IsClaiming)
+        if ((_waiting == 0 && !_hasParked) || election.IsClaiming)
             return;
+        _hasParked = false;
         foreach (var gateway in _gateways.Values)
         {
+            foreach (var request in gateway.Parked.Values)
+                Drop(request, ForwardOutcome.Moved);
             while (gateway.Waiting.Count > 0)
                 Complete(Dequeue(gateway), ForwardOutcome.Moved, default);
         }
@@ -128,11 +142,13 @@ internal sealed class IncomingRequests(
             if (gateway.Waiting.TryPeek(out var next, out _)
                 && election.RunningMs > next.SinceMs + context.Settings.OverdueMs)
                 causality.Fetch(next.Position);
-            if (peers.Find(id) is not null)
+            var isLost = peers.Find(id) is null;
+            ExpireLeases(gateway, isLost);
+            if (!isLost)
                 continue;
             // The floor stays for as long as the gateway may return and repeat a request.
             gateway.ForgetBelow(gateway.NextId);
-            if (registrations.IsGone(id) && gateway.Waiting.Count == 0)
+            if (registrations.IsGone(id) && gateway.Waiting.Count == 0 && gateway.Parked.Count == 0)
                 _gateways.Remove(id);
         }
     }
@@ -161,7 +177,7 @@ internal sealed class IncomingRequests(
         }
     }
 
-    private bool MayRun(Gateway gateway, IncomingRequest request)
+    private bool MayRun(GatewayRequests gateway, IncomingRequest request)
     {
         // The requests of one message share their position.
         if (!ReferenceEquals(gateway.Covered, request.Position) && !causality.Covers(request.Position))
@@ -171,7 +187,7 @@ internal sealed class IncomingRequests(
         return gateway.ReplyBytes < MaxReplyBytesPerGateway || request.Id == gateway.Floor;
     }
 
-    private IncomingRequest Dequeue(Gateway gateway)
+    private IncomingRequest Dequeue(GatewayRequests gateway)
     {
         var request = gateway.Waiting.Dequeue();
         gateway.WaitingBytes -= request.Payload.Length;
@@ -179,7 +195,7 @@ internal sealed class IncomingRequests(
         return request;
     }
 
-    private void QueueReply(Gateway gateway, IncomingRequest request, int offset)
+    private void QueueReply(GatewayRequests gateway, IncomingRequest request, int offset)
     {
         if (offset > request.Reply.Length)
             return;
@@ -187,49 +203,5 @@ internal sealed class IncomingRequests(
         var isLast = offset + length == request.Reply.Length;
         gateway.Unsent.Add(new(request.Id, request.Outcome, offset, isLast, request.Reply.Slice(offset, length)));
         NeedsFlush = true;
-    }
-
-    private sealed class Gateway
-    {
-        private readonly PriorityQueue<IncomingRequest, long> _byId = new();
-
-        public Dictionary<long, IncomingRequest> Known { get; } = [];
-
-        public PriorityQueue<IncomingRequest, long> Waiting { get; } = new();
-
-        public List<ForwardReply> Unsent { get; } = [];
-
-        /// <summary>Requests below this id are ignored.</summary>
-        public long Floor { get; private set; }
-
-        /// <summary>One more than the greatest id so far.</summary>
-        public long NextId { get; private set; }
-
-        public long WaitingBytes { get; set; }
-
-        public long ReplyBytes { get; set; }
-
-        public VersionVector? Covered { get; set; }
-
-        public void Add(IncomingRequest request)
-        {
-            Known.Add(request.Id, request);
-            _byId.Enqueue(request, request.Id);
-            Waiting.Enqueue(request, request.Id);
-            WaitingBytes += request.Payload.Length;
-            NextId = Math.Max(NextId, request.Id + 1);
-        }
-
-        public void ForgetBelow(long floor)
-        {
-            Floor = Math.Max(Floor, floor);
-            while (_byId.TryPeek(out var request, out var id) && id < Floor)
-            {
-                _byId.Dequeue();
-                Known.Remove(id);
-                ReplyBytes -= request.ReservedBytes;
-                request.IsForgotten = true;
-            }
-        }
     }
 }

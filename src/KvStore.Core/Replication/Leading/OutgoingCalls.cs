@@ -11,13 +11,13 @@ namespace KvStore.Core.Replication.Leading;
 /// Once sent, it goes to another leader only if the first one says that it did not run it. A connection has at most
 /// one call, so the limit on clients bounds their number.
 /// </summary>
-internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Election election, Causality causality)
+internal sealed partial class OutgoingCalls(ReplicaContext context, Peers peers, Election election, Causality causality)
 {
     /// <summary>Unanswered payload beyond this waits here, so that the transport's queue does not overflow.</summary>
     private const long WindowBytes = 4 * 1024 * 1024;
 
     /// <summary>What a request takes in a message beside its payload.</summary>
-    private const int RequestOverheadBytes = 16;
+    private const int RequestOverheadBytes = 17;
 
     private readonly Queue<ForwardedCall> _unsent = new();
     private readonly Dictionary<long, ForwardedCall> _sent = [];
@@ -42,9 +42,9 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
         && election.Followed is not null
         && _refusedBy != (election.View.Leader, election.View.Term);
 
-    public ForwardedCall Add(ReadOnlyMemory<byte> payload)
+    public ForwardedCall Add(ReadOnlyMemory<byte> payload, IBlockingCaller? observer)
     {
-        var call = new ForwardedCall(payload) { SinceMs = election.RunningMs };
+        var call = new ForwardedCall(payload) { SinceMs = election.RunningMs, Observer = observer };
         _unsent.Enqueue(call);
         return call;
     }
@@ -74,7 +74,7 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
             return;
         foreach (var reply in message.Replies)
         {
-            if (_sent.TryGetValue(reply.Id, out var call) && call.Leader == message.Leader)
+            if (Find(reply.Id) is { } call && call.Leader == message.Leader)
                 OnReply(call, reply, message.Position);
         }
     }
@@ -125,15 +125,17 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
             _answered.Remove(call);
             Abandon(call);
         }
+        RenewParked();
         // Lets the leader free its stored replies when no request follows.
-        if (_reportedFloor < _floor && _due.Count == 0 && election.Followed is { } leader)
+        if ((_reportedFloor < _floor || _released.Count > 0) && _due.Count == 0 && election.Followed is { } leader)
             Send(leader.Replica, VersionVector.Empty, []);
     }
 
     private void CheckOldCalls()
     {
         _checkedLeader = election.View.Leader;
-        election.ReportOldCalls(_sent.Values.Concat(_answered).Any(call => call.Leader != _checkedLeader));
+        election.ReportOldCalls(
+            _sent.Values.Concat(_answered).Concat(_parked.Values).Any(call => call.Leader != _checkedLeader));
     }
 
     private void OnReply(ForwardedCall call, in ForwardReply reply, VersionVector position)
@@ -158,6 +160,12 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
                     _refusedBy = (call.Leader, call.Term);
                 Requeue(Take(call));
                 break;
+            case ForwardOutcome.Parked:
+                Park(call, reply.Bytes.Span);
+                break;
+            case ForwardOutcome.NotApplied when call.IsWithdrawn:
+                Take(call).Outcome = ForwardOutcome.NotApplied;
+                break;
             case ForwardOutcome.NotApplied:
                 Fail(Take(call), ForwardOutcome.NotApplied);
                 break;
@@ -174,10 +182,10 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
         var (leader, bytes) = (IncarnationId.None, 0L);
         foreach (var call in _due)
         {
-            if (!_sent.ContainsKey(call.Id))
+            if (Find(call.Id) is null)
                 continue;
-            var offset = call.Pieces?.WrittenCount ?? 0;
-            var payload = offset == 0 ? call.Payload : default;
+            var (offset, step) = (call.Pieces?.WrittenCount ?? 0, StepOf(call));
+            var payload = offset == 0 && step == ForwardStep.Run ? call.Payload : default;
             bytes += payload.Length + RequestOverheadBytes;
             if (requests.Count > 0 && (call.Leader != leader || bytes > context.Settings.MessageBytes))
             {
@@ -185,7 +193,7 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
                 (requests, bytes) = ([], payload.Length + RequestOverheadBytes);
             }
             leader = call.Leader;
-            requests.Add(new ForwardRequest(call.Id, offset, payload));
+            requests.Add(new ForwardRequest(call.Id, offset, payload, step));
             // The interval doubles, so that a busy leader is not flooded.
             var waitedMs = election.RunningMs - call.SinceMs;
             call.RepeatAtMs = election.RunningMs + Math.Max(waitedMs, context.Settings.StatusIntervalMs);
@@ -198,6 +206,7 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
     private void Send(IncarnationId leader, VersionVector position, List<ForwardRequest> requests)
     {
         _reportedFloor = _floor;
+        AddReleases(leader, requests);
         context.Outbox.SendAtOnce(leader, new ForwardRequests(_incarnation, leader, position, _floor, requests));
     }
 
@@ -207,13 +216,16 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
         if (_incarnation == context.Identity.Incarnation)
             return;
         _incarnation = context.Identity.Incarnation;
-        foreach (var call in _sent.Values.ToList())
+        foreach (var call in _sent.Values.Concat(_parked.Values).ToList())
             Abandon(Take(call));
     }
 
+    private ForwardedCall? Find(long id) => _sent.GetValueOrDefault(id) ?? _parked.GetValueOrDefault(id);
+
     private ForwardedCall Take(ForwardedCall call)
     {
-        _sent.Remove(call.Id);
+        if (!_sent.Remove(call.Id))
+            return Unpark(call);
         _sentBytes -= call.Payload.Length;
         while (_floor < _nextId && !_sent.ContainsKey(_floor))
             _floor++;
@@ -224,6 +236,8 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
     {
         if (call.IsBarrier)
             Requeue(call);
+        else if (call.Observer is not null && !election.IsAlive(peers.Find(call.Leader)))
+            Survive(call);
         else
             Fail(call, ForwardOutcome.Unknown);
     }
@@ -231,8 +245,10 @@ internal sealed class OutgoingCalls(ReplicaContext context, Peers peers, Electio
     // A call that moves from leader to leader gives up too.
     private void Requeue(ForwardedCall call)
     {
-        call.SinceMs = election.RunningMs;
-        if (++call.Attempts < ForwardedCall.MaxAttempts)
+        (call.SinceMs, call.Pieces) = (election.RunningMs, null);
+        if (call.IsWithdrawn)
+            call.Outcome = ForwardOutcome.NotApplied;
+        else if (++call.Attempts < ForwardedCall.MaxAttempts)
             _unsent.Enqueue(call);
         else
             Fail(call, ForwardOutcome.NotApplied);

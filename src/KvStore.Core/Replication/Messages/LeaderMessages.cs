@@ -33,7 +33,7 @@ public sealed record StillBusy(IncarnationId Replica) : PeerMessage;
 /// <param name="Gateway">The sender.</param>
 /// <param name="Leader">The receiver. Any other incarnation ignores the message.</param>
 /// <param name="Position">The mutations that the leader must have applied before it runs the requests.</param>
-/// <param name="Floor">The gateway has finished with every id below this.</param>
+/// <param name="Floor">The gateway has finished with every id below this, except those that are parked.</param>
 /// <param name="Requests">The requests; none if only the floor has moved.</param>
 public sealed record ForwardRequests(
     IncarnationId Gateway,
@@ -46,7 +46,25 @@ public sealed record ForwardRequests(
 /// <param name="Id">Unique at the gateway, and growing.</param>
 /// <param name="ReplyOffset">The bytes of the reply that the gateway already has.</param>
 /// <param name="Payload">The commands, which replication does not interpret. Empty for a read barrier.</param>
-public readonly record struct ForwardRequest(long Id, int ReplyOffset, ReadOnlyMemory<byte> Payload);
+/// <param name="Step">What the gateway asks for.</param>
+public readonly record struct ForwardRequest(
+    long Id, int ReplyOffset, ReadOnlyMemory<byte> Payload, ForwardStep Step = ForwardStep.Run);
+
+/// <summary>What a gateway asks for a request. The byte is part of the peer protocol.</summary>
+public enum ForwardStep : byte
+{
+    /// <summary>Run it, or repeat its outcome.</summary>
+    Run,
+
+    /// <summary>Keep it parked, or repeat its outcome.</summary>
+    Renew,
+
+    /// <summary>End it unless it has run, and send its outcome.</summary>
+    Withdraw,
+
+    /// <summary>Forget a parked request, without a reply. If this is lost, the request's lease runs out.</summary>
+    Release,
+}
 
 /// <summary>The leader's answers. If it is lost, the gateway asks again and gets the stored answers.</summary>
 /// <param name="Leader">The sender.</param>
@@ -83,4 +101,7 @@ public enum ForwardOutcome : byte
 
     /// <summary>It may or may not have run.</summary>
     Unknown,
+
+    /// <summary>It is a blocking command that waits on the leader. Another outcome follows.</summary>
+    Parked,
 }
