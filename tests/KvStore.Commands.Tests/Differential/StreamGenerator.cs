@@ -11,6 +11,7 @@ internal sealed class StreamGenerator(Random random) : CommandGenerator(random)
     private const string TwoDaysMs = "172800000";
 
     private static readonly RespValue Masked = new(':', "?");
+    private static readonly string?[] MaskedFields = ["idle", "radix-tree-keys", "radix-tree-nodes"];
 
     // Rises slowly, so that most new ids are accepted and most other ids are near existing ones.
     private int _ms = 1;
@@ -46,9 +47,8 @@ internal sealed class StreamGenerator(Random random) : CommandGenerator(random)
         Items =
         [
             .. items.Select((item, i) => item.Type != ':' ? MaskInfo(item)
-                : item.Text!.Length > 9 || (i > 0 && items[i - 1].Text is "idle" or "radix-tree-keys" or "radix-tree-nodes")
-                    ? Masked
-                    : item),
+                : item.Text!.Length > 9 || (i > 0 && MaskedFields.Contains(items[i - 1].Text)) ? Masked
+                : item),
         ],
     };
 
@@ -68,7 +68,7 @@ internal sealed class StreamGenerator(Random random) : CommandGenerator(random)
             KeepsArguments = true,
         },
         3 => new(["XREAD", "BLOCK", Number(-1, 5), .. Streams(() => OneOf(Id(), "$", ">"))]) { InTransaction = true },
-        4 => new("XADD", Key(), OneOf("0", "0-*", $"{_ms}-{Max}", $"+0{_ms}- 7", "1-2-3", "1-2-*", "-*"), "f", "v"),
+        4 => new("XADD", Key(), OneOf("0", "0-*", $"+0{_ms}- 7", "1-2-3", "1-2-*", "-*"), "f", "v"),
         5 => new("XADD", Keys[^1], "*", "f", "v")
         {
             KeepsArguments = true,

@@ -171,6 +171,31 @@ public sealed class KeyspaceEventRedisTests
         PFCOUNT h ->
         PFMERGE g h -> new g, pfadd g
 
+        XADD s 1 f v -> new s, xadd s
+        XADD s MAXLEN 5 2 f v -> xadd s
+        XADD s MAXLEN 2 3 f v -> xadd s, xtrim s
+        XTRIM s MAXLEN 5 ->
+        XTRIM s MAXLEN 1 -> xtrim s
+        XSETID s 4 -> xsetid s
+        XGROUP CREATE s g 0 -> xgroup-create s
+        XGROUP CREATE t g 0 MKSTREAM -> new t, xgroup-create t
+        XREADGROUP GROUP g c STREAMS s > -> xgroup-createconsumer s
+        XREADGROUP GROUP g c STREAMS s 0 ->
+        XCLAIM s g d 0 3 -> xgroup-createconsumer s
+        XAUTOCLAIM s g e 0 - -> xgroup-createconsumer s
+        XACK s g 3 ->
+        XGROUP CREATECONSUMER s g f -> xgroup-createconsumer s
+        XGROUP DELCONSUMER s g f -> xgroup-delconsumer s
+        XGROUP DELCONSUMER s g f ->
+        XGROUP SETID s g 0 -> xgroup-setid s
+        XGROUP DESTROY s g -> xgroup-destroy s
+        XDEL s 3 -> xdel s
+        XDEL s 3 ->
+        XADD u MAXLEN 0 1 f v -> new u, xadd u, xtrim u
+        XLEN x -> keymiss x
+        XREAD STREAMS s 0 ->
+        DEL s -> del s
+
         MSET a 1 b 2 -> new a, set a, new b, set b
         FLUSHDB ->
         SET a 1 -> new a, set a
