@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Text;
-using KvStore.Commands.Rdb;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Streams;
@@ -11,6 +10,8 @@ namespace KvStore.Commands.Tests.Streams;
 /// </summary>
 public sealed class StreamDumpTests : IDisposable
 {
+    private const int FooterBytes = 10;
+
     private const string Redis6 =
         "0f0110000000000000000100000000000000014054540000001f0003010101020181610281620200010201000100010101817802"
         + "05010301000101010201817902050102010101dfff02ded402817a0205010001c12b02dfff020101856f74686572068177020601"
@@ -101,13 +102,13 @@ public sealed class StreamDumpTests : IDisposable
     {
         var sound = Convert.FromHexString(Redis88);
         var refused = 0;
-        for (var i = 1; i < sound.Length - DumpPayload.FooterBytes; i++)
+        for (var i = 1; i < sound.Length - FooterBytes; i++)
         {
             foreach (var flipped in (byte[])[0x01, 0x80])
             {
                 byte[] payload = [.. sound];
                 payload[i] ^= flipped;
-                BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(^8), Crc64.Of(payload.AsSpan(..^8)));
+                BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(^8), Checksum(payload.AsSpan(..^8)));
                 refused += Restore(payload).StartsWith("-ERR Bad data", StringComparison.Ordinal) ? 1 : 0;
                 _store.Words("XINFO STREAM s FULL\nXREADGROUP GROUP g c STREAMS s s > 0\nDUMP s");
             }
@@ -128,6 +129,14 @@ public sealed class StreamDumpTests : IDisposable
         using var small = new TestStore(new RequestLimits { MaxValueBytes = payload.Length });
 
         small.Resp("RESTORE", "s", "0", payload).ShouldStartWith("-ERR string exceeds maximum allowed size");
+    }
+
+    private static ulong Checksum(ReadOnlySpan<byte> bytes)
+    {
+        var crc = 0UL;
+        for (var bit = 0; bit < 8 * bytes.Length; bit++)
+            crc = (crc >> 1) ^ (((crc ^ (ulong)(bytes[bit / 8] >> (bit % 8))) & 1) * 0x95AC_9329_AC4B_C9B5);
+        return crc;
     }
 
     private string Restore(byte[] payload) =>

@@ -19,11 +19,11 @@ internal static class StreamDumpWriter
         reply.ThrowIfTooLong(entries.Measure());
         var output = DumpPayload.Begin(StreamDumpReader.WithCounters);
         var nodes = 0;
-        for (var rest = entries; rest.Count > 0; rest = rest.After(FirstNode(rest).LastId))
+        for (var rest = entries; rest.Count > 0; rest = rest.Skip(FirstNode(rest).Count))
             nodes++;
         RdbText.WriteLength(output, nodes);
         var listpack = new ListpackWriter();
-        for (var rest = entries; rest.Count > 0; rest = rest.After(FirstNode(rest).LastId))
+        for (var rest = entries; rest.Count > 0; rest = rest.Skip(FirstNode(rest).Count))
             WriteNode(output, listpack, FirstNode(rest));
         var state = stream.State;
         RdbText.WriteLength(output, entries.Count);

@@ -49,10 +49,12 @@ internal readonly ref struct EntryList
     public EntryList UpTo(StreamId id) =>
         id == StreamId.Max ? this : new(_members, _first, Math.Min(End, RankOf(id.Next)));
 
+    public EntryList Skip(int count) => new(_members, _first + count, End);
+
     public EntryList WithId(StreamId id) => From(id).UpTo(id);
 
     /// <summary>The page at the start; all entries if <paramref name="count"/> is not positive.</summary>
-    public EntryList Take(long count) => count <= 0 || count >= Count ? this : UpTo(this[(int)count - 1].Id);
+    public EntryList Take(long count) => count <= 0 || count >= Count ? this : PageOf((int)count);
 
     /// <summary>The page at the end; all entries if <paramref name="count"/> is not positive.</summary>
     public EntryList TakeLast(long count) => count <= 0 || count >= Count ? this : From(this[Count - (int)count].Id);
@@ -83,6 +85,10 @@ internal readonly ref struct EntryList
         foreach (var member in isReversed ? _members.Backward(End - 1, Count) : _members.Forward(_first, Count))
             new StreamEntry(member).WriteTo(reply);
     }
+
+    // A malformed name has no usable id, so a page has at least its count whatever the search finds.
+    private EntryList PageOf(int count) =>
+        new(_members, _first, Math.Max(_first + count, UpTo(this[count - 1].Id).End));
 
     private int RankOf(StreamId id)
     {

@@ -25,12 +25,10 @@ internal readonly ref struct StoredStream(ICollections streams, ReadOnlySpan<byt
 
     public StreamState State => StreamState.Of(Members);
 
-    public bool TryGet(scoped ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value)
+    public bool TryGet(ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value)
     {
-        var members = Members;
-        var rank = members.LowerBound(name);
-        var exists = rank < members.Count && members[rank].Name.SequenceEqual(name);
-        value = exists ? members[rank].Value : [];
+        var exists = streams.TryGet(_key, name, out var entry);
+        value = exists ? entry.Value : [];
         return exists;
     }
 
