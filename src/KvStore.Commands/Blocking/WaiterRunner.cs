@@ -52,6 +52,9 @@ internal sealed class WaiterRunner(CommandExecutor executor)
                 return;
             var waiter = next.Value;
             next = next.Next;
+            // The loop may have read the push before a close that came earlier.
+            if (type == waiter.Type && type != KeyType.Stream && waiter.Session.IsSocketClosed?.Invoke() == true)
+                waiter.Session.IsGone = true;
             if (waiter.Session.IsGone || waiter.Session.Closing)
                 executor.Blocked.Check(waiter.Session);
             else if (type == waiter.Type || waiter.NeedsKey)

@@ -118,6 +118,9 @@ public sealed class ClientSession
         set => Volatile.Write(ref _isGone, value);
     }
 
+    /// <summary>Asks the socket whether the client has closed it; null if the transport cannot.</summary>
+    public Func<bool>? IsSocketClosed { get; set; }
+
     /// <summary>Whether a command may wait for so many milliseconds more.</summary>
     internal bool MayWait(long ms) => !IsGone || ms <= MaxMsWithoutClient;
 

@@ -219,7 +219,8 @@ internal sealed class GatewayServer
         var connection = new ClientConnection(transport, session, _limits, _store, _clients, _time);
         _clients.Add(session);
         _connections[id] = connection;
-        transport.Features.Get<PollConnection>()?.InputEnded = connection.Leave;
+        if (transport.Features.Get<PollConnection>() is { } polled)
+            (polled.InputEnded, session.IsSocketClosed) = (connection.Leave, polled.IsClosedByClient);
         transport.Features.Get<LoopScheduler>()?.Begin();
         try
         {

@@ -82,6 +82,20 @@ internal sealed class PollConnection : DefaultConnectionContext, IPolled, IThrea
     /// </summary>
     public Action? InputEnded { get; set; }
 
+    /// <summary>Whether the next read would find the end of the input. Called from any thread.</summary>
+    public bool IsClosedByClient()
+    {
+        try
+        {
+            return _socket.Receive(stackalloc byte[1], SocketFlags.Peek, out var error) == 0
+                && error != SocketError.WouldBlock;
+        }
+        catch (ObjectDisposedException)
+        {
+            return true;
+        }
+    }
+
     /// <inheritdoc/>
     public void OnReady(PollEvents events)
     {

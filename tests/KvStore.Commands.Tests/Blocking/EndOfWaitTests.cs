@@ -64,11 +64,11 @@ public sealed class EndOfWaitTests : IDisposable
     }
 
     [Fact]
-    public void The_leader_skips_its_own_client_that_it_has_not_been_told_has_left()
+    public void The_leader_skips_its_own_client_whose_close_it_has_not_read_yet()
     {
         var (gone, next) = (_cluster.Send(0, "BLPOP q 0"), _cluster.Send(1, "BLPOP q 0"));
 
-        gone.Session.IsGone = true;
+        gone.Session.IsSocketClosed = static () => true;
         _cluster.Send(0, "RPUSH q a");
 
         (gone.Replies, next.Replies).ShouldBe(("", "q a"));

@@ -59,6 +59,7 @@ public sealed class ServingTests : IDisposable
     [InlineData("RPUSH s a", "RENAME s q")]
     [InlineData("RPUSH s a", "COPY s q")]
     [InlineData("SELECT 1", "RPUSH q a", "MOVE q 0")]
+    [InlineData("SADD s a", "SORT s ALPHA STORE q")]
     [InlineData("CONSISTENCY one", "RPUSH q a")]
     public void Any_write_of_the_key_serves_a_waiter_even_a_mutation_of_a_peer(params string[] lines)
     {

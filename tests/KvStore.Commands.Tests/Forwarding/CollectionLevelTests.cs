@@ -1,23 +1,44 @@
-using KvStore.Commands.Replicas;
-using KvStore.Core.Storage;
-
 namespace KvStore.Commands.Tests.Forwarding;
 
-public sealed class CollectionLevelTests
+public sealed class CollectionLevelTests : IDisposable
 {
-    [Theory]
-    [InlineData("DEL missing k", KeyType.Set, 1)]
-    [InlineData("UNLINK k", KeyType.Set, 1)]
-    [InlineData("DEL missing k", KeyType.Hash, 0)]
-    public void Only_the_deletion_of_a_type_that_the_leader_orders_is_forwarded(
-        string command, KeyType type, int requests)
-    {
-        using var nodes = new TestNodes();
-        var keyspace = new ReplicaViews(nodes.Leader.Replica).Databases[0];
-        nodes.Cluster.Turn(nodes.Leader.Replica, _ => keyspace.Collections(type).Set("k"u8, "a"u8, []));
-        nodes.Cluster.DeliverAll();
+    private readonly TestNodes _nodes = new();
 
-        nodes.Lines(nodes.Follower, command, "EXISTS k").ShouldBe("1 0");
-        nodes.Follower.Replica.Status.Counters.Forwarded.ShouldBe(requests);
+    private long Requests => _nodes.Follower.Replica.Status.Counters.Forwarded;
+
+    public void Dispose() => _nodes.Dispose();
+
+    [Theory]
+    [InlineData("CONDITIONAL leader", "SADD s m", 1)]
+    [InlineData("CONDITIONAL linearizable", "SADD s m", 1)]
+    [InlineData("CONDITIONAL one", "SADD s m", 0)]
+    [InlineData("CONDITIONAL leader", "LMPOP 1 q LEFT", 1)]
+    public void A_write_to_a_collection_runs_on_the_leader_unless_the_client_chooses_level_one(
+        string levels, string command, int requests)
+    {
+        _nodes.Lines(_nodes.Follower, "CONSISTENCY " + levels, command).ShouldNotContain("ERR");
+
+        Requests.ShouldBe(requests);
+    }
+
+    [Theory]
+    [InlineData("quorum", "LMPOP 1 q LEFT")]
+    [InlineData("linearizable", "BLPOP q 0")]
+    public void A_level_that_cannot_support_a_command_names_the_one_to_use(string level, string command) =>
+        _nodes.Lines(_nodes.Follower, "CONSISTENCY " + level, command)
+            .ShouldEndWith("is not supported at this consistency level; use CONSISTENCY leader");
+
+    [Theory]
+    [InlineData("SADD k m", "DEL missing k", 1)]
+    [InlineData("RPUSH k a", "UNLINK k", 1)]
+    [InlineData("HSET k f v", "DEL missing k", 0)]
+    public void Only_the_deletion_of_a_type_that_the_leader_orders_is_forwarded(
+        string write, string delete, int requests)
+    {
+        _nodes.Lines(_nodes.Leader, write);
+        _nodes.Exchange();
+
+        _nodes.Lines(_nodes.Follower, delete, "EXISTS k").ShouldBe("1 0");
+        Requests.ShouldBe(requests);
     }
 }
