@@ -1,5 +1,8 @@
 namespace KvStore.Commands.Tests.Differential;
 
+/// <summary>
+/// Compares counts, not bytes: where Redis splits a long run, and so when it turns dense, depends on the order of adds.
+/// </summary>
 internal sealed class HyperLogLogGenerator(Random random) : CommandGenerator(random)
 {
     public override Step Next() => Random.Next(40) switch
@@ -8,14 +11,13 @@ internal sealed class HyperLogLogGenerator(Random random) : CommandGenerator(ran
         < 20 => new(["PFADD", Key(), .. Several(OneOf(20, 20, 1000), Element)]),
         < 30 => new(["PFCOUNT", .. Several(2, Key)]),
         < 33 => new(["PFMERGE", .. Several(3, Key)]),
-        < 35 => new("PFDEBUG", "ENCODING", Key()),
-        < 36 => new("PFDEBUG", "TODENSE", Key()),
+        < 34 => new Step("PFDEBUG", "ENCODING", Key()).Random(),
+        < 35 => new Step("PFDEBUG", "TODENSE", Key()).Random(),
         < 38 => new("DEL", Key()),
         _ => ReadAll(Key()),
     };
 
-    // Everything after the header, where only Redis caches the count.
-    public override Step ReadAll(string key) => new("GETRANGE", key, "16", "-1");
+    public override Step ReadAll(string key) => new("PFCOUNT", key);
 
     private string Element() => new string('e', Random.Next(20)) + Number(0, 1_000_000);
 }

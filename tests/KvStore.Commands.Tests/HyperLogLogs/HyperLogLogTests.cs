@@ -19,6 +19,14 @@ public sealed class HyperLogLogTests
     }
 
     [Fact]
+    public void A_sparse_value_has_the_bytes_that_Redis_writes()
+    {
+        using var store = new TestStore();
+        store.Resp("PFADD", "h", "a", "b", "c");
+        store.Resp("GET", "h").ShouldBe($"$27\r\n{StaleSparseHeader}`\u00f3\u0080P\u00b1\u0084K\u00fb\u0080BZ\r\n");
+    }
+
+    [Fact]
     public void Counting_and_adding_a_known_element_write_nothing()
     {
         using var store = new TestStore();
