@@ -9,14 +9,16 @@ internal sealed class DifferentialRun(RedisProcess redis, Type generator, int se
     private readonly TestStore _store = new();
     private readonly Random _random = new(seed);
     private readonly List<string[]> _sent = [];
+    private EventComparison? _events;
 
-    public void Run(int steps)
+    public void Run(int steps, bool comparesEvents)
     {
         var family = (CommandGenerator)Activator.CreateInstance(generator, _random)!;
         var keys = new KeyGenerator(_random);
         redis.Call("FLUSHALL");
         redis.Call("HELLO", protocol);
         Call("HELLO", protocol);
+        _events = comparesEvents ? new(_store, redis) : null;
         for (var i = 1; i <= steps; i++)
         {
             var step = _random.Next(100) switch
@@ -33,7 +35,11 @@ internal sealed class DifferentialRun(RedisProcess redis, Type generator, int se
             Audit(family, key);
     }
 
-    public void Dispose() => _store.Dispose();
+    public void Dispose()
+    {
+        _events?.Dispose();
+        _store.Dispose();
+    }
 
     private void Audit(CommandGenerator family, string key)
     {
@@ -57,10 +63,14 @@ internal sealed class DifferentialRun(RedisProcess redis, Type generator, int se
         {
             _sent.Add(["(to Redis instead)", .. replay.Arguments]);
             Check(replay.Expected, redis.Call(replay.Arguments));
+            // Another command has other events.
+            _events?.Take();
             return;
         }
         var theirs = Send(step, redis.Call);
         Check(ours.IsError ? ours : step.Normalize(ours), theirs.IsError ? theirs : step.Normalize(theirs));
+        if (_events?.Take() is { } events)
+            Check(events.Ours, events.Theirs);
     }
 
     private static RespValue Send(Step step, Func<string[], RespValue> call)

@@ -23,13 +23,19 @@ public sealed class DifferentialTests
     [Trait("Category", "Slow")]
     public Task Many_more_seeds_get_the_replies_of_Redis(string generator) => RunAsync(generator, seeds: 100);
 
-    private static async Task RunAsync(string generator, int seeds)
+    [ProgramsTheory(RedisProcess.Program)]
+    [MemberData(nameof(GeneratorNames))]
+    [Trait("Category", "Slow")]
+    public Task Random_commands_publish_the_keyspace_events_of_Redis(string generator) =>
+        RunAsync(generator, seeds: 10, comparesEvents: true);
+
+    private static async Task RunAsync(string generator, int seeds, bool comparesEvents = false)
     {
         using var redis = await RedisProcess.StartAsync();
         for (var seed = TestSeed.Value; seed < TestSeed.Value + seeds; seed++)
         {
             using var run = new DifferentialRun(redis, Generators[generator], seed, seed % 2 == 0 ? "2" : "3");
-            run.Run(StepsPerRun);
+            run.Run(StepsPerRun, comparesEvents);
         }
     }
 }

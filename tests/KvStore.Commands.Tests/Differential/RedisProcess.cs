@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net.Sockets;
-using System.Text;
 
 namespace KvStore.Commands.Tests.Differential;
 
@@ -9,13 +7,9 @@ internal sealed class RedisProcess : IDisposable
 {
     public const string Program = "redis-server";
 
-    // Only a command that blocks by mistake waits this long.
-    private const int ReplyTimeoutMs = 30_000;
-
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kv-redis-");
-    private readonly Socket _socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
     private readonly Process _process;
-    private StreamReader? _replies;
+    private RedisConnection? _connection;
 
     private RedisProcess()
     {
@@ -42,16 +36,14 @@ internal sealed class RedisProcess : IDisposable
         }
     }
 
-    public RespValue Call(params string[] arguments)
-    {
-        _socket.Send(Encoding.Latin1.GetBytes(TestStore.Encode(arguments)));
-        return RespValue.Read(_replies!);
-    }
+    public RespValue Call(params string[] arguments) => _connection!.Call(arguments);
+
+    /// <summary>Opens another connection.</summary>
+    public RedisConnection Connect() => RedisConnection.TryOpen(SocketPath).ShouldNotBeNull();
 
     public void Dispose()
     {
-        _replies?.Dispose();
-        _socket.Dispose();
+        _connection?.Dispose();
         _process.Kill();
         _process.WaitForExit();
         _process.Dispose();
@@ -61,16 +53,7 @@ internal sealed class RedisProcess : IDisposable
     private bool TryConnect()
     {
         _process.HasExited.ShouldBeFalse($"{Program} did not start");
-        try
-        {
-            _socket.Connect(new UnixDomainSocketEndPoint(SocketPath));
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
-        _socket.ReceiveTimeout = ReplyTimeoutMs;
-        _replies = new(new NetworkStream(_socket), Encoding.Latin1, detectEncodingFromByteOrderMarks: false);
-        return true;
+        _connection = RedisConnection.TryOpen(SocketPath);
+        return _connection is not null;
     }
 }
