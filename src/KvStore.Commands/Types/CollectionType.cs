@@ -1,5 +1,6 @@
 using KvStore.Commands.Notifications;
 using KvStore.Commands.Rdb;
+using KvStore.Commands.Settings;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -32,8 +33,8 @@ internal abstract class CollectionType
     /// </summary>
     public abstract IEnumerable<(string Command, CommandEvents Events)> Events { get; }
 
-    /// <summary>The encoding that Redis would use for an existing key, for OBJECT ENCODING.</summary>
-    public abstract ReadOnlySpan<byte> EncodingOf(ICollections collections, ReadOnlySpan<byte> key);
+    /// <summary>The encoding that Redis would use for these members, for OBJECT ENCODING.</summary>
+    public abstract ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits);
 
     /// <summary>Replies to DUMP with the <see cref="DumpPayload"/> of an existing key.</summary>
     public abstract void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply);

@@ -1,5 +1,6 @@
 using KvStore.Commands.Notifications;
 using KvStore.Commands.Rdb;
+using KvStore.Commands.Settings;
 using KvStore.Commands.Types;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
@@ -10,10 +11,6 @@ namespace KvStore.Commands.Families.Hashes;
 /// <summary>A hash is a collection whose members are named by their fields.</summary>
 internal sealed class HashType : CollectionType
 {
-    // Redis stores hashes up to these sizes as listpacks.
-    private const int MaxListpackFields = 512;
-    private const int MaxListpackBytes = 64;
-
     public override KeyType Type => KeyType.Hash;
 
     public override ReadOnlySpan<byte> Name => "hash"u8;
@@ -32,13 +29,16 @@ internal sealed class HashType : CollectionType
         ("hincrbyfloat", new(new(KeyspaceEventClasses.Hashes, "hincrbyfloat"), MemberRemoved)),
     ];
 
-    public override ReadOnlySpan<byte> EncodingOf(ICollections collections, ReadOnlySpan<byte> key)
+    public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits)
     {
-        if (collections.Count(key) > MaxListpackFields)
+        if (members.Count > limits.HashEntries)
             return "hashtable"u8;
-        var longest = new LongestPart();
-        collections.Visit(key, ref longest);
-        return longest.Bytes > MaxListpackBytes ? "hashtable"u8 : "listpack"u8;
+        foreach (var member in members)
+        {
+            if (Math.Max(member.Name.Length, member.Value.Length) > limits.HashValueBytes)
+                return "hashtable"u8;
+        }
+        return "listpack"u8;
     }
 
     public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
@@ -47,14 +47,6 @@ internal sealed class HashType : CollectionType
     public override DumpedMembers? ReadDump(
         DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong) =>
         HashDump.Read(format, ref input, maxLength, ref isTooLong);
-
-    private struct LongestPart : IEntryVisitor
-    {
-        public int Bytes { get; private set; }
-
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
-            Bytes = Math.Max(Bytes, Math.Max(key.Length, entry.Value.Length));
-    }
 }
 
 /// <summary>Shorthand for the commands of this family.</summary>

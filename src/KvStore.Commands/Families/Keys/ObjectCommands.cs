@@ -23,7 +23,7 @@ internal static class ObjectCommands
         else if (type == KeyType.None)
             context.Reply.Null();
         else
-            context.Reply.Bulk(context.Table.Types[type].EncodingOf(context.Keyspace.Collections(type), context[2]));
+            context.Reply.Bulk(EncodingOf(in context, type));
     }
 
     public static void References(ref CommandContext context)
@@ -77,6 +77,10 @@ internal static class ObjectCommands
         else
             context.Reply.Null();
     }
+
+    private static ReadOnlySpan<byte> EncodingOf(ref readonly CommandContext context, KeyType type) =>
+        context.Table.Types[type].EncodingOf(
+            context.Keyspace.Collections(type).Members(context[2]), context.Executor.Encodings);
 
     private static ReadOnlySpan<byte> EncodingOf(ReadOnlySpan<byte> value) =>
         AsciiInteger.TryParse(value, out _) ? "int"u8

@@ -1,5 +1,6 @@
 using KvStore.Commands.Notifications;
 using KvStore.Commands.Rdb;
+using KvStore.Commands.Settings;
 using KvStore.Commands.Types;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
@@ -42,7 +43,7 @@ internal sealed class ListType : CollectionType
 
     public static KeyEvent Popped(ListEnd end) => end == ListEnd.Head ? LeftPop : RightPop;
 
-    public override ReadOnlySpan<byte> EncodingOf(ICollections collections, ReadOnlySpan<byte> key) => "quicklist"u8;
+    public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "quicklist"u8;
 
     public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
         ListDump.Write(collections.Members(key), reply);

@@ -14,9 +14,9 @@ internal static class IntegerSet
     public const int MaxMembers = 512;
 
     /// <summary>Whether Redis would store these members as an intset.</summary>
-    public static bool Fits(MemberList members)
+    public static bool Fits(MemberList members, long maxMembers = MaxMembers)
     {
-        if (members.Count > MaxMembers)
+        if (members.Count > maxMembers)
             return false;
         foreach (var member in members)
         {

@@ -1,5 +1,6 @@
 using KvStore.Commands.Notifications;
 using KvStore.Commands.Rdb;
+using KvStore.Commands.Settings;
 using KvStore.Commands.Types;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
@@ -36,8 +37,8 @@ internal sealed class SetType : CollectionType
 
     public static (byte[] Name, byte[] Value) MemberOf(byte[] name) => (name, []);
 
-    public override ReadOnlySpan<byte> EncodingOf(ICollections collections, ReadOnlySpan<byte> key) =>
-        IntegerSet.Fits(collections.Members(key)) ? "intset"u8 : "hashtable"u8;
+    public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) =>
+        IntegerSet.Fits(members, limits.IntsetEntries) ? "intset"u8 : "hashtable"u8;
 
     public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply)
     {

@@ -1,5 +1,6 @@
 using KvStore.Commands.Notifications;
 using KvStore.Commands.Rdb;
+using KvStore.Commands.Settings;
 using KvStore.Commands.Types;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
@@ -10,10 +11,6 @@ namespace KvStore.Commands.Families.SortedSets;
 /// <summary>A sorted set is a collection whose values are scores; see <see cref="Score"/>.</summary>
 internal sealed class SortedSetType : CollectionType
 {
-    // Redis stores sorted sets up to these sizes as listpacks.
-    private const int MaxListpackMembers = 128;
-    private const int MaxListpackBytes = 64;
-
     public static KeyEvent Incremented { get; } = Event("zincr");
 
     public static KeyEvent PoppedMin { get; } = Removal("zpopmin");
@@ -40,14 +37,13 @@ internal sealed class SortedSetType : CollectionType
         }
     }
 
-    public override ReadOnlySpan<byte> EncodingOf(ICollections collections, ReadOnlySpan<byte> key)
+    public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits)
     {
-        var members = collections.Members(key);
-        if (members.Count > MaxListpackMembers)
+        if (members.Count > limits.SortedSetEntries)
             return "skiplist"u8;
         foreach (var member in members)
         {
-            if (member.Name.Length > MaxListpackBytes)
+            if (member.Name.Length > limits.SortedSetValueBytes)
                 return "skiplist"u8;
         }
         return "listpack"u8;

@@ -1,6 +1,7 @@
 using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Notifications;
 using KvStore.Commands.Rdb;
+using KvStore.Commands.Settings;
 using KvStore.Commands.Types;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
@@ -41,7 +42,7 @@ internal sealed class StreamType : CollectionType
         .. SilentCommands.Select(static name => (name, new CommandEvents(null, null))),
     ];
 
-    public override ReadOnlySpan<byte> EncodingOf(ICollections collections, ReadOnlySpan<byte> key) => "stream"u8;
+    public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "stream"u8;
 
     public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
         StreamDumpWriter.Write(new StoredStream(collections, key), reply);
