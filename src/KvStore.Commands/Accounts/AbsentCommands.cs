@@ -19,9 +19,8 @@ internal static class AbsentCommands
         geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore hexpire
         hexpireat hexpiretime hgetdel hgetex hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop
         hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl increx migrate module|load module|loadex
-        module|unload msetex pfadd pfcount pfdebug pfmerge pfselftest psync replconf restore-asking script|show sort
-        sort_ro sync trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr
-        vsim xackdel xcfgset xdelex xidmprecord xnack
+        module|unload msetex pfselftest psync replconf restore-asking script|show sync trimslots vadd vcard vdim vemb
+        vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim xackdel xcfgset xdelex xidmprecord xnack
         """;
 
     // The commands of the modules that come with Redis 8.

@@ -1,8 +1,9 @@
 namespace KvStore.Commands.Settings;
 
 /// <summary>
-/// The sizes at which Redis changes how it lays out a value. Here each type has one layout, so they only decide what
-/// OBJECT ENCODING reports and where approximate trimming of a stream stops. Used on the store's turn.
+/// The sizes at which Redis changes how it lays out a value. Here each collection has one layout, so they only decide
+/// what OBJECT ENCODING reports, where approximate trimming of a stream stops, and when a HyperLogLog becomes dense.
+/// Used on the store's turn.
 /// </summary>
 internal sealed class EncodingLimits
 {

@@ -68,7 +68,9 @@ internal sealed class DifferentialRun(RedisProcess redis, Type generator, int se
             return;
         }
         var theirs = Send(step, redis.Call);
-        Check(ours.IsError ? ours : step.Normalize(ours), theirs.IsError ? theirs : step.Normalize(theirs));
+        // Redis chooses one error of XADD by a stale errno, which a subscriber's traffic changes.
+        if (_events is null || !ours.IsError || !theirs.IsError)
+            Check(ours.IsError ? ours : step.Normalize(ours), theirs.IsError ? theirs : step.Normalize(theirs));
         if (_events?.Take() is { } events)
             Check(events.Ours, events.Theirs);
     }

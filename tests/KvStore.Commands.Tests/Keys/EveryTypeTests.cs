@@ -153,6 +153,33 @@ public sealed class EveryTypeTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Types))]
+    public void An_import_of_newer_entries_replaces_a_key_of_another_type_only_if_that_is_older(string type)
+    {
+        _store.Replica.Advance(TestStore.StartMs + 10);
+        _store.Send(Add(type, "older", 1, 2, 3) + Add(type, "later", 1, 2, 3));
+        foreach (var other in Samples.Keys.Where(other => other != type))
+        {
+            using var target = new TestStore();
+            target.Send(Add(other, "older", 8, 9));
+            target.Replica.Advance(TestStore.StartMs + 20);
+            target.Send(Add(other, "later", 8, 9));
+            Import(target, onlyNewer: true);
+            target.Send("TYPE later\n" + Read(type, "older")).ShouldBe($"{other}\n{_store.Send(Read(type, "older"))}");
+        }
+    }
+
+    [Fact]
+    public void An_export_leaves_out_the_members_of_a_type_that_lost_a_conflict()
+    {
+        _store.Replica.Data.Set(new StorageKey(0, "k"u8, KeyType.Set, "m"u8).ToArray(), []);
+        _store.Replica.Data.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), []);
+        using var target = new TestStore();
+        Import(target);
+        (target.Send("TYPE k\n"), target.Replica.Data.EntryCount).ShouldBe(("set\n", 1));
+    }
+
+    [Theory]
+    [MemberData(nameof(Types))]
     public void An_import_merges_with_members_that_were_added_later(string type)
     {
         using var target = new TestStore();
@@ -196,7 +223,7 @@ public sealed class EveryTypeTests : IDisposable
     private static RespValue Call(TestStore store, params string[] arguments) =>
         RespValue.Read(new StringReader(store.Resp(arguments)));
 
-    private void Import(TestStore target)
+    private void Import(TestStore target, bool onlyNewer = false)
     {
         target.ServerInfo.Data.Target = target.Replica;
         var page = Call(_store, "KVDATA", "EXPORT", "0", "FORMAT", "3").Items!;
@@ -205,7 +232,9 @@ public sealed class EveryTypeTests : IDisposable
         {
             var record = EntryRecord.Read(ref records, IncarnationId.None);
             var (name, value) = (Encoding.Latin1.GetString(record.Key), Encoding.Latin1.GetString(record.Value));
-            target.Resp("KVDATA", "IMPORT", name, value, $"{record.ExpiresAtMs}").ShouldBe("+OK\r\n");
+            var (clock, incarnation) = record.Version;
+            string[] newer = onlyNewer ? ["NEWER", $"{clock}", $"{incarnation.Value}"] : [];
+            Call(target, ["KVDATA", "IMPORT", name, value, $"{record.ExpiresAtMs}", .. newer]).IsError.ShouldBeFalse();
         }
     }
 }

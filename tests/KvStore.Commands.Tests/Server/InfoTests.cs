@@ -29,7 +29,7 @@ public sealed class InfoTests
     [Fact]
     public void The_cached_scripts_are_counted()
     {
-        _store.Send("SCRIPT LOAD PING\nSCRIPT LOAD TIME\nINFO memory\n").ShouldContain("\nnumber_of_cached_scripts:2\n");
+        _store.Send("SCRIPT LOAD a\nSCRIPT LOAD bb\nINFO memory\n").ShouldContain("\nnumber_of_cached_scripts:2\n");
         _store.Send("SCRIPT FLUSH\nINFO memory\n").ShouldContain("\nnumber_of_cached_scripts:0\n");
     }
 

@@ -97,6 +97,8 @@ public static class KvImportCommand
 
     private static bool IsOutdated(ReplicaData data, ReadOnlySpan<byte> name, VersionStamp inBackup, long expiresAtMs)
     {
+        if (OtherCollection(data, name).Count > 0)
+            return data.NewestVersion(KeyOf(name)) > inBackup;
         var newest = data.NewestVersion(name);
         if (newest != inBackup)
             return newest > inBackup;
@@ -110,6 +112,7 @@ public static class KvImportCommand
     {
         var data = context.Replica.Data;
         var name = context[2];
+        RemoveOtherCollection(data, name, keepsKeyVersion: inBackup is not null);
         if (inBackup is { } version)
         {
             if (data.TryGet(name, out var same) && same.Version == version)
@@ -126,6 +129,32 @@ public static class KvImportCommand
             && (expiresAtMs == 0 || expiresAtMs > member.ExpiresAtMs))
             data.SetExpiry(KeyOf(name), expiresAtMs);
     }
+
+    // Members of another type would hide the imported ones, or be hidden and come back later.
+    private static void RemoveOtherCollection(ReplicaData data, ReadOnlySpan<byte> name, bool keepsKeyVersion)
+    {
+        while (OtherCollection(data, name) is { Count: > 0 } other)
+        {
+            if (!keepsKeyVersion)
+            {
+                data.Delete(KeyOf(name));
+                return;
+            }
+            // One by one, because a tombstone of the key would outdate the remaining members of the backup.
+            var owner = StorageKey.Parse(name);
+            var members = new List<byte[]>(other.Count);
+            foreach (var member in other)
+                members.Add(new StorageKey(owner.Database, owner.Key, other.Type, member.Name).ToArray());
+            members.ForEach(member => data.Delete(member));
+        }
+    }
+
+    /// <summary>The collection under a member's key if it is of another type; otherwise empty.</summary>
+    private static MemberList OtherCollection(ReplicaData data, ReadOnlySpan<byte> name) =>
+        StorageKey.NamesMember(name) && data.Members(KeyOf(name), out var type) is var members
+        && type != StorageKey.Parse(name).Collection
+            ? members
+            : default;
 
     /// <summary>The deadline that the key was given after the backup's entry was written; null for none.</summary>
     private static long? LaterExpiry(ReplicaData data, ReadOnlySpan<byte> name, VersionStamp inBackup)

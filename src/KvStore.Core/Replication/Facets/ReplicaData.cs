@@ -134,15 +134,20 @@ public sealed class ReplicaData
         _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor);
 
     /// <summary>
-    /// Walks over the live entries, from cursor 0 until it returns 0. An entry that exists throughout is visited at
-    /// least once.
+    /// Walks over the entries that clients see, from cursor 0 until it returns 0. An entry that exists throughout is
+    /// visited at least once.
     /// </summary>
     /// <param name="cursor">0, or the result of the last call.</param>
     /// <param name="budget">About how many entries to pass, tombstones included.</param>
     /// <param name="visitor">Must not change the replica.</param>
     public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor)
-        where TVisitor : IEntryVisitor, allows ref struct =>
-        _contents.Keyspace.Scan(cursor, budget, NowMs, ref visitor);
+        where TVisitor : IEntryVisitor, allows ref struct
+    {
+        var visible = new VisibleEntries<TVisitor>(_contents.Keyspace, NowMs, visitor);
+        cursor = _contents.Keyspace.Scan(cursor, budget, NowMs, ref visible);
+        visitor = visible.Visitor;
+        return cursor;
+    }
 
     /// <summary>Walks over the entries of a slot, tombstones included, from cursor 0 until it returns 0.</summary>
     /// <param name="slot">From 0 to 16383.</param>
