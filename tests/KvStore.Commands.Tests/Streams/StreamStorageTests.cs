@@ -71,7 +71,8 @@ public sealed class StreamStorageTests : IDisposable
         using var store = new TestStore(new RequestLimits { MaxValueBytes = 100 });
         var half = new string('x', 50);
 
-        store.Words($"XADD s * {half} {half}").ShouldBe("ERR stream entry of 136 bytes exceeds kv.limits.value (100 bytes)");
+        store.Words($"XADD s * {half} {half}")
+            .ShouldBe("ERR stream entry of 136 bytes exceeds kv.limits.value (100 bytes)");
         store.Words($"XGROUP CREATE s {half} 0 MKSTREAM").ShouldStartWith("ERR consumer group record of 108 bytes");
         store.Words("EXISTS s\nXADD s 1 f v\nXGROUP CREATE s g 0").ShouldBe("0 1-0 OK");
         store.Words($"XREADGROUP GROUP g {half} STREAMS s >").ShouldStartWith("ERR consumer group record");

@@ -84,6 +84,7 @@ internal static class StreamArguments
     }
 
     /// <summary>Checks that the members of a group and one of its consumers fit.</summary>
-    public static bool NamesFit(this ref CommandContext context, ReadOnlySpan<byte> group, ReadOnlySpan<byte> consumer) =>
+    public static bool NamesFit(
+        this ref CommandContext context, ReadOnlySpan<byte> group, ReadOnlySpan<byte> consumer) =>
         context.Fits("consumer group record", (long)StreamNames.MaxGroupOverhead + group.Length + consumer.Length);
 }

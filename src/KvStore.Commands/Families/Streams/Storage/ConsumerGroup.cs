@@ -134,7 +134,8 @@ internal readonly ref struct ConsumerGroup
         return Between(members, first, StreamNames.Pending(_key, end));
     }
 
-    public PendingList PendingOf(scoped ReadOnlySpan<byte> consumer) => PendingOf(consumer, StreamId.Zero, StreamId.Max);
+    public PendingList PendingOf(scoped ReadOnlySpan<byte> consumer) =>
+        PendingOf(consumer, StreamId.Zero, StreamId.Max);
 
     public PendingList PendingOf(scoped ReadOnlySpan<byte> consumer, StreamId start, StreamId end)
     {

@@ -22,7 +22,7 @@ internal readonly record struct GroupPosition(StreamId LastDelivered, long Entri
     }
 }
 
-/// <summary>Counts what a group has read and has yet to read, with the same results and unknowns as Redis 7.0.</summary>
+/// <summary>Counts what a group has read and has yet to read, with the same results as Redis 7.0.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct ReadProgress(StreamState State, StreamId FirstId, int Length)
 {

@@ -42,7 +42,7 @@ internal readonly ref struct GroupKey(ReadOnlySpan<byte> name, UInt128 generatio
 /// </code>
 /// Any member may be missing after a merge. A field that a malformed member lacks reads as zero.
 /// </summary>
-/// <remarks>A name is valid until the next one is made; those of <see cref="PendingByConsumer"/> are separate.</remarks>
+/// <remarks>A name is valid until the next one is made; <see cref="PendingByConsumer"/> has its own buffer.</remarks>
 internal static class StreamNames
 {
     public const byte GroupTag = 1;
