@@ -102,28 +102,11 @@ internal static class ListPopCommands
         list.Remove(end, count);
     }
 
-    // numkeys key [key ...] LEFT|RIGHT [COUNT count]
     private static bool TryReadMultiPop(
         ref CommandContext context, int first, out KeyPositions keys, out ListEnd end, out long count)
     {
-        (keys, end, count) = (KeyPositions.Counted(context.Arguments, first), ListEnd.Head, 1);
-        if (!context.TryAtLeast(first, 1, "ERR numkeys should be greater than 0"u8, out _))
-            return false;
-        var next = keys.Last + 1;
-        if (keys != KeyPositions.NoKey && next < context.Count)
-        {
-            if (!context.TryEnd(next++, out end))
-                return false;
-            if (next + 1 < context.Count && context.Is(next, "COUNT"u8))
-            {
-                if (!context.TryAtLeast(next + 1, 1, "ERR count should be greater than 0"u8, out count))
-                    return false;
-                next += 2;
-            }
-            if (next == context.Count)
-                return true;
-        }
-        context.Reply.Error(Errors.Syntax);
-        return false;
+        var isValid = Members.MultiPop.TryRead(ref context, first, "LEFT"u8, "RIGHT"u8, out var pop);
+        (keys, end, count) = (pop.Keys, pop.FromLast ? ListEnd.Tail : ListEnd.Head, pop.Count);
+        return isValid;
     }
 }
