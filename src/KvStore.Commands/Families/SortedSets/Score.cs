@@ -44,10 +44,7 @@ internal static class Score
     public static double Read(ReadOnlySpan<byte> value)
     {
         if (!BinaryPrimitives.TryReadUInt64BigEndian(value, out var order))
-        {
-            for (var i = 0; i < value.Length; i++)
-                order |= (ulong)value[i] << (8 * (Size - 1 - i));
-        }
+            return double.NegativeInfinity;
         var score = BitConverter.UInt64BitsToDouble(order >= SignBit ? order ^ SignBit : ~order);
         return double.IsNaN(score) ? double.CopySign(double.PositiveInfinity, score) : score;
     }
