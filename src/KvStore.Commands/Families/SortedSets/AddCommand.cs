@@ -59,7 +59,7 @@ internal static class AddCommand
         for (var i = first; i < context.Count; i += 2)
         {
             if (i > first)
-                DoubleText.TryParse(context[i], out score);
+                _ = DoubleText.TryParse(context[i], out score);
             outcome = Apply(sets, context[1], context[i + 1], options, ref score);
             if (outcome == Outcome.Added || (outcome == Outcome.Updated && options.HasFlag(Options.CountChanged)))
                 count++;

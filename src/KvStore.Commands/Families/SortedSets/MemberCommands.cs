@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.SortedSets;
 

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Numbers;
 using KvStore.Core.Storage;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.SortedSets;
 
