@@ -59,6 +59,9 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
             ServeBlocked();
         }
         while (HasUnblocked);
+        // A slow sync can make a reservation durable only after it has run out, and an idle node asks for no other.
+        if (_gate.Count(HoldReason.ClockReservation) > 0)
+            ExtendClockReservation();
         _gate.ReturnHeld(shard.Log.Answerable);
         _gate.ReturnAnnounced(shard.Log.Answerable);
     }

@@ -61,6 +61,20 @@ public sealed class SlowDiskTests : IDisposable
     }
 
     [Fact]
+    public void A_write_to_an_idle_node_runs_although_its_clock_reservation_was_outdated_when_synced()
+    {
+        var machine = _cluster.Machines[0];
+        _cluster.Start(machine);
+        Run(TimeSpan.FromSeconds(20));
+
+        machine.Disk!.Stall(TimeSpan.FromSeconds(3));
+        machine.Process!.Tell(_queue, "SET late 1\n");
+        Run(TimeSpan.FromSeconds(6));
+
+        machine.Process.Replica!.Data.TryGet("late"u8.ToArray(), out _).ShouldBeTrue();
+    }
+
+    [Fact]
     public void A_disk_that_was_full_for_one_write_is_in_the_log_since_a_client_was_cut_off_for_it()
     {
         var machine = _cluster.Machines[0];
