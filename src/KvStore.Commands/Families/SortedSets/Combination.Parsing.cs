@@ -86,7 +86,10 @@ internal sealed partial class Combination
             return _aggregate != Aggregate.Sum || context.Is(i, "SUM"u8) ? [] : Errors.Syntax;
         }
         if (output == CombinationOutput.Count && left >= 1 && context.Is(i, "LIMIT"u8))
-            return AsciiInteger.TryParse(context[++i], out _limit) && _limit >= 0 ? [] : "ERR LIMIT can't be negative"u8;
+        {
+            var isValid = AsciiInteger.TryParse(context[++i], out _limit) && _limit >= 0;
+            return isValid ? [] : "ERR LIMIT can't be negative"u8;
+        }
         WithScores = output == CombinationOutput.Members && context.Is(i, "WITHSCORES"u8);
         return WithScores ? [] : Errors.Syntax;
     }
