@@ -204,6 +204,8 @@ internal sealed class TestServerInfo : IServerInfo
 
     public bool Stopping { get; set; }
 
+    public bool Draining { get; set; }
+
     public string? WriteRefusal { get; set; }
 
     public IUsersFile? UsersFile { get; set; }

@@ -155,6 +155,8 @@ public sealed class CommandDispatcher(CommandExecutor executor)
             : context.Session.Waiting is BlockedClient client ? _blocked.Resume(client, ref context)
             : null;
         var verdict = resumed ?? _admission.Decide(spec, ref context, in state);
+        if (spec.Has(CommandFlags.Blocking))
+            verdict = WorkerDrain.Admit(verdict, ref context);
         if (verdict.Kind == VerdictKind.AskVoters)
             verdict = _quorum.Read(batch, ref context);
         else if (verdict.Kind == VerdictKind.Forward)
@@ -172,6 +174,8 @@ public sealed class CommandDispatcher(CommandExecutor executor)
                 break;
             case VerdictKind.Refuse:
                 executor.Statistics[spec.Ordinal].Rejected++;
+                if (WorkerDrain.LeavesUnanswered(verdict.Error!, in context))
+                    context.Session.Replies = ReplyMode.Off;
                 Refuse(ref context, verdict.Error!, verdict.Role);
                 break;
             default:

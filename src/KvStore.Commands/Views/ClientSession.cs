@@ -100,6 +100,9 @@ public sealed class ClientSession
     /// <summary>What becomes of its replies.</summary>
     public ReplyMode Replies { get; internal set; }
 
+    /// <summary>True once it has sent a blocking command that takes elements. The gateway reads it to stop.</summary>
+    public bool IsWorker { get; internal set; }
+
     /// <summary>
     /// True when it asked to be spared where clients are disconnected to save memory: <c>kv.limits.input</c>.
     /// </summary>

@@ -25,6 +25,11 @@ public interface IServerInfo
     bool Stopping => false;
 
     /// <summary>
+    /// True from shortly before <see cref="Stopping"/>, if workers are connected: blocking commands take nothing more.
+    /// </summary>
+    bool Draining => false;
+
+    /// <summary>
     /// Why commands that may change the data are refused, as a whole error line with its code (<c>MISCONF …</c>); null
     /// while they are not. Reads go on. Asked once for each batch.
     /// </summary>

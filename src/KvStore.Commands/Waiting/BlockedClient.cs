@@ -20,6 +20,9 @@ internal enum WaitEnd
 
     /// <summary>The client has ended its input, or the node is stopping.</summary>
     Gone,
+
+    /// <summary>The node is about to stop. The command leaves its queue, and is not answered yet.</summary>
+    Draining,
 }
 
 /// <summary>

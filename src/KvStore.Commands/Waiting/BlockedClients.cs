@@ -67,6 +67,7 @@ public sealed class BlockedClients
         client.End != WaitEnd.None ? client.End
             : client.Session.IsGone || client.Session.Closing || _server.Stopping ? WaitEnd.Gone
             : client.IsBlocked && client.DeadlineMs <= _replica.ElapsedMs ? WaitEnd.Timeout
+            : _server.Draining ? WaitEnd.Draining
             : WaitEnd.None;
 
     /// <summary>Queues a connection's command on this node.</summary>

@@ -15,8 +15,12 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
     // Nobody is answered any more by a store that has failed: clients are to find another node soon.
     private static readonly TimeSpan FailedPatience = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan PeersPatience = TimeSpan.FromSeconds(3);
+    // Enough for short jobs. With the waits above, it stays within the 10 s that Docker gives a process to stop.
+    private static readonly TimeSpan WorkersPatience = TimeSpan.FromSeconds(2);
 
     private readonly GatewayServer _server;
+    private readonly ClientRegistry _clients;
+    private readonly TimeProvider _time;
     private readonly NodeEndpoints _endpoints;
     private readonly IActorRef _store;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -33,6 +37,8 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
     {
         _endpoints = endpoints;
         _store = store;
+        _clients = clients;
+        _time = time;
         _server = new GatewayServer(settings, limits, store, clients, time, _log);
     }
 
@@ -43,7 +49,15 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
         _ = _server.StartAsync().PipeTo(Self);
         Timers.StartPeriodicTimer(SweepConnections.Instance, SweepConnections.Instance, SweepInterval);
         var shutdown = CoordinatedShutdown.Get(Context.System);
-        var (server, endpoints, store) = (_server, _endpoints, _store);
+        var (server, endpoints, store, clients, time) = (_server, _endpoints, _store, _clients, _time);
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "drain-workers", async () =>
+        {
+            if (shutdown.ShutdownReason is NodeFailed || !clients.Sessions.Any(static session => session.IsWorker))
+                return Done.Instance;
+            endpoints.IsDraining = true;
+            await Task.Delay(WorkersPatience, time);
+            return Done.Instance;
+        });
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "stop-gateway", async () =>
         {
             endpoints.IsStopping = true;

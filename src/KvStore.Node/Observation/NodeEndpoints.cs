@@ -13,6 +13,7 @@ public sealed class NodeEndpoints
     private double _recovered = -1;
     private NodeStatus? _status;
     private bool _isStopping;
+    private bool _isDraining;
     private Action? _shutdownRequested;
 
     /// <summary>The gateway; null until it is bound, and where there is none.</summary>
@@ -52,6 +53,13 @@ public sealed class NodeEndpoints
     {
         get => Volatile.Read(ref _isStopping);
         internal set => Volatile.Write(ref _isStopping, value);
+    }
+
+    /// <summary>True once the node, about to stop, gives the workers of job queues no more jobs.</summary>
+    internal bool IsDraining
+    {
+        get => Volatile.Read(ref _isDraining);
+        set => Volatile.Write(ref _isDraining, value);
     }
 
     /// <summary>The remoting address, <c>host:port</c>.</summary>

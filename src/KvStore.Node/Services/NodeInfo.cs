@@ -34,6 +34,8 @@ internal sealed class NodeInfo(
 
     public bool Stopping => endpoints.IsStopping && !IsWarmingUp;
 
+    public bool Draining => endpoints.IsDraining && !IsWarmingUp;
+
     /// <summary>True while <see cref="JitWarmUp"/> executes commands on a replica of its own.</summary>
     public bool IsWarmingUp { get; set; }
 
