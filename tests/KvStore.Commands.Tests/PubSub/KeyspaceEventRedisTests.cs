@@ -34,6 +34,32 @@ public sealed class KeyspaceEventRedisTests
         TYPE x -> keymiss x
         TTL x -> keymiss x
 
+        LPUSH l a b -> new l, lpush l
+        RPUSH l c d e f g h -> rpush l
+        LPUSHX x a ->
+        RPUSHX l i -> rpush l
+        LINSERT l AFTER a z -> linsert l
+        LSET l 0 y -> lset l
+        LREM l 0 z -> lrem l
+        LREM l 0 z ->
+        LTRIM l 0 -1 -> ltrim l
+        LTRIM l 0 -2 -> ltrim l
+        LPOP l -> lpop l
+        RPOP l 0 ->
+        LMOVE l l LEFT RIGHT -> rpush l, lpop l
+        LMOVE l m RIGHT RIGHT -> new m, rpush m, rpop l
+        RPOPLPUSH m n -> new n, lpush n, rpop m, del m
+        RPOPLPUSH n n -> lpush n, rpop n
+        BLMOVE n m LEFT LEFT 0 -> new m, lpush m, lpop n, del n
+        BRPOP x m 0 -> rpop m, del m
+        LMPOP 2 x l RIGHT COUNT 2 -> rpop l
+        BLMPOP 0 1 l LEFT -> lpop l
+        LRANGE x 0 -1 -> keymiss x
+        COPY l m -> new m, copy_to m
+        RENAME m n -> new n, rename_from m, rename_to n
+        LTRIM n 1 0 -> ltrim n, del n
+        LTRIM l 9 -1 -> ltrim l, del l
+
         INCR i -> new i, incrby i
         DECR i -> incrby i
         INCRBY i 3 -> incrby i
