@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace KvStore.Client;
 
-/// <content>Walks over all keys, or all fields of a hash.</content>
+/// <content>Walks over all keys, the fields of a hash, or the members of a set.</content>
 public sealed partial class KvClient
 {
     /// <summary>
@@ -35,6 +35,20 @@ public sealed partial class KvClient
         {
             for (var i = 0; i + 1 < page.Count; i += 2)
                 yield return new(page[i].Value, page[i + 1].Value);
+        }
+    }
+
+    /// <summary>Walks over the members of a set, as <see cref="ScanAsync"/> does over keys.</summary>
+    public async IAsyncEnumerable<KvValue> SetScanAsync(
+        KvValue key,
+        KvValue pattern = default,
+        int pageSize = 1000,
+        [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        await foreach (var page in PagesAsync(["SSCAN", key], pattern, pageSize, cancellation).ConfigureAwait(false))
+        {
+            foreach (var member in page)
+                yield return member.Value;
         }
     }
 

@@ -57,7 +57,7 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
         _running = RunAsync();
     }
 
-    /// <summary>What transactions have left over.</summary>
+    /// <summary>Idle connections of transactions and blocking commands.</summary>
     internal SpareConnections SpareConnections { get; } = new();
 
     /// <summary>The node that commands go to now; null while there is none.</summary>
@@ -100,7 +100,9 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     /// <inheritdoc/>
     /// <exception cref="ArgumentException">It changes the connection, which all callers share.</exception>
     public override Task<Reply> ExecuteAsync(KvValue[] command, CancellationToken cancellation) =>
-        base.ExecuteAsync(ThrowIfOfConnection(command), cancellation);
+        BlockingTime.Of(command) == TimeSpan.Zero
+            ? base.ExecuteAsync(ThrowIfOfConnection(command), cancellation)
+            : BlockAsync(command, Whole, cancellation);
 
     /// <summary>Waits for the replies that are due, then closes all connections.</summary>
     public async ValueTask DisposeAsync()

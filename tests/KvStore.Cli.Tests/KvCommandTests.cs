@@ -24,6 +24,7 @@ public sealed class KvCommandTests
     [InlineData("$-1\r\n", "(nil)\n")]
     [InlineData(":7\r\n", "7\n")]
     [InlineData("*3\r\n$1\r\na\r\n_\r\n$1\r\nb\r\n", "a\n(nil)\nb\n")]
+    [InlineData("*1\r\n*2\r\n$1\r\nm\r\n,1.5\r\n", "m\n1.5\n")]
     [InlineData("$2\r\n\xff\xfe\r\n", "\xff\xfe\n")]
     [InlineData("=9\r\ntxt:a\r\nb\n\r\n", "a\nb\n")]
     public async Task One_command_prints_its_reply_and_exits_with_0(string reply, string printed)
@@ -124,8 +125,9 @@ public sealed class KvCommandTests
         using (var silent = new ScriptedServer([""]))
         {
             // The time holds for connecting too, which has to succeed on a busy machine.
-            (await RunAsync(["--timeout", "4.5", silent.Port, "PING"])).ShouldBe(ExitCode.NoConnection);
-            Error.ShouldBe($"kv: no reply from localhost:{silent.Port} within 4.5 s\n");
+            // A blocking command's own timeout is added to it.
+            (await RunAsync(["--timeout", "4.5", silent.Port, "BLPOP", "q", "0.25"])).ShouldBe(ExitCode.NoConnection);
+            Error.ShouldBe($"kv: no reply from localhost:{silent.Port} within 4.75 s\n");
         }
         using var closing = new ScriptedServer(new string?[] { null });
         _error.SetLength(0);

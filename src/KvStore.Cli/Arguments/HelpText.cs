@@ -69,7 +69,7 @@ internal static class HelpText
           --tls              use TLS; --cacert FILE trusts the authorities in FILE (PEM) instead of the system's
           --cert F --key F   present this client certificate (PEM); --insecure skips verifying the server's
           --json             print replies as JSON
-          --timeout SECONDS  timeout for connecting and for each reply (default: 10)
+          --timeout SECONDS  timeout for connecting and for each reply, after a blocking command's own (default: 10)
           --version          print the version
           --help             print this help
 

@@ -71,9 +71,12 @@ internal sealed class NodeConnection : IDisposable
     /// <exception cref="NoConnectionException">The connection broke, or no reply came in time.</exception>
     public async Task<Reply> SendAsync(IReadOnlyList<byte[]> command)
     {
+        KvValue[] words = [.. command];
+        var blocksFor = BlockingTime.Of(words);
+        var timeout = blocksFor == Timeout.InfiniteTimeSpan ? blocksFor : _timeout + blocksFor;
         try
         {
-            return await Connection.ExecuteAsync([.. command]).WaitAsync(_timeout);
+            return await Connection.ExecuteAsync(words).WaitAsync(timeout);
         }
         catch (KvErrorException error)
         {
@@ -86,7 +89,7 @@ internal sealed class NodeConnection : IDisposable
         catch (TimeoutException)
         {
             throw new NoConnectionException(
-                $"no reply from {Connection.Endpoint} within {_timeout.TotalSeconds:0.###} s");
+                $"no reply from {Connection.Endpoint} within {timeout.TotalSeconds:0.###} s");
         }
     }
 

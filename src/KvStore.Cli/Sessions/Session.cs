@@ -82,7 +82,7 @@ internal sealed class Session(CommandLine line, Terminal terminal)
             var reply = await _connection.SendAsync(command);
             _hasChosenConsistency |= command.Count > 1 && IsWord(command[0], "CONSISTENCY"u8);
             if (reply.Items.Count == 0
-                && reply.Kind is ReplyKind.Array or ReplyKind.Map
+                && reply.Kind is ReplyKind.Array or ReplyKind.Map or ReplyKind.Set
                 && !line.Json)
                 terminal.WriteOutput("(empty)\n"u8);
             var exitCode = ReplyOutput.Print(reply, command, line, terminal);

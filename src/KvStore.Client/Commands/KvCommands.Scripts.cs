@@ -26,5 +26,5 @@ public abstract partial class KvCommands
     public Task<long> PublishAsync(KvValue channel, KvValue message, CancellationToken cancellation = default) =>
         Write(["PUBLISH", channel, message], Integer, cancellation);
 
-    private protected static Reply Whole(Reply reply) => reply;
+    internal static Reply Whole(Reply reply) => reply;
 }

@@ -84,6 +84,6 @@ public abstract partial class KvCommands
 
     private static KvValue Word(SetWhen when) => when == SetWhen.Absent ? "NX" : "XX";
 
-    private static IEnumerable<KvValue> Flat(IEnumerable<KeyValuePair<KvValue, KvValue>> pairs) =>
+    internal static IEnumerable<KvValue> Flat(IEnumerable<KeyValuePair<KvValue, KvValue>> pairs) =>
         pairs.SelectMany(static pair => (KvValue[])[pair.Key, pair.Value]);
 }

@@ -46,20 +46,24 @@ public abstract partial class KvCommands
     private protected abstract Task<T> SendAsync<T>(
         KvValue[] command, Func<Reply, T> convert, bool isRead, CancellationToken cancellation);
 
-    private protected Task<T> Read<T>(KvValue[] command, Func<Reply, T> convert, CancellationToken cancellation) =>
+    internal Task<T> Read<T>(KvValue[] command, Func<Reply, T> convert, CancellationToken cancellation) =>
         SendAsync(command, convert, isRead: true, cancellation);
 
-    private protected Task<T> Write<T>(KvValue[] command, Func<Reply, T> convert, CancellationToken cancellation) =>
+    internal Task<T> Write<T>(KvValue[] command, Func<Reply, T> convert, CancellationToken cancellation) =>
         SendAsync(command, convert, isRead: false, cancellation);
 
-    private static KvValue Value(Reply reply) => reply.Value;
+    internal static KvValue Value(Reply reply) => reply.Value;
 
-    private static long Integer(Reply reply) =>
+    internal static long Integer(Reply reply) =>
         reply.Kind == ReplyKind.Integer ? reply.Integer : throw Unexpected(reply);
 
-    private static bool IsOne(Reply reply) => Integer(reply) == 1;
+    internal static bool IsOne(Reply reply) => Integer(reply) == 1;
 
-    private static KvValue[] Values(Reply reply) => [.. reply.Items.Select(Value)];
+    internal static KvValue[] Values(Reply reply) => [.. reply.Items.Select(Value)];
+
+    /// <summary>An item that the reply must have.</summary>
+    internal static Reply Item(Reply reply, int index) =>
+        index < reply.Items.Count ? reply.Items[index] : throw Unexpected(reply);
 
     private static Dictionary<KvValue, KvValue> Fields(Reply reply)
     {

@@ -37,6 +37,8 @@ internal sealed class Command<T> : Request
 
     public override bool IsAnsweredByPush => IsOfChannels(_words[0]);
 
+    public override TimeSpan BlocksFor => BlockingTime.Of(_words);
+
     public override void Write(IBufferWriter<byte> output) => RequestWriter.Write(output, _words);
 
     public override bool Take(Reply reply)

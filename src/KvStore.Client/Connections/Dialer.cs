@@ -8,6 +8,9 @@ namespace KvStore.Client;
 /// <summary>Opens the stream of a connection.</summary>
 internal static class Dialer
 {
+    // A connection that waits in a blocking command cannot PING, so only TCP notices that the node's host is gone.
+    private const int KeepAliveSeconds = 5;
+
     /// <summary>Connects to the first address of the host that answers, IPv4 before IPv6, and says which.</summary>
     /// <exception cref="KvConnectionException">None did in time; the message says why, in a line.</exception>
     public static async Task<(Stream Stream, string Address)> DialAsync(
@@ -57,6 +60,9 @@ internal static class Dialer
             var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
             {
+                socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
+                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
                 await socket.ConnectAsync(address, endpoint.Port, cancellation).ConfigureAwait(false);
                 return socket;
             }

@@ -128,8 +128,17 @@ public sealed partial class KvConnection
             return;
         if (!_sent.TryPeek(out var oldest))
             TrySend(new Errand(["PING"]));
-        else if (_ticks - oldest.SentAt >= TicksPerTimeout)
+        else if (IsOverdue(oldest))
             Close(new KvConnectionException($"no reply from {Endpoint} within {_options.ReplyTimeout.TotalSeconds} s"));
+    }
+
+    // A blocking command's own timeout starts when the node has answered the requests before it.
+    private bool IsOverdue(Request request)
+    {
+        var blocksFor = request.BlocksFor;
+        var waitedTicks = Math.Min(_ticks - request.SentAt, _quietTicks);
+        return blocksFor != Timeout.InfiniteTimeSpan
+            && waitedTicks >= TicksPerTimeout * (1 + (blocksFor / _options.ReplyTimeout));
     }
 
     private void Close(KvConnectionException reason)

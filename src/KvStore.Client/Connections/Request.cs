@@ -39,6 +39,9 @@ internal abstract class Request(IFailOver? failOver, bool isRead)
     /// <summary>True for one that RESP3 answers by a message, as it does SUBSCRIBE.</summary>
     public virtual bool IsAnsweredByPush => false;
 
+    /// <summary>How long the node may hold it, as <see cref="BlockingTime.Of"/> returns.</summary>
+    public virtual TimeSpan BlocksFor => TimeSpan.Zero;
+
     /// <summary>Writes all of it.</summary>
     public abstract void Write(IBufferWriter<byte> output);
 

@@ -1,6 +1,6 @@
 namespace KvStore.Client;
 
-/// <summary>Connections of transactions that have watched, for the next ones: a new one takes round trips.</summary>
+/// <summary>Idle connections for WATCH and blocking commands. Opening a new one takes round trips.</summary>
 internal sealed class SpareConnections : IDisposable
 {
     /// <summary>Where more transactions watch at once, each of the others opens its own.</summary>
@@ -25,12 +25,13 @@ internal sealed class SpareConnections : IDisposable
         }
     }
 
-    /// <summary>Takes one back, whatever it was used for.</summary>
-    public void Return(KvConnection connection)
+    /// <summary>Takes one back, and resets it unless its state is known to be unchanged.</summary>
+    public void Return(KvConnection connection, bool needsReset = true)
     {
         lock (_gate)
         {
-            if (_isDisposed || _spare.Count == Most || !connection.TryReset())
+            var isUsable = !_isDisposed && _spare.Count < Most && !connection.Retired.IsCompleted;
+            if (!isUsable || (needsReset && !connection.TryReset()))
                 connection.Dispose();
             else
                 _spare.Push(connection);

@@ -5,7 +5,7 @@ using KvStore.EndToEnd.Tests.Processes;
 namespace KvStore.EndToEnd.Tests.Clients;
 
 /// <summary>The store's own client, on the nodes of one cluster.</summary>
-public sealed class KvClientTests : IClassFixture<SharedCluster>, IAsyncLifetime
+public sealed partial class KvClientTests : IClassFixture<SharedCluster>, IAsyncLifetime
 {
     private readonly SharedCluster _cluster;
 

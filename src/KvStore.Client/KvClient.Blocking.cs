@@ -1,0 +1,38 @@
+namespace KvStore.Client;
+
+/// <content>Commands that wait at the node, each on a connection of its own.</content>
+public sealed partial class KvClient
+{
+    /// <summary>
+    /// Sends a blocking command. It is never sent again, because it may have taken an element. Cancellation closes the
+    /// connection, which ends the wait at the node too.
+    /// </summary>
+    internal async Task<T> BlockAsync<T>(KvValue[] command, Func<Reply, T> convert, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var request = new Command<T>(command, convert, cancellation: CancellationToken.None);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(_disposed.Token, cancellation);
+        KvConnection? connection = null;
+        try
+        {
+            connection = SpareConnections.Take(Endpoint)
+                ?? await OpenConnectionAsync(cancellation).ConfigureAwait(false);
+            either.Token.ThrowIfCancellationRequested();
+            using var closing = either.Token.UnsafeRegister(static c => ((KvConnection)c!).Dispose(), connection);
+            if (!connection.TrySend(request))
+                request.Fail(new KvConnectionException($"lost the connection to {connection.Endpoint}"));
+            return await request.Task.ConfigureAwait(false);
+        }
+        catch (Exception error) when (either.IsCancellationRequested
+            && error is KvConnectionException or KvReplyLostException or OperationCanceledException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            throw new ObjectDisposedException("the client was disposed of while the command waited", error);
+        }
+        finally
+        {
+            if (connection is not null)
+                SpareConnections.Return(connection, needsReset: false);
+        }
+    }
+}
