@@ -14,7 +14,7 @@ internal static class KeyCommands
         < 380 => ["TYPE", from.AnyKey()],
         < 395 => ["DBSIZE"],
         < 397 => Scan(from),
-        < 399 => ["KVDATA", "EXPORT", "0"],
+        < 399 => ["KVDATA", "EXPORT", "0", "FORMAT", "3"],
         _ => ["KEYS", from.Below(2) == 0 ? "*" : "key:*1*"],
     };
 
