@@ -28,7 +28,7 @@ internal sealed class WaiterRunner(CommandExecutor executor)
         executor.Blocked.FollowLeader();
         if (!HasReady
             || executor.Views.Server.Loading
-            || (!_replica.Persistence.MayStamp && executor.Views.Server.WriteRefusal is null)
+            || (!_replica.Data.MayWriteNow && executor.Views.Server.WriteRefusal is null)
             || (_queues.NeedingLeader > 0 && !_replica.Leadership.IsLeading))
             return false;
         // The list grows when a waiter writes another key, as BLMOVE does.

@@ -69,7 +69,7 @@ public sealed unsafe partial class Keyspace
             return true;
         }
         hasMembers = partition.MembersOf(record).WithValues != null;
-        if (hasMembers || record->IsBare || (record->Form == RecordForm.Member && partition.IsHidden(record, _nowMs)))
+        if (hasMembers || record->IsBare || partition.IsHidden(record, _nowMs))
             return false;
         entry = partition.Effective(record);
         return true;

@@ -44,12 +44,15 @@ internal sealed unsafe partial class Partition
         return members > own ? members : own;
     }
 
-    /// <summary>Whether a member has lost to members of a higher type under the same key.</summary>
-    public bool IsHidden(Record* member, long nowMs) =>
-        SetOf(member) is var set
-        && MembersOf(set->Key) is var members
-        && members.First != set
-        && members.TypeAt(nowMs) > set->Type;
+    /// <summary>Whether a string or a member has lost to members of a higher type under the same key.</summary>
+    public bool IsHidden(Record* record, long nowMs)
+    {
+        if (record->Form != RecordForm.Member)
+            return MembersOf(record).VisibleAt(nowMs) != null;
+        var set = SetOf(record);
+        var members = MembersOf(set->Key);
+        return members.First != set && members.TypeAt(nowMs) > set->Type;
+    }
 
     /// <summary>
     /// Removes the members and the expiry entry up to a version, and returns the newest member's; None if there were

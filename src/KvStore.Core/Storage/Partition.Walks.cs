@@ -29,7 +29,7 @@ internal sealed unsafe partial class Partition
                 continue;
             if (liveAtMs == Keyspace.Everything)
                 visitor.Visit(NameOf(record), Record.View(record, _incarnations));
-            else if (IsLive(record, liveAtMs) && MembersOf(record).VisibleAt(liveAtMs) == null)
+            else if (IsLive(record, liveAtMs) && !IsHidden(record, liveAtMs))
                 visitor.Visit(NameOf(record), Effective(record));
         }
         return After(cursor);

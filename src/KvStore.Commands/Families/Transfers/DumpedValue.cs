@@ -52,16 +52,9 @@ internal readonly ref struct DumpedValue
     /// <summary>Why it cannot be stored here although Redis or Valkey can store it; otherwise null.</summary>
     public string? Unsupported { get; }
 
-    private static string Describe(byte type)
-    {
-        var name = type switch
-        {
-            3 or 5 or 12 or 17 => "a sorted set",
-            6 or 7 => "of a module's type",
-            _ => $"of RDB type {type}",
-        };
-        return $"the value is {name}; only strings and hashes are supported";
-    }
+    private static string Describe(byte type) => type is 6 or 7
+        ? "the value is of a module's type, which is not supported"
+        : $"the value is of RDB type {type}, which is not supported";
 
     // A repeated member would lose one of its values.
     private static bool AreDistinct(List<(byte[] Name, byte[] Value)> members)

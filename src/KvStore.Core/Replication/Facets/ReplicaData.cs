@@ -49,6 +49,9 @@ public sealed class ReplicaData
     /// </summary>
     public bool IsUnderBallot => _writes.IsUnderBallot;
 
+    /// <summary>False while writes should wait for the clock reservation to reach the disk.</summary>
+    public bool MayWriteNow => _writes.MayStamp;
+
     /// <summary>Entries with a value, including expired ones that have not been found yet.</summary>
     public long Count => _contents.Keyspace.Live;
 
@@ -141,13 +144,8 @@ public sealed class ReplicaData
     /// <param name="budget">About how many entries to pass, tombstones included.</param>
     /// <param name="visitor">Must not change the replica.</param>
     public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor)
-        where TVisitor : IEntryVisitor, allows ref struct
-    {
-        var visible = new VisibleEntries<TVisitor>(_contents.Keyspace, NowMs, visitor);
-        cursor = _contents.Keyspace.Scan(cursor, budget, NowMs, ref visible);
-        visitor = visible.Visitor;
-        return cursor;
-    }
+        where TVisitor : IEntryVisitor, allows ref struct =>
+        _contents.Keyspace.Scan(cursor, budget, NowMs, ref visitor);
 
     /// <summary>Walks over the entries of a slot, tombstones included, from cursor 0 until it returns 0.</summary>
     /// <param name="slot">From 0 to 16383.</param>

@@ -47,6 +47,8 @@ internal sealed class ClientWrites(
     /// </summary>
     public bool IsUnderBallot { get; set; }
 
+    public bool MayStamp => clock.MayStamp;
+
     public VersionStamp NextStamp() => clock.Stamp();
 
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
