@@ -216,8 +216,14 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         for (var i = batch.Next; i < end; i++)
         {
             ref readonly var request = ref batch[i];
-            if (request.Command is CommandSpec { Keys.First: 1 } && request.ArgumentCount > 1)
-                keyspace.FetchAhead(batch.ArgumentsOf(in request)[1]);
+            if (request.Command is not CommandSpec { Keys.First: 1 } spec || request.ArgumentCount < 2)
+                continue;
+            var arguments = batch.ArgumentsOf(in request);
+            // The key of a large collection is in the cache anyway.
+            if (spec.Members.Positions.First is > 0 and var member && member < arguments.Count)
+                keyspace.Collections(spec.Members.Collection).FetchAhead(arguments[1], arguments[member]);
+            else
+                keyspace.FetchAhead(arguments[1]);
         }
         keyspace.FetchRecordsAhead();
     }

@@ -20,6 +20,9 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     }
 
     /// <inheritdoc/>
+    public void FetchAhead(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member) => data.FetchAhead(Name(key, member));
+
+    /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry)
     {
         if (data.TryGet(Name(key, member), out entry))
@@ -46,23 +49,17 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value)
     {
         var members = Members(key);
-        // A large collection expires in slices. Deleting the rest is O(1), while sorting it out of the new one is not.
-        if (members.Count == 0 && !data.IsUnderBallot && data.CountMembers(Name(key)).Live > 0)
-            data.Delete(Name(key));
         data.Set(Name(key, member), value, members.ExpiresAtMs);
     }
 
     /// <inheritdoc/>
     public bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member)
     {
-        var isLast = Members(key).Count == 1;
-        if (!data.Delete(Name(key, member)))
-            return false;
-        // A value that lost a conflict with the collection must not reappear. Under a ballot it stays: deleting the
-        // key could also delete members that only the voters have.
-        if (isLast && !data.IsUnderBallot && HasValue(key))
-            data.Delete(Name(key));
-        return true;
+        if (data.Delete(Name(key, member)))
+            return true;
+        // Throws for a key of another type.
+        Members(key);
+        return false;
     }
 
     /// <inheritdoc/>
@@ -80,9 +77,6 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
         foreach (var (member, value) in members)
             data.Set(Name(key, member), value, expiresAtMs);
     }
-
-    private bool HasValue(ReadOnlySpan<byte> key) =>
-        data.TryGet(Name(key), out _, out var found) || found != KeyType.None;
 
     // A name is valid until the next one is made.
     private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key) => new StorageKey(database, key).In(ref _name);

@@ -17,6 +17,9 @@ public interface ICollections
     /// </summary>
     MemberList Members(ReadOnlySpan<byte> key);
 
+    /// <summary>As <see cref="IKeyspace.FetchAhead"/>, for a member.</summary>
+    void FetchAhead(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member);
+
     /// <summary>Finds a member. Its value is valid until the next write.</summary>
     bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry);
 
@@ -27,8 +30,9 @@ public interface ICollections
     void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value);
 
     /// <summary>
-    /// Deletes a member, whose name may point into the keyspace; false if there is none. The key ends with its last
-    /// member.
+    /// Deletes a member, whose name may point into the keyspace; false if there is none. The collection ends with its
+    /// last member, which uncovers a value that had lost a conflict with it. Deleting the key instead would also delete
+    /// members that other nodes have added meanwhile.
     /// </summary>
     bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member);
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
 using KvStore.Core.Memory;
 
 namespace KvStore.Core.Slots;
@@ -138,6 +139,9 @@ internal unsafe struct BucketTable
         if (_used == _buckets.Length)
             Resize(2 * _buckets.Length);
         var half = (uint)_buckets.Length >> 1;
+        // Otherwise each record would wait for memory in turn.
+        for (var i = _used - half; Sse.IsSupported && i < Math.Min(_used - half + SplitsPerInsertion, half); i++)
+            Sse.Prefetch0((void*)AddressOf(_buckets[i]));
         for (var left = SplitsPerInsertion; left > 0 && _used < _buckets.Length; left--, _used++)
         {
             var link = _buckets[_used - half];

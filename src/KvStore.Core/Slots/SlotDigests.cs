@@ -28,6 +28,9 @@ internal sealed class SlotDigests(int slots)
 
     public bool IsScrubbing => _derived is not null;
 
+    /// <summary>True if the running scrub should end at once, without a result.</summary>
+    public bool IsAbandoned { get; private set; }
+
     public UInt128 Sum()
     {
         UInt128 sum = 0;
@@ -63,7 +66,7 @@ internal sealed class SlotDigests(int slots)
     {
         Array.Clear(sums);
         _derived = sums;
-        ScrubCursor = 0;
+        (ScrubCursor, IsAbandoned) = (0, false);
     }
 
     /// <summary>Takes in the term of a record of the bucket at <see cref="ScrubCursor"/>.</summary>
@@ -83,12 +86,19 @@ internal sealed class SlotDigests(int slots)
             BeginScrub(_derived);
     }
 
+    /// <summary>
+    /// Gives up a running scrub. Restarting it instead could keep the other partitions waiting for ever.
+    /// </summary>
+    public void AbandonScrub() => IsAbandoned = IsScrubbing;
+
     /// <summary>Compares, and keeps what was derived: replicas must compare what is there, not what was.</summary>
     /// <param name="mismatches">The slots that differed, counted within the partition, are added to it.</param>
     public void EndScrub(List<int> mismatches)
     {
         var derived = _derived!;
         _derived = null;
+        if (IsAbandoned)
+            return;
         // As good as always nothing differs, and a small store comes here hundreds of times a second.
         if (MemoryMarshal.AsBytes<UInt128>(_kept).SequenceEqual(MemoryMarshal.AsBytes<UInt128>(derived)))
             return;

@@ -33,19 +33,19 @@ internal readonly unsafe struct KeyMembers(Record* key, IncarnationIds incarnati
         get
         {
             var set = First;
-            while (set != null && set->Live == 0)
+            while (set != null && !set->HasValues)
                 set = set->Next;
             return set;
         }
     }
 
-    /// <summary>Whether a member is the tombstone of an expired value.</summary>
+    /// <summary>Whether a member was found to have expired.</summary>
     public bool HasLapsed
     {
         get
         {
             var set = First;
-            while (set != null && set->Lapsed == 0)
+            while (set != null && set->Lapsed == 0 && !(set->IsRetired && set->Live > 0))
                 set = set->Next;
             return set != null;
         }
@@ -58,7 +58,7 @@ internal readonly unsafe struct KeyMembers(Record* key, IncarnationIds incarnati
         {
             var oldest = ulong.MaxValue;
             for (var set = First; set != null; set = set->Next)
-                oldest = set->Live > 0 ? Math.Min(oldest, set->Bounds.OldestClock) : oldest;
+                oldest = set->HasValues ? Math.Min(oldest, set->Bounds.OldestClock) : oldest;
             return oldest == ulong.MaxValue ? 0 : oldest;
         }
     }
@@ -72,11 +72,11 @@ internal readonly unsafe struct KeyMembers(Record* key, IncarnationIds incarnati
         return newest;
     }
 
-    /// <summary>The set of a type; null if there is none.</summary>
+    /// <summary>The set that takes new members of a type; null if there is none.</summary>
     public MemberSet* OfType(KeyType type)
     {
         var set = First;
-        while (set != null && set->Type != type)
+        while (set != null && (set->Type != type || set->IsRetired))
             set = set->Next;
         return set;
     }
@@ -117,7 +117,7 @@ internal readonly unsafe struct KeyMembers(Record* key, IncarnationIds incarnati
         for (var set = First; set != null; set = set->Next)
         {
             // Tombstones of expired values depend on the entry until they are collected.
-            if (set->Lapsed > 0 || (set->Live > 0 && GovernsAny(set, rule)))
+            if (set->Lapsed > 0 || (set->Live > 0 && (set->IsRetired || GovernsAny(set, rule))))
                 return false;
         }
         return true;
@@ -144,10 +144,11 @@ internal readonly unsafe struct KeyMembers(Record* key, IncarnationIds incarnati
         return latest;
     }
 
-    private bool HasLiveMember(MemberSet* set, long nowMs)
+    /// <summary>Whether a member of a set has a value that has not expired.</summary>
+    public bool HasLiveMember(MemberSet* set, long nowMs)
     {
-        if (set->Live == 0 || !MayHaveExpired(set, nowMs))
-            return set->Live > 0;
+        if (!set->HasValues || !MayHaveExpired(set, nowMs))
+            return set->HasValues;
         var rule = Rule;
         if (set->HasExpiredWhole(rule, nowMs))
             return false;
@@ -164,8 +165,12 @@ internal readonly unsafe struct KeyMembers(Record* key, IncarnationIds incarnati
     {
         if (!rule.Governs(new(set->Bounds.OldestClock, IncarnationId.None)))
             return false;
+        // The oldest members come first by arrival, and last in a list that is pushed at its head.
+        var members = set->Arrivals.Count > 0 ? set->Arrivals : set->Sorted;
+        if (rule.Governs(Record.Version((Record*)members[members.Count - 1], incarnations)))
+            return true;
         var bounds = MemberBounds.Empty;
-        for (var walk = new MemberWalk(set->Values, 0, set->Live, step: 1); walk.MoveNext();)
+        for (var walk = new MemberWalk(members, 0, members.Count, step: 1); walk.MoveNext();)
         {
             if (rule.Governs(Record.Version(walk.Current, incarnations)))
                 return true;

@@ -110,7 +110,7 @@ public sealed unsafe partial class Keyspace
     /// <summary>Gives a key of a suspect slot an entry that is older than what it seems to have.</summary>
     public void Restore(ReadOnlySpan<byte> key, in EntryView entry)
     {
-        var (hash, slot) = (ByteHash.Of(key, _seed), Slot.Of(key));
+        var (hash, slot) = (StorageKey.Hash(key, _seed), Slot.Of(key));
         var partition = PartitionOf(slot);
         var record = partition.Find(key, hash);
         if (record == null || !IsSuspect(slot))

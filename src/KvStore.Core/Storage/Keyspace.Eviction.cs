@@ -57,7 +57,7 @@ public sealed unsafe partial class Keyspace
     public bool TryRead(ReadOnlySpan<byte> key, out EntryView entry, out bool hasMembers)
     {
         var partition = PartitionOf(Slot.Of(key));
-        var record = partition.FindAny(key, ByteHash.Of(key, _seed));
+        var record = partition.FindAny(key, StorageKey.Hash(key, _seed));
         hasMembers = false;
         entry = default;
         if (record == null)
@@ -84,7 +84,7 @@ public sealed unsafe partial class Keyspace
     public bool TryMeasure(ReadOnlySpan<byte> key, long nowMs, out KeyUsage usage)
     {
         var partition = PartitionOf(Slot.Of(key));
-        var record = partition.FindAny(key, ByteHash.Of(key, _seed));
+        var record = partition.FindAny(key, StorageKey.Hash(key, _seed));
         usage = default;
         if (record == null || !partition.TryMeasure(record, nowMs, _accessTime, out var idleUnits, out var bytes))
             return false;

@@ -75,7 +75,7 @@ public sealed unsafe partial class Keyspace
     public VersionStamp NewestVersion(ReadOnlySpan<byte> name)
     {
         var partition = PartitionOf(Slot.Of(name));
-        var record = partition.FindAny(name, ByteHash.Of(name, _seed));
+        var record = partition.FindAny(name, StorageKey.Hash(name, _seed));
         // An entry that is here is later than anything that covers it.
         var newest = record != null ? partition.NewestVersion(record)
             : StorageKey.NamesMember(name) ? partition.CoveringVersion(name)
@@ -103,7 +103,7 @@ public sealed unsafe partial class Keyspace
     public MemberList Members(ReadOnlySpan<byte> key, long nowMs, out bool mayHaveExpired)
     {
         var partition = PartitionOf(Slot.Of(key));
-        var record = partition.FindAny(key, ByteHash.Of(key, _seed));
+        var record = partition.FindAny(key, StorageKey.Hash(key, _seed));
         var members = partition.MembersOf(record);
         var set = members.VisibleAt(nowMs);
         mayHaveExpired = set != null && members.MayHaveExpired(set, nowMs);
@@ -125,7 +125,7 @@ public sealed unsafe partial class Keyspace
         if (own == null || own->Live != 1)
             return null;
         var other = members.First;
-        while (other != null && (other == own || other->Live == 0))
+        while (other != null && (other == own || !members.HasLiveMember(other, _nowMs)))
             other = other->Next;
         return other == null ? null
             : other->Type > own->Type ? (other->Newest, own->Newest)
@@ -151,7 +151,7 @@ public sealed unsafe partial class Keyspace
     public bool HasLapsed(ReadOnlySpan<byte> name)
     {
         var partition = PartitionOf(Slot.Of(name));
-        var record = partition.FindAny(name, ByteHash.Of(name, _seed));
+        var record = partition.FindAny(name, StorageKey.Hash(name, _seed));
         return record != null && partition.HasLapsed(record);
     }
 
@@ -159,7 +159,7 @@ public sealed unsafe partial class Keyspace
     public (ulong Clock, bool HasMissing) LapsedMembers(ReadOnlySpan<byte> key)
     {
         var partition = PartitionOf(Slot.Of(key));
-        return partition.LapsedMembers(partition.FindAny(key, ByteHash.Of(key, _seed)));
+        return partition.LapsedMembers(partition.FindAny(key, StorageKey.Hash(key, _seed)));
     }
 
     /// <summary>
@@ -189,7 +189,7 @@ public sealed unsafe partial class Keyspace
     public int ExpireMembers(ReadOnlySpan<byte> key, long nowMs)
     {
         var partition = PartitionOf(Slot.Of(key));
-        return partition.ExpireMembers(partition.FindAny(key, ByteHash.Of(key, _seed)), nowMs);
+        return partition.ExpireMembers(partition.FindAny(key, StorageKey.Hash(key, _seed)), nowMs);
     }
 
     /// <summary>
@@ -219,7 +219,7 @@ public sealed unsafe partial class Keyspace
     private KeyMembers MembersOf(ReadOnlySpan<byte> key)
     {
         var partition = PartitionOf(Slot.Of(key));
-        return partition.MembersOf(partition.FindAny(key, ByteHash.Of(key, _seed)));
+        return partition.MembersOf(partition.FindAny(key, StorageKey.Hash(key, _seed)));
     }
 
     /// <summary>Whether a new member is older than what its key was given since.</summary>

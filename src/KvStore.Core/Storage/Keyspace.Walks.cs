@@ -131,7 +131,7 @@ public sealed unsafe partial class Keyspace
     public void ExpireKey(ReadOnlySpan<byte> key)
     {
         var partition = PartitionOf(Slot.Of(key));
-        partition.ExpireRecord(partition.Find(key, ByteHash.Of(key, _seed)));
+        partition.ExpireRecord(partition.Find(key, StorageKey.Hash(key, _seed)), _nowMs);
     }
 
     /// <summary>

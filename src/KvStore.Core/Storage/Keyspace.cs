@@ -118,7 +118,8 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// Has the processor fetch the bucket of a key that will be looked up soon: for up to <see cref="MaxAhead"/> keys,
     /// and then <see cref="FetchRecordsAhead"/>.
     /// </summary>
-    public void FetchAhead(ReadOnlySpan<byte> key) => _ahead.Add(Slot.Of(key), ByteHash.Of(key, _seed));
+    public void FetchAhead(ReadOnlySpan<byte> key) =>
+        _ahead.Add(Slot.Of(key), StorageKey.NamesMember(key), StorageKey.Hash(key, _seed));
 
     /// <summary>Has it fetch the records to which those buckets lead.</summary>
     public void FetchRecordsAhead() => _ahead.FetchRecords();
@@ -126,7 +127,7 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// <summary>Finds the entry of a key, tombstones included.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry)
     {
-        var record = PartitionOf(Slot.Of(key)).Find(key, ByteHash.Of(key, _seed));
+        var record = PartitionOf(Slot.Of(key)).Find(key, StorageKey.Hash(key, _seed));
         if (record == null)
         {
             entry = default;
@@ -164,7 +165,7 @@ public sealed unsafe partial class Keyspace : IDisposable
         stored = default;
         if (entry.Version <= FlushVersion)
             return ApplyOutcome.Superseded;
-        var hash = ByteHash.Of(key, _seed);
+        var hash = StorageKey.Hash(key, _seed);
         var slot = Slot.Of(key);
         var partition = PartitionOf(slot);
         var record = partition.FindAny(key, hash);

@@ -34,6 +34,9 @@ internal unsafe struct MemberSet
     /// <summary>The latest version that any member has had.</summary>
     public VersionStamp Newest;
 
+    /// <summary>An upper bound of the clocks of the members that have a value or have expired.</summary>
+    public ulong NewestValueClock;
+
     /// <summary>Bounds on the members with a value.</summary>
     public MemberBounds Bounds;
 
@@ -62,6 +65,12 @@ internal unsafe struct MemberSet
     /// <summary>True once its key was deleted. Its records are no longer entries, and only wait to be freed.</summary>
     public bool IsDropped;
 
+    /// <summary>
+    /// True once it was found to have expired as a whole. Its values then count as the tombstones that the sweep will
+    /// make of them, and new members go into another set.
+    /// </summary>
+    public bool IsRetired;
+
     /// <summary>True while it is in the queue of sets with many tombstones.</summary>
     public bool IsCrowded;
 
@@ -70,6 +79,9 @@ internal unsafe struct MemberSet
 
     /// <summary>How many members have a value, including expired ones that have not been found yet.</summary>
     public readonly int Live => Values.Count;
+
+    /// <summary>Whether it has values that were not found to have expired.</summary>
+    public readonly bool HasValues => !IsRetired && Live > 0;
 
     public readonly int Count => Live + Tombstones.Count;
 
@@ -104,6 +116,8 @@ internal unsafe struct MemberSet
     {
         if (version > Newest)
             Newest = version;
+        if (member->Kind != EntryKind.Deleted)
+            NewestValueClock = Math.Max(NewestValueClock, version.Clock);
         if (Live == 0)
             Bounds = MemberBounds.Empty;
         if (member->Kind == EntryKind.Value)
@@ -152,7 +166,7 @@ internal unsafe struct MemberSet
     /// <summary>True if it is certain, without a walk, that every member has expired.</summary>
     public readonly bool HasExpiredWhole(in ExpiryRule rule, long nowMs) =>
         rule.Exists
-            ? Newest.Clock < rule.FromClock || (rule.HasPassed(nowMs) && rule.Governs(Newest))
+            ? NewestValueClock < rule.FromClock || (rule.HasPassed(nowMs) && Governs(rule, NewestValueClock))
             : Expiring == Live && Bounds.LatestOwnMs <= nowMs;
 
     /// <summary>
@@ -162,7 +176,7 @@ internal unsafe struct MemberSet
     {
         if (!rule.Exists)
             return Expiring < Live ? 0 : Bounds.EarliestOwnMs == Bounds.LatestOwnMs ? Bounds.LatestOwnMs : null;
-        return Bounds.OldestClock >= rule.FromClock && rule.Governs(Newest) && OverridesOwnDeadlines(rule)
+        return Bounds.OldestClock >= rule.FromClock && Governs(rule, NewestValueClock) && OverridesOwnDeadlines(rule)
             ? rule.DeadlineMs
             : null;
     }
@@ -192,8 +206,10 @@ internal unsafe struct MemberSet
     }
 
     private readonly bool OverridesOwnDeadlines(in ExpiryRule rule) =>
-        Expiring == 0
-        || (Bounds.EarliestOwnMs > rule.SinceMs && rule.Governs(new(Bounds.NewestOwnClock, new(ulong.MaxValue))));
+        Expiring == 0 || (Bounds.EarliestOwnMs > rule.SinceMs && Governs(rule, Bounds.NewestOwnClock));
+
+    private static bool Governs(in ExpiryRule rule, ulong upToClock) =>
+        rule.Governs(new(upToClock, new IncarnationId(ulong.MaxValue)));
 }
 
 /// <summary>

@@ -23,7 +23,12 @@ internal sealed unsafe partial class Partition
         Rules == 0 || record->Form == RecordForm.Plain ? default : MembersOf(KeyOf(record)).Rule;
 
     /// <summary>The entry of a string or member as clients see it: with its effective deadline.</summary>
-    public EntryView Effective(Record* record) => MembersOf(null).View(record, RuleOf(record));
+    public EntryView Effective(Record* record)
+    {
+        const long longAgoMs = 1;
+        var entry = MembersOf(null).View(record, RuleOf(record));
+        return IsRetired(record) ? new(entry.Version, entry.Kind, longAgoMs, entry.Value) : entry;
+    }
 
     /// <summary>Whether a record is a string or member that clients see.</summary>
     public bool IsLive(Record* record, long nowMs) =>
@@ -62,26 +67,33 @@ internal sealed unsafe partial class Partition
                 SetKind(record, EntryKind.Expired);
                 continue;
             }
-            ExpireRecord(record);
+            ExpireRecord(record, nowMs, upToClock);
             expired++;
         }
         return After(cursor);
     }
 
     /// <summary>Turns a value that has expired into a tombstone of the same version.</summary>
-    public void ExpireRecord(Record* record)
+    public void ExpireRecord(Record* record, long nowMs, ulong upToClock = ulong.MaxValue)
     {
+        if (record->Form == RecordForm.Member && SetOf(record)->Newest.Clock <= upToClock)
+            TryRetire(SetOf(record), nowMs);
+        var isRetired = IsRetired(record);
         var entry = Record.View(record, _incarnations);
         Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(valueHash, ContentHash.OfValue(entry.Value));
         var tombstone = new EntryView(entry.Version, EntryKind.Expired, entry.ExpiresAtMs, valueHash);
         record = Rewrite(record, HashOf(record), tombstone);
-        Observer?.OnExpired(NameOf(record));
+        // The key may have been renewed since its set was retired.
+        if (isRetired)
+            Review(record, RuleOf(record), nowMs);
+        else
+            Observer?.OnExpired(NameOf(record));
     }
 
     /// <summary>
-    /// Turns expired members into tombstones of the same version, and returns how many. Of a set that has expired as a
-    /// whole it takes only a slice, and leaves the rest to the sweep. The bounds of the other sets become exact.
+    /// Turns expired members into tombstones of the same version, and returns how many. A large set that has expired as
+    /// a whole is only retired. The bounds of the other sets become exact.
     /// </summary>
     public int ExpireMembers(Record* key, long nowMs)
     {
@@ -89,11 +101,10 @@ internal sealed unsafe partial class Partition
         var (rule, expired) = (members.Rule, 0);
         for (var set = members.First; set != null; set = set->Next)
         {
-            if (set->Live == 0 || !set->MayHaveExpired(rule, nowMs))
+            if (!set->HasValues || !set->MayHaveExpired(rule, nowMs) || TryRetire(set, nowMs))
                 continue;
-            var stop = set->HasExpiredWhole(rule, nowMs) ? Math.Max(set->Live - MembersPerStep, 0) : 0;
-            var bounds = stop > 0 ? set->Bounds : MemberBounds.Empty;
-            for (var rank = set->Live - 1; rank >= stop; rank--)
+            var bounds = MemberBounds.Empty;
+            for (var rank = set->Live - 1; rank >= 0; rank--)
             {
                 var member = (Record*)set->Values[rank];
                 if (members.View(member, rule).IsLive(nowMs))
@@ -101,7 +112,7 @@ internal sealed unsafe partial class Partition
                     bounds.Include(member);
                     continue;
                 }
-                ExpireRecord(member);
+                ExpireRecord(member, nowMs);
                 expired++;
             }
             TallyKey(key, -1);
@@ -132,6 +143,8 @@ internal sealed unsafe partial class Partition
         var areFinal = true;
         for (var set = MembersOf(key).First; set != null; set = set->Next)
         {
+            if (set->Missing == 0 && set->NewestValueClock < rule.FromClock)
+                continue;
             for (var walk = MemberWalk.FromLast(set->Tombstones); set->Lapsed > 0 && walk.MoveNext();)
             {
                 if (!walk.Current->IsLapsed)
@@ -160,11 +173,32 @@ internal sealed unsafe partial class Partition
         for (var set = MembersOf(key).First; set != null; set = set->Next)
         {
             hasMissing |= set->Missing > 0;
+            if (set->IsRetired)
+            {
+                clock = Math.Max(clock, set->NewestValueClock);
+                hasMissing |= set->Live > 0 && set->NewestValueClock >= MembersOf(key).Rule.FromClock;
+                continue;
+            }
             for (var walk = MemberWalk.FromLast(set->Tombstones); set->Lapsed > 0 && walk.MoveNext();)
                 clock = walk.Current->IsLapsed ? Math.Max(clock, walk.Current->Clock) : clock;
         }
         return (clock, hasMissing);
     }
+
+    private bool TryRetire(MemberSet* set, long nowMs)
+    {
+        if (set->IsRetired || set->Live <= MembersPerStep || !set->HasExpiredWhole(MembersOf(set->Key).Rule, nowMs))
+            return false;
+        TallyKey(set->Key, -1);
+        set->IsRetired = true;
+        TallyKey(set->Key, +1);
+        Observer?.OnExpired(Record.Key(set->Key));
+        return true;
+    }
+
+    /// <summary>Whether a record is a value that only waits to become a tombstone.</summary>
+    private bool IsRetired(Record* record) =>
+        record->Form == RecordForm.Member && record->Kind == EntryKind.Value && SetOf(record)->IsRetired;
 
     private void Review(Record* lapsed, in ExpiryRule rule, long nowMs)
     {
@@ -190,9 +224,9 @@ internal sealed unsafe partial class Partition
         if ((!record->HasExpiry && record->Form == RecordForm.Plain) || record->IsExpiry || !IsEntry(record))
             return false;
         var rule = RuleOf(record);
-        return Math.Max(record->Clock, rule.Version.Clock) <= upToClock
+        return IsRetired(record) || (Math.Max(record->Clock, rule.Version.Clock) <= upToClock
             && MembersOf(null).View(record, rule).ExpiresAtMs is not 0 and var deadlineMs
-            && deadlineMs <= nowMs;
+            && deadlineMs <= nowMs);
     }
 
     private void NoteIfSpent(Record* key, long nowMs)

@@ -230,7 +230,8 @@ internal sealed unsafe partial class Partition
     {
         var newest = VersionStamp.None;
         // Counted first, because the set is freed with its last member.
-        var (live, count) = (set->Live, set->Count);
+        var (live, count) = (upTo.Clock < set->Bounds.OldestClock ? 0 : set->Live, set->Tombstones.Count);
+        count += live;
         for (var rank = count - 1; rank >= 0; rank--)
         {
             var member = (Record*)(rank >= live ? set->Tombstones[rank - live] : set->Values[rank]);
@@ -255,7 +256,7 @@ internal sealed unsafe partial class Partition
         (Expiring, Missing) = (Expiring - set->Expiring, Missing - set->Missing);
         Digests.Add(Slot.Of(Record.Key(key)), 0, -set->Digest);
         // A running scrub has passed an unknown part of the members.
-        Digests.RestartScrub();
+        Digests.AbandonScrub();
         set->Key = AllocateBare(Record.Key(key), default);
         set->IsDropped = true;
         Reclaimer.Drop(set);

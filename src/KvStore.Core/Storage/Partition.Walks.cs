@@ -129,7 +129,7 @@ internal sealed unsafe partial class Partition
         merged += _keys.Shrink(buckets - merged);
         // A merged bucket may have records on both sides of a scrub's cursor.
         if (merged > 0)
-            Digests.RestartScrub();
+            Digests.AbandonScrub();
         // One long name must not keep its buffer.
         if (_memberName.Length + _ownerName.Length > Arena.MaxSmall)
             (_memberName, _ownerName) = ([], []);
@@ -177,7 +177,7 @@ internal sealed unsafe partial class Partition
         if (!Digests.IsScrubbing)
             Digests.BeginScrub(sums);
         cost = 1;
-        if (Count == 0 && Digests.ScrubCursor == 0)
+        if (Digests.IsAbandoned || (Count == 0 && Digests.ScrubCursor == 0))
             return false;
         for (var link = BucketAt(Digests.ScrubCursor); link != 0; link = RecordAt(link)->Next)
         {

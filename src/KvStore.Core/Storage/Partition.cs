@@ -36,8 +36,8 @@ internal sealed unsafe partial class Partition : IRecordHasher
 
     public Reclaimer Reclaimer { get; }
 
-    /// <summary>The table of keys.</summary>
-    public ref readonly BucketTable KeyBuckets => ref _keys;
+    /// <summary>The table of members, or of keys.</summary>
+    public ref readonly BucketTable Buckets(bool ofMembers) => ref ofMembers ? ref _members : ref _keys;
 
     /// <summary>As <see cref="Keyspace.Observer"/>.</summary>
     public IKeyspaceObserver? Observer { get; set; }
@@ -125,6 +125,12 @@ internal sealed unsafe partial class Partition : IRecordHasher
     /// </summary>
     public Record* Replace(Record* record, ulong hash, int slot, in EntryView entry)
     {
+        if (record->Form == RecordForm.Member && entry.Kind == EntryKind.Value && SetOf(record)->IsRetired)
+        {
+            var name = NameOf(record).ToArray();
+            Remove(record);
+            return Insert(name, hash, slot, entry);
+        }
         var key = ContentHash.OfKey(NameOf(record));
         var change = ContentHash.Term(key, entry) - ContentHash.Term(key, Record.View(record, _incarnations));
         record = Rewrite(record, hash, entry);
@@ -256,7 +262,7 @@ internal sealed unsafe partial class Partition : IRecordHasher
 
     private static Record* RecordAt(ulong link) => (Record*)BucketTable.AddressOf(link);
 
-    private ulong Hash(ReadOnlySpan<byte> key) => ByteHash.Of(key, _seed);
+    private ulong Hash(ReadOnlySpan<byte> key) => StorageKey.Hash(key, _seed);
 
     private ulong HashOf(Record* record) => Hash(NameOf(record));
 

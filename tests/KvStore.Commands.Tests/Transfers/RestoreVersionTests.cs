@@ -86,7 +86,7 @@ public sealed class RestoreVersionTests : IDisposable
     [InlineData("0d10 10000000 0d000000 0200 000161 03f2 ff 0a00 305a75936980de3e", "+OK")]
     [InlineData("0d10 10000000 0d000000 0400 000161 03f2 ff 0a00 2579ca03bcc66ba2", "-ERR Bad data format")]
     [InlineData("0402 0161 0131 0161 0132 0a00 aaba8413eda6d58a", "-ERR Bad data format")]
-    [InlineData("630161 0a00 53c0fbdfbab5ae06", "-ERR Bad data format: the value is of RDB type 99;")]
+    [InlineData("630161 0a00 53c0fbdfbab5ae06", "-ERR Bad data format: the value is of RDB type 99,")]
     public void Sizes_counts_and_names_must_be_consistent(string payload, string reply) =>
         Restore(Convert.FromHexString(payload.Replace(" ", "", StringComparison.Ordinal))).ShouldStartWith(reply);
 

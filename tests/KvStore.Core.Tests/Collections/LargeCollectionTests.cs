@@ -1,5 +1,6 @@
 using KvStore.Core.Storage;
 using KvStore.Core.Tests.Storage;
+using KvStore.Core.Versioning;
 using static KvStore.Core.Tests.Collections.TestMembers;
 
 namespace KvStore.Core.Tests.Collections;
@@ -98,16 +99,43 @@ public sealed class LargeCollectionTests : IDisposable
     }
 
     [Fact]
-    public void A_collection_that_has_expired_is_absent_at_once_and_a_read_converts_only_a_slice()
+    public void A_collection_that_has_expired_is_gone_at_once_and_for_good_and_new_members_do_not_wait_for_it()
     {
         _keyspace.Fill(KeyType.SortedSet, Members, ownMs: 500);
         _keyspace.Members("k"u8, nowMs: 499, out var mayHaveExpired).ExpiresAtMs.ShouldBe(500);
         mayHaveExpired.ShouldBeFalse();
 
-        _keyspace.Open(nowMs: 500).Count.ShouldBe(0);
-        _keyspace.ExpireMembers("k"u8, nowMs: 500).ShouldBe(Partition.MembersPerStep);
-        _keyspace.Open(nowMs: 500).Count.ShouldBe(0);
-        _keyspace.ExpireAll(nowMs: 500).ShouldBe(Members - Partition.MembersPerStep);
+        _keyspace.ExpireMembers("k"u8, nowMs: 500).ShouldBe(0);
+        (_keyspace.Open(nowMs: 499).Count, _keyspace.CountsOf(0).Keys).ShouldBe((0, 0));
+        _keyspace.HasLapsed("k"u8).ShouldBeTrue();
+        _keyspace.Write(NameOf(KeyType.SortedSet, "00000007"), "score 1.", Members + 1);
+        _keyspace.Write(NameOf(KeyType.SortedSet, "new"), "score 2.", Members + 2);
+
+        _keyspace.Members("k"u8, nowMs: 500, out mayHaveExpired).GetEnumerator().Texts()
+            .ShouldBe(["00000007=score 1.", "new=score 2."]);
+        mayHaveExpired.ShouldBeFalse();
+        _keyspace.KeptDigests().SequenceEqual(_keyspace.DerivedDigests()).ShouldBeTrue();
+        _keyspace.ExpireAll(nowMs: 500).ShouldBe(Members - 1);
+        _keyspace.CollectAll(upToClock: Members).ShouldBe(Members - 1);
+        (_keyspace.Count, _keyspace.CountsOf(0).Keys).ShouldBe((2, 1));
+    }
+
+    [Fact]
+    public void A_renewal_that_arrives_after_a_collection_has_expired_has_its_members_fetched_again()
+    {
+        _keyspace.Fill(KeyType.List, Members, ownMs: 500);
+        _keyspace.ExpireMembers("k"u8, nowMs: 500);
+        var rule = new ExpiryRule(default, DeadlineMs: 900, FromClock: 1, SinceMs: 400).Write(new byte[16]);
+        var renewal = new EntryView(new VersionStamp(Members + 1, new(1)), EntryKind.Value, 900, rule);
+        _keyspace.Advance(501);
+        _keyspace.Apply(new StorageKey(0, "k"u8).Expiry.ToArray(), renewal, out _, out _);
+
+        _keyspace.ExpireAll(nowMs: 501);
+        _keyspace.Missing.Now.ShouldBe(Members);
+        _keyspace.Fill(KeyType.List, Members, ownMs: 500);
+
+        (_keyspace.Open(nowMs: 501).Count, _keyspace.Open(nowMs: 501).ExpiresAtMs).ShouldBe((Members, 900));
+        (_keyspace.Missing.Now, _keyspace.Count).ShouldBe((0, Members + 1));
     }
 
     [Fact]

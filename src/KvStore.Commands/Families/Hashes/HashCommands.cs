@@ -69,9 +69,13 @@ internal static class HashCommands
             if (!context.Keyspace.Hashes.Delete(context[1], context[i]))
                 continue;
             deleted++;
-            // Under a ballot the last field may uncover a value of another type.
-            if (context.IsConfined && context.Keyspace.TypeOf(context[1]) != KeyType.Hash)
-                break;
+            if (context.Keyspace.TypeOf(context[1]) != KeyType.String)
+                continue;
+            // A string that lost to the hash must not reappear when the last field goes. A confined command leaves it:
+            // deleting the key could also delete fields that only the voters have.
+            if (!context.IsConfined)
+                context.Keyspace.Delete(context[1]);
+            break;
         }
         context.Reply.Integer(deleted);
     }

@@ -39,7 +39,8 @@ internal static class ShutdownCommand
     {
         if (options == Options.Abort)
             return "ERR No shutdown in progress.";
-        if ((options & (Options.Unknown | Options.Abort)) != 0 || options.HasFlag(Options.Save | Options.NoSave))
+        if ((options & (Options.Unknown | Options.Abort)) != Options.None
+            || options.HasFlag(Options.Save | Options.NoSave))
             return "ERR syntax error";
         if (context.Server.RequestShutdown is null)
             return "ERR this node is embedded in an application that does not allow SHUTDOWN";

@@ -32,8 +32,8 @@ internal static class SetCommands
             if (!sets.Delete(context[1], context[i]))
                 continue;
             removed++;
-            // Under a ballot the last member may uncover a value of another type.
-            if (context.IsConfined && context.Keyspace.TypeOf(context[1]) != KeyType.Set)
+            // The last member may uncover a value of another type.
+            if (i + 1 < context.Count && context.Keyspace.TypeOf(context[1]) != KeyType.Set)
                 break;
         }
         context.Reply.Integer(removed);

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.SortedSets;
 
@@ -33,8 +34,11 @@ internal static class MemberCommands
         var removed = 0;
         for (var i = 2; i < context.Count; i++)
         {
-            if (sets.Delete(context[1], context[i]))
-                removed++;
+            if (!sets.Delete(context[1], context[i]))
+                continue;
+            removed++;
+            if (i + 1 < context.Count && context.Keyspace.TypeOf(context[1]) != KeyType.SortedSet)
+                break;
         }
         context.Reply.Integer(removed);
     }

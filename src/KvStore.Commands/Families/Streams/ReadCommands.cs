@@ -72,7 +72,7 @@ internal static class ReadCommands
             context.Reply.EndDeferredArray(mark, served);
     }
 
-    private static bool CheckStreams(ref CommandContext context, in ReadRequest request)
+    private static bool CheckStreams(ref CommandContext context, ReadRequest request)
     {
         var isGroup = request.GroupAt > 0;
         for (var key = request.Keys.First; key <= request.Keys.Last; key++)

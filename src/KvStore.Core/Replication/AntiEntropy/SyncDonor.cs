@@ -161,14 +161,14 @@ internal sealed class SyncDonor(
         private readonly bool IsAskedFor(ReadOnlySpan<byte> key, in EntryView entry) => request.Step switch
         {
             TransferStep.News => entry.Version.Clock > request.Held[entry.Version.Incarnation].Clock,
-            TransferStep.Wanted => _wanted!.Contains(ByteHash.Of(key, request.Seed)),
+            TransferStep.Wanted => _wanted!.Contains(StorageKey.Hash(key, request.Seed)),
             _ => true,
         };
 
         private readonly int List(ReadOnlySpan<byte> key, in EntryView entry)
         {
             var listed = new ListedEntry(
-                ByteHash.Of(key, request.Seed), entry.Version, (uint)ContentHash.OfEntry(entry));
+                StorageKey.Hash(key, request.Seed), entry.Version, (uint)ContentHash.OfEntry(entry));
             listed.Write(donor._buffer.AsSpan(_length));
             return ListedEntry.SizeBytes;
         }

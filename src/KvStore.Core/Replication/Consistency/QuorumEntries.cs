@@ -128,7 +128,7 @@ internal sealed class QuorumEntries(LogQueue log, Contents contents, MutationStr
     private (byte[] Name, VersionStamp Version) NewestMember(ReadOnlySpan<byte> key, QuorumRead question)
     {
         var owner = StorageKey.Parse(key);
-        var type = contents.Keyspace.CountMembers(key).Type;
+        var type = contents.TypeOfCollection(key);
         var named = new HashSet<byte[]>(BytesComparer.Instance);
         var rest = question.Records.Span;
         for (var i = 0; i < question.Count; i++)

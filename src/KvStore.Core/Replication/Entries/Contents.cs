@@ -171,7 +171,10 @@ internal sealed class Contents : IDisposable
     public void Reclaim() => Keyspace.Reclaim(MembersFreedPerTick);
 
     /// <summary>Whether clients see a collection under a key.</summary>
-    public bool IsCollection(ReadOnlySpan<byte> key) => Keyspace.TypeOfCollection(key, _context.NowMs) != KeyType.None;
+    public bool IsCollection(ReadOnlySpan<byte> key) => TypeOfCollection(key) != KeyType.None;
+
+    /// <summary>The type of the collection that clients see under a key, if any.</summary>
+    public KeyType TypeOfCollection(ReadOnlySpan<byte> key) => Keyspace.TypeOfCollection(key, _context.NowMs);
 
     /// <summary>As <see cref="Keyspace.TryMeasure"/>.</summary>
     public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage)

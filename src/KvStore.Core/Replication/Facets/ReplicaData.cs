@@ -44,11 +44,6 @@ public sealed class ReplicaData
     /// </summary>
     public bool SweepsExpired { get; set; } = true;
 
-    /// <summary>
-    /// True while a command runs at level linearizable, where it may write only the entries it names.
-    /// </summary>
-    public bool IsUnderBallot => _writes.IsUnderBallot;
-
     /// <summary>False while writes should wait for the clock reservation to reach the disk.</summary>
     public bool MayWriteNow => _writes.MayStamp;
 
