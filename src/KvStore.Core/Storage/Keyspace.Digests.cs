@@ -1,4 +1,3 @@
-using KvStore.Core.Memory;
 using KvStore.Core.Slots;
 using KvStore.Core.Versioning;
 

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using KvStore.Core.Memory;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;

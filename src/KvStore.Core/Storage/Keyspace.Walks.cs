@@ -1,4 +1,3 @@
-using KvStore.Core.Memory;
 using KvStore.Core.Slots;
 
 namespace KvStore.Core.Storage;
