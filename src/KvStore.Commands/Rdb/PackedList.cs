@@ -15,8 +15,8 @@ internal static class PackedList
     // In a header: the list has this many elements or more.
     private const ushort UnknownCount = ushort.MaxValue;
 
-    /// <summary>Reads the elements of a listpack; null when it is damaged.</summary>
-    public static List<byte[]>? ReadListpack(ReadOnlySpan<byte> list)
+    /// <summary>Reads the elements of a listpack; null when it is damaged or exceeds the budget.</summary>
+    public static List<byte[]>? ReadListpack(ReadOnlySpan<byte> list, DumpBudget budget)
     {
         var input = new ByteCursor(list);
         var elements = new List<byte[]>();
@@ -24,6 +24,8 @@ internal static class PackedList
         var count = (ushort)input.LittleEndian(2);
         for (var code = input.Byte(); code != End && !input.HasFailed; code = input.Byte())
         {
+            if (!budget.TrySpendElements())
+                return null;
             var before = input.Remaining;
             elements.Add(ReadListpackElement(ref input, code));
             ReadBackLength(ref input, before - input.Remaining + 1);
@@ -31,8 +33,8 @@ internal static class PackedList
         return size == list.Length && IsComplete(input, count, elements) ? elements : null;
     }
 
-    /// <summary>Reads the elements of a ziplist; null when it is damaged.</summary>
-    public static List<byte[]>? ReadZiplist(ReadOnlySpan<byte> list)
+    /// <summary>Reads the elements of a ziplist; null when it is damaged or exceeds the budget.</summary>
+    public static List<byte[]>? ReadZiplist(ReadOnlySpan<byte> list, DumpBudget budget)
     {
         var input = new ByteCursor(list);
         var elements = new List<byte[]>();
@@ -41,6 +43,8 @@ internal static class PackedList
         var count = (ushort)input.LittleEndian(2);
         for (var before = input.Byte(); before != End && !input.HasFailed; before = input.Byte())
         {
+            if (!budget.TrySpendElements())
+                return null;
             if (before == End - 1)
                 input.Take(4);
             elements.Add(ReadZiplistElement(ref input, input.Byte()));

@@ -72,10 +72,11 @@ internal static class RdbText
 
     /// <summary>Reads a string.</summary>
     /// <param name="input">Where it begins.</param>
-    /// <param name="maxLength">How long a compressed one may be.</param>
-    /// <param name="isTooLong">Becomes true where one was longer; then the input has failed.</param>
-    public static ReadOnlySpan<byte> Read(scoped ref ByteCursor input, int maxLength, scoped ref bool isTooLong)
+    /// <param name="budget">Pays for an element and for expanded bytes. If it refuses, the input fails.</param>
+    public static ReadOnlySpan<byte> Read(scoped ref ByteCursor input, DumpBudget budget)
     {
+        if (!budget.TrySpendElements())
+            input.Fail();
         var length = ReadLength(ref input, out var isCode);
         if (!isCode)
             return input.Take(length);
@@ -89,9 +90,13 @@ internal static class RdbText
         var compressedLength = ReadLength(ref input);
         var textLength = ReadLength(ref input);
         var compressed = input.Take(compressedLength);
-        isTooLong |= !input.HasFailed && textLength > (ulong)maxLength;
-        var text = input.HasFailed || isTooLong ? [] : new byte[textLength];
-        if (isTooLong || !Lzf.TryExpand(compressed, text))
+        if (input.HasFailed || !budget.Allows(textLength) || !budget.TrySpend((long)textLength))
+        {
+            input.Fail();
+            return [];
+        }
+        var text = new byte[textLength];
+        if (!Lzf.TryExpand(compressed, text))
             input.Fail();
         return text;
     }

@@ -42,9 +42,8 @@ internal abstract class CollectionType
     /// <summary>Reads a value for RESTORE. Returns null, and reads nothing, if it is of another type.</summary>
     /// <param name="format">How the value is encoded.</param>
     /// <param name="input">The value. Fail it if it is malformed.</param>
-    /// <param name="maxLength">How long a decompressed string may be.</param>
-    /// <param name="isTooLong">Set if one is longer.</param>
-    public abstract DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong);
+    /// <param name="budget">Charge it for all memory that the value takes.</param>
+    public abstract DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget);
 }
 
 /// <summary>A collection that was read from a dump.</summary>

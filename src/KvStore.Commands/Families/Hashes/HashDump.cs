@@ -40,7 +40,7 @@ internal static class HashDump
         reply.Bulk(DumpPayload.Seal(output));
     }
 
-    public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong)
+    public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {
         List<byte[]> parts;
         switch (format.Type)
@@ -48,17 +48,17 @@ internal static class HashDump
             case Plain:
                 parts = [];
                 for (var left = 2 * RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
-                    parts.Add(RdbText.Read(ref input, maxLength, ref isTooLong).ToArray());
+                    parts.Add(RdbText.Read(ref input, budget).ToArray());
                 return Pair(parts, partsPerField: 2, ref input);
             case Listpack:
-                parts = PackedList.ReadListpack(RdbText.Read(ref input, maxLength, ref isTooLong)) ?? [];
+                parts = PackedList.ReadListpack(RdbText.Read(ref input, budget), budget) ?? [];
                 return Pair(parts, partsPerField: 2, ref input);
             case Ziplist:
-                parts = PackedList.ReadZiplist(RdbText.Read(ref input, maxLength, ref isTooLong)) ?? [];
+                parts = PackedList.ReadZiplist(RdbText.Read(ref input, budget), budget) ?? [];
                 return Pair(parts, partsPerField: 2, ref input);
             case ListpackWithExpiry when !format.IsValkey:
                 input.Take(sizeof(long));
-                parts = PackedList.ReadListpack(RdbText.Read(ref input, maxLength, ref isTooLong)) ?? [];
+                parts = PackedList.ReadListpack(RdbText.Read(ref input, budget), budget) ?? [];
                 return parts.Chunk(3).Any(static triple => triple is [_, _, not [(byte)'0']])
                     ? new([], FieldsExpire)
                     : Pair(parts, partsPerField: 3, ref input);

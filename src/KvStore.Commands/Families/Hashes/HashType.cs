@@ -44,9 +44,8 @@ internal sealed class HashType : CollectionType
     public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
         HashDump.Write(collections, key, reply);
 
-    public override DumpedMembers? ReadDump(
-        DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong) =>
-        HashDump.Read(format, ref input, maxLength, ref isTooLong);
+    public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget) =>
+        HashDump.Read(format, ref input, budget);
 }
 
 /// <summary>Shorthand for the commands of this family.</summary>

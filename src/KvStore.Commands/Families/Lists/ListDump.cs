@@ -39,7 +39,7 @@ internal static class ListDump
     }
 
     /// <summary>Names the members by their index. They get positions when they are stored.</summary>
-    public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong)
+    public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {
         if (format.Type is not (Plain or Ziplist or Ziplists or Quicklist))
             return null;
@@ -48,16 +48,17 @@ internal static class ListDump
         for (; nodes > 0 && !input.HasFailed; nodes--)
         {
             var container = format.Type == Quicklist ? RdbText.ReadLength(ref input) : ElementNode;
-            var node = RdbText.Read(ref input, maxLength, ref isTooLong);
-            var elements = format.Type is Ziplist or Ziplists ? PackedList.ReadZiplist(node)
-                : container == ListpackNode ? PackedList.ReadListpack(node)
+            var node = RdbText.Read(ref input, budget);
+            var elements = format.Type is Ziplist or Ziplists ? PackedList.ReadZiplist(node, budget)
+                : container == ListpackNode ? PackedList.ReadListpack(node, budget)
                 : container == ElementNode ? [node.ToArray()]
                 : null;
             if (elements is null)
                 input.Fail();
             foreach (var element in elements ?? [])
             {
-                isTooLong |= element.Length > maxLength - ListPosition.MaxBytes;
+                if (!budget.Allows((ulong)element.Length + ListPosition.MaxBytes))
+                    input.Fail();
                 var name = new byte[sizeof(int)];
                 BinaryPrimitives.WriteInt32BigEndian(name, members.Count);
                 members.Add((name, element));

@@ -48,9 +48,8 @@ internal sealed class ListType : CollectionType
     public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
         ListDump.Write(collections.Members(key), reply);
 
-    public override DumpedMembers? ReadDump(
-        DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong) =>
-        ListDump.Read(format, ref input, maxLength, ref isTooLong);
+    public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget) =>
+        ListDump.Read(format, ref input, budget);
 
     private static KeyEvent Removal(string name) => new(KeyspaceEventClasses.Lists, name) { RemovesMembers = true };
 }

@@ -49,11 +49,11 @@ internal static class IntegerSet
     /// intset = width (4 bytes: 2, 4 or 8), count (4), { integer (width) }      little-endian, strictly ascending
     /// </code>
     /// </summary>
-    public static List<byte[]>? Read(ReadOnlySpan<byte> intset)
+    public static List<byte[]>? Read(ReadOnlySpan<byte> intset, DumpBudget budget)
     {
         var input = new ByteCursor(intset);
         var (width, count) = (input.LittleEndian(4), input.LittleEndian(4));
-        if (width is not (2 or 4 or 8) || count * width != input.Remaining)
+        if (width is not (2 or 4 or 8) || count * width != input.Remaining || !budget.TrySpendElements(count))
             return null;
         var members = new List<byte[]>((int)count);
         for (var previous = 0L; members.Count < count;)

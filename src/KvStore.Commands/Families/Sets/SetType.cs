@@ -54,7 +54,7 @@ internal sealed class SetType : CollectionType
         reply.Bulk(DumpPayload.Seal(output));
     }
 
-    public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong)
+    public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {
         List<byte[]>? names;
         switch (format.Type)
@@ -62,13 +62,13 @@ internal sealed class SetType : CollectionType
             case Plain:
                 names = [];
                 for (var left = RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
-                    names.Add(RdbText.Read(ref input, maxLength, ref isTooLong).ToArray());
+                    names.Add(RdbText.Read(ref input, budget).ToArray());
                 break;
             case Intset:
-                names = IntegerSet.Read(RdbText.Read(ref input, maxLength, ref isTooLong));
+                names = IntegerSet.Read(RdbText.Read(ref input, budget), budget);
                 break;
             case Listpack:
-                names = PackedList.ReadListpack(RdbText.Read(ref input, maxLength, ref isTooLong));
+                names = PackedList.ReadListpack(RdbText.Read(ref input, budget), budget);
                 break;
             default:
                 return null;

@@ -40,7 +40,7 @@ internal static class SortedSetDump
         reply.Bulk(DumpPayload.Seal(output));
     }
 
-    public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong)
+    public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {
         var members = new DumpedMembers([]);
         switch (format.Type)
@@ -48,7 +48,7 @@ internal static class SortedSetDump
             case TextScores or BinaryScores:
                 for (var left = RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
                 {
-                    var name = RdbText.Read(ref input, maxLength, ref isTooLong).ToArray();
+                    var name = RdbText.Read(ref input, budget).ToArray();
                     var score = format.Type == TextScores
                         ? ReadTextScore(ref input)
                         : BitConverter.Int64BitsToDouble(input.LittleEndian(sizeof(double)));
@@ -56,8 +56,10 @@ internal static class SortedSetDump
                 }
                 return members;
             case Ziplist or Listpack:
-                var packed = RdbText.Read(ref input, maxLength, ref isTooLong);
-                var parts = format.Type == Ziplist ? PackedList.ReadZiplist(packed) : PackedList.ReadListpack(packed);
+                var packed = RdbText.Read(ref input, budget);
+                var parts = format.Type == Ziplist
+                    ? PackedList.ReadZiplist(packed, budget)
+                    : PackedList.ReadListpack(packed, budget);
                 foreach (var pair in (parts ?? []).Chunk(2))
                     Add(members, pair[0], pair.Length == 2 ? Parse(pair[1]) : double.NaN, ref input);
                 return members;

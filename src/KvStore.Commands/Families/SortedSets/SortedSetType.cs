@@ -52,9 +52,8 @@ internal sealed class SortedSetType : CollectionType
     public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
         SortedSetDump.Write(collections.Members(key), reply);
 
-    public override DumpedMembers? ReadDump(
-        DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong) =>
-        SortedSetDump.Read(format, ref input, maxLength, ref isTooLong);
+    public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget) =>
+        SortedSetDump.Read(format, ref input, budget);
 
     private static KeyEvent Event(string name) => new(KeyspaceEventClasses.SortedSets, name);
 

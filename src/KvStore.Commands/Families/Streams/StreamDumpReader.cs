@@ -34,34 +34,26 @@ internal ref struct StreamDumpReader
     private const int DeletedFlag = 1;
     private const int SharedFieldsFlag = 2;
 
-    // Each entry repeats its node's shared fields, and each pending entry its group's and consumer's names, so a
-    // small payload could otherwise take any amount of memory.
-    private const int MaxExpansion = 64;
-
     private readonly byte _type;
-    private readonly int _maxLength;
+    private readonly DumpBudget _budget;
     private readonly List<(byte[] Name, byte[] Value)> _members = [];
     private readonly List<(StreamId Id, List<byte[]> Parts)> _entries = [];
     private ByteCursor _input;
-    private bool _isTooLong;
-    private long _bytesLeft;
 
-    private StreamDumpReader(byte type, ByteCursor input, int maxLength)
+    private StreamDumpReader(byte type, ByteCursor input, DumpBudget budget)
     {
-        (_type, _maxLength) = (type, maxLength);
+        (_type, _budget) = (type, budget);
         _input = input;
-        _bytesLeft = (long)MaxExpansion * maxLength;
     }
 
-    public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong)
+    public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {
         if (format.Type is not (Original or WithCounters or WithActiveTime)
             && (format.IsValkey || format.Type is not (WithProducers or WithReleased)))
             return null;
-        var reader = new StreamDumpReader(format.Type, input, maxLength);
+        var reader = new StreamDumpReader(format.Type, input, budget);
         reader.ReadStream();
         input = reader._input;
-        isTooLong |= reader._isTooLong;
         return new(reader._members);
     }
 
@@ -94,7 +86,7 @@ internal ref struct StreamDumpReader
         var name = Text();
         Require(name.Length == StreamId.Size);
         var first = StreamId.Read(name);
-        var elements = new Queue<byte[]>(PackedList.ReadListpack(Text()) ?? []);
+        var elements = new Queue<byte[]>(PackedList.ReadListpack(Text(), _budget) ?? []);
         var expected = _entries.Count + Integer(elements);
         Integer(elements);
         var shared = Take(elements, Integer(elements));
@@ -121,9 +113,8 @@ internal ref struct StreamDumpReader
     {
         var (id, parts) = _entries[index];
         var size = StreamEntry.SizeOf(number) + parts.Sum(static part => (long)StreamEntry.SizeOf(part));
-        _isTooLong |= size > _maxLength;
-        Require(!_isTooLong);
-        if (_isTooLong)
+        Require(_budget.Allows((ulong)size));
+        if (_input.HasFailed)
             return;
         var value = new byte[size];
         var rest = value.AsSpan();
@@ -196,9 +187,8 @@ internal ref struct StreamDumpReader
 
     private void Add(scoped ReadOnlySpan<byte> name, byte[] value)
     {
-        _bytesLeft -= name.Length + value.Length;
-        _isTooLong |= _bytesLeft < 0;
-        Require(!_isTooLong);
+        // Each entry repeats its node's shared fields, and each pending entry its group's and consumer's names.
+        Require(_budget.TrySpend(name.Length + value.Length));
         _members.Add((name.ToArray(), value));
     }
 
@@ -228,7 +218,7 @@ internal ref struct StreamDumpReader
 
     private ulong Number() => RdbText.ReadLength(ref _input);
 
-    private ReadOnlySpan<byte> Text() => RdbText.Read(ref _input, _maxLength, ref _isTooLong);
+    private ReadOnlySpan<byte> Text() => RdbText.Read(ref _input, _budget);
 
     private StreamId Id() => new(Number(), Number());
 

@@ -47,9 +47,8 @@ internal sealed class StreamType : CollectionType
     public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
         StreamDumpWriter.Write(new StoredStream(collections, key), reply);
 
-    public override DumpedMembers? ReadDump(
-        DumpFormat format, ref ByteCursor input, int maxLength, ref bool isTooLong) =>
-        StreamDumpReader.Read(format, ref input, maxLength, ref isTooLong);
+    public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget) =>
+        StreamDumpReader.Read(format, ref input, budget);
 
     private static KeyEvent EventOf(string command) => new(KeyspaceEventClasses.Streams, command.Replace('|', '-'));
 }

@@ -45,7 +45,8 @@ internal static class DumpCommands
             context.Reply.Error("ERR DUMP payload version or checksum are wrong"u8);
             return;
         }
-        var value = new DumpedValue(context[3], context.Table.Types, context.Limits.MaxValueBytes);
+        var budget = new DumpBudget(context[3].Length, context.Limits.MaxValueBytes);
+        var value = new DumpedValue(context[3], context.Table.Types, budget);
         if (value.Unsupported is { } reason)
         {
             context.Reply.Error($"ERR Bad data format: {reason}");
@@ -53,7 +54,10 @@ internal static class DumpCommands
         }
         if (!value.IsValid)
         {
-            context.Reply.Error(value.IsTooLong ? Errors.StringTooLong : "ERR Bad data format"u8);
+            if (budget.IsExceeded)
+                context.Reply.Error($"ERR the payload expands to more than {budget.MaxBytes} bytes; not applied");
+            else
+                context.Reply.Error(budget.IsTooLong ? Errors.StringTooLong : "ERR Bad data format"u8);
             return;
         }
         // A sum beyond all time is negative, and has passed, as in Redis.

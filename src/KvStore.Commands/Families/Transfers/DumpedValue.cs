@@ -11,26 +11,25 @@ internal readonly ref struct DumpedValue
     /// <summary>Reads a payload whose checksum is right.</summary>
     /// <param name="payload">The whole payload.</param>
     /// <param name="types">The collections that can be restored.</param>
-    /// <param name="maxLength">How long a decompressed string may be, and a member together with its value.</param>
-    public DumpedValue(ReadOnlySpan<byte> payload, CollectionTypes types, int maxLength)
+    /// <param name="budget">Afterwards it tells whether a limit made the value invalid.</param>
+    public DumpedValue(ReadOnlySpan<byte> payload, CollectionTypes types, DumpBudget budget)
     {
         var input = new ByteCursor(payload[..^DumpPayload.FooterBytes]);
         var format = new DumpFormat(input.Byte(), DumpPayload.VersionOf(payload));
-        var isTooLong = false;
         if (format.Type == DumpPayload.StringType)
         {
             Type = KeyType.String;
-            Text = RdbText.Read(ref input, maxLength, ref isTooLong);
+            Text = RdbText.Read(ref input, budget);
         }
         for (var i = 0; i < types.All.Length && Type == KeyType.None; i++)
         {
-            if (types.All[i].ReadDump(format, ref input, maxLength, ref isTooLong) is { } members)
+            if (types.All[i].ReadDump(format, ref input, budget) is { } members)
                 (Type, Members, Unsupported) = (types.All[i].Type, members.All, members.Unsupported);
         }
         if (Type == KeyType.None)
             Unsupported = Describe(format.Type);
-        IsTooLong = isTooLong || Members.Exists(member => (long)member.Name.Length + member.Value.Length > maxLength);
-        IsValid = !input.HasFailed && input.Remaining == 0 && !IsTooLong && Unsupported is null
+        var fits = Members.TrueForAll(member => budget.Allows((ulong)member.Name.Length + (ulong)member.Value.Length));
+        IsValid = !input.HasFailed && input.Remaining == 0 && fits && !budget.IsExceeded && Unsupported is null
             && (Type == KeyType.String || (Members.Count > 0 && AreDistinct(Members)));
     }
 
@@ -45,9 +44,6 @@ internal readonly ref struct DumpedValue
 
     /// <summary>Whether it can be stored.</summary>
     public bool IsValid { get; }
-
-    /// <summary>Whether a decompressed string, or a member with its value, is too long.</summary>
-    public bool IsTooLong { get; }
 
     /// <summary>Why it cannot be stored here although Redis or Valkey can store it; otherwise null.</summary>
     public string? Unsupported { get; }
