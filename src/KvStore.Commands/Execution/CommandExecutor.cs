@@ -218,6 +218,10 @@ public sealed partial class CommandExecutor
         {
             context.Reply.Error(Errors.NoRoomInTransaction);
         }
+        else if (error is WriteTooLongException)
+        {
+            context.Reply.Error("ERR " + error.Message);
+        }
         else if (error is ReplyTooLongException)
         {
             context.Reply.Error($"ERR reply exceeds kv.limits.reply ({Limits.MaxReplyBytes} bytes)");

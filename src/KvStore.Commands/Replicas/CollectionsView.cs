@@ -71,8 +71,10 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     }
 
     /// <inheritdoc/>
-    public void Replace(ReadOnlySpan<byte> key, IEnumerable<(byte[] Name, byte[] Value)> members, long expiresAtMs)
+    public void Replace(
+        ReadOnlySpan<byte> key, IReadOnlyCollection<(byte[] Name, byte[] Value)> members, long expiresAtMs)
     {
+        WriteLimit.Check(key.Length, members.Count);
         data.Delete(Name(key));
         foreach (var (member, value) in members)
             data.Set(Name(key, member), value, expiresAtMs);

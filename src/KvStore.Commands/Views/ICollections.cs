@@ -46,7 +46,7 @@ public interface ICollections
     /// <param name="key">The key.</param>
     /// <param name="members">At least one, each with its value.</param>
     /// <param name="expiresAtMs">When it expires, in Unix milliseconds; 0 for never.</param>
-    void Replace(ReadOnlySpan<byte> key, IEnumerable<(byte[] Name, byte[] Value)> members, long expiresAtMs);
+    void Replace(ReadOnlySpan<byte> key, IReadOnlyCollection<(byte[] Name, byte[] Value)> members, long expiresAtMs);
 }
 
 /// <summary>Copies the members that a walk visits, because nothing may be written during the walk.</summary>

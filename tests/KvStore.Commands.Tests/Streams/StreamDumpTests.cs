@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using KvStore.Commands.Rdb;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Streams;
@@ -121,14 +122,28 @@ public sealed class StreamDumpTests : IDisposable
     [Fact]
     public void A_payload_that_would_expand_without_bound_is_refused()
     {
-        var consumer = new string('c', 4_000);
-        for (var i = 1; i <= 100; i++)
+        var consumer = new string('c', 1_024);
+        for (var i = 1; i <= 1_200; i++)
             _store.Words($"XADD t {i} f v");
         _store.Words($"XGROUP CREATE t {consumer} 0\nXREADGROUP GROUP {consumer} {consumer} STREAMS t >");
+        _store.Words("XTRIM t MAXLEN 0");
         var payload = _store.Dump("t");
         using var small = new TestStore(new RequestLimits { MaxValueBytes = payload.Length });
 
-        small.Resp("RESTORE", "s", "0", payload).ShouldStartWith("-ERR string exceeds maximum allowed size");
+        small.Resp("RESTORE", "s", "0", payload).ShouldStartWith("-ERR the payload expands to more than");
+    }
+
+    [Fact]
+    public void A_payload_with_an_overlong_group_name_is_refused()
+    {
+        var payload = DumpPayload.Begin(type: 15);
+        foreach (var number in (int[])[0, 0, 0, 0, 1])
+            RdbText.WriteLength(payload, number);
+        RdbText.Write(payload, new byte[1_025]);
+        foreach (var number in (int[])[0, 0, 0, 0])
+            RdbText.WriteLength(payload, number);
+
+        Restore(DumpPayload.Seal(payload).ToArray()).ShouldContain("name of a group or consumer exceeds 1024 bytes");
     }
 
     private static ulong Checksum(ReadOnlySpan<byte> bytes)

@@ -92,6 +92,43 @@ public sealed class StreamStorageTests : IDisposable
         store.Words("XREADGROUP GROUP g c COUNT 1 STREAMS s >").ShouldStartWith("s 1-0 f v");
     }
 
+    [Theory]
+    [InlineData("XREADGROUP GROUP g new STREAMS s t > >")]
+    [InlineData("XREADGROUP GROUP g old STREAMS s t 0 0")]
+    [InlineData("XCLAIM s g new 0 1 2 3 FORCE LASTID 3")]
+    [InlineData("XAUTOCLAIM u g new 0 0")]
+    public void No_group_changes_if_the_reply_for_all_streams_is_too_long(string command)
+    {
+        using var store = new TestStore(new RequestLimits { MaxReplyBytes = 10_000 });
+        foreach (var key in "stu")
+        {
+            for (var i = 1; i <= 4; i++)
+                store.Resp("XADD", $"{key}", $"{i}", "f", new string('v', 4_000));
+            store.Words($"XGROUP CREATE {key} g 0\nXREADGROUP GROUP g old COUNT 2 STREAMS {key} >");
+        }
+        store.Words("XREADGROUP GROUP g old STREAMS u >");
+        var writes = store.Replica.Status.LastNumber;
+
+        store.Resp(command.Split(' ')).ShouldStartWith("-ERR reply exceeds");
+
+        store.Replica.Status.LastNumber.ShouldBe(writes);
+    }
+
+    [Theory]
+    [InlineData("XGROUP CREATE s NAME 0")]
+    [InlineData("XGROUP CREATECONSUMER s g NAME")]
+    [InlineData("XREADGROUP GROUP g NAME STREAMS s >")]
+    [InlineData("XCLAIM s g NAME 0 1 FORCE")]
+    [InlineData("XAUTOCLAIM s g NAME 0 0")]
+    public void The_name_of_a_group_or_consumer_has_at_most_1024_bytes(string command)
+    {
+        _store.Words("XADD s 1 f v\nXGROUP CREATE s g 0");
+
+        _store.Words(command.Replace("NAME", new string('n', 1_025), StringComparison.Ordinal))
+            .ShouldBe("ERR the name of a group or consumer exceeds 1024 bytes");
+        _store.Words(command.Replace("NAME", new string('n', 1_024), StringComparison.Ordinal)).ShouldNotContain("ERR");
+    }
+
     [Fact]
     public void Missing_and_malformed_members_make_no_command_fail()
     {

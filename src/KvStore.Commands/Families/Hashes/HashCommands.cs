@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Numbers;
+using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -152,6 +153,7 @@ internal static class HashCommands
         }
         if (!Fit(ref context))
             return false;
+        WriteLimit.Check(context[1].Length, (context.Count - 2) / 2);
         for (var i = 2; i < context.Count; i += 2)
         {
             if (context.Keyspace.Hashes.Set(context[1], context[i], context[i + 1]))

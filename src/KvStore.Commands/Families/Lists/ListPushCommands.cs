@@ -1,6 +1,7 @@
 using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Types;
+using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Lists;
@@ -41,6 +42,7 @@ internal static class ListPushCommands
     {
         if (!context.AreElements(2))
             return;
+        WriteLimit.Check(context[1].Length, context.Count - 2);
         var list = context.List(1);
         var length = 0;
         for (var i = 2; i < context.Count; i++)

@@ -125,7 +125,7 @@ internal static class SetAlgebra
         if (members.Count == 0)
             context.Keyspace.Delete(context[1]);
         else
-            context.Keyspace.Sets.Replace(context[1], members.Select(SetType.MemberOf), expiresAtMs: 0);
+            context.Keyspace.Sets.Replace(context[1], [.. members.Select(SetType.MemberOf)], expiresAtMs: 0);
         context.Reply.Integer(members.Count);
     }
 }

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Members;
+using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -10,6 +11,7 @@ internal static class SetCommands
 {
     public static void Add(ref CommandContext context)
     {
+        WriteLimit.Check(context[1].Length, context.Count - 2);
         var sets = context.Keyspace.Sets;
         var added = 0;
         for (var i = 2; i < context.Count; i++)

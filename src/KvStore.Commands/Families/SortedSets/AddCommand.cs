@@ -54,6 +54,7 @@ internal static class AddCommand
         }
         if (!TryCheckPairs(ref context, first, out var score))
             return;
+        WriteLimit.Check(context[1].Length, (context.Count - first) / 2);
         var sets = context.Keyspace.SortedSets;
         var (count, outcome) = (0, Outcome.Skipped);
         for (var i = first; i < context.Count; i += 2)

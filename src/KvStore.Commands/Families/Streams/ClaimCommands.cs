@@ -1,10 +1,14 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Streams;
 
-/// <summary>XCLAIM and XAUTOCLAIM: <c>COMMAND key group consumer min-idle-time ...</c>.</summary>
+/// <summary>
+/// XCLAIM and XAUTOCLAIM: <c>COMMAND key group consumer min-idle-time ...</c>. Each begins with a dry run, which
+/// throws if a limit is exceeded, so that nothing is claimed for a reply that is never sent.
+/// </summary>
 internal static class ClaimCommands
 {
     private const int FirstId = 5;
@@ -25,12 +29,11 @@ internal static class ClaimCommands
         var claim = new ClaimRun(minIdleMs, context.Keyspace.NowMs);
         if (!TryReadOptions(ref context, end, claim, out var lastId) || !context.NamesFit(context[2], context[3]))
             return;
+        ClaimIds(ref context, group, claim, end);
+        claim.EndDryRun(context.Reply);
         if (lastId > group.Position.LastDelivered)
             group.MoveTo(group.Position with { LastDelivered = lastId });
-        var stream = new StoredStream(ref context, 1);
-        for (var i = FirstId; i < end; i++)
-            claim.Try(stream, group, context[3], context.Id(i));
-        claim.Finish(ref context, stream, group);
+        ClaimIds(ref context, group, claim, end);
     }
 
     public static void AutoClaim(ref CommandContext context)
@@ -43,6 +46,22 @@ internal static class ClaimCommands
             || !PendingCommands.TryFindGroup(ref context, out var group)
             || !context.NamesFit(context[2], context[3]))
             return;
+        ClaimFrom(ref context, group, claim, start, count);
+        claim.EndDryRun(context.Reply);
+        ClaimFrom(ref context, group, claim, start, count);
+    }
+
+    private static void ClaimIds(ref CommandContext context, scoped ConsumerGroup group, ClaimRun claim, int end)
+    {
+        var stream = new StoredStream(ref context, 1);
+        for (var i = FirstId; i < end; i++)
+            claim.Try(stream, group, context[3], context.Id(i));
+        claim.Finish(ref context, stream, group);
+    }
+
+    private static void ClaimFrom(
+        ref CommandContext context, scoped ConsumerGroup group, ClaimRun claim, StreamId start, long count)
+    {
         var stream = new StoredStream(ref context, 1);
         var next = FirstPending(group, start);
         for (var left = count * AttemptsPerClaim; next is { } id && left > 0 && claim.Count < count; left--)
@@ -129,6 +148,7 @@ internal static class ClaimCommands
     {
         private readonly List<StreamId> _claimed = [];
         private readonly long _nowMs = nowMs;
+        private bool _isDryRun = true;
 
         /// <summary>Whether to claim an entry that is not pending.</summary>
         public bool IsForced { get; set; }
@@ -144,11 +164,19 @@ internal static class ClaimCommands
 
         public int Count => _claimed.Count + Deleted.Count;
 
+        public void EndDryRun(ReplyWriter reply)
+        {
+            reply.Rollback();
+            _claimed.Clear();
+            Deleted.Clear();
+            _isDryRun = false;
+        }
+
         public void Try(StoredStream stream, ConsumerGroup group, ReadOnlySpan<byte> consumer, StreamId id)
         {
             if (stream.Entries.WithId(id).Count == 0)
             {
-                if (group.Acknowledge(id))
+                if (_isDryRun ? group.Pending(id, id).Count > 0 : group.Acknowledge(id))
                     Deleted.Add(id);
                 return;
             }
@@ -162,14 +190,18 @@ internal static class ClaimCommands
             }
             if (owners.Count == 0 && !IsForced)
                 return;
-            group.Assign(id, consumer, new(DeliveredAtMs, DeliveryCount ?? unchecked(count + (WantsOnlyIds ? 0 : 1))));
+            var deliveries = DeliveryCount ?? unchecked(count + (WantsOnlyIds ? 0 : 1));
+            if (!_isDryRun)
+                group.Assign(id, consumer, new(DeliveredAtMs, deliveries));
             _claimed.Add(id);
         }
 
         /// <summary>Records that the consumer was seen, and writes the array of what it has claimed.</summary>
         public void Finish(ref CommandContext context, scoped StoredStream stream, scoped ConsumerGroup group)
         {
-            if (_claimed.Count > 0 && group.Touch(context[3], _nowMs))
+            if (_isDryRun)
+                WriteLimit.Check(context[1].Length + group.Name.Length + context[3].Length, 2L * _claimed.Count);
+            else if (_claimed.Count > 0 && group.Touch(context[3], _nowMs))
                 context.Notify(StreamType.ConsumerCreated, context[1]);
             if (WantsOnlyIds)
             {

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -44,8 +45,22 @@ internal static class ReadCommands
             || !context.NamesFit(context[request.GroupAt], context[request.GroupAt + 1])
             || !CheckStreams(ref context, request))
             return;
+        // The dry run throws if a limit is exceeded, so that no stream is consumed for a reply that is never sent.
+        if (!TryDeliver(ref context, request, isDryRun: true))
+        {
+            Wait(ref context, request);
+            return;
+        }
+        context.Reply.Rollback();
+        TryDeliver(ref context, request, isDryRun: false);
+    }
+
+    // Returns false, without a reply, if there is nothing to deliver.
+    private static bool TryDeliver(ref CommandContext context, ReadRequest request, bool isDryRun)
+    {
         // A key may be named twice, so the number of streams is known only once each has been served.
-        var (mark, served) = (0, 0);
+        var (mark, served, cost) = (0, 0, 0L);
+        var consumer = context[request.GroupAt + 1];
         for (var key = request.Keys.First; key <= request.Keys.Last; key++)
         {
             var stream = new StoredStream(ref context, key);
@@ -59,17 +74,28 @@ internal static class ReadCommands
                 mark = context.Reply.BeginDeferred();
             BeginStream(ref context, key);
             var count = after == StreamId.Max
-                ? DeliverNew(ref context, request, stream, group)
-                : DeliverAgain(ref context, request, stream, group, after.Next);
-            if (group.Touch(context[request.GroupAt + 1], context.Keyspace.NowMs, isIdlePoll: count == 0))
+                ? WriteNew(context.Reply, stream.Entries.After(group.Position.LastDelivered).Take(request.Count))
+                : WritePending(
+                    context.Reply, group.PendingOf(consumer, after.Next, StreamId.Max).Take(request.Count),
+                    stream.Entries);
+            cost += WriteLimit.CostOf(context[key].Length + group.Name.Length + consumer.Length, 2L * count);
+            WriteLimit.Check(cost);
+            if (isDryRun)
+                continue;
+            if (after == StreamId.Max)
+                DeliverNew(ref context, request, stream, group, count);
+            else
+                DeliverAgain(ref context, request, stream, group, after.Next, count);
+            if (group.Touch(consumer, context.Keyspace.NowMs, isIdlePoll: count == 0))
                 context.Notify(StreamType.ConsumerCreated, context[key]);
         }
         if (served == 0)
-            Wait(ref context, request);
-        else if (context.Reply.Format == ReplyFormat.Resp3)
+            return false;
+        if (context.Reply.Format == ReplyFormat.Resp3)
             context.Reply.EndDeferredMap(mark, served);
         else
             context.Reply.EndDeferredArray(mark, served);
+        return true;
     }
 
     private static bool CheckStreams(ref CommandContext context, ReadRequest request)
@@ -119,20 +145,16 @@ internal static class ReadCommands
         context.Reply.Bulk(context[key]);
     }
 
-    // The reply comes first: if it is too long, the group has not moved.
-    private static int DeliverNew(
-        ref CommandContext context, ReadRequest request, scoped StoredStream stream, scoped ConsumerGroup group)
+    private static void DeliverNew(
+        ref CommandContext context, ReadRequest request, scoped StoredStream stream, scoped ConsumerGroup group,
+        int count)
     {
         var consumer = context[request.GroupAt + 1];
         var nowMs = context.Keyspace.NowMs;
         var progress = new ReadProgress(stream);
         var position = group.Position;
-        var unread = stream.Entries.After(position.LastDelivered);
-        var page = unread.Take(request.Count);
-        page.WriteTo(context.Reply);
-        var first = stream.Entries.Count - unread.Count;
-        var end = first + page.Count;
-        for (var i = first; i < end; i++)
+        var first = stream.Entries.Count - stream.Entries.After(position.LastDelivered).Count;
+        for (var i = first; i < first + count; i++)
         {
             var entries = stream.Entries;
             var entry = entries[i];
@@ -145,29 +167,30 @@ internal static class ReadCommands
         }
         // Last, so that a replica with only some of these writes delivers again rather than never.
         group.MoveTo(position);
-        return end - first;
     }
 
-    private static int DeliverAgain(
+    private static void DeliverAgain(
         ref CommandContext context, ReadRequest request, scoped StoredStream stream, scoped ConsumerGroup group,
-        StreamId start)
+        StreamId start, int count)
     {
         var consumer = context[request.GroupAt + 1];
         var nowMs = context.Keyspace.NowMs;
-        var pending = group.PendingOf(consumer, start, StreamId.Max).Take(request.Count);
-        var count = pending.Count;
-        WritePending(context.Reply, pending, stream.Entries);
         for (var i = 0; i < count; i++)
         {
             var entry = group.PendingOf(consumer, start, StreamId.Max)[i];
             if (stream.Entries.WithId(entry.Id).Count > 0)
                 group.Assign(entry.Id, consumer, new Delivery(nowMs, entry.Delivery.Count + 1));
         }
-        return count;
+    }
+
+    private static int WriteNew(ReplyWriter reply, EntryList page)
+    {
+        page.WriteTo(reply);
+        return page.Count;
     }
 
     // An entry that was deleted since its delivery has no fields.
-    private static void WritePending(ReplyWriter reply, PendingList pending, EntryList entries)
+    private static int WritePending(ReplyWriter reply, PendingList pending, EntryList entries)
     {
         var (count, bytes) = (0, 0L);
         for (var i = 0; i < pending.Count; i++)
@@ -188,6 +211,7 @@ internal static class ReadCommands
             pending[i].Id.WriteTo(reply);
             reply.NullArray();
         }
+        return pending.Count;
     }
 
     private static void Wait(ref CommandContext context, ReadRequest request)

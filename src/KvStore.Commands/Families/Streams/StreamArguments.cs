@@ -85,6 +85,11 @@ internal static class StreamArguments
 
     /// <summary>Checks that the members of a group and one of its consumers fit.</summary>
     public static bool NamesFit(
-        this ref CommandContext context, ReadOnlySpan<byte> group, ReadOnlySpan<byte> consumer) =>
-        context.Fits("consumer group record", (long)StreamNames.MaxGroupOverhead + group.Length + consumer.Length);
+        this ref CommandContext context, ReadOnlySpan<byte> group, ReadOnlySpan<byte> consumer)
+    {
+        if (Math.Max(group.Length, consumer.Length) <= StreamNames.MaxNameBytes)
+            return context.Fits("consumer group record", StreamNames.MaxGroupOverhead + group.Length + consumer.Length);
+        context.Reply.Error($"ERR the name of a group or consumer exceeds {StreamNames.MaxNameBytes} bytes");
+        return false;
+    }
 }

@@ -39,6 +39,7 @@ internal ref struct StreamDumpReader
     private readonly List<(byte[] Name, byte[] Value)> _members = [];
     private readonly List<(StreamId Id, List<byte[]> Parts)> _entries = [];
     private ByteCursor _input;
+    private string? _unsupported;
 
     private StreamDumpReader(byte type, ByteCursor input, DumpBudget budget)
     {
@@ -54,7 +55,7 @@ internal ref struct StreamDumpReader
         var reader = new StreamDumpReader(format.Type, input, budget);
         reader.ReadStream();
         input = reader._input;
-        return new(reader._members);
+        return new(reader._members, reader._unsupported);
     }
 
     private void ReadStream()
@@ -128,7 +129,7 @@ internal ref struct StreamDumpReader
 
     private void ReadGroup(ReadProgress progress)
     {
-        var group = new GroupKey(Text(), generation: 0);
+        var group = new GroupKey(Name(), generation: 0);
         var last = Id();
         var position = new GroupPosition(last, _type >= WithCounters ? (long)Number() : progress.CountUpTo(last));
         var definition = new byte[ConsumerGroup.DefinitionSize];
@@ -139,7 +140,7 @@ internal ref struct StreamDumpReader
             Require(unowned.TryAdd(RawId(), new Delivery(Time(), (long)Number())));
         for (var left = Number(); HasMore(left); left--)
         {
-            var consumer = Text();
+            var consumer = Name();
             var seen = new byte[sizeof(long)];
             BinaryPrimitives.WriteInt64BigEndian(seen, Time());
             Add(StreamNames.Consumer(group, consumer), seen);
@@ -219,6 +220,16 @@ internal ref struct StreamDumpReader
     private ulong Number() => RdbText.ReadLength(ref _input);
 
     private ReadOnlySpan<byte> Text() => RdbText.Read(ref _input, _budget);
+
+    private ReadOnlySpan<byte> Name()
+    {
+        var name = Text();
+        if (name.Length <= StreamNames.MaxNameBytes)
+            return name;
+        _unsupported = $"the name of a group or consumer exceeds {StreamNames.MaxNameBytes} bytes";
+        _input.Fail();
+        return [];
+    }
 
     private StreamId Id() => new(Number(), Number());
 

@@ -53,6 +53,9 @@ internal static class StreamNames
     /// <summary>The most that a group's member takes besides the names of the group and the consumer.</summary>
     public const int MaxGroupOverhead = PartOverhead + sizeof(int) + StreamId.Size + Delivery.Size;
 
+    /// <summary>The longest name of a group or consumer. Each pending entry stores both names twice.</summary>
+    public const int MaxNameBytes = 1024;
+
     private const byte PartTag = 2;
     private const int PartOverhead = 1 + sizeof(int) + StampSize + 1;
 
@@ -117,6 +120,12 @@ internal static class StreamNames
         id.Write(name[^StreamId.Size..]);
         return name;
     }
+
+    /// <summary>Whether a name is that of a consumer or of a pending entry.</summary>
+    public static bool IsOfConsumer(ReadOnlySpan<byte> name) =>
+        name is [PartTag, ..]
+        && BinaryPrimitives.TryReadUInt32BigEndian(name[1..], out var groupLength)
+        && (long)PartOverhead + groupLength < name.Length;
 
     /// <summary>The bytes from an offset on; none if there are fewer.</summary>
     public static ReadOnlySpan<byte> From(this ReadOnlySpan<byte> bytes, int offset) =>
