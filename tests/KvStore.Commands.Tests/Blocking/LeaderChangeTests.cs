@@ -140,4 +140,37 @@ public sealed class LeaderChangeTests : IDisposable
 
         (floor, waiter.Replies).ShouldBe((3, "q a"));
     }
+
+    [Fact]
+    public void A_pop_is_delivered_although_the_gateway_stays_behind_a_live_leader()
+    {
+        var waiter = _cluster.Send(1, "BLPOP q 0");
+        Network.Loses = static (_, _, message) => message is Mutations or BackfillEnd;
+        _cluster.Send(0, "RPUSH q a");
+        _cluster.Pass(1_000);
+        waiter.Replies.ShouldBe("");
+
+        _cluster.Pass(5_000);
+
+        waiter.Replies.ShouldBe("q a");
+    }
+
+    [Fact]
+    public void All_served_calls_are_released_by_the_next_tick_in_messages_of_bounded_size()
+    {
+        var releases = new List<int>();
+        for (var i = 0; i < 300; i++)
+            _cluster.Send(1, "BLPOP q 0");
+        Network.Loses = (_, _, message) =>
+        {
+            if (message is ForwardRequests forwarded)
+                releases.Add(forwarded.Requests.Count(static request => request.Step == ForwardStep.Release));
+            return false;
+        };
+
+        _cluster.Send(0, "RPUSH q" + string.Concat(Enumerable.Repeat(" a", 300)));
+        _cluster.Pass(100);
+
+        (releases.Sum(), releases.Max()).ShouldBe((300, 256));
+    }
 }

@@ -14,7 +14,8 @@ internal sealed partial class OutgoingCalls
     // Sorted, so that the calls keep their order at the next leader.
     private readonly SortedDictionary<long, ForwardedCall> _parked = [];
 
-    // They travel with the next message, to spare each served command a message of its own.
+    // They travel with the next message, to spare each served command a message of its own. The next tick
+    // sends the rest.
     private readonly Queue<(IncarnationId Leader, long Id)> _released = new();
     private (IncarnationId Leader, long AtMs) _renewed;
 
@@ -45,15 +46,13 @@ internal sealed partial class OutgoingCalls
     private ForwardedCall Unpark(ForwardedCall call)
     {
         _parked.Remove(call.Id);
-        // A release is only a shortcut, so it may be dropped.
-        if (_released.Count < MaxReleases)
-            _released.Enqueue((call.Leader, call.Id));
+        _released.Enqueue((call.Leader, call.Id));
         return call;
     }
 
     private void AddReleases(IncarnationId leader, List<ForwardRequest> requests)
     {
-        while (_released.TryDequeue(out var released))
+        for (var i = 0; i < MaxReleases && _released.TryDequeue(out var released); i++)
         {
             if (released.Leader == leader)
                 requests.Add(new ForwardRequest(released.Id, ReplyOffset: 0, Payload: default, ForwardStep.Release));
@@ -79,8 +78,8 @@ internal sealed partial class OutgoingCalls
             Abandon(Take(call));
     }
 
-    // The leader is lost. Its reply is delivered even without its mutations, because a job that runs twice is better
-    // than one that is lost. Without a reply, the call waits again at the next leader.
+    // The leader is lost, or its mutations are overdue. Its reply is delivered even without them, because a job that
+    // runs twice is better than one that is lost. Without a reply, the call waits again at the next leader.
     private void Survive(ForwardedCall call)
     {
         if (call.Reply.IsEmpty)

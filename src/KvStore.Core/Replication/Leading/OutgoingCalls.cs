@@ -127,7 +127,7 @@ internal sealed partial class OutgoingCalls(ReplicaContext context, Peers peers,
         }
         RenewParked();
         // Lets the leader free its stored replies when no request follows.
-        if ((_reportedFloor < _floor || _released.Count > 0) && _due.Count == 0 && election.Followed is { } leader)
+        while ((_reportedFloor < _floor || _released.Count > 0) && _due.Count == 0 && election.Followed is { } leader)
             Send(leader.Replica, VersionVector.Empty, []);
     }
 
@@ -236,7 +236,7 @@ internal sealed partial class OutgoingCalls(ReplicaContext context, Peers peers,
     {
         if (call.IsBarrier)
             Requeue(call);
-        else if (call.Observer is not null && !election.IsAlive(peers.Find(call.Leader)))
+        else if (call.Observer is not null && (!call.Reply.IsEmpty || !election.IsAlive(peers.Find(call.Leader))))
             Survive(call);
         else
             Fail(call, ForwardOutcome.Unknown);
