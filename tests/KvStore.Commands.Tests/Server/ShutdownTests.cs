@@ -1,3 +1,5 @@
+using KvStore.Commands.Accounts;
+
 namespace KvStore.Commands.Tests.Server;
 
 public sealed class ShutdownTests : IDisposable
@@ -36,5 +38,19 @@ public sealed class ShutdownTests : IDisposable
     {
         _store.ServerInfo.RequestShutdown = null;
         _store.Resp("SHUTDOWN").ShouldStartWith("-ERR this node is embedded");
+    }
+
+    [Fact]
+    public void While_a_node_loads_only_a_configured_user_may_stop_it()
+    {
+        using var configured = new TestStore(users: ConfiguredUsers.Read(StoreCommands.Table, "pw", []));
+        configured.ServerInfo.RequestShutdown = _store.ServerInfo.RequestShutdown;
+        _store.ServerInfo.Loading = configured.ServerInfo.Loading = true;
+
+        _store.Resp("SHUTDOWN").ShouldStartWith("-LOADING");
+        _requests.ShouldBe(0);
+
+        configured.Send("AUTH pw\r\nSHUTDOWN\r\n");
+        _requests.ShouldBe(1);
     }
 }
