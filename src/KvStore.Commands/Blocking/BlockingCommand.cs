@@ -56,7 +56,9 @@ internal static class BlockingCommand
         {
             Format = ReplyWriter.RelayFormatOf(context.Reply.Format),
         };
-        if (context.Executor.Waiters.HasRoomFor(waiter))
+        if (waiter.Bytes > Waiter.MaxBytes)
+            context.Reply.Error($"ERR a blocked command may take at most {Waiter.MaxBytes} bytes; wait on fewer keys");
+        else if (context.Executor.Waiters.HasRoomFor(waiter))
             context.Waiter = waiter;
         else
             context.Reply.Error($"ERR blocked commands exceed the limit of {WaitQueues.MaxBytes} bytes; not applied");

@@ -68,8 +68,7 @@ internal sealed class WaiterRunner(CommandExecutor executor)
         var readyBefore = _ready.Count;
         Reply.Begin(waiter.Format);
         var refusal = type != waiter.Type ? "UNBLOCKED the stream key no longer exists"
-            : spec.Writes ? executor.Views.Server.WriteRefusal
-            : null;
+            : executor.Admission.RefusalOfWaiter(spec, waiter.Arguments, waiter.Session);
         if (refusal is null)
         {
             var context = new CommandContext(executor, waiter.Session, Reply) { Spec = spec, IsRepeated = true };

@@ -73,6 +73,10 @@ internal sealed class Admission(
     public string? RefusalInTransaction(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         Denial(spec, arguments, session, CommandOrigin.Transaction) ?? RefusalByLevel(spec, arguments, session);
 
+    /// <summary>Why a blocking command whose key is ready may no longer run; null if it may.</summary>
+    public string? RefusalOfWaiter(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        Denial(spec, arguments, session, CommandOrigin.Connection) ?? (spec.Writes ? views.Server.WriteRefusal : null);
+
     /// <summary>Why a script may not call a command; null if it may.</summary>
     public string? RefusalInScript(CommandSpec? spec, RequestArguments arguments, ScriptScope script)
     {

@@ -33,7 +33,7 @@ public sealed partial class CommandExecutor
         Views = views;
         Limits = limits;
         Watched = new WatchedKeys(views.Observers);
-        Waiters = new WaitQueues(views.Observers);
+        Waiters = new WaitQueues(views.Observers, table.Types);
         Blocked = new BlockedClients(views.Replica, views.Server, Waiters);
         Tracking = new ClientTracking(views);
         Pause = new ClientPause(views.Time);

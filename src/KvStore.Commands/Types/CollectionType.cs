@@ -33,6 +33,9 @@ internal abstract class CollectionType
     /// </summary>
     public abstract IEnumerable<(string Command, CommandEvents Events)> Events { get; }
 
+    /// <summary>Whether writing or deleting this member can end the wait of a blocking command.</summary>
+    public virtual bool CanEndWait(ReadOnlySpan<byte> member) => true;
+
     /// <summary>The encoding that Redis would use for these members, for OBJECT ENCODING.</summary>
     public abstract ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits);
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using KvStore.Commands.Access;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Leading;
@@ -65,6 +66,13 @@ public sealed class BlockedClient : ISuspension, IBlockingCaller
 
     /// <summary>Set if it was last sent to the leader.</summary>
     internal ForwardedCall? Call { get; set; }
+
+    /// <summary>The rules of its user when it was last sent to the leader, which keeps a copy of them.</summary>
+    internal UserRules? SentRules { get; set; }
+
+    /// <summary>True if the leader has parked it with permissions that its user may have lost since.</summary>
+    internal bool HasOutdatedRules =>
+        Call is not null && IsBlocked && !Session.User.MayDoAll && !ReferenceEquals(SentRules, Session.User.Rules);
 
     /// <summary>Its reply, if it was served on this node.</summary>
     internal byte[]? Reply { get; set; }

@@ -60,6 +60,9 @@ public sealed class BlockedClients
         EndOverdue();
         foreach (var client in InOrder(client => EndOf(client) != WaitEnd.None))
             Check(client.Session);
+        // Once withdrawn, these pass admission again.
+        foreach (var client in InOrder(static client => client is { HasOutdatedRules: true, End: WaitEnd.None }))
+            End(client, WaitEnd.None);
     }
 
     /// <summary>Why a command must not wait any longer.</summary>
@@ -90,6 +93,7 @@ public sealed class BlockedClients
     internal BlockedClient Forward(ClientSession session, byte[] payload)
     {
         var client = Begin(session);
+        client.SentRules = session.User.Rules;
         client.Call = _replica.Leadership.Forward(payload, client);
         return client;
     }

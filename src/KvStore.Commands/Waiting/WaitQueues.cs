@@ -1,4 +1,5 @@
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Types;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 
@@ -8,7 +9,7 @@ namespace KvStore.Commands.Waiting;
 /// The waiters of this node by key. While there are any, it observes the keyspace and notes which of their keys have
 /// changed, whether a command, a peer or a repair wrote them. Used on the store's turn.
 /// </summary>
-internal sealed class WaitQueues(KeyspaceObservers observers) : IKeyspaceObserver
+internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes types) : IKeyspaceObserver
 {
     /// <summary>The most memory for all waiters. One client can name many long keys.</summary>
     public const long MaxBytes = 256 * 1024 * 1024;
@@ -61,13 +62,16 @@ internal sealed class WaitQueues(KeyspaceObservers observers) : IKeyspaceObserve
     }
 
     /// <inheritdoc/>
-    public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry) => OnExpired(key);
+    public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry)
+    {
+        if (QueueOf(key) is { IsReady: false } queue && CanEndWait(StorageKey.Parse(key)))
+            MarkReady(queue);
+    }
 
     /// <inheritdoc/>
     public void OnExpired(ReadOnlySpan<byte> key)
     {
-        var owner = StorageKey.NamesMember(key) ? StorageKey.Parse(key).Owner.In(ref _name) : key;
-        if (_queues.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(owner, out var queue))
+        if (QueueOf(key) is { } queue)
             MarkReady(queue);
     }
 
@@ -76,6 +80,23 @@ internal sealed class WaitQueues(KeyspaceObservers observers) : IKeyspaceObserve
     {
         foreach (var queue in _queues.Values)
             MarkReady(queue);
+    }
+
+    private KeyQueue? QueueOf(ReadOnlySpan<byte> key)
+    {
+        var owner = StorageKey.NamesMember(key) ? StorageKey.Parse(key).Owner.In(ref _name) : key;
+        return _queues.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(owner, out var queue) ? queue : null;
+    }
+
+    // Not by the indexer, which throws: a peer may write a type that this node does not know.
+    private bool CanEndWait(StorageKey name)
+    {
+        foreach (var type in types.All)
+        {
+            if (type.Type == name.Collection)
+                return type.CanEndWait(name.Member);
+        }
+        return true;
     }
 
     private void MarkReady(KeyQueue queue)

@@ -13,6 +13,9 @@ namespace KvStore.Commands.Waiting;
 internal sealed class Waiter(
     CommandShape command, RequestArguments arguments, int[] keyPositions, KeyType type, long timeoutMs)
 {
+    /// <summary>The most memory for one waiter, so that one command cannot take the room of all others.</summary>
+    public const long MaxBytes = 8 * 1024 * 1024;
+
     /// <summary>What a waiter, or its place in the queue of one key, takes beside the arguments, roughly.</summary>
     private const int OverheadBytes = 256;
 
@@ -48,7 +51,11 @@ internal sealed class Waiter(
     {
         get
         {
-            var bytes = (KeyPositions.Length + 1L) * OverheadBytes;
+            // When a pop runs again, the ready key replaces each of the others.
+            var longestKey = 0;
+            foreach (var position in KeyPositions)
+                longestKey = Math.Max(longestKey, Arguments[position].Length);
+            var bytes = OverheadBytes + ((long)KeyPositions.Length * (OverheadBytes + longestKey));
             for (var i = 0; i < Arguments.Count; i++)
                 bytes += Arguments[i].Length;
             return bytes;

@@ -126,5 +126,23 @@ public sealed class EndOfWaitTests : IDisposable
         _cluster.Ask(1, $"CLIENT LIST ID {waiter.Session.Id}").ShouldContain(" flags=b ");
     }
 
+    [Theory]
+    [InlineData(0, "resetkeys", "ERR NOPERM", "1")]
+    [InlineData(1, "resetkeys", "ERR NOPERM", "1")]
+    [InlineData(0, "~other", "q a", "0")]
+    [InlineData(1, "~other", "q a", "0")]
+    public void A_waiter_follows_the_new_rules_of_its_user(int node, string rule, string reply, string length)
+    {
+        _cluster.Send(0, "ACL SETUSER app on nopass ~q +@all");
+        _cluster.Pass(600);
+        var waiter = _cluster.Send(node, "AUTH app x", "BLPOP q 0");
+
+        _cluster.Send(node, "ACL SETUSER app " + rule);
+        _cluster.Pass(200);
+
+        _cluster.Ask(0, "RPUSH q a", "LLEN q").ShouldBe("1 " + length);
+        waiter.Replies.ShouldStartWith("OK " + reply);
+    }
+
     private void ShouldHaveNoWaiter() => _cluster.Ask(2, "RPUSH q z", "LLEN q").ShouldBe("1 1");
 }

@@ -1,4 +1,5 @@
 using KvStore.Commands.Dispatch;
+using KvStore.Commands.Tests.Streams;
 
 namespace KvStore.Commands.Tests.Blocking;
 
@@ -68,6 +69,40 @@ public sealed class ServingTests : IDisposable
         _cluster.Send(2, lines);
 
         waiter.Replies.ShouldBe("q a");
+    }
+
+    [Fact]
+    public void RESTORE_serves_a_waiter()
+    {
+        _cluster.Send(0, "RPUSH s a");
+        var waiter = _cluster.Send(1, "BLPOP q 0");
+
+        _cluster.Post(0, TestStore.Encode("RESTORE", "q", "0", _cluster[0].Dump("s")));
+        _cluster.Settle();
+
+        waiter.Replies.ShouldBe("q a");
+    }
+
+    [Theory]
+    [InlineData("BLPOP q 0")]
+    [InlineData("BLMOVE q r LEFT LEFT 0")]
+    [InlineData("BZMPOP 0 1 q MIN")]
+    public void A_blocking_command_does_not_wait_in_a_script(string command)
+    {
+        using var store = new TestStore();
+
+        store.Resp("EVAL", command, "0").ShouldBeOneOf("+*-1\r\n", "+$-1\r\n");
+    }
+
+    [Theory]
+    [InlineData(40_000, 1)]
+    [InlineData(200, 60_000)]
+    public void One_command_cannot_take_the_room_of_all_waiters(int keys, int longestKey)
+    {
+        using var store = new TestStore();
+
+        store.Resp(["BLPOP", new string('k', longestKey), .. Enumerable.Repeat("q", keys), "0"])
+            .ShouldStartWith("-ERR a blocked command may take at most");
     }
 
     [Theory]

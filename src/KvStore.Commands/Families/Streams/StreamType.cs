@@ -42,6 +42,8 @@ internal sealed class StreamType : CollectionType
         .. SilentCommands.Select(static name => (name, new CommandEvents(null, null))),
     ];
 
+    public override bool CanEndWait(ReadOnlySpan<byte> member) => !StreamNames.IsOfConsumer(member);
+
     public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "stream"u8;
 
     public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
