@@ -1,0 +1,95 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Commands.Tests.Keys;
+
+/// <summary>Two nodes write one key at level one, and see each other's writes only in <c>Heal</c>.</summary>
+public sealed class TypeConflictTests : IDisposable
+{
+    private readonly ReplicaCluster _cluster = new(0, new ReplicaSettings()) { NowMs = TestStore.StartMs };
+    private readonly TestStore[] _nodes;
+
+    public TypeConflictTests() => _nodes = [Start(), Start()];
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Theory]
+    [InlineData("SADD k m", "HSET k f v", "set")]
+    [InlineData("SADD k m", "ZADD k 1 m", "zset")]
+    [InlineData("RPUSH k e", "ZADD k 1 m", "list")]
+    [InlineData("RPUSH k e", "XADD k * f v", "stream")]
+    [InlineData("SET k v", "RPUSH k e", "list")]
+    public void Both_nodes_show_the_same_type_and_the_journal_has_the_key(string earlier, string later, string type)
+    {
+        Send(0, earlier);
+        Send(1, later);
+
+        Heal("TYPE k").ShouldBe(type);
+        _nodes.SelectMany(static node => node.Replica.Status.Conflicts.Last(10)).ShouldNotBeEmpty();
+    }
+
+    [Fact]
+    public void Emptying_the_winner_removes_nothing_that_the_other_node_has_added_meanwhile()
+    {
+        Send(0, "SET k stray");
+        Send(1, "RPUSH k first");
+        Heal("TYPE k");
+
+        Send(0, "RPUSH k second");
+        Send(1, "LPOP k").ShouldBe("first");
+
+        Heal("LINDEX k 0").ShouldBe("second");
+    }
+
+    [Theory]
+    [InlineData("SADD k a", "SREM k a b")]
+    [InlineData("ZADD k 1 a", "ZREM k a b")]
+    public void The_loser_reappears_after_the_command_that_removes_the_last_member(string add, string remove)
+    {
+        Send(0, "HSET k f v");
+        Send(1, add);
+        Heal("HGET k f").ShouldContain("WRONGTYPE");
+
+        Send(0, remove).ShouldBe("1");
+
+        Heal("HGET k f").ShouldBe("v");
+    }
+
+    [Fact]
+    public void Both_nodes_can_add_to_a_large_set_that_has_just_expired()
+    {
+        Send(0, $"SADD k {string.Join(' ', Enumerable.Range(0, 3_000))}\nPEXPIRE k 5000");
+        Heal("SCARD k").ShouldBe("3000");
+        _cluster.NowMs += 5_000;
+
+        Send(0, "SADD k 1");
+        Send(1, "SADD k 2");
+
+        Heal("SMEMBERS k").ShouldBe("1\n2");
+    }
+
+    private TestStore Start()
+    {
+        var store = new TestStore(replica: _cluster.Start());
+        _cluster.Run(2_000);
+        store.Resp("CONSISTENCY", "one");
+        return store;
+    }
+
+    private string Send(int node, string lines)
+    {
+        var reply = "";
+        _cluster.NowMs++;
+        _cluster.Turn(_nodes[node].Replica, _ => reply = _nodes[node].Send(lines + "\n").TrimEnd('\n'));
+        return reply;
+    }
+
+    private string Heal(string question)
+    {
+        _cluster.Run(1_000);
+        _cluster.CheckIdentical();
+        var answer = Send(0, question);
+        Send(1, question).ShouldBe(answer);
+        return answer;
+    }
+}
