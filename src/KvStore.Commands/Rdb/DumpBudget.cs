@@ -17,6 +17,7 @@ internal sealed class DumpBudget
 
     private long _spent;
 
+    /// <summary>Creates the budget of one payload.</summary>
     /// <param name="payloadBytes">The size of the payload.</param>
     /// <param name="maxLength">How long a decompressed string may be, and a member together with its value.</param>
     public DumpBudget(int payloadBytes, int maxLength)

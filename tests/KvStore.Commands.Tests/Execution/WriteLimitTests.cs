@@ -44,6 +44,7 @@ public sealed class WriteLimitTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void An_entry_under_a_long_key_is_not_claimed_many_times()
     {
         _store.Resp("XADD", Key, "1", "f", "v");
