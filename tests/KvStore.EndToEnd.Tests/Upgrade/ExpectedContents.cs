@@ -61,6 +61,15 @@ internal sealed record ExpectedContents(
         var where = $"'{entry.Key}' in database {entry.Db} at {connection.Endpoint}";
         Text(await connection.ExecuteAsync("TYPE", key)).ShouldBe(entry.Type, where);
         (await connection.ExecuteAsync("PEXPIRETIME", key)).Integer.ShouldBe(entry.ExpiresAtMs, where);
+        if (entry.Reads is not null)
+        {
+            foreach (var read in entry.Reads)
+            {
+                var reply = await connection.ExecuteAsync([.. read.Command.Select(Bytes)]);
+                Flatten(reply).ShouldBe(read.Reply, ignoreOrder: entry.Type == "set", where);
+            }
+            return;
+        }
         if (entry.Fields is null)
         {
             var value = string.Concat(Enumerable.Repeat(entry.Value, entry.Repeat));
@@ -76,7 +85,17 @@ internal sealed record ExpectedContents(
 
     private static string Text(Reply reply) => Encoding.Latin1.GetString(reply.Bytes.Span);
 
-    /// <summary>A string, whose value is repeated <c>Repeat</c> times, or a hash. An expiry of -1 is none.</summary>
+    private static IEnumerable<string> Flatten(Reply reply) => reply.Kind switch
+    {
+        ReplyKind.Integer => [$"{reply.Integer}"],
+        ReplyKind.Array or ReplyKind.Set or ReplyKind.Map => reply.Items.SelectMany(Flatten),
+        _ => [Text(reply)],
+    };
+
+    /// <summary>
+    /// A string, whose value is repeated <c>Repeat</c> times, a hash, or another type, which <c>Reads</c> describes.
+    /// An expiry of -1 is none.
+    /// </summary>
     internal sealed record Entry(
         int Db,
         string Key,
@@ -84,7 +103,11 @@ internal sealed record ExpectedContents(
         long ExpiresAtMs = -1,
         string? Value = null,
         int Repeat = 1,
-        IReadOnlyDictionary<string, string>? Fields = null);
+        IReadOnlyDictionary<string, string>? Fields = null,
+        IReadOnlyList<ExpectedRead>? Reads = null);
+
+    /// <summary>A command and its reply, with nested arrays flattened.</summary>
+    internal sealed record ExpectedRead(IReadOnlyList<string> Command, IReadOnlyList<string> Reply);
 
     /// <summary>A key that was deleted, flushed or has expired.</summary>
     internal sealed record AbsentKey(int Db, string Key);

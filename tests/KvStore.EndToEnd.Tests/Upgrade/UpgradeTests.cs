@@ -12,7 +12,7 @@ public sealed class UpgradeTests : IAsyncLifetime
 
     private readonly List<NodeUnderTest> _nodes = [];
 
-    public static TheoryData<string> Releases => ["9f5f7db", "934514a", "format3"];
+    public static TheoryData<string> Releases => ["9f5f7db", "934514a", "format3", "format4"];
 
     public Task InitializeAsync() => Task.CompletedTask;
 
