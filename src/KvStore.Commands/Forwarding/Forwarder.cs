@@ -51,6 +51,11 @@ internal sealed class Forwarder(CommandExecutor executor)
         // Only EXEC, WATCH and scripts get this far on a node that cannot apply the leader's writes. They refuse here.
         if (context.Server.Loading)
             return Verdict.Run;
+        // This node's memory may have filled since the commands were queued.
+        if (isTransaction
+            && session.Transaction is { } transaction
+            && executor.Admission.RefusalOfTransaction(transaction) is { } refusal)
+            return Verdict.Refuse(refusal, spec.Role);
         if (context.Server.WriteRefusal is null
             && (isTransaction ? MayCommit(session) : spec.MayWrite || ReadsExpiredKey(in context)))
         {

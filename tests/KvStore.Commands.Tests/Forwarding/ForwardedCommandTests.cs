@@ -202,6 +202,16 @@ public sealed class ForwardedCommandTests : IDisposable
     }
 
     [Fact]
+    public void A_follower_whose_memory_has_filled_since_MULTI_discards_the_transaction()
+    {
+        _nodes.Lines(Follower, "SET a 1", "MULTI", "INCR a").ShouldBe("OK OK QUEUED");
+        Follower.Replica.Administration.ChangeMemoryLimit(1, EvictionPolicy.NoEviction);
+
+        _nodes.Lines(Follower, "EXEC", "GET a").ShouldMatch("^ERR EXECABORT .* because of: OOM .* 1$");
+        Requests.ShouldBe(0);
+    }
+
+    [Fact]
     public void A_request_that_fits_no_message_is_refused_and_not_applied()
     {
         using var nodes = new TestNodes(new ReplicaSettings { LongestMessageBytes = 20_000 });
