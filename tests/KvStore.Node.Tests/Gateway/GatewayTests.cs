@@ -184,6 +184,24 @@ public sealed class GatewayTests : NodeSpec
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_blocked_client_is_not_idle()
+    {
+        await using var fixture = await StartNodeAsync();
+        using var waiter = await fixture.ConnectAsync();
+        await waiter.GetStream().WriteAsync("BLPOP q 0\n"u8.ToArray());
+        await AwaitAssertAsync(
+            async () => (await fixture.TalkAsync("INFO clients\n")).ShouldContain("blocked_clients:1"));
+        using var idle = await fixture.ConnectAsync();
+        await idle.GetStream().WriteAsync("CONFIG SET timeout 1\n"u8.ToArray());
+        (await NodeFixture.ReadToEndAsync(idle)).ShouldBe("OK\n");
+
+        (await fixture.TalkAsync("RPUSH q a\nLLEN q\n")).ShouldBe("1\n0\n");
+
+        (await NodeFixture.ReadAsync(waiter, 4)).ShouldBe("q\na\n");
+    }
+
+    [Fact]
     public async Task A_client_that_does_not_take_its_replies_is_closed()
     {
         await using var fixture = await StartNodeAsync("kv.gateway.write-timeout = 1s");

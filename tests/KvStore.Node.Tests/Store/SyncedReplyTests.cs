@@ -40,4 +40,30 @@ public sealed class SyncedReplyTests : NodeSpec
         (await NodeFixture.ReadAsync(writer, 3)).ShouldBe("OK\n");
         (await NodeFixture.ReadAsync(reader, 6)).ShouldBe("value\n");
     }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_waiter_is_not_answered_before_its_pop_is_synced()
+    {
+        var disk = new FaultyDisk(_folder);
+        await using var node = await StartNodeAsync(
+            $"kv.durability = on, kv.data-folder = \"{_folder}\", kv.log.fsync = always", disk: (disk, disk.Replica));
+        (await node.TalkAsync("RPUSH before 1\n")).ShouldBe("1\n");
+        using var waiter = await node.ConnectAsync();
+        using var producer = await node.ConnectAsync();
+        await waiter.GetStream().WriteAsync("BLMOVE q taken LEFT LEFT 0\n"u8.ToArray());
+        await AwaitAssertAsync(async () => (await node.TalkAsync("INFO clients\n")).ShouldContain("blocked_clients:1"));
+
+        disk.HoldSyncs();
+        await producer.GetStream().WriteAsync("RPUSH q a b\n"u8.ToArray());
+        await disk.SyncHeld.WaitAsync(NodeFixture.Patience);
+        await AwaitAssertAsync(() => node.Node.Endpoints.Status!.Data.Keys.ShouldBe(3));
+        for (var turn = 0; turn < 3; turn++)
+            await node.Node.System.ActorSelection("/user/node/store")
+                .Ask<ActorIdentity>(new Identify(turn), NodeFixture.Patience);
+        waiter.Available.ShouldBe(0);
+
+        disk.ReleaseSyncs();
+        (await NodeFixture.ReadAsync(waiter, 2)).ShouldBe("a\n");
+    }
 }
