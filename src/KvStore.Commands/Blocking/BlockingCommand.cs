@@ -9,6 +9,9 @@ namespace KvStore.Commands.Blocking;
 /// <summary>What the method of a blocking command calls.</summary>
 internal static class BlockingCommand
 {
+    /// <summary>How some of these commands differ from those of Redis 7.0.</summary>
+    public const string AllowedInScripts = "Also allowed in scripts, where it does not block.";
+
     /// <summary>Reads a timeout in seconds, as BLPOP takes it, or replies with an error and returns false.</summary>
     public static bool TryReadSeconds(ref CommandContext context, int index, out long timeoutMs)
     {

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace KvStore.Core.Memory;
 
@@ -243,6 +244,12 @@ internal unsafe struct CountedTree
         while (low < high)
         {
             var middle = (low + high) >> 1;
+            // Each comparison waits for its item, so the two that may come next are fetched meanwhile.
+            if (Sse.IsSupported && high - low > 2)
+            {
+                Sse.Prefetch0(*(void**)((byte*)first + (((low + middle) >> 1) * strideBytes)));
+                Sse.Prefetch0(*(void**)((byte*)first + (((middle + 1 + high) >> 1) * strideBytes)));
+            }
             if (probe.IsAfter(*(nint*)((byte*)first + (middle * strideBytes))))
                 low = middle + 1;
             else

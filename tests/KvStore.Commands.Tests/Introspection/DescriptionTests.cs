@@ -10,7 +10,10 @@ public sealed class DescriptionTests
     // Answered while the node loads: that is when an operator wants to know the members. And not in a transaction: what
     // writes a file waits for the disk, and a transaction does not wait. Blocking commands are allowed in scripts.
     private static readonly string[] OnPurpose =
-        ["acl|load", "acl|save", "cluster|info", "config|rewrite", "blpop", "brpop", "blmove", "brpoplpush"];
+    [
+        "acl|load", "acl|save", "cluster|info", "config|rewrite",
+        "blpop", "brpop", "blmove", "brpoplpush", "bzpopmin", "bzpopmax",
+    ];
 
     [Fact]
     public void All_commands_are_described_in_each_format_as_they_are_by_name_however_often_a_client_asks()

@@ -1,3 +1,4 @@
+using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
@@ -8,7 +9,6 @@ namespace KvStore.Commands.Families.Lists;
 internal static class ListTable
 {
     private const string Group = "list";
-    private const string InScripts = "Also allowed in scripts, where it does not block.";
     private const CommandFlags Waiting = Write | Leader | CommandFlags.Blocking;
 
     private static readonly KeyPositions SourceAndDestination = new(1, 2, 1);
@@ -90,7 +90,7 @@ internal static class ListTable
             Summary = "Take the head of the first list that has one, or wait for it",
             Since = "2.0.0",
             Complexity = "O(1) for each key",
-            Difference = InScripts,
+            Difference = BlockingCommand.AllowedInScripts,
         },
         new(Group, "brpop", -3, Waiting, KeysAndTimeout, ListPopCommands.BlockingRightPop)
         {
@@ -98,7 +98,7 @@ internal static class ListTable
             Summary = "Take the tail of the first list that has one, or wait for it",
             Since = "2.0.0",
             Complexity = "O(1) for each key",
-            Difference = InScripts,
+            Difference = BlockingCommand.AllowedInScripts,
         },
         new(Group, "blmpop", -5, Waiting, NoKey, ListPopCommands.BlockingMultiPop)
         {
@@ -113,14 +113,14 @@ internal static class ListTable
             Syntax = "source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout",
             Summary = "Move an element from one list to another, or wait for one",
             Since = "6.2.0",
-            Difference = InScripts,
+            Difference = BlockingCommand.AllowedInScripts,
         },
         new(Group, "brpoplpush", 4, Waiting | DenyOom, SourceAndDestination, ListPushCommands.BlockingRightPopLeftPush)
         {
             Syntax = "source destination timeout",
             Summary = "Move the last element of one list to the head of another, or wait for one",
             Since = "2.2.0",
-            Difference = InScripts,
+            Difference = BlockingCommand.AllowedInScripts,
         },
     ];
 

@@ -1,3 +1,4 @@
+using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
 using KvStore.Core.Storage;
 using static KvStore.Commands.Execution.CommandFlags;
@@ -129,15 +130,17 @@ internal static partial class SortedSetTable
             Since = "7.0.0",
             Complexity = PerMember,
         },
-        new(Group, "bzpopmin", -3, Waits | NoScript | Fast, new(1, -2, 1), PopCommands.BlockingPop(highest: false))
+        new(Group, "bzpopmin", -3, Waits | Fast, new(1, -2, 1), PopCommands.BlockingPop(highest: false))
         {
+            Difference = BlockingCommand.AllowedInScripts,
             Syntax = "key [key ...] timeout",
             Summary = "Remove and get the member with the lowest score, or wait for one",
             Since = "5.0.0",
             Complexity = Logarithmic,
         },
-        new(Group, "bzpopmax", -3, Waits | NoScript | Fast, new(1, -2, 1), PopCommands.BlockingPop(highest: true))
+        new(Group, "bzpopmax", -3, Waits | Fast, new(1, -2, 1), PopCommands.BlockingPop(highest: true))
         {
+            Difference = BlockingCommand.AllowedInScripts,
             Syntax = "key [key ...] timeout",
             Summary = "Remove and get the member with the highest score, or wait for one",
             Since = "5.0.0",
