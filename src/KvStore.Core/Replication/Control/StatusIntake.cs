@@ -31,6 +31,9 @@ internal sealed class StatusIntake(
             return false;
         foreach (var replica in replaced)
             origins.RemoveUnwritten(replica);
+        // A late status from when the peer was loading would depose it as leader.
+        if (peer.Ready && !status.Ready && status.Leader.Sequence < peer.Leader.Sequence)
+            return false;
         var before = peer.Vector;
         var isNews = context.ElapsedMs - peer.HeardMs >= context.Settings.StatusIntervalMs / 2;
         var hasBegun = status.Ready && !peer.Ready;
