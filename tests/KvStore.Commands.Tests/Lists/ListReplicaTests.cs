@@ -47,6 +47,47 @@ public sealed class ListReplicaTests : IDisposable
     }
 
     [Fact]
+    public void A_list_hides_a_concurrent_hash_until_its_last_pop()
+    {
+        Send(_left, "HSET l f v");
+        _cluster.NowMs++;
+        Send(_right, "RPUSH l x");
+        Heal().ShouldBe(["x"]);
+        _left.Replica.Status.Counters.Conflicts.ShouldBe(1);
+
+        Send(_left, "LPOP l\nTYPE l").ShouldBe("x\nhash");
+    }
+
+    [Fact]
+    public void A_list_that_follows_an_expired_set_is_no_conflict()
+    {
+        Send(_left, "SADD l m\nPEXPIRE l 10");
+        _cluster.DeliverAll();
+        _cluster.NowMs += 20;
+
+        Send(_right, "RPUSH l x");
+        _cluster.DeliverAll();
+
+        Send(_left, "LRANGE l 0 -1").ShouldBe("x");
+        _left.Replica.Status.Counters.Conflicts.ShouldBe(0);
+    }
+
+    [Fact]
+    public void A_list_that_overtakes_its_writers_deletion_of_a_set_is_no_conflict()
+    {
+        Send(_left, "SADD l m");
+        _cluster.DeliverAll();
+        Send(_left, "DEL l");
+        _cluster.UnderWay.Clear();
+
+        Send(_left, "RPUSH l x");
+
+        Heal().ShouldBe(["x"]);
+        var counters = _right.Replica.Status.Counters;
+        (counters.Conflicts, counters.PossibleConflicts).ShouldBe((0, 0));
+    }
+
+    [Fact]
     public void A_pop_from_one_restored_list_does_not_reach_the_next()
     {
         Send(_left, "RPUSH m a b");

@@ -71,6 +71,9 @@ internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecyc
             || !StorageKey.NamesMember(record.Key)
             || keyspace.TypeConflictOf(record.Key) is not var (winner, loser))
             return;
+        // One writer changes a key's type only when the key is gone. Its deletion is late, or this clock is behind.
+        if (winner.Incarnation == loser.Incarnation)
+            return;
         if (isPossible)
             context.Counters.PossibleConflicts++;
         else
