@@ -46,4 +46,7 @@ internal sealed class RunView(
 
     /// <summary>Every value that was ever written.</summary>
     public ValueLedger Values { get; } = new(history);
+
+    /// <summary>Every unique element of a collection.</summary>
+    public ElementLedger Elements { get; } = new(history);
 }

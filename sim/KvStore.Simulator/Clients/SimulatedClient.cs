@@ -64,7 +64,7 @@ internal sealed class SimulatedClient(
             : new TransactionReplies(_waiting.Count, isScript: round.Kind == RoundKind.Script);
         _connection!.Send(Requests(round));
         var asked = ++_asked;
-        queue.After(plan.Patience, () => GiveUp(asked));
+        queue.After(round.Patience ?? plan.Patience, () => GiveUp(asked));
     }
 
     private Round DrawRound()
@@ -161,6 +161,8 @@ internal sealed class SimulatedClient(
     {
         if (asked != _asked)
             return;
+        if (plan.Collections)
+            _connection?.Close();
         Leave();
         EndUnknown();
         queue.After(Think(), Next);

@@ -14,11 +14,13 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
 
     private LeaderCommands Leader => field ??= new(_ingredients);
 
+    private CollectionCommands Collections => field ??= new(plan, _ingredients);
+
     /// <summary>The next round of a client at level leader.</summary>
     public Round DrawRound(int client, long nowMs)
     {
         (_ingredients.Client, _ingredients.NowMs) = (client, nowMs);
-        return Leader.DrawRound(() => Draw(client, nowMs));
+        return plan.Collections ? Collections.DrawRound() : Leader.DrawRound(() => Draw(client, nowMs));
     }
 
     /// <summary>

@@ -77,6 +77,16 @@ internal sealed class Connection : ClientBatch
         Broken = null;
     }
 
+    /// <summary>Lets the node know that the client has gone, as the end of a socket's input does.</summary>
+    public void Close() => _queue.After(
+        _delay(),
+        () =>
+        {
+            Session.IsGone = true;
+            _process.Store.Tell(new ClientLeft(Session), ActorRefs.NoSender);
+        },
+        _process.Lifetime);
+
     /// <inheritdoc/>
     public override void OnExecuted(BatchStatus status, bool mayContinue = false)
     {

@@ -19,6 +19,8 @@ internal sealed class PlanOptions
         new("--linearizable") { Description = "As --quorum, at level linearizable, with conditional commands." };
     private readonly Option<bool> _leader =
         new("--leader") { Description = "Clients of all nodes at level leader, with transactions and scripts." };
+    private readonly Option<bool> _collections =
+        new("--collections") { Description = "As --leader, on lists, sets, sorted sets and streams, with blocking." };
     private readonly Option<bool> _calm =
         new("--calm") { Description = "No faults: sound networks, disks and clocks. No command may fail." };
 
@@ -35,6 +37,7 @@ internal sealed class PlanOptions
         command.Options.Add(_quorum);
         command.Options.Add(_linearizable);
         command.Options.Add(_leader);
+        command.Options.Add(_collections);
     }
 
     /// <summary>The plan of a seed, with what was asked for.</summary>
@@ -53,7 +56,9 @@ internal sealed class PlanOptions
             plan = PlanGenerator.WithVoters(plan);
         if (parsed.GetValue(_linearizable))
             plan = PlanGenerator.WithBallots(plan);
-        if (parsed.GetValue(_leader))
+        if (parsed.GetValue(_collections))
+            plan = LeaderPlan.WithCollections(plan);
+        else if (parsed.GetValue(_leader))
             plan = LeaderPlan.Of(plan);
         if (parsed.GetValue(_calm))
             plan = CalmPlan.Of(plan);
@@ -69,7 +74,7 @@ internal sealed class PlanOptions
             if (parsed.GetValue(option) is { } value)
                 arguments.Add(string.Create(CultureInfo.InvariantCulture, $" {option.Name} {value}"));
         }
-        foreach (var option in (Option<bool>[])[_quorum, _linearizable, _leader, _calm])
+        foreach (var option in (Option<bool>[])[_quorum, _linearizable, _leader, _collections, _calm])
         {
             if (parsed.GetValue(option))
                 arguments.Add($" {option.Name}");

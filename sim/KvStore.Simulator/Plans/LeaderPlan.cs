@@ -56,6 +56,13 @@ internal static class LeaderPlan
         };
     }
 
+    /// <summary>The same faults, with clients that use collections. It takes three to compete for a push.</summary>
+    public static RunPlan WithCollections(RunPlan plan)
+    {
+        plan = Of(plan with { Workload = plan.Workload with { Clients = Math.Max(plan.Workload.Clients, 3) } });
+        return plan with { Workload = plan.Workload with { Collections = true, FlushRarity = 0 } };
+    }
+
     /// <summary>Whether the leader's failures are the only faults, so that each failover must be quick.</summary>
     public static bool HasFailoversOnly(RunPlan plan) =>
         plan.Links == Network.LinkFaults.None

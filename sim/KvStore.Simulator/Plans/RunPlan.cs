@@ -81,6 +81,9 @@ internal sealed record WorkloadPlan
     /// <summary>True when clients above level one work on fields of hashes, and not on strings alone.</summary>
     public bool Fields { get; init; }
 
+    /// <summary>True if clients use the other collections; with <see cref="Fields"/>, large ones.</summary>
+    public bool Collections { get; init; }
+
     /// <summary>True if only read-modify-write commands run at <see cref="Level"/>, and the rest at one.</summary>
     public bool HasDefaultLevels { get; init; }
 

@@ -1,5 +1,6 @@
 using KvStore.Simulator.Checks;
 using KvStore.Simulator.Checks.Answers;
+using KvStore.Simulator.Checks.Collections;
 using KvStore.Simulator.Checks.Leading;
 using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Checks.Rest;
@@ -45,6 +46,8 @@ internal sealed class Invariants
             new ClientsSeeTheirWrites(view),
             new RepliesWaitForTheLog(view),
             new FailoverIsQuick(view),
+            new ElementsAreDeliveredOnce(view),
+            new WaitersAreServed(view),
             new DigestsTellTheTruth(view),
             new NoDefects(view),
             new Progress(view),
@@ -52,6 +55,7 @@ internal sealed class Invariants
             new OperationsSucceed(view),
             new CollectionDrains(view),
             new QuietAtRest(view),
+            new CollectionsAtRest(view),
         ];
         if (another is not null)
             _all = [.. _all, another(view)];

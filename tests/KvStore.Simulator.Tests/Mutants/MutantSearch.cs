@@ -28,6 +28,8 @@ internal abstract record MutantSearch
                     || Value(l, "Calm") is not null
                     || Value(l, "Leader") is not null
                     || Value(l, "Calm leader") is not null
+                    || Value(l, "Collections") is not null
+                    || Value(l, "Calm collections") is not null
                     || Value(l, "Replicas") is not null
                     || Value(l, "Story") is not null);
         if (stated.StartsWith(OutOfSight, StringComparison.Ordinal))
@@ -48,6 +50,10 @@ internal abstract record MutantSearch
             return new Clusters(Number(leader), "--leader");
         if (Value(stated, "Calm leader") is { } calmLeader)
             return new Clusters(Number(calmLeader), "--leader", "--calm");
+        if (Value(stated, "Collections") is { } collections)
+            return new Clusters(Number(collections), "--collections");
+        if (Value(stated, "Calm collections") is { } calmCollections)
+            return new Clusters(Number(calmCollections), "--collections", "--calm");
         return Value(stated, "Replicas") is { } replicas
             ? new Replicas(Number(replicas))
             : new Clusters(Number(Value(stated, "Seeds")!));

@@ -58,6 +58,13 @@ public sealed class SeedTests
     public void A_seed_that_once_failed_passes(long seed) =>
         Pass(new SweepSettings(seed, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false));
 
+    /// <summary>In this seed, a late copy of a status from when the leader was loading once deposed it.</summary>
+    [Fact]
+    public void Each_element_is_delivered_once_across_handovers_and_restarts() => Pass(
+        new SweepSettings(2, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
+        static seed => CalmPlan.Of(LeaderPlan.WithCollections(PlanGenerator.Draw(seed))),
+        " --collections --calm");
+
     [Fact]
     public void Every_kind_of_fault_is_drawn()
     {

@@ -6,6 +6,7 @@ using KvStore.Node.Disk;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
+using KvStore.Simulator.Linearizability;
 
 namespace KvStore.Simulator.Checks.Answers;
 
@@ -70,6 +71,11 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
     {
         foreach (var (key, value) in Writes.Done(operation))
             Promise(operation, key, value);
+        foreach (var element in operation.Outcome == Outcome.Ok ? ElementCalls.Pushed(operation) : [])
+        {
+            if (View.Elements.First(ValueText.LastNumber(element)!.Value) is { } pushed)
+                Promise(pushed.Written);
+        }
         // A forwarded command shows the leader's values, which its gateway may lack if they lie beyond a gap.
         if (View.Plan.Workload.UsesLeader)
             return;
@@ -136,6 +142,11 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
                 Fail($"{operation} is in no mutation that was accepted: {key}");
             return;
         }
+        Promise(written);
+    }
+
+    private void Promise(Written written)
+    {
         if (!_accounts.TryGetValue(written.Origin, out var account) || account.Number >= written.Number)
             return;
         account.Number = AddAll(account.Promises, written.Origin, account.Number, written.Number);

@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Clients;
+using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Checks.Answers;
@@ -34,7 +35,8 @@ internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
         // At level one, clients also send malformed requests, which may close the connection.
         var hasFailed = operation.Reply is { } reply
             ? reply.IsError && Array.Exists(Failures, code => reply.ToString().Contains(code, StringComparison.Ordinal))
-            : View.Plan.Workload.Level != ConsistencyLevel.One;
+            : View.Plan.Workload.Level != ConsistencyLevel.One
+                && !CollectionCommands.BlocksForever(operation.Arguments);
         if (hasFailed)
             Fail($"a command failed in a cluster without faults: {operation}");
     }

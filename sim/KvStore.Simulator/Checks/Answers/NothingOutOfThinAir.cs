@@ -1,4 +1,6 @@
+using System.Text;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Ledgers;
@@ -46,6 +48,10 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
 
     private void Look(string key, string value, object where)
     {
+        // ElementsAreDeliveredOnce checks the other collections.
+        if (StorageKey.Parse(Encoding.Latin1.GetBytes(key)).Collection
+            is KeyType.Set or KeyType.SortedSet or KeyType.List or KeyType.Stream)
+            return;
         var rest = value.AsSpan();
         var count = ValueText.TakeCount(ref rest);
         if (Math.Abs(count) > View.Values.CountedOn(key))

@@ -1,4 +1,5 @@
 using KvStore.Simulator.Clients;
+using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Checks.Leading;
@@ -19,7 +20,9 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
 
     public override void OnReturned(ClientOperation operation)
     {
-        if (!View.Plan.Workload.UsesLeader || (!_hasFailoversOnly && !WasCutOff(operation)))
+        if (!View.Plan.Workload.UsesLeader
+            || CollectionCommands.Blocks(operation.Arguments)
+            || (!_hasFailoversOnly && !WasCutOff(operation)))
             return;
         var waited = View.Now - operation.Call;
         if (waited > Limit)

@@ -51,7 +51,7 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        if (!IsWanted)
+        if (!IsWanted || View.Plan.Workload.Collections)
             return;
         foreach (var (key, calls) in QuorumIsLinearizable.Split(View.History, TimeSpan.MaxValue, isConditional: true))
         {

@@ -12,6 +12,9 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written)
     {
+        // A move repeats an element, so collections have a check of their own.
+        if (View.Plan.Workload.Collections)
+            return;
         // A new expiry may repeat the value.
         if (!View.Plan.Workload.UsesLeader || written.Key.StartsWith(LeaderCommands.Lease, StringComparison.Ordinal))
             return;

@@ -32,6 +32,9 @@ internal sealed record Round(RoundKind Kind, IReadOnlyList<string[]> Commands, R
         return replies
         """;
 
+    /// <summary>When the client disconnects if it has no reply; null for the workload's patience.</summary>
+    public TimeSpan? Patience { get; init; }
+
     /// <summary>The EVAL that runs all commands.</summary>
     public string[] AsScript() =>
     [

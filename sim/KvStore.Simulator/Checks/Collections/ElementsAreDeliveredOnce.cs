@@ -1,0 +1,67 @@
+using KvStore.Core.Replication.Messages;
+using KvStore.Simulator.Clients;
+using KvStore.Simulator.Clients.Generators;
+using KvStore.Simulator.Ledgers;
+using KvStore.Simulator.Linearizability;
+
+namespace KvStore.Simulator.Checks.Collections;
+
+/// <summary>
+/// Under all faults, an element is stored and delivered only if a client pushed it to that key, a push runs once, and
+/// no two elements share a list position or a stream entry's name. Without faults, no element is delivered twice.
+/// It also fills <see cref="RunView.Elements"/>.
+/// </summary>
+internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
+{
+    private readonly Dictionary<(string Key, string Element), ClientOperation> _delivered = [];
+
+    public override string Name => "elements are delivered once";
+
+    public override void OnAccepted(Written written)
+    {
+        if (!View.Plan.Workload.Collections)
+            return;
+        var earlier = View.Elements.At(written.Key);
+        if (written.Kind == RecordKind.Deleted && earlier is not null)
+            earlier.RemovedAt ??= View.Now;
+        if (ElementLedger.PlacementOf(written, View.Now) is not { } placement)
+            return;
+        var pusher = CheckPushed(placement.Key, placement.Element, written);
+        if (placement.Key != CollectionCommands.Moved && View.Elements.Last.ContainsKey(placement.Element))
+            Fail($"a push ran twice: {pusher}");
+        if (earlier is not null)
+            Fail($"two elements have one name: {earlier.Written} and {written}");
+        View.Elements.Add(placement);
+    }
+
+    public override void OnReturned(ClientOperation operation)
+    {
+        foreach (var pushed in ElementCalls.Pushed(operation))
+        {
+            var isStored = View.Elements.Last.ContainsKey(ValueText.LastNumber(pushed)!.Value);
+            if (isStored && operation.Outcome == Outcome.Failed)
+                Fail($"a refused push was stored: {operation}");
+            if (!isStored && operation.Outcome == Outcome.Ok && View.Ledger.Missed == 0)
+                Fail($"an acknowledged push is in no mutation: {operation}");
+        }
+        foreach (var (key, element) in ElementCalls.Delivered(operation))
+        {
+            var pusher = CheckPushed(key, ValueText.LastNumber(element) ?? 0, operation);
+            if (!ElementCalls.Pushed(pusher).Contains(element))
+                Fail($"{operation} has a damaged element of {pusher}");
+            if (!_delivered.TryAdd((key, element), operation) && View.Plan.IsCalm)
+                Fail($"an element was delivered twice: {_delivered[(key, element)]} and {operation}");
+            View.Coverage.Hit("check elements delivered");
+        }
+    }
+
+    private ClientOperation CheckPushed(string key, long element, object where)
+    {
+        var pusher = View.Elements.PusherOf(element);
+        if (pusher is null || pusher.Outcome == Outcome.Failed)
+            Fail($"{where} has an element that was never pushed, or was refused: {pusher}");
+        if (key != pusher.Arguments[1] && key != CollectionCommands.Moved)
+            Fail($"{where} has an element of another key: {pusher}");
+        return pusher;
+    }
+}
