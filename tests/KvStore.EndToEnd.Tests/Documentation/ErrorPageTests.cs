@@ -9,18 +9,21 @@ public sealed partial class ErrorPageTests
 
     private static readonly (string Code, string Meaning, string SafeToRetry)[] Codes =
     [
+        ("BUSYGROUP", "XGROUP CREATE found that the group exists.", Permanent),
         ("BUSYKEY", "RESTORE found that the key exists, and REPLACE was not given.", Permanent),
         ("ERR", "Any other error: bad syntax or arguments, an unknown command, an exceeded limit, a command that the "
             + "consistency level does not support, or a failed script.",
             "Not in general; see [below](#errors-after-a-write)"),
         ("EXECABORT", "EXEC discarded the transaction, because one of its commands or EXEC itself was refused. None "
             + "of it ran. If EXEC was refused, the message gives the reason.", "Yes, from MULTI on"),
+        ("INVALIDOBJ", "The string is a corrupt HyperLogLog.", Permanent),
         ("LOADING", "The node is loading its data, waiting for its cluster, or stopping.",
             NotApplied + ", later or on another node"),
         ("MISCONF", "The node refuses writes: it cannot write its log, its clock or limits differ from its peers', "
             + "another node has its name or data folder, or it is not registered as a replica.",
             NotApplied + ", on another node"),
         ("NOAUTH", "The connection has not authenticated.", NotApplied + ", after AUTH or HELLO"),
+        ("NOGROUP", "The stream or its consumer group does not exist.", Permanent),
         ("NOLEADER", "At level `leader`, no leader was ready for the command in time. The command did not run.",
             NotApplied + ", later or on another node"),
         ("NOPERM", "The user may not use this command, key or channel.", Permanent),
@@ -38,14 +41,14 @@ public sealed partial class ErrorPageTests
             + "time; a write may or may not survive, and the connection closes. "
             + "From SESSION: this node has not yet received all that the token covers.",
             "**Only reads, SESSION and idempotent writes**"),
-        ("UNBLOCKED", "CLIENT UNBLOCK with ERROR ended a waiting command such as WAIT. Earlier writes are not undone.",
-            NotApplied),
+        ("UNBLOCKED", "CLIENT UNBLOCK with ERROR ended a waiting command, or the stream that XREADGROUP waited for "
+            + "was deleted. Earlier writes are not undone.", NotApplied),
         ("WRONGPASS", "The user name or password is wrong, or the user is disabled.", Permanent),
         ("WRONGTYPE", "The key has a type that the command does not work on.", Permanent),
     ];
 
     // Words in capitals that begin a string and are neither an error code nor the name of a command.
-    private static readonly string[] OtherWords = ["JSON", "POST", "RESP", "SBR", "SLEEP"];
+    private static readonly string[] OtherWords = ["JSON", "MKSTREAM", "POST", "RESP", "SBR", "SLEEP"];
 
     [Fact]
     public void The_error_reference_is_current()
