@@ -95,7 +95,15 @@ internal sealed class NodeFixture : IAsyncDisposable
     public static async Task<string> ReadAsync(TcpClient client, int bytes)
     {
         var buffer = new byte[bytes];
-        await client.GetStream().ReadExactlyAsync(buffer).AsTask().WaitAsync(Patience);
+        try
+        {
+            await client.GetStream().ReadExactlyAsync(buffer).AsTask().WaitAsync(Patience);
+        }
+        catch (TimeoutException error)
+        {
+            var received = Encoding.Latin1.GetString(buffer).TrimEnd('\0');
+            throw new TimeoutException($"Expected {bytes} bytes, but received only: {received}", error);
+        }
         return Encoding.Latin1.GetString(buffer);
     }
 

@@ -51,19 +51,4 @@ public sealed class AwayReplicaTests : NodeSpec
         return (await node.TalkAsync("INFO replication\n")).Split('\n').Single(
             static l => l.StartsWith(field, StringComparison.Ordinal))[field.Length..];
     }
-
-    /// <summary>The system's clocks, set forward by so much.</summary>
-    private sealed class ForwardClock : TimeProvider
-    {
-        private long _ticks;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public void Forward(TimeSpan by) => Interlocked.Add(ref _ticks, by.Ticks);
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddTicks(Interlocked.Read(ref _ticks));
-
-        public override long GetTimestamp() =>
-            (long)(base.GetTimestamp() * (double)TimeSpan.TicksPerSecond / System.TimestampFrequency) + Interlocked.Read(ref _ticks);
-    }
 }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Text;
 
 namespace KvStore.Node.Tests.Store;
 
@@ -9,13 +10,20 @@ public sealed class KeyspaceNotificationTests : NodeSpec
     public async Task Each_node_notifies_its_own_subscribers_once_with_the_event_of_the_command()
     {
         const string notify = "kv.notify-keyspace-events = EA, kv.node.name = ";
-        await using var here = await StartNodeAsync(notify + "here");
-        await using var there = await StartNodeAsync(notify + "there", join: here);
+        var clock = new ForwardClock();
+        await using var here = await StartNodeAsync(notify + "here", time: clock);
+        await using var there = await StartNodeAsync(notify + "there", join: here, time: clock);
+        await AwaitNamedEventsAsync(here, there);
         using var local = await ListenAsync(here);
         using var remote = await ListenAsync(there);
-        (await here.TalkAsync("INCR hits\nPEXPIRE hits 20\n")).ShouldBe("1\n1\n");
-        await ExpectAsync(local, "incrby hits", "expire hits", "expired hits");
-        await ExpectAsync(remote, "incrby hits", "expire hits", "expired hits");
+
+        (await here.TalkAsync("INCR hits\nEXPIRE hits 100\n")).ShouldBe("1\n1\n");
+        await ExpectAsync(local, "incrby hits", "expire hits");
+        await ExpectAsync(remote, "incrby hits", "expire hits");
+
+        clock.Forward(TimeSpan.FromSeconds(100));
+        await ExpectAsync(local, "expired hits");
+        await ExpectAsync(remote, "expired hits");
         (await there.TalkAsync("CONFIG GET notify-keyspace-events\n")).ShouldBe("notify-keyspace-events\nAE\n\n");
     }
 
@@ -28,11 +36,23 @@ public sealed class KeyspaceNotificationTests : NodeSpec
         await ExpectAsync(client, "end x");
     }
 
-    private static async Task<TcpClient> ListenAsync(NodeFixture fixture)
+    // A node serves before gossip has spread its subscription to the topic. Until then it gets writes by backfill,
+    // which carries no event names. WAIT ensures that no backfill is left to overtake the next write.
+    private async Task AwaitNamedEventsAsync(NodeFixture writer, NodeFixture reader)
+    {
+        using var probe = await ListenAsync(reader, "incrby");
+        await AwaitAssertAsync(async () =>
+        {
+            (await writer.TalkAsync("INCR probe\nWAIT 1 0\n")).ShouldEndWith("\n1\n");
+            probe.Available.ShouldBePositive();
+        });
+    }
+
+    private static async Task<TcpClient> ListenAsync(NodeFixture fixture, string events = "*")
     {
         var client = await fixture.ConnectAsync();
-        await client.GetStream().WriteAsync("PSUBSCRIBE __keyevent@0__:*\n"u8.ToArray());
-        const string answer = "psubscribe __keyevent@0__:* 1\n";
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"PSUBSCRIBE __keyevent@0__:{events}\n"));
+        var answer = $"psubscribe __keyevent@0__:{events} 1\n";
         (await NodeFixture.ReadAsync(client, answer.Length)).ShouldBe(answer);
         return client;
     }
