@@ -3,6 +3,7 @@ using KvStore.Commands.Forwarding;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.TestKit;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests;
 
@@ -14,12 +15,12 @@ internal sealed class TestNodes : IDisposable
 {
     private readonly List<(TestStore Store, ForwardedExecutor Executor)> _nodes = [];
 
-    public TestNodes(ReplicaSettings? settings = null, Func<IScripts>? scripts = null)
+    public TestNodes(ReplicaSettings? settings = null, Func<IScripts>? scripts = null, RequestLimits? limits = null)
     {
         Cluster = new ReplicaCluster(0, settings) { NowMs = TestStore.StartMs };
         for (var i = 0; i < 3; i++)
         {
-            var store = new TestStore(scripts: scripts?.Invoke(), replica: Cluster.Start());
+            var store = new TestStore(limits, scripts: scripts?.Invoke(), replica: Cluster.Start());
             Cluster.Run(2_000);
             store.Resp("CONSISTENCY", "CONDITIONAL", "leader");
             _nodes.Add((store, new ForwardedExecutor(store.Executor)));

@@ -114,6 +114,14 @@ public sealed class ReplyBuffer
         return outer;
     }
 
+    /// <summary>Lifts the limit, up to the largest array, until <see cref="EndNested"/>.</summary>
+    internal Place BeginUnlimited()
+    {
+        var outer = new Place(ReplyStart, _limitedFrom);
+        _limitedFrom = Array.MaxLength - _maxReplyBytes;
+        return outer;
+    }
+
     internal void EndNested(Place outer) => (ReplyStart, _limitedFrom) = (outer.ReplyStart, outer.LimitedFrom);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

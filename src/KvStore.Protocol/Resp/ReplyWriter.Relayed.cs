@@ -9,9 +9,25 @@ public sealed partial class ReplyWriter
     public static ReplyFormat RelayFormatOf(ReplyFormat format) =>
         format == ReplyFormat.Text ? ReplyFormat.Resp3 : format;
 
-    /// <summary>Writes one complete reply that is encoded in <see cref="RelayFormatOf"/> the current format.</summary>
+    /// <summary>
+    /// Writes one complete reply that is encoded in <see cref="RelayFormatOf"/> the current format. The limit applied
+    /// when the reply was built. Applying it again could drop elements that the command has already popped.
+    /// </summary>
     /// <exception cref="FormatException">It has to be converted to text, and is not RESP.</exception>
     public void Relay(ReadOnlySpan<byte> reply)
+    {
+        var outer = _buffer.BeginUnlimited();
+        try
+        {
+            WriteRelayed(reply);
+        }
+        finally
+        {
+            _buffer.EndNested(outer);
+        }
+    }
+
+    private void WriteRelayed(ReadOnlySpan<byte> reply)
     {
         if (Format != ReplyFormat.Text)
         {

@@ -15,9 +15,9 @@ internal sealed class BlockingCluster : IDisposable
 {
     private readonly List<Client> _clients = [];
 
-    public BlockingCluster(ReplicaSettings? settings = null)
+    public BlockingCluster(ReplicaSettings? settings = null, RequestLimits? limits = null)
     {
-        Nodes = new TestNodes(settings);
+        Nodes = new TestNodes(settings, limits: limits);
         for (var node = 0; node < 3; node++)
             this[node].Executor.Blocked.Woken = session => _clients.Find(c => c.Session == session)!.IsWoken = true;
     }
@@ -70,10 +70,11 @@ internal sealed class BlockingCluster : IDisposable
     /// <summary>A connection that sends one pipeline.</summary>
     internal sealed class Client
     {
-        private readonly CommandBatch _batch = new(RequestLimits.Default);
+        private readonly CommandBatch _batch;
 
         public Client(TestStore store, long id, string input)
         {
+            _batch = new CommandBatch(store.Limits);
             Store = store;
             Session = new ClientSession(id, "10.0.0.9:5000", "10.0.0.1:6100", TestStore.StartMs)
             {

@@ -3,6 +3,7 @@ using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Views;
+using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -61,6 +62,8 @@ internal static class ReadCommands
         // A key may be named twice, so the number of streams is known only once each has been served.
         var (mark, served, cost) = (0, 0, 0L);
         var consumer = context[request.GroupAt + 1];
+        // The dry run moves no group, so it notes how far each stream would have been delivered.
+        Dictionary<byte[], StreamId>? planned = null;
         for (var key = request.Keys.First; key <= request.Keys.Last; key++)
         {
             var stream = new StoredStream(ref context, key);
@@ -68,16 +71,24 @@ internal static class ReadCommands
             var after = context[key + request.StreamCount] is [(byte)'>']
                 ? StreamId.Max
                 : context.Id(key + request.StreamCount);
-            if (after == StreamId.Max && stream.Entries.LastId <= group.Position.LastDelivered)
+            var delivered = planned?.GetValueOrDefault(context[key].ToArray(), group.Position.LastDelivered)
+                ?? group.Position.LastDelivered;
+            if (after == StreamId.Max && stream.Entries.LastId <= delivered)
                 continue;
             if (served++ == 0)
                 mark = context.Reply.BeginDeferred();
             BeginStream(ref context, key);
+            var page = after == StreamId.Max ? stream.Entries.After(delivered).Take(request.Count) : default;
             var count = after == StreamId.Max
-                ? WriteNew(context.Reply, stream.Entries.After(group.Position.LastDelivered).Take(request.Count))
+                ? WriteNew(context.Reply, page)
                 : WritePending(
                     context.Reply, group.PendingOf(consumer, after.Next, StreamId.Max).Take(request.Count),
                     stream.Entries);
+            if (isDryRun && after == StreamId.Max && key < request.Keys.Last)
+                (planned ??= new(BytesComparer.Instance))[context[key].ToArray()] = page.LastId;
+            // The history may also include the entries that this command makes pending.
+            if (after != StreamId.Max && !request.NeedsNoAck && delivered != group.Position.LastDelivered)
+                count += WriteNew(context.Reply, stream.Entries.After(group.Position.LastDelivered).UpTo(delivered));
             cost += WriteLimit.CostOf(context[key].Length + group.Name.Length + consumer.Length, 2L * count);
             WriteLimit.Check(cost);
             if (isDryRun)
