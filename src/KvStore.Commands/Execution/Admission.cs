@@ -31,6 +31,8 @@ internal sealed class Admission(
             return Reject(Errors.WrongArity(spec), spec.Role);
         if (Denial(spec, context.Arguments, session, CommandOrigin.Connection) is { } denial)
             return Reject(denial, spec.Role == TransactionRole.Executes ? spec.Role : TransactionRole.Queued);
+        if (state.Closed is not null && MustWaitForUsers(spec, context.Count, session))
+            return Verdict.Refuse(Errors.Loading);
         if (session.IsListener && RefusalForListener(spec, in context) is { } barred)
             return Reject(barred, TransactionRole.Queued);
         if (session.Transaction is { } transaction && spec.Role == TransactionRole.Queued)
@@ -150,6 +152,22 @@ internal sealed class Admission(
                 return true;
         }
         return false;
+    }
+
+    // Until the stored users are loaded, a default user that has a password still looks open.
+    private bool MustWaitForUsers(CommandSpec spec, int argumentCount, ClientSession session)
+    {
+        if (!spec.Has(CommandFlags.Admin) || !views.Server.Loading || views.Users.IsConfigured(session.User.Name))
+            return false;
+        return spec.Name switch
+        {
+            "shutdown" or "config|set" or "config|rewrite" or "acl|save" => true,
+            // Tools need these to report that the node is loading. They show no keys.
+            "kvcluster|show" or "kvcluster|status" or "kvcluster|members" or "kvdata|nodes" => false,
+            "kvdata|digest" when argumentCount == 2 => false,
+            // Once the disk is read, the node may load until an operator joins it to a cluster or removes a member.
+            _ => views.Replica.Administration.IsRestoringUsers,
+        };
     }
 
     private Verdict Reject(string error, TransactionRole role)

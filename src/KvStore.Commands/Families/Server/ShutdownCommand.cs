@@ -44,9 +44,6 @@ internal static class ShutdownCommand
             return "ERR syntax error";
         if (context.Server.RequestShutdown is null)
             return "ERR this node is embedded in an application that does not allow SHUTDOWN";
-        // Until the stored users are loaded, a default user that has a password still looks open.
-        if (context.Server.Loading && !context.Users.IsConfigured(context.Session.User.Name))
-            return Errors.Loading;
         var persistence = context.Snapshots.Persistence;
         var canSave = persistence is { HasLog: true, LogFailure: null };
         return options.HasFlag(Options.Save) && !options.HasFlag(Options.Force) && !canSave

@@ -53,6 +53,9 @@ public sealed class Administration
     /// <summary>The users that were created at run time.</summary>
     public IEnumerable<RegisteredUser> Users => _users.Registry.Users;
 
+    /// <summary>True while the log is replayed, so that <see cref="Users"/> may be missing or outdated.</summary>
+    public bool IsRestoringUsers => _lifecycle.IsRecovering;
+
     /// <summary>Called when <see cref="Users"/> changes, on this node or another.</summary>
     public Action? UsersChanged
     {
