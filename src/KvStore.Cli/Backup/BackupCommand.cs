@@ -3,6 +3,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
+using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 
@@ -30,13 +31,16 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
         var hasPlainKeys = isOld && await HasPlainKeysAsync(connection);
         using var progress = new Progress(terminal);
         using var file = new BackupWriter(line.Data!.Words[0], nowMs);
+        var keys = new KeyCounter();
         while (true)
         {
             var records = hasPlainKeys ? BackupKeys.FromPlain(page.Records.Span)
                 : isOld ? BackupKeys.FromHashesOnly(page.Records.Span)
                 : page.Records;
             file.Write(records.Span, page.Count);
-            progress.Show($"{file.Entries} keys");
+            for (var rest = records.Span; !rest.IsEmpty;)
+                keys.Add(EntryRecord.Read(ref rest, IncarnationId.None).Key);
+            progress.Show($"{keys.Count} keys");
             if (page.Next == "0")
                 break;
             page = await AskAsync(connection, page.Next, isOld);
@@ -44,10 +48,10 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
         file.Complete();
         progress.Clear();
         if (line.Json)
-            terminal.WriteLine($$"""{"keys":{{file.Entries}},"bytes":{{file.Length}}}""");
+            terminal.WriteLine($$"""{"keys":{{keys.Count}},"bytes":{{file.Length}}}""");
         else
             terminal.WriteLine(
-                $"{file.Entries} {(file.Entries == 1 ? "key" : "keys")}, {file.Length} bytes: {file.FileName}");
+                $"{keys.Count} {(keys.Count == 1 ? "key" : "keys")}, {file.Length} bytes: {file.FileName}");
         return ExitCode.Ok;
     }
 

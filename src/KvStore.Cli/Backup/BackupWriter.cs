@@ -37,9 +37,6 @@ internal sealed class BackupWriter : IDisposable
     /// <summary>Where the backup will be.</summary>
     public string FileName => _path;
 
-    /// <summary>How many entries were written.</summary>
-    public long Entries => _encoder.Entries;
-
     /// <summary>How long the file is.</summary>
     public long Length => _encoder.Length;
 

@@ -27,11 +27,11 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
     private readonly List<(byte[] Key, Task<Reply> Reply)> _sent = [];
     private readonly bool _replaces = line.Data!.Flags.Contains("--replace");
     private readonly bool _onlyNewer = line.Data.Flags.Contains("--newer");
+    private readonly KeyCounter _restored = new();
+    private readonly KeyCounter _skipped = new();
+    private readonly KeyCounter _expired = new();
     private byte[] _name = [];
     private int _sentBytes;
-    private long _restored;
-    private long _skipped;
-    private long _expired;
 
     private string HowToResume => "run it again with " + (_onlyNewer ? "--newer" : _replaces ? "--replace" : "--merge");
 
@@ -53,7 +53,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         catch (NoConnectionException error)
         {
             throw new NoConnectionException(
-                $"{error.Message}; {_restored} of {plan.Entries} keys were restored: {HowToResume}");
+                $"{error.Message}; {_restored.Count} of {plan.Keys} keys were restored: {HowToResume}");
         }
         _progress.Clear();
         terminal.WriteLine(Summary());
@@ -101,7 +101,9 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             if (_sent.Count < CommandsAtOnce && _sentBytes < BytesAtOnce)
                 continue;
             await CompleteAsync();
-            _progress.Show($"{_restored + _skipped + _expired} of {plan.Entries} keys");
+            // With --newer, a collection can be partly restored and partly skipped.
+            var done = Math.Min(_restored.Count + _skipped.Count + _expired.Count, plan.Keys);
+            _progress.Show($"{done} of {plan.Keys} keys");
         }
         await CompleteAsync();
     }
@@ -111,12 +113,12 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
     {
         while (plan.File.TryRead(out var record))
         {
+            var name = BackupKeys.StorageKeyOf(record.Key, plan.Encoding, ref _name).ToArray();
             if (RestorePlan.HasExpired(record, nowMs))
             {
-                _expired++;
+                _expired.Add(name);
                 continue;
             }
-            var name = BackupKeys.StorageKeyOf(record.Key, plan.Encoding, ref _name).ToArray();
             byte[][] command =
                 [Ascii("KVDATA"), Ascii("IMPORT"), name, record.Value.ToArray(), Ascii($"{record.ExpiresAtMs}")];
             var (clock, incarnation) = record.Version;
@@ -135,13 +137,13 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             if (reply.IsError)
             {
                 throw new FailedException(
-                    $"the node refused the key {RestorePlan.Shown(key)} after {_restored} were restored: {reply}; "
+                    $"the node refused the key {RestorePlan.Shown(key)} after {_restored.Count} were restored: {reply}; "
                     + $"when that is resolved, {HowToResume}");
             }
             if (_onlyNewer && reply.Integer == 0)
-                _skipped++;
+                _skipped.Add(key);
             else
-                _restored++;
+                _restored.Add(key);
         }
         _sent.Clear();
         _sentBytes = 0;
@@ -149,11 +151,11 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
 
     private string Summary()
     {
-        var skipped = _onlyNewer ? $",\"skipped\":{_skipped}" : "";
+        var skipped = _onlyNewer ? $",\"skipped\":{_skipped.Count}" : "";
         if (line.Json)
-            return $$"""{"restored":{{_restored}},"expired":{{_expired}}{{skipped}}}""";
-        return $"{_restored} {(_restored == 1 ? "key" : "keys")} restored"
-            + (_onlyNewer ? $", {_skipped} skipped (the database has the same or a later version)" : "")
-            + (_expired > 0 ? $", {_expired} had expired" : "");
+            return $$"""{"restored":{{_restored.Count}},"expired":{{_expired.Count}}{{skipped}}}""";
+        return $"{_restored.Count} {(_restored.Count == 1 ? "key" : "keys")} restored"
+            + (_onlyNewer ? $", {_skipped.Count} skipped (the database has the same or a later version)" : "")
+            + (_expired.Count > 0 ? $", {_expired.Count} had expired" : "");
     }
 }

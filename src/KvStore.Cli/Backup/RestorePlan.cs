@@ -12,9 +12,9 @@ namespace KvStore.Cli.Backup;
 
 /// <summary>The checks that <c>kv restore</c> makes before it changes anything, and what they found.</summary>
 /// <param name="File">The backup.</param>
-/// <param name="Entries">The number of its records.</param>
+/// <param name="Keys">The number of its keys.</param>
 /// <param name="Encoding">How its names are read.</param>
-internal sealed record RestorePlan(BackupReader File, long Entries, KeyEncoding Encoding)
+internal sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encoding)
 {
     private const int MaxShownCharacters = 80;
     private const int KeysPerUpdate = 4096;
@@ -43,15 +43,17 @@ internal sealed record RestorePlan(BackupReader File, long Entries, KeyEncoding 
         var version = file.Rewind();
         var keys = new BackupKeys(version);
         var entries = 0L;
+        var counter = new KeyCounter();
         var hasLaterTypes = false;
         while (file.TryRead(out var record))
         {
             if (record.Kind != RecordKind.Value)
                 throw new FailedException($"{file.FileName} has a record that is not a value ({record.Kind})");
             keys.Add(record.Key);
+            counter.Add(record.Key);
             hasLaterTypes |= BackupFormat.VersionNeededBy(record.Key) > BackupFormat.HashesOnlyVersion;
             if (++entries % KeysPerUpdate == 0)
-                progress.Show($"checking the file: {entries} keys");
+                progress.Show($"checking the file: {counter.Count} keys");
         }
         KeyEncoding? given = flags.Contains("--plain-keys") ? KeyEncoding.Plain
             : flags.Contains("--encoded-keys") ? keys.Encoded
@@ -63,7 +65,7 @@ internal sealed record RestorePlan(BackupReader File, long Entries, KeyEncoding 
                 $"{file.FileName} has {(encoding == KeyEncoding.Plain ? "plain" : "encoded")} keys: leave out "
                 + (given == KeyEncoding.Plain ? "--plain-keys" : "--encoded-keys"));
         }
-        return new RestorePlan(file, entries, encoding)
+        return new RestorePlan(file, encoding == KeyEncoding.Plain ? entries : counter.Count, encoding)
         {
             HasLaterTypes = hasLaterTypes && encoding == KeyEncoding.Encoded,
             Warning = (keys.Encoding ?? given) is null

@@ -56,6 +56,23 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_collection_counts_as_one_key()
+    {
+        _node.Replica.Data.Set("text"u8, "1"u8);
+        for (var i = 0; i < 600; i++)
+        {
+            var member = new StorageKey(i % 2, [(byte)(i % 100 / 2)], KeyType.Set, BitConverter.GetBytes(i));
+            _node.Replica.Data.Set(member.ToArray(), []);
+        }
+        using var other = new FakeNode("node-2", new(8));
+
+        (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+        _kv.Output.ShouldStartWith("101 keys, ");
+        (await _kv.RunAsync("restore", _folder, "--at", other.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+        _kv.Output.ShouldBe("101 keys restored\n");
+    }
+
+    [Fact]
     public async Task A_backup_of_nothing_is_one()
     {
         (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.Ok, _kv.Error);

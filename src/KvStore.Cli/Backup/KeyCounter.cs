@@ -1,0 +1,32 @@
+using KvStore.Core.Storage;
+
+namespace KvStore.Cli.Backup;
+
+/// <summary>
+/// Counts the keys among the entries of a backup, in which each member of a collection is an entry. A backup is ordered
+/// by partition, so only the collections of one partition are remembered.
+/// </summary>
+internal sealed class KeyCounter
+{
+    private readonly HashSet<ulong> _collections = [];
+    private byte[] _name = [];
+    private int _partition;
+
+    public long Count { get; private set; }
+
+    public void Add(ReadOnlySpan<byte> storageKey)
+    {
+        var name = StorageKey.Parse(storageKey);
+        if (!name.IsMember || IsNewCollection(name.Owner.In(ref _name)))
+            Count++;
+    }
+
+    private bool IsNewCollection(ReadOnlySpan<byte> key)
+    {
+        var partition = Slot.Of(key) / Keyspace.SlotsPerPartition;
+        if (partition != _partition)
+            _collections.Clear();
+        _partition = partition;
+        return _collections.Add(StorageKey.Hash(key, seed: 1));
+    }
+}
