@@ -216,7 +216,7 @@ public sealed class CommandSpec : CommandShape
         var isCounted = Has(CommandFlags.ReadOnly) && !Has(CommandFlags.CountsKeys)
             && (Keys.First == 1 || MovableKeys is not null || Group == "stream");
         var method = isCounted ? KeyCounting.Before(_method) : Audit.Of(Name, _method);
-        var hasSourceAndDestination = Keys is { First: 1, Last: 2 } || Name == "move";
+        var hasSourceAndDestination = Keys is { First: 1, Last: 2 } || Name is "move" or "swapdb";
         if (Writes && (Has(CommandFlags.Leader) || hasSourceAndDestination))
             method = AtomicWrites.Around(method);
         var writesInSubcommand = Writes && HasKeys && Name.Contains('|', StringComparison.Ordinal);

@@ -75,7 +75,6 @@ internal static class CommandPage
             ["script|debug"] = "Accepts only NO: there is no debugger.",
             ["script|kill"] = "Always returns NOTBUSY. `kv.scripts.time-limit` ends a long script.",
             ["slaveof"] = "",
-            ["swapdb"] = "",
         };
 
     public static ReferencePage Build()

@@ -82,12 +82,15 @@ internal static class KeyTable
             Summary = "Remove all keys from the current database",
             Complexity = "O(N) where N is the number of keys in all databases",
         },
-        new(WholeGroup, "swapdb", 3, Write | Fast | Dangerous, NoKey, KeyspaceCommands.SwapDatabases)
+        new(WholeGroup, "swapdb", 3, Write | Fast | Dangerous, NoKey, SwapCommand.Swap)
         {
-            Difference = "Not supported: other nodes could write to both databases during the swap.",
+            Difference = "Rewrites every key of both databases, and other clients wait meanwhile. Refused above "
+                + "50,000 keys and members, or if they do not fit in one message between nodes (16 MB).",
             Syntax = "index1 index2",
-            Summary = "Swap two databases (not supported)",
+            Summary = "Swap two databases",
             Since = "4.0.0",
+            Complexity = "O(N) where N is the number of keys and members in both databases",
+            IsConditional = static _ => true,
         },
         new(Group, "move", 3, Write | Fast, OneKey, KeyspaceCommands.Move)
         {

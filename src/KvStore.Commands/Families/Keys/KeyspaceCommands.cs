@@ -57,10 +57,6 @@ internal static class KeyspaceCommands
         context.Reply.Integer(moves ? 1 : 0);
     }
 
-    // Each key would have to be written anew, on all nodes, and concurrent writes would land in either database.
-    public static void SwapDatabases(ref CommandContext context) =>
-        context.Reply.Error("ERR SWAPDB is not supported: other nodes could write during the swap"u8);
-
     /// <summary>Reads an argument as the number of a database, or answers Redis's error and returns false.</summary>
     public static bool TryDatabase(ref CommandContext context, int argument, out int index)
     {

@@ -1,0 +1,138 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Types;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Keys;
+
+/// <summary>
+/// SWAPDB. The database is part of each stored key, so the command copies both databases, deletes their keys and writes
+/// them back crosswise. The writes must fit in one message, so that no peer or restarted node has half of a swap.
+/// </summary>
+internal static class SwapCommand
+{
+    /// <summary>The most keys and members of both databases. Other clients wait while they are rewritten.</summary>
+    private const int MaxEntries = 50_000;
+
+    /// <summary>A key is deleted and written, and each of these may also write its expiry entry.</summary>
+    private const int RecordsPerKey = 4;
+
+    /// <summary>The most that a storage key adds to a key and a member's name.</summary>
+    private const int NameOverheadBytes = 8;
+
+    public static void Swap(ref CommandContext context)
+    {
+        if (!TryIndex(ref context, 1, "ERR invalid first DB index"u8, out var first)
+            || !TryIndex(ref context, 2, "ERR invalid second DB index"u8, out var second))
+            return;
+        var settings = context.Replica.Administration.Settings;
+        // Earlier writes of this turn may already take a part of the message.
+        var maxBytes = settings.LongestMessageBytes - (settings.MessageBytes / 2);
+        if (Math.Min(first, second) < 0 || Math.Max(first, second) >= context.DatabaseCount)
+            context.Reply.Error("ERR DB index is out of range"u8);
+        else if (first == second || TrySwap(context.Database(first), context.Database(second), maxBytes))
+            context.Reply.Ok();
+        else
+            context.Reply.Error(TooLarge(maxBytes));
+    }
+
+    private static string TooLarge(int maxBytes) =>
+        $"ERR SWAPDB can rewrite at most {MaxEntries} keys and members and {maxBytes} bytes, and these databases have "
+        + "more; nothing was changed. Use SELECT to switch databases instead";
+
+    private static bool TryIndex(ref CommandContext context, int argument, ReadOnlySpan<byte> error, out int index)
+    {
+        var isValid = AsciiInteger.TryParse(context[argument], out var value) && value == (int)value;
+        if (!isValid)
+            context.Reply.Error(error);
+        index = (int)value;
+        return isValid;
+    }
+
+    private static bool TrySwap(IKeyspace first, IKeyspace second, int maxBytes)
+    {
+        var copies = new Copies(maxBytes);
+        if (first.Count + second.Count > MaxEntries || !copies.TryAdd(first) || !copies.TryAdd(second))
+            return false;
+        foreach (var copy in copies.All)
+            copy.Source.Delete(copy.Key);
+        foreach (var copy in copies.All)
+        {
+            var target = copy.Source == first ? second : first;
+            if (copy.Members is null)
+                target.Set(copy.Key, copy.Value, copy.ExpiresAtMs);
+            else
+                target.Store(copy.Key, copy.Type, copy.Members, copy.ExpiresAtMs);
+        }
+        return true;
+    }
+
+    private sealed record Copy(IKeyspace Source, byte[] Key, KeyType Type)
+    {
+        public long ExpiresAtMs { get; set; }
+
+        public byte[]? Value { get; set; }
+
+        public List<(byte[] Name, byte[] Value)>? Members { get; set; }
+    }
+
+    /// <summary>Copies keys until they exceed a limit.</summary>
+    private sealed class Copies(long maxBytes) : IKeyVisitor
+    {
+        private IKeyspace? _source;
+        private long _entries;
+        private long _bytes;
+
+        public List<Copy> All { get; } = [];
+
+        private bool Fits => _entries <= MaxEntries && _bytes <= maxBytes;
+
+        public bool TryAdd(IKeyspace source)
+        {
+            var (start, cursor, visitor) = (All.Count, 0UL, this);
+            _source = source;
+            do
+                cursor = source.Scan(cursor, budget: 256, ref visitor);
+            while (cursor != 0 && Fits);
+            for (var i = start; i < All.Count && Fits; i++)
+                Read(All[i]);
+            return Fits;
+        }
+
+        public void Visit(ReadOnlySpan<byte> key, KeyType type)
+        {
+            if (Count(RecordsPerKey * SizeOf(key.Length, 0)))
+                All.Add(new Copy(_source!, key.ToArray(), type));
+        }
+
+        private static long SizeOf(int nameBytes, int valueBytes) =>
+            EntryRecord.MaxSize(nameBytes + NameOverheadBytes, valueBytes);
+
+        private bool Count(long bytes)
+        {
+            (_entries, _bytes) = (_entries + 1, _bytes + bytes);
+            return Fits;
+        }
+
+        private void Read(Copy copy)
+        {
+            copy.Source.TryGetExpiry(copy.Key, out var expiresAtMs);
+            copy.ExpiresAtMs = expiresAtMs;
+            if (copy.Source.TryGet(copy.Key, out var entry, out _))
+            {
+                _bytes += entry.Value.Length;
+                copy.Value = entry.Value.ToArray();
+                return;
+            }
+            copy.Members = [];
+            foreach (var member in copy.Source.Collections(copy.Type).Members(copy.Key))
+            {
+                if (!Count(SizeOf(copy.Key.Length + member.Name.Length, member.Value.Length)))
+                    return;
+                copy.Members.Add((member.Name.ToArray(), member.Value.ToArray()));
+            }
+        }
+    }
+}
