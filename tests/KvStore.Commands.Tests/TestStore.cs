@@ -5,10 +5,12 @@ using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Notifications;
+using KvStore.Commands.Removals;
 using KvStore.Commands.Replicas;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
 using KvStore.Commands.Sharing;
+using KvStore.Commands.Slices;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
@@ -67,6 +69,7 @@ internal sealed class TestStore : IDisposable
         };
         Executor = new CommandExecutor(StoreCommands.Table, views, Limits);
         Dispatcher = new CommandDispatcher(Executor);
+        Removals = new RemovalRunner(Executor);
         KeyEvents = new SharedKeyEvents(new PeerLinks(() => Replica.ElapsedMs, 1024, 1024), Replica);
         Notifier = new KeyspaceNotifier(Executor, Channels.Subscriptions, Replica, KeyEvents) { Events = default };
         _ = new MonitorFeed(Executor, Channels.Subscriptions);
@@ -86,6 +89,8 @@ internal sealed class TestStore : IDisposable
     public CommandExecutor Executor { get; }
 
     public CommandDispatcher Dispatcher { get; }
+
+    public RemovalRunner Removals { get; }
 
     public TestChannels Channels { get; }
 
@@ -158,8 +163,10 @@ internal sealed class TestStore : IDisposable
             output.Append(Encoding.Latin1.GetString(_batch.Output.Written));
             _batch.Output.Clear();
             (Session.Waiting as IOutsideWork)?.Run();
+            while (Session.Waiting is Removal { IsOver: false })
+                Removals.RunSlice();
         }
-        while (status == BatchStatus.OutputFull);
+        while (status == BatchStatus.OutputFull || Session.Waiting is Removal);
         IsClosed = status == BatchStatus.Close;
         IsSuspended = status == BatchStatus.Suspended;
         if (!IsSuspended)

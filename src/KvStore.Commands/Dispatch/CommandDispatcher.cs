@@ -3,7 +3,9 @@ using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Hints;
+using KvStore.Commands.Removals;
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Slices;
 using KvStore.Commands.Views;
 using KvStore.Commands.Waiting;
 using KvStore.Core;
@@ -151,8 +153,10 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         }
         context.Spec = spec;
         context.Session.LastCommand = spec.Name;
-        var resumed = context.Session.Forwarded is { } run ? _forwarder.Resume(run, ref context)
-            : context.Session.Waiting is BlockedClient client ? _blocked.Resume(client, ref context)
+        var waiting = context.Session.Waiting;
+        var resumed = waiting is Removal removal ? RemovalRunner.Resume(removal, ref context)
+            : context.Session.Forwarded is { } run ? _forwarder.Resume(run, ref context)
+            : waiting is BlockedClient client ? _blocked.Resume(client, ref context)
             : null;
         var verdict = resumed ?? _admission.Decide(spec, ref context, in state);
         if (spec.Has(CommandFlags.Blocking))

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using KvStore.Commands.Removals;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Statistics;
 using KvStore.Commands.Types;
@@ -15,7 +16,12 @@ namespace KvStore.Commands.Execution;
 /// script calls it. The order of the checks and their errors are those of Redis. Used on the store's turn.
 /// </summary>
 internal sealed class Admission(
-    CommandViews views, CollectionTypes types, RequestLimits limits, ClientPause pause, CommandCounters counters)
+    CommandViews views,
+    CollectionTypes types,
+    RequestLimits limits,
+    ClientPause pause,
+    RemovalQueue removals,
+    CommandCounters counters)
 {
     /// <summary>Reads the node's state for a run of a batch.</summary>
     /// <param name="hasStarted">True for a command that has already started: a stopping node lets it finish.</param>
@@ -47,6 +53,8 @@ internal sealed class Admission(
         var level = LevelOf(spec, context.Arguments, session);
         if (CommandLevels.RefusalAt(level, spec, context.Arguments) is { } unsupported)
             return Verdict.Refuse(unsupported, spec.Role);
+        if (removals.Count > 0 && level <= ConsistencyLevel.Leader && WaitsForRemoval(spec, ref context))
+            return Verdict.Wait;
         if (level == ConsistencyLevel.Leader)
             return views.Replica.Leadership.IsLeading ? Verdict.Run : new Verdict(VerdictKind.Forward);
         return level == ConsistencyLevel.One ? Verdict.Run : new Verdict(VerdictKind.AskVoters);
@@ -58,6 +66,20 @@ internal sealed class Admission(
         spec.DeletesKeys && MustDeleteOnLeader(arguments, session)
             ? ConsistencyLevel.Leader
             : CommandLevels.Of(spec, arguments, session.Levels);
+
+    /// <summary>The removal that locks a key of a command, or one of a script's KEYS; null if none.</summary>
+    public Removal? RemovalLocking(CommandSpec spec, RequestArguments arguments)
+    {
+        var keys = spec.FindsKey is not null && spec.Role != TransactionRole.Executes
+            ? new CommandKeys(KeyPositions.NoKey, KeyPositions.Counted(arguments, index: 2), arguments.Count)
+            : spec.KeysIn(arguments);
+        foreach (var i in keys)
+        {
+            if (removals.Find(arguments[i]) is { } removal)
+                return removal;
+        }
+        return null;
+    }
 
     /// <summary>Why EXEC must discard a whole transaction; null if it may run. May evict a watched key.</summary>
     public string? RefusalOfTransaction(Transaction transaction)
@@ -125,6 +147,22 @@ internal sealed class Admission(
             return null;
         counters.Rejected++;
         return Errors.OutOfMemory;
+    }
+
+    private bool WaitsForRemoval(CommandSpec spec, ref CommandContext context)
+    {
+        // A read that is itself running in slices keeps its state in the suspension.
+        if (context.Session.Waiting is { HasRead: true })
+            return false;
+        var removal = RemovalLocking(spec, context.Arguments);
+        if (spec.Role == TransactionRole.Executes && context.Session.Transaction is { } transaction)
+        {
+            foreach (ref readonly var command in transaction.Commands)
+                removal ??= RemovalLocking((CommandSpec)command.Command, transaction.ArgumentsOf(command));
+        }
+        if (removal is not null)
+            context.Suspend(new KeyLockWait(removal));
+        return removal is not null;
     }
 
     private Verdict DecideOnQueueing(

@@ -86,6 +86,9 @@ public ref struct CommandContext
     /// </summary>
     public bool IsNested { get; internal init; }
 
+    /// <summary>True for a nested command that a follower has forwarded outside of any transaction or script.</summary>
+    internal bool IsForwardedAlone { get; init; }
+
     internal CommandExecutor Executor { get; }
 
     internal readonly RequestArguments Arguments => _arguments;

@@ -133,6 +133,13 @@ public sealed partial class CommandExecutor
         }
     }
 
+    /// <summary>Runs a slice of a suspended command in place of its method. The last one counts as the call.</summary>
+    internal void CallSlice(CommandMethod slice, ref CommandContext context)
+    {
+        InvokeObserved(slice, ref context, _observers);
+        Statistics[context.Spec.Ordinal].Calls += context.IsSuspended ? 0 : 1;
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void CallTimed(CommandSpec spec, CommandStatistics statistics, ref CommandContext context)
     {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Notifications;
+using KvStore.Commands.Removals;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
 using KvStore.Commands.Statistics;
@@ -37,7 +38,7 @@ public sealed partial class CommandExecutor
         Blocked = new BlockedClients(views.Replica, views.Server, Waiters);
         Tracking = new ClientTracking(views);
         Pause = new ClientPause(views.Time);
-        Admission = new Admission(views, table.Types, limits, Pause, Counters);
+        Admission = new Admission(views, table.Types, limits, Pause, Removals, Counters);
         Settings = new SettingTable(
         [
             .. CommonSettings.Of(SlowLog), .. Encodings.Settings, Tracking.Setting, .. views.Settings,
@@ -62,6 +63,9 @@ public sealed partial class CommandExecutor
 
     /// <summary>The blocking commands that wait on this node, whichever gateway they came from.</summary>
     internal WaitQueues Waiters { get; }
+
+    /// <summary>The large removals that are being written in slices.</summary>
+    internal RemovalQueue Removals { get; } = new();
 
     internal CommandTable Table { get; }
 
@@ -154,9 +158,12 @@ public sealed partial class CommandExecutor
     /// <param name="arguments">Its arguments, the name included.</param>
     /// <param name="reply">Receives exactly one value, which is an error if the command throws.</param>
     /// <param name="session">The connection for which it runs.</param>
-    internal void CallNested(CommandSpec spec, RequestArguments arguments, ReplyWriter reply, ClientSession session)
+    /// <param name="isAlone">As <see cref="CommandContext.IsForwardedAlone"/>; a removal writes no reply.</param>
+    internal void CallNested(
+        CommandSpec spec, RequestArguments arguments, ReplyWriter reply, ClientSession session, bool isAlone = false)
     {
-        var context = new CommandContext(this, session, reply) { Spec = spec, IsNested = true };
+        var context =
+            new CommandContext(this, session, reply) { Spec = spec, IsNested = true, IsForwardedAlone = isAlone };
         context.Point(arguments);
         var outer = reply.BeginNested();
         try
@@ -245,16 +252,16 @@ public sealed partial class CommandExecutor
         if (_observers.Length == 0)
             spec.Method(ref context);
         else
-            InvokeObserved(spec, ref context, _observers);
+            InvokeObserved(spec.Method, ref context, _observers);
     }
 
-    private static void InvokeObserved(CommandSpec spec, ref CommandContext context, ICommandObserver[] observers)
+    private static void InvokeObserved(CommandMethod method, ref CommandContext context, ICommandObserver[] observers)
     {
         foreach (var observer in observers)
             observer.OnExecuting(in context);
         try
         {
-            spec.Method(ref context);
+            method(ref context);
         }
         finally
         {

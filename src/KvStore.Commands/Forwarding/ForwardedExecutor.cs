@@ -3,6 +3,7 @@ using KvStore.Commands.Access;
 using KvStore.Commands.Accounts;
 using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Removals;
 using KvStore.Commands.Views;
 using KvStore.Core.Binary;
 using KvStore.Core.Memory;
@@ -14,7 +15,7 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Forwarding;
 
-/// <summary>Runs forwarded requests on the leader, each within one turn of the store.</summary>
+/// <summary>Runs forwarded requests on the leader, each within one turn unless it has to wait.</summary>
 /// <param name="executor">Runs the commands.</param>
 public sealed class ForwardedExecutor(CommandExecutor executor)
 {
@@ -38,10 +39,10 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
 
     private ReplyWriter Reply => field ??= new ReplyWriter(_output);
 
-    /// <summary>Parked requests that have been served since. The caller must take and answer them.</summary>
+    /// <summary>Requests that had to wait, and have been served since. The caller must take and answer them.</summary>
     public Queue<(IncomingRequest Request, byte[] Reply)> Served => _parked.Served;
 
-    /// <summary>Runs a request and returns the reply for its gateway; null if the request is parked.</summary>
+    /// <summary>Runs a request and returns the reply for its gateway; null if it has to wait.</summary>
     public byte[]? Run(IncomingRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -49,6 +50,8 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
         _result.CutTo(0);
         if (Read(request.Payload, session, out var isTransaction, out var isWatchBroken) is { } unreadable)
             Refuse(unreadable);
+        else if (RemovalLocking(isTransaction ? _commands.Count : 1) is { } removal)
+            RetryAfter(removal, request);
         else if (isTransaction)
             RunTransaction(session, isWatchBroken);
         else
@@ -71,15 +74,24 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
             if (_result.Length >= executor.Limits.MaxOutputBytes
                 || (_result.Length > 1 && !_replica.Leadership.IsLeading))
                 return;
+            // Likewise if the command's key is locked. It then waits as the first command of its request.
+            if (executor.Removals.Count > 0
+                && executor.Admission.RemovalLocking(spec, _arguments.Take(first, count)) is not null)
+                return;
             Begin(format);
             if (executor.Admission.RefusalByNode(spec, in state) is { } refusal)
                 executor.RefuseNested(spec, refusal, Reply);
             else if (spec.Has(CommandFlags.Blocking) && _commands.Count == 1)
                 _parked.Run(request, spec, _arguments.Take(first, count), Reply, session);
             else if (spec.IsConstantTime)
-                executor.CallNested(spec, _arguments.Take(first, count), Reply, session);
+                executor.CallNested(spec, _arguments.Take(first, count), Reply, session, isAlone: true);
             else
                 RunTimed(spec, _arguments.Take(first, count), session);
+            if (session.Waiting is Removal removal)
+            {
+                AnswerAfter(removal, request, format);
+                return;
+            }
             // Only a command that was parked has no reply.
             if (_output.Length == 0)
                 _result.CutTo(0);
@@ -90,13 +102,44 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
         }
     }
 
+    private void RetryAfter(Removal removal, IncomingRequest request) =>
+        removal.Ended += () => _replica.Leadership.PutBack(request);
+
+    // The request ends with the command that began the removal, and the gateway forwards the rest again.
+    private void AnswerAfter(Removal removal, IncomingRequest request, ReplyFormat format)
+    {
+        var earlier = _result.Bytes.ToArray();
+        _result.CutTo(0);
+        _session.Waiting = null;
+        _replica.Leadership.Reserve(request, earlier.Length);
+        removal.Ended += () =>
+        {
+            Begin(format);
+            removal.WriteReply(Reply);
+            Reply.ForgetError();
+            _parked.Answer(request, earlier, _output.Written);
+        };
+    }
+
+    // The removal that locks a key of one of the first commands; null if there is none.
+    private Removal? RemovalLocking(int commands)
+    {
+        for (var i = 0; i < commands && executor.Removals.Count > 0; i++)
+        {
+            var (spec, first, count, _) = _commands[i];
+            if (executor.Admission.RemovalLocking(spec, _arguments.Take(first, count)) is { } removal)
+                return removal;
+        }
+        return null;
+    }
+
     private void RunTimed(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
         var startedAt = executor.Time.GetTimestamp();
         // A nested script expects a transaction around it.
         if (spec.ExecutesOthers)
             _replica.Data.BeginTransaction();
-        executor.CallNested(spec, arguments, Reply, session);
+        executor.CallNested(spec, arguments, Reply, session, isAlone: true);
         if (spec.ExecutesOthers)
             _replica.Data.EndTransaction();
         executor.PassTime(executor.Time.GetElapsedTime(startedAt).TotalMicroseconds);

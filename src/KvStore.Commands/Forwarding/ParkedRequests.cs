@@ -27,26 +27,21 @@ internal sealed class ParkedRequests(CommandExecutor executor)
         if (context.Waiter is not { } waiter)
             return;
         // The caller's session is reused for the next request.
-        waiter.Session = new ClientSession(id: 0, session.Address, localAddress: "", connectedAtMs: 0)
-        {
-            Database = session.Database,
-            RespVersion = session.RespVersion,
-            User = session.User,
-        };
+        waiter.Session = session.CopyForLeader();
         waiter.NeedsLeader = true;
-        waiter.Answer = bytes => Answer(request, bytes);
+        waiter.Answer = bytes => Answer(request, [(byte)RunStatus.Ran], bytes);
         executor.Waiters.Add(waiter);
         var note = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(note, waiter.TimeoutMs);
         _leadership.Park(request, note, drop: () => executor.Waiters.Remove(waiter));
     }
 
-    private void Answer(IncomingRequest request, ReadOnlySpan<byte> reply)
+    /// <summary>Answers a request after a later turn: its status and earlier replies, then its last reply.</summary>
+    public void Answer(IncomingRequest request, ReadOnlySpan<byte> earlier, ReadOnlySpan<byte> reply)
     {
         _result.CutTo(0);
-        _result.Byte((byte)RunStatus.Ran);
         _result.Block(reply);
-        _leadership.Reserve(request, _result.Length);
-        Served.Enqueue((request, _result.Bytes.ToArray()));
+        _leadership.Reserve(request, earlier.Length + _result.Length);
+        Served.Enqueue((request, [.. earlier, .. _result.Bytes]));
     }
 }

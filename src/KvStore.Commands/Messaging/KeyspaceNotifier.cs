@@ -75,6 +75,12 @@ public sealed class KeyspaceNotifier(
     void ICommandObserver.OnExecuted(ref readonly CommandContext context)
     {
         _depth--;
+        // A removal in slices has its events with the last one.
+        if (context.IsSuspended)
+        {
+            _named.Clear();
+            _changes.Clear();
+        }
         if (_changes.Count == 0 && _named.Count == 0)
             return;
         var events = _eventsByCommand.GetValueOrDefault(context.Spec.Name);

@@ -127,6 +127,14 @@ public sealed class ClientSession
     /// <summary>Whether a command may wait for so many milliseconds more.</summary>
     internal bool MayWait(long ms) => !IsGone || ms <= MaxMsWithoutClient;
 
+    /// <summary>A session with what a forwarded request carries, for a command that outlasts its turn.</summary>
+    internal ClientSession CopyForLeader() => new(id: 0, Address, localAddress: "", connectedAtMs: 0)
+    {
+        Database = Database,
+        RespVersion = RespVersion,
+        User = User,
+    };
+
     /// <summary>
     /// True when the store keeps something for the connection that has to go with it: subscriptions, watched keys,
     /// or tracking.

@@ -177,6 +177,9 @@ public sealed class Replica : IDisposable
     /// </summary>
     public bool NeedsFlush => _stream.NeedsFlush || Quorum.NeedsFlush || Leadership.NeedsFlush;
 
+    /// <summary>True while more tombstones are due than a tick has collected.</summary>
+    public bool HasTombstonesToCollect => _collector.IsBehind;
+
     /// <summary>What must be sent.</summary>
     public Outbox Outbox => _context.Outbox;
 
@@ -218,6 +221,9 @@ public sealed class Replica : IDisposable
         Leadership.Update();
         _status.SendIfLeaderChanged();
     }
+
+    /// <summary>Collects another slice of tombstones if <see cref="HasTombstonesToCollect"/>.</summary>
+    public void CollectTombstones() => _collector.CatchUp();
 
     /// <summary>Takes in a message of a peer.</summary>
     public void Receive(PeerMessage message)

@@ -22,6 +22,7 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
     private readonly Reminder _nextSlice = new(store, NextSlice.Instance);
     private readonly ForwardedRunner _forwarded = new(shard, new ForwardedExecutor(dispatcher.Executor), links);
     private readonly BlockedClients _blocked = dispatcher.Executor.Blocked;
+    private readonly RemovalRunner _removals = new(dispatcher.Executor);
     private ITimerScheduler _timers = null!;
     private bool _isSliceQueued;
 
@@ -60,8 +61,10 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
         }
         while (HasUnblocked);
         // A slow sync can make a reservation durable only after it has run out, and an idle node asks for no other.
-        if (_gate.Count(HoldReason.ClockReservation) > 0)
+        if (_gate.Count(HoldReason.ClockReservation) > 0 || (_removals.HasWork && shard.AwaitsClockReservation))
             ExtendClockReservation();
+        if ((_removals.HasWork && !shard.AwaitsClockReservation) || shard.Replica.HasTombstonesToCollect)
+            QueueSlice();
         _gate.ReturnHeld(shard.Log.Answerable);
         _gate.ReturnAnnounced(shard.Log.Answerable);
     }
@@ -82,6 +85,8 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
                 return true;
             case NextSlice:
                 _isSliceQueued = false;
+                _removals.RunSlice();
+                shard.Replica.CollectTombstones();
                 // Another long command may be waiting too.
                 if (_gate.GrantSlice())
                     QueueSlice();
@@ -140,7 +145,7 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
             _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);
         else
             _gate.AwaitVoters(batch, status, write, log.Awaited);
-        if (status == BatchStatus.Suspended && batch.Session.Waiting is SlicedReply)
+        if (_removals.HasWork || (status == BatchStatus.Suspended && batch.Session.Waiting is SlicedReply))
             QueueSlice();
     }
 

@@ -1,4 +1,6 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Removals;
+using KvStore.Commands.Slices;
 using KvStore.Commands.Types;
 using KvStore.Core.Storage;
 
@@ -60,6 +62,11 @@ internal static class ListEditCommands
             skipped = Find(elements, context[3], end, skipped);
             if (skipped < 0)
                 break;
+            if (context.RemovesInSlices(removed + 1))
+            {
+                context.Begin(RemovalOfRest(elements, skipped, context[3].ToArray(), count, removed));
+                return;
+            }
             list.Remove(elements[end == ListEnd.Head ? skipped : elements.Count - 1 - skipped].Name);
             removed++;
         }
@@ -82,12 +89,30 @@ internal static class ListEditCommands
         else
         {
             var (first, count) = ListReadCommands.Resolve(start, stop, length);
+            if (context.RemovesInSlices(length - count))
+            {
+                var head = new MemberRange(list.Elements, 0, first);
+                var tail = new MemberRange(list.Elements, first + count, length - first - count, isDescending: true);
+                context.Begin(new(KeyType.List, static (reply, _) => reply.Ok(), head, tail)
+                {
+                    Events = [ListType.Trimmed],
+                });
+                return;
+            }
             list.Remove(ListEnd.Head, first);
             list.Remove(ListEnd.Tail, length - first - count);
         }
         if (length > 0)
             context.Notify(ListType.Trimmed, context[1]);
         context.Reply.Ok();
+    }
+
+    private static Removal RemovalOfRest(in MemberList elements, int skipped, byte[] value, long count, int removed)
+    {
+        var limit = count is 0 or long.MinValue ? long.MaxValue : Math.Abs(count) - removed;
+        var rest = new MemberRange(
+            elements, count < 0 ? 0 : skipped, elements.Count - skipped, isDescending: count < 0, value, limit);
+        return new(KeyType.List, (reply, more) => reply.Integer(removed + more), rest);
     }
 
     // Returns the distance from the end to the first match after the skipped elements; -1 if there is none.

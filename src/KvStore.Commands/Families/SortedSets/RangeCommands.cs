@@ -1,4 +1,6 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Removals;
+using KvStore.Commands.Slices;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -36,6 +38,13 @@ internal static class RangeCommands
             return;
         var sets = context.Keyspace.SortedSets;
         var range = bounds.Resolve(sets.Members(context[1]));
+        if (context.RemovesInSlices(range.Count))
+        {
+            // From the outside in, so that each slice leaves a smaller trim.
+            var members = new MemberRange(sets.Members(context[1]), range.First, range.Count, range.First > 0);
+            context.Begin(new(KeyType.SortedSet, static (reply, removed) => reply.Integer(removed), members));
+            return;
+        }
         range.Delete(sets, context[1]);
         context.Reply.Integer(range.Count);
     };

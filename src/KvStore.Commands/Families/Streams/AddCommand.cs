@@ -2,6 +2,9 @@ using System.Buffers;
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Commands.Removals;
+using KvStore.Commands.Slices;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams;
 
@@ -27,13 +30,24 @@ internal static class AddCommand
         if (!request.TryChooseId(ref context, state.LastId, out var id)
             || !TryAppend(ref context, stream, id, unchecked(state.EntriesAdded + 1), request.FirstField))
             return;
-        if (request.Trim.Trims && request.Trim.Apply(stream, context.Executor.Encodings) > 0)
+        if (request.Trim.Trims && request.Trim.Apply(ref context, out var inSlices) > 0)
         {
+            if (inSlices is not null)
+            {
+                context.Begin(RemovalOf(inSlices, id));
+                return;
+            }
             context.Notify(StreamType.Added, context[1]);
             context.Notify(StreamType.Trimmed, context[1]);
         }
         id.WriteTo(context.Reply);
     }
+
+    private static Removal RemovalOf(MemberRange entries, StreamId id) =>
+        new(KeyType.Stream, (reply, _) => id.WriteTo(reply), entries)
+        {
+            Events = [StreamType.Added, StreamType.Trimmed],
+        };
 
     private static bool TryAppend(
         ref CommandContext context, scoped StoredStream stream, StreamId id, long number, int firstField)

@@ -1,5 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Commands.Slices;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams;
 
@@ -55,8 +57,13 @@ internal static class EntryCommands
             return;
         if (index < context.Count)
             context.Reply.Error(Errors.Syntax);
-        else if (options.Check(ref context, mustTrim: true))
-            context.Reply.Integer(options.Apply(new StoredStream(ref context, 1), context.Executor.Encodings));
+        if (index < context.Count || !options.Check(ref context, mustTrim: true))
+            return;
+        var count = options.Apply(ref context, out var inSlices);
+        if (inSlices is null)
+            context.Reply.Integer(count);
+        else
+            context.Begin(new(KeyType.Stream, static (reply, removed) => reply.Integer(removed), inSlices));
     }
 
     public static void SetId(ref CommandContext context)

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Commands.Slices;
 
 namespace KvStore.Commands.Families.Streams;
 
@@ -60,6 +61,11 @@ internal static class GroupCommands
         if (!CheckExists(ref context, stream))
             return;
         var exists = ConsumerGroup.TryFind(stream, context[3], out var group);
+        if (exists && context.RemovesInSlices(group.CountParts()))
+        {
+            context.Begin(group.DestroyInSlices());
+            return;
+        }
         if (exists)
             group.Destroy();
         context.Reply.Integer(exists ? 1 : 0);
@@ -77,7 +83,15 @@ internal static class GroupCommands
     {
         if (!TryFind(ref context, out var group))
             return;
-        if (group.HasConsumer(context[4]))
+        var exists = group.HasConsumer(context[4]);
+        // Each pending entry is two members.
+        if (context.RemovesInSlices(2L * group.PendingOf(context[4]).Count))
+        {
+            context.Begin(
+                group.DeleteConsumerInSlices(context[4].ToArray(), exists ? [StreamType.ConsumerDeleted] : []));
+            return;
+        }
+        if (exists)
             context.Notify(StreamType.ConsumerDeleted, context[2]);
         context.Reply.Integer(group.DeleteConsumer(context[4]));
     }

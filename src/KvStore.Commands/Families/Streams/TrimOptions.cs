@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Commands.Removals;
 using KvStore.Commands.Settings;
+using KvStore.Commands.Slices;
 
 namespace KvStore.Commands.Families.Streams;
 
@@ -68,16 +70,17 @@ internal struct TrimOptions
             || context.Refuse("ERR syntax error, LIMIT cannot be used without the special ~ option"u8);
     }
 
-    /// <summary>Removes the oldest entries, and returns how many.</summary>
-    public readonly int Apply(StoredStream stream, EncodingLimits limits)
+    /// <summary>Removes the oldest entries and returns how many, or leaves them to a <see cref="Removal"/>.</summary>
+    public readonly int Apply(ref CommandContext context, out MemberRange? inSlices)
     {
+        var stream = new StoredStream(ref context, 1);
         var members = stream.Members;
         var entries = new EntryList(members);
         var count = _minId is { } minId
             ? entries.Count - entries.From(minId).Count
             : (int)Math.Max(0, entries.Count - (_maxLength ?? long.MaxValue));
         if (count > 0 && _isApproximate)
-            count = RoundDown(count, entries, limits);
+            count = RoundDown(count, entries, context.Executor.Encodings);
         var first = members.Count - entries.Count;
         // The state is derived from the last entry, so it needs a write only when that one goes.
         if (count > 0 && count == entries.Count)
@@ -85,7 +88,9 @@ internal struct TrimOptions
             stream.Save(StreamState.Of(members));
             first = stream.Members.Count - count;
         }
-        stream.Delete(first, count);
+        inSlices = context.RemovesInSlices(count) ? new MemberRange(stream.Members, first, count) : null;
+        if (inSlices is null)
+            stream.Delete(first, count);
         return count;
     }
 

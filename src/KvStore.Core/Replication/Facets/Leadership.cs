@@ -144,6 +144,9 @@ public sealed class Leadership
     /// </summary>
     public bool TryTake([NotNullWhen(true)] out IncomingRequest? request) => _incoming.TryTake(out request);
 
+    /// <inheritdoc cref="IncomingRequests.PutBack"/>
+    public void PutBack(IncomingRequest request) => _incoming.PutBack(request);
+
     /// <summary>Counts a reply that is not sent yet towards the bound at which <see cref="TryTake"/> pauses.</summary>
     public void Reserve(IncomingRequest request, int replyBytes) => _incoming.Reserve(request, replyBytes);
 

@@ -93,6 +93,18 @@ internal sealed partial class IncomingRequests(
         return false;
     }
 
+    /// <summary>Has a request that was taken, and has not run, wait for its turn again.</summary>
+    public void PutBack(IncomingRequest request)
+    {
+        if (request.IsForgotten)
+            return;
+        var gateway = _gateways[request.Gateway];
+        gateway.Waiting.Enqueue(request, request.Id);
+        gateway.WaitingBytes += request.Payload.Length;
+        _waiting++;
+        Settle();
+    }
+
     public void Reserve(IncomingRequest request, int replyBytes)
     {
         request.Drop = null;

@@ -35,8 +35,11 @@ internal sealed class TombstoneCollector(
     /// </summary>
     private const int BucketsPerTick = 10_000;
 
-    /// <summary>A million a second is more than a node can pop, and takes about 20 ms of a tick.</summary>
-    private const int MembersPerTick = 100_000;
+    /// <summary>A few milliseconds of work. Further slices follow between other turns while more are due.</summary>
+    private const int MembersPerSlice = 10_000;
+
+    /// <summary>A slice grows by the tombstones made since the last one, to keep up with deep pipelines.</summary>
+    private const int MaxExtraMembers = 40_000;
 
     /// <summary>
     /// Each step writes a vector into the log; no client needs the memory of a deleted key within the second.
@@ -48,6 +51,10 @@ internal sealed class TombstoneCollector(
     private ulong _walkCursor;
     private long _nextWatermarkMs;
     private long _nextWalkMs;
+    private long _tombstonesAfterSlice;
+
+    /// <summary>True if the last slice left members that are due.</summary>
+    public bool IsBehind { get; private set; }
 
     /// <summary>Draws the watermark anew where that is due, and walks on over the keyspace.</summary>
     public void Collect()
@@ -60,13 +67,23 @@ internal sealed class TombstoneCollector(
             ComputeWatermark();
         }
         var isWalkDue = RaiseWalkClock();
-        var collected = contents.Keyspace.CollectOldestMembers(_walkClock, MembersPerTick);
+        var collected = CollectMembers(MembersPerSlice);
         if (isWalkDue || _walkCursor != 0)
         {
             _walkCursor = contents.Keyspace.Collect(
                 _walkCursor, BucketsPerTick, _walkClock, _horizon.TimeMs, ref collected, _horizon.Clock);
         }
         context.Counters.Collected += collected;
+    }
+
+    /// <summary>Collects the next slice of members if <see cref="IsBehind"/>.</summary>
+    public void CatchUp()
+    {
+        IsBehind &= lifecycle.IsServing;
+        if (!IsBehind)
+            return;
+        var extra = (int)Math.Clamp(contents.Tombstones - _tombstonesAfterSlice, 0, MaxExtraMembers);
+        context.Counters.Collected += CollectMembers(MembersPerSlice + extra);
     }
 
     /// <summary>
@@ -95,6 +112,14 @@ internal sealed class TombstoneCollector(
     {
         (_walkCursor, _walkClock) = (0, 0);
         _horizon.Clear();
+    }
+
+    private int CollectMembers(int budget)
+    {
+        var collected = contents.Keyspace.CollectOldestMembers(_walkClock, budget);
+        // Each set that is visited also takes one of the budget, so a full slice collects less than that.
+        (IsBehind, _tombstonesAfterSlice) = (collected >= budget / 2, contents.Tombstones);
+        return collected;
     }
 
     private bool RaiseWalkClock()

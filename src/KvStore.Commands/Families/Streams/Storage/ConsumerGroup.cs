@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using KvStore.Commands.Notifications;
+using KvStore.Commands.Removals;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams.Storage;
@@ -69,6 +71,18 @@ internal readonly ref struct ConsumerGroup
         DeleteParts(_stream, Name);
     }
 
+    /// <summary>How many members <see cref="Destroy"/> deletes besides the definition.</summary>
+    public int CountParts() => StoredStream.RanksOf(_stream.Members, StreamNames.AllParts(Name)).Count;
+
+    /// <summary>As <see cref="Destroy"/>. The group is gone at once, and its parts are left to the removal.</summary>
+    public Removal DestroyInSlices()
+    {
+        _stream.Delete(StreamNames.Group(Name));
+        var (first, count) = StoredStream.RanksOf(_stream.Members, StreamNames.AllParts(Name));
+        var parts = new MemberRange(_stream.Members, first, count);
+        return new(KeyType.Stream, static (reply, _) => reply.Integer(1), parts);
+    }
+
     public void MoveTo(GroupPosition position)
     {
         Span<byte> value = stackalloc byte[GroupPosition.Size];
@@ -123,6 +137,21 @@ internal readonly ref struct ConsumerGroup
             Release(PendingOf(consumer)[0].Id, consumer);
         _stream.Delete(StreamNames.Consumer(_key, consumer));
         return count;
+    }
+
+    /// <summary>A removal that does what <see cref="DeleteConsumer"/> does, with these events.</summary>
+    public Removal DeleteConsumerInSlices(byte[] consumer, KeyEvent[] events)
+    {
+        var (members, group, generation) = (_stream.Members, Name.ToArray(), _key.Generation);
+        var first = members.LowerBound(StreamNames.PendingByConsumer(_key, consumer, StreamId.Zero));
+        var pending = new MemberRange(members, first, PendingOf(consumer).Count);
+        return new(KeyType.Stream, static (reply, removed) => reply.Integer(removed), pending)
+        {
+            TwinOf = name => StreamNames
+                .Pending(new(group, generation), StreamId.Read(name.AsSpan(^StreamId.Size)), consumer).ToArray(),
+            LastMember = StreamNames.Consumer(_key, consumer).ToArray(),
+            Events = events,
+        };
     }
 
     public PendingList Pending() => Pending(StreamId.Zero, StreamId.Max);

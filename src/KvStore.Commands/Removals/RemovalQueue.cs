@@ -1,0 +1,50 @@
+using KvStore.Commands.Sessions;
+using KvStore.Core.Memory;
+
+namespace KvStore.Commands.Removals;
+
+/// <summary>
+/// The removals in progress, which take turns. Each locks the name of its key in all databases, because a transaction
+/// or script may select any of them. Used on the store's turn.
+/// </summary>
+internal sealed class RemovalQueue
+{
+    /// <summary>Further removals are one step. Killed clients could otherwise leave any number behind.</summary>
+    private const int MaxRemovals = 1024;
+
+    private readonly Dictionary<byte[], Removal> _byKey = new(BytesComparer.Instance);
+    private readonly Queue<Removal> _turns = new();
+
+    /// <summary>How many there are. Every command reads it.</summary>
+    public int Count { get; private set; }
+
+    public bool HasRoomFor(ReadOnlySpan<byte> key) => Count < MaxRemovals && Find(key) is null;
+
+    public Removal? Find(ReadOnlySpan<byte> key) =>
+        _byKey.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var removal) ? removal : null;
+
+    /// <summary>Queues a removal for its next slice.</summary>
+    public void Add(Removal removal)
+    {
+        _byKey.Add(removal.Command.Key, removal);
+        _turns.Enqueue(removal);
+        Count++;
+    }
+
+    /// <summary>Takes out the removal that has waited longest.</summary>
+    public Removal Take()
+    {
+        var removal = _turns.Dequeue();
+        _byKey.Remove(removal.Command.Key);
+        Count--;
+        return removal;
+    }
+}
+
+/// <summary>The wait of a command whose key is locked by another command's removal.</summary>
+internal sealed record KeyLockWait(Removal Removal) : ISuspension
+{
+    public bool IsOver => Removal.IsOver;
+
+    public bool IsBlocked => false;
+}

@@ -1,0 +1,138 @@
+using KvStore.Commands.Dispatch;
+using KvStore.Commands.Removals;
+using KvStore.Commands.Tests.Blocking;
+
+namespace KvStore.Commands.Tests.Removals;
+
+/// <summary>Large removals among other clients. Node 0 is the leader, and time stands still.</summary>
+public sealed class SlicedRemovalTests : IDisposable
+{
+    private const int Slice = Removal.SliceMembers;
+    private const int Length = 3 * Slice;
+
+    private static readonly string KeepLastTen = $"LTRIM k {Length - 10} -1";
+
+    private readonly BlockingCluster _cluster = new();
+
+    public SlicedRemovalTests() =>
+        _cluster.Ask(0, "RPUSH k " + string.Join(' ', Enumerable.Range(0, Length))).ShouldBe($"{Length}");
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_trim_is_answered_after_its_last_slice_and_a_follower_sees_smaller_trims(int gateway)
+    {
+        var client = _cluster.Send(gateway, "INCR n", "LTRIM k 2500 2509", "RPUSH k x", "INCR n");
+        RunSlice();
+        _cluster.Ask(2, "LLEN k", "LINDEX k 0", "LINDEX k -1").ShouldBe("4000 2000 5999");
+        RunSlice();
+        _cluster.Ask(2, "LLEN k", "LINDEX k 0", "LINDEX k -1").ShouldBe("2000 2500 4499");
+        client.Replies.ShouldNotContain("OK");
+        RunSlice();
+        client.Replies.ShouldBe("1 OK 11 2");
+        _cluster.Ask(2, "LINDEX k 0", "LINDEX k -2").ShouldBe("2500 2509");
+    }
+
+    [Theory]
+    [InlineData(0, "LLEN k", "10")]
+    [InlineData(0, "EXISTS other k|LLEN k", "1 10")]
+    [InlineData(0, "MULTI|PING|LLEN k|EXEC", "OK QUEUED QUEUED PONG 10")]
+    [InlineData(0, "BLMOVE k other LEFT LEFT 0", "5990")]
+    [InlineData(1, "LPOP k", "5990")]
+    [InlineData(1, "INCR n|LPOP k|INCR n", "1 5990 2")]
+    [InlineData(1, "MULTI|INCR n|LPOP k|EXEC", "OK QUEUED QUEUED 1 5990")]
+    [InlineData(1, "BLMOVE k other LEFT LEFT 0", "5990")]
+    public void A_command_that_names_the_key_sees_the_whole_trim(int gateway, string lines, string replies)
+    {
+        _cluster.Send(0, KeepLastTen);
+        RunSlice();
+        var client = _cluster.Send(gateway, lines.Split('|'));
+        client.Status.ShouldBe(BatchStatus.Suspended);
+        _cluster.Ask(gateway, "RPUSH unrelated x").ShouldBe("1");
+        Finish();
+        client.Replies.ShouldBe(replies);
+    }
+
+    [Fact]
+    public void A_script_waits_only_if_the_key_is_among_its_keys()
+    {
+        _cluster.Send(0, KeepLastTen);
+        _cluster.Send(0, "EVAL script 1 other k").Status.ShouldBe(BatchStatus.Done);
+        var client = _cluster.Send(0, "EVAL_RO script 2 other k");
+        client.Status.ShouldBe(BatchStatus.Suspended);
+        Finish();
+        client.Status.ShouldBe(BatchStatus.Done);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_trim_in_a_transaction_is_one_step(int gateway) =>
+        _cluster.Ask(gateway, "MULTI", KeepLastTen, "LLEN k", "EXEC").ShouldBe("OK QUEUED QUEUED OK 10");
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_trim_is_completed_after_its_client_has_gone(int gateway)
+    {
+        var client = _cluster.Send(gateway, KeepLastTen);
+        RunSlice();
+        (client.Session.IsGone, client.Session.Closing) = (true, true);
+        _cluster.Nodes.Cluster.Turn(client.Store.Replica, _ => client.Run());
+        client.Status.ShouldBe(BatchStatus.Close);
+        client.Store.Executor.End(client.Session);
+        Finish();
+        _cluster.Ask(2, "LLEN k").ShouldBe("10");
+    }
+
+    [Fact]
+    public void A_push_at_the_next_leader_survives_the_rest_of_a_trim()
+    {
+        var client = _cluster.Send(0, KeepLastTen);
+        RunSlice();
+        var waiting = _cluster.Send(2, "RPUSH k last");
+        _cluster[0].Replica.Leadership.Declines = true;
+        _cluster.Pass(1_000);
+        _cluster.Ask(1, "LPUSH k first", "LSET k 1 second").ShouldBe("4001 OK");
+        Finish();
+        (client.Replies, waiting.Replies).ShouldBe(("OK", "13"));
+        _cluster.Ask(2, "LLEN k", "LRANGE k 0 2", "LINDEX k -1").ShouldBe("13 first second 5990 last");
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_trim_ends_with_an_error_when_the_log_fails(int gateway)
+    {
+        var client = _cluster.Send(gateway, KeepLastTen);
+        RunSlice();
+        _cluster[0].ServerInfo.WriteRefusal = "MISCONF the disk is full";
+        RunSlice();
+        client.Replies.ShouldContain("may have been applied in part: MISCONF");
+        _cluster.Ask(0, "LLEN k").ShouldBe($"{Length - Slice}");
+    }
+
+    [Fact]
+    public void A_trim_ends_when_its_key_is_flushed()
+    {
+        var client = _cluster.Send(0, KeepLastTen);
+        _cluster.Ask(0, "FLUSHALL").ShouldBe("OK");
+        RunSlice();
+        client.Replies.ShouldBe("OK");
+    }
+
+    public void Dispose() => _cluster.Dispose();
+
+    private void RunSlice()
+    {
+        _cluster[0].Removals.HasWork.ShouldBeTrue();
+        _cluster.Nodes.Cluster.Turn(_cluster[0].Replica, _ => _cluster[0].Removals.RunSlice());
+        _cluster.Settle();
+    }
+
+    private void Finish()
+    {
+        while (_cluster[0].Removals.HasWork)
+            RunSlice();
+    }
+}

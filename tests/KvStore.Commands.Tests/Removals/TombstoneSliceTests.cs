@@ -1,0 +1,28 @@
+namespace KvStore.Commands.Tests.Removals;
+
+/// <summary>The collection of the tombstones that a large removal leaves.</summary>
+public sealed class TombstoneSliceTests
+{
+    [Fact]
+    public void A_tick_collects_one_slice_of_tombstones_and_asks_for_turns_for_the_rest()
+    {
+        using var nodes = new TestNodes();
+        var replica = nodes.Leader.Replica;
+        nodes.Lines(nodes.Leader, "RPUSH k" + string.Concat(Enumerable.Repeat(" x", 25_001)), "LTRIM k 0 0");
+        for (var ticks = 0; !replica.HasTombstonesToCollect; ticks++)
+        {
+            ticks.ShouldBeLessThan(200);
+            nodes.Cluster.Run(100);
+        }
+        List<long> left = [replica.Data.Tombstones];
+        while (replica.HasTombstonesToCollect)
+        {
+            replica.CollectTombstones();
+            left.Add(replica.Data.Tombstones);
+        }
+        // The tick's walk over the buckets collects some too.
+        left[0].ShouldBeInRange(10_000, 15_000);
+        left[1].ShouldBe(left[0] - 10_000);
+        left[^1].ShouldBe(0);
+    }
+}
