@@ -39,13 +39,13 @@ with one.pipeline() as pipe:
         pass
 assert one.transaction(lambda p: p.multi() or p.incr("tx:a"), "tx:a") == [6]
 
-lock = one.lock("tx:lock", timeout=10)
-assert lock.acquire(blocking=False) and not one.lock("tx:lock", timeout=10).acquire(blocking=False)
+lock = one.lock("tx:lock", timeout=600)
+assert lock.acquire(blocking=False) and not one.lock("tx:lock", timeout=600).acquire(blocking=False)
 assert lock.extend(5) and lock.reacquire()
 lock.release()
-assert one.lock("tx:lock", timeout=10).acquire(blocking=False)
+assert one.lock("tx:lock", timeout=600).acquire(blocking=False)
 try:
-    stale = one.lock("tx:lock", timeout=10)
+    stale = one.lock("tx:lock", timeout=600)
     stale.local.token = b"other"
     stale.release()
     raise AssertionError("a lock was released that another holds")

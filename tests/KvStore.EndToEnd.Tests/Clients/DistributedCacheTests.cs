@@ -27,15 +27,15 @@ public sealed class DistributedCacheTests(SharedCluster cluster)
         var cache = services.GetRequiredService<IDistributedCache>();
         var expiry = new DistributedCacheEntryOptions
         {
-            SlidingExpiration = TimeSpan.FromMinutes(1),
-            AbsoluteExpirationRelativeToNow = TimeSpan.FromMinutes(10),
+            SlidingExpiration = TimeSpan.FromMinutes(10),
+            AbsoluteExpirationRelativeToNow = TimeSpan.FromHours(1),
         };
         await cache.SetAsync("entry", Encoding.UTF8.GetBytes("content"), expiry);
         var database = cluster.Databases[0];
-        await database.KeyExpireAsync("entry", TimeSpan.FromSeconds(5));
+        await database.KeyExpireAsync("entry", TimeSpan.FromMinutes(2));
         (await cache.GetStringAsync("entry")).ShouldBe("content");
         (await database.KeyTimeToLiveAsync("entry")).ShouldNotBeNull()
-            .ShouldBeGreaterThan(TimeSpan.FromSeconds(30), "reading renews it");
+            .ShouldBeGreaterThan(TimeSpan.FromMinutes(5), "reading renews it");
 
         await cache.RemoveAsync("entry");
         (await cache.GetAsync("entry")).ShouldBeNull();

@@ -51,6 +51,8 @@ public sealed class SharedCluster : IAsyncLifetime
         Endpoints = [.. _cluster.Nodes.Select(static n => $"127.0.0.1:{n.GatewayPort}")];
         foreach (var endpoint in Endpoints)
             _connections.Add(await ConnectionMultiplexer.ConnectAsync(Patient(ConfigurationOptions.Parse(endpoint))));
+        await _cluster.UntilOneLeaderAsync();
+        await WaitUntilLinkedAsync();
     }
 
     public async Task DisposeAsync()
@@ -58,6 +60,18 @@ public sealed class SharedCluster : IAsyncLifetime
         foreach (var connection in _connections)
             await connection.DisposeAsync();
         await _cluster!.DisposeAsync();
+    }
+
+    // A node serves before it shares subscribers and scripts with every peer.
+    private async Task WaitUntilLinkedAsync()
+    {
+        var channel = RedisChannel.Literal("linked");
+        var queues = await OnEachNodeAsync(node => _connections[node].GetSubscriber().SubscribeAsync(channel));
+        foreach (var database in Databases)
+            await Eventually.AreTrueAsync(
+                async () => await database.PublishAsync(channel, "") == queues.Length,
+                static () => "a node does not know the subscribers of its peers");
+        await Task.WhenAll(queues.Select(static queue => queue.UnsubscribeAsync()));
     }
 }
 
