@@ -158,8 +158,8 @@ internal sealed partial class ReplicaCluster : IDisposable
     {
         if (one == other)
             return;
-        Turn(one, r => r.MemberUp(other.Member));
-        Turn(other, r => r.MemberUp(one.Member));
+        Turn(one, r => ReportUp(r, other));
+        Turn(other, r => ReportUp(r, one));
     }
 
     /// <summary>kill -9: the process and what is under way to and from it are gone.</summary>
@@ -194,12 +194,17 @@ internal sealed partial class ReplicaCluster : IDisposable
             Sync(replica, lags: false);
         }
         act(replica);
-        replica.Flush();
+        // A move works in slices, one with each flush.
+        do
+            replica.Flush();
+        while (replica.Groups.NeedsFlush);
         // Its owner flushes until there is nothing left to: a replica that always asks for more would keep it busy for
         // ever.
         Invariant.Holds(!replica.NeedsFlush, () => $"{replica.Incarnation:x} asks for another flush behind one");
         if (_settings.Durable && Syncs(replica) && replica != Stalled)
             Sync(replica, Lags(replica));
+        while (replica.Groups.NeedsFlush)
+            replica.Flush();
         // One that gave up what it had goes on under another incarnation id; what is under way to the old one still
         // reaches it.
         if (!_replicas.ContainsKey(replica.Incarnation) && _replicas.ContainsValue(replica))
@@ -284,6 +289,14 @@ internal sealed partial class ReplicaCluster : IDisposable
     public static string? Get(Replica replica, string key) =>
         replica.Data.TryGet(Encoding.UTF8.GetBytes(key), out var entry) ? Encoding.UTF8.GetString(entry.Value) : null;
 
+    private static void ReportUp(Replica to, Replica member)
+    {
+        if (to.Groups.Name == member.Groups.Name)
+            to.MemberUp(member.Member);
+        else
+            to.Groups.MemberUp(member.Member, member.Groups.Name);
+    }
+
     private static string Member(IncarnationId id) => $"kv://test@node{id}:1#{id}";
 
     private void Collect()
@@ -303,6 +316,8 @@ internal sealed partial class ReplicaCluster : IDisposable
                     var isTarget = effect.Kind switch
                     {
                         EffectKind.Send => to == effect.Replica,
+                        EffectKind.Announce => to != replica.Incarnation,
+                        _ when _replicas[to].Groups.Name != replica.Groups.Name => false,
                         EffectKind.Broadcast => to != replica.Incarnation,
                         _ => true,
                     };

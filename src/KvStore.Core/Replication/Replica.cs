@@ -5,6 +5,7 @@ using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Replication.Streams;
 
 namespace KvStore.Core.Replication;
@@ -28,8 +29,9 @@ namespace KvStore.Core.Replication;
 /// flush may cover many turns.</item>
 /// <item>End every turn by draining the outbox: write its items to the log, send its effects in order, and clear it. An
 /// effect marked <see cref="Effect.AfterWrite"/> may leave only once the items are written.</item>
-/// <item>Sync the log when the fsync policy, <see cref="Quorum.AwaitsSync"/> or the clock reservation requires it:
-/// flush and write, call <see cref="Persistence.SyncStarting"/>, sync, and call <see cref="Persistence.SyncDone"/>.
+/// <item>Sync the log when the fsync policy, <see cref="Quorum.AwaitsSync"/>, <see cref="Groups.AwaitsSync"/> or the
+/// clock reservation requires it: flush and write,
+/// call <see cref="Persistence.SyncStarting"/>, sync, and call <see cref="Persistence.SyncDone"/>.
 /// Call <see cref="Persistence.SyncClaimed"/> once that sync is itself recorded on disk.</item>
 /// <item>Release a reply once its writes are as durable as the policy promises and its quorum round has ended. Release
 /// neither replies nor marked effects while <see cref="Persistence.HasUnreservedVersions"/>.</item>
@@ -126,12 +128,15 @@ public sealed class Replica : IDisposable
             _context, _lifecycle, log, _clock, durability, registrations, _peers, watermark, _contents, _origins,
             _stream, writes);
         Leadership = new(_context, _lifecycle, registrations, _peers, _guard, watermark, _origins, _backfills, _stream);
+        var maps = new MapStore(_context, log, _contents);
+        Groups = new(_lifecycle, registrations, _peers, _users, _status, MovePartsOf(registrations, writes, maps));
         var voters = Quorum.Electorate;
         var recovery = new ReplicaRecovery(
-            _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, rebuild, voters);
+            _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, rebuild, voters, maps);
         Persistence = new(
-            _context, _lifecycle, log, _clock, durability, registrations, _contents, _origins, rebuild, Quorum,
-            new(_context, _lifecycle, _clock, registrations, _users, watermark, _contents, _origins, voters), recovery);
+            _context, _lifecycle, log, _clock, durability, registrations, _contents, _origins, rebuild, Quorum, Groups,
+            new(_context, _lifecycle, _clock, registrations, _users, watermark, _contents, _origins, voters, maps),
+            recovery);
         Administration = new(_context, _lifecycle, _users, _status, _registrar, _generations, _bootstrap, _scheduler);
         Status = new(
             _context, _lifecycle, registrations, directory, _guard, watermark, _contents, _origins, conflicts,
@@ -146,6 +151,9 @@ public sealed class Replica : IDisposable
 
     /// <summary>The elected leader, and forwarding to it.</summary>
     public Leadership Leadership { get; }
+
+    /// <summary>The slot map, the nodes of all groups, and rebalancing.</summary>
+    public Groups Groups { get; }
 
     /// <summary>Recovery, syncs and snapshots.</summary>
     public Persistence Persistence { get; }
@@ -175,7 +183,7 @@ public sealed class Replica : IDisposable
     /// True if <see cref="Flush"/> has something to put into the outbox. A loading replica's acknowledgements do not
     /// count: they cannot leave yet, and the owner would flush in a loop.
     /// </summary>
-    public bool NeedsFlush => _stream.NeedsFlush || Quorum.NeedsFlush || Leadership.NeedsFlush;
+    public bool NeedsFlush => _stream.NeedsFlush || Quorum.NeedsFlush || Leadership.NeedsFlush || Groups.NeedsFlush;
 
     /// <summary>True while more tombstones are due than a tick has collected.</summary>
     public bool HasTombstonesToCollect => _collector.IsBehind;
@@ -220,6 +228,7 @@ public sealed class Replica : IDisposable
         _contents.Scrub();
         Leadership.Update();
         _status.SendIfLeaderChanged();
+        Groups.Tick();
     }
 
     /// <summary>Collects another slice of tombstones if <see cref="HasTombstonesToCollect"/>.</summary>
@@ -261,7 +270,7 @@ public sealed class Replica : IDisposable
             case QuorumRead or QuorumReport or QuorumHold or QuorumHeld:
                 Quorum.Receive(message);
                 break;
-            case ForwardRequests or ForwardReplies or LeaderMove or StillBusy:
+            case ForwardRequests or ForwardReplies or LeaderMove or StillBusy or GroupMessage:
                 break;
             default:
                 OnSyncMessage(message);
@@ -269,6 +278,7 @@ public sealed class Replica : IDisposable
         }
         Leadership.Receive(message);
         _status.SendIfLeaderChanged();
+        Groups.Receive(message);
     }
 
     /// <summary>The cluster has a member, this process or another, that is up and reachable.</summary>
@@ -293,6 +303,7 @@ public sealed class Replica : IDisposable
     {
         foreach (var replica in _peers.MemberRemoved(member))
             _origins.RemoveUnwritten(replica);
+        Groups.MemberRemoved(member);
     }
 
     /// <summary>
@@ -301,6 +312,7 @@ public sealed class Replica : IDisposable
     /// </summary>
     public void Flush()
     {
+        Groups.Flush();
         // Mutations leave before the questions that are about them, and what those bring is logged with the rest.
         _stream.PublishPending();
         Quorum.Flush();
@@ -310,6 +322,10 @@ public sealed class Replica : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _contents.Dispose();
+
+    private MoveParts MovePartsOf(Registrations registrations, ClientWrites writes, MapStore maps) => new(
+        _context, _contents, writes, new(_context, _clock, _peers, _origins, _stream), Leadership.Causality,
+        new(_context, registrations, _origins, Leadership.Causality), new(_context, _peers), maps);
 
     private void OnStatus(ReplicaStatus status)
     {

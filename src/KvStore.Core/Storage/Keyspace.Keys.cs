@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Core.Slots;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
@@ -51,15 +52,25 @@ public sealed unsafe partial class Keyspace
 
     /// <summary>What clients see of a database.</summary>
     /// <param name="database">From 0 to 15.</param>
-    public DatabaseCounts CountsOf(int database)
+    /// <param name="skipped">The ranges to leave out.</param>
+    public DatabaseCounts CountsOf(int database, RangeSet skipped = default)
     {
         var sum = default(DatabaseCounts);
-        foreach (var partition in _partitions)
+        for (var range = 0; range < Partitions; range++)
         {
-            var part = partition.Databases[database];
+            var part = skipped.Contains(range) ? default : _partitions[range].Databases[database];
             (sum.Keys, sum.Expiring) = (sum.Keys + part.Keys, sum.Expiring + part.Expiring);
         }
         return sum;
+    }
+
+    /// <summary>The keys that clients see in some ranges, in all databases.</summary>
+    public long KeysIn(RangeSet ranges)
+    {
+        var keys = 0L;
+        for (var range = 0; range < Partitions; range++)
+            keys += ranges.Contains(range) ? _partitions[range].Keys : 0;
+        return keys;
     }
 
     /// <summary>The type of the collection under a key; <see cref="KeyType.None"/> if it has no live member.</summary>
@@ -195,7 +206,8 @@ public sealed unsafe partial class Keyspace
     /// As <see cref="Scan"/>, for the keys of a database that clients see. What else it passes does not count. At the
     /// time <see cref="Everything"/> it includes expired keys that have not been collected.
     /// </summary>
-    public ulong ScanKeys<TVisitor>(ulong cursor, int budget, int database, long nowMs, ref TVisitor visitor)
+    public ulong ScanKeys<TVisitor>(
+        ulong cursor, int budget, int database, long nowMs, ref TVisitor visitor, RangeSet skipped = default)
         where TVisitor : IKeyVisitor, allows ref struct
     {
         var buckets = Math.Max(Math.Max(budget, 1) * BucketsPerEntry, MinBucketsOfKeys);
@@ -205,7 +217,8 @@ public sealed unsafe partial class Keyspace
         {
             var shown = 0;
             var mayHaveLapsed = nowMs == Everything && _partitions[partition].Tombstones > 0;
-            within = _partitions[partition].Databases[database].Keys == 0 && !mayHaveLapsed
+            var isEmpty = _partitions[partition].Databases[database].Keys == 0 && !mayHaveLapsed;
+            within = isEmpty || skipped.Contains(partition)
                 ? 0
                 : _partitions[partition].VisitKeys(within, database, nowMs, ref visitor, out shown);
             budget -= shown;

@@ -176,7 +176,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     {
         if (_claimed == writer.ItemsWritten)
             return false;
-        return _isSyncAwaited || replica.Quorum.AwaitsSync || settings.Fsync switch
+        return _isSyncAwaited || replica.Quorum.AwaitsSync || replica.Groups.AwaitsSync || settings.Fsync switch
         {
             FsyncPolicy.Always => true,
             FsyncPolicy.Interval => time.GetElapsedTime(_lastSyncAt) >= settings.FsyncInterval,

@@ -42,6 +42,6 @@ internal sealed class BusySignal(PeerDirectory peers, TimeProvider time, TimeSpa
         var startedMs = Volatile.Read(ref _turnStartedMs);
         var busy = TimeSpan.FromMilliseconds(time.GetUtcNow().ToUnixTimeMilliseconds() - startedMs);
         if (startedMs != 0 && busy >= Interval / 2 && busy <= limit)
-            peers.Broadcast(new StillBusy(new IncarnationId(Volatile.Read(ref _incarnation))));
+            peers.Announce(new StillBusy(new IncarnationId(Volatile.Read(ref _incarnation))));
     }
 }

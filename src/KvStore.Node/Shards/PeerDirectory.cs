@@ -8,7 +8,8 @@ using KvStore.Protocol.Peer;
 namespace KvStore.Node.Shards;
 
 /// <summary>
-/// The members of the cluster and the store of each, as the shard's replica knows them. Used on the store's turn.
+/// The members of the cluster and the store of each. Those of this node's group are the replica's peers. Used on the
+/// store's turn.
 /// </summary>
 internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replica replica)
 {
@@ -18,6 +19,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
 
     // Replaced on the store's turn, and read by any thread.
     private volatile ActorSelection[] _others = [];
+    private volatile ActorSelection[] _inGroup = [];
 
     /// <summary>Every member that is known, this node included, ordered by address.</summary>
     public IReadOnlyCollection<Member> Members =>
@@ -75,7 +77,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
                 break;
             case ClusterEvent.ReachableMember reachable:
                 SetReachable(reachable.Member, isReachable: true);
-                replica.MemberUp(Key(reachable.Member.UniqueAddress));
+                Report(reachable.Member);
                 break;
             default:
                 break;
@@ -94,14 +96,16 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
         var isReachable = !_members.TryGetValue(address, out var entry) || entry.IsReachable;
         _members[address] = new Entry(member, link.StoreAt(member.Address), isReachable);
         ListOthers();
-        replica.MemberUp(Key(address));
+        Report(member);
     }
 
-    /// <summary>A status says which store its sender is.</summary>
+    /// <summary>A status or a card says which store its sender is.</summary>
     public void Learn(PeerMessage message, IActorRef sender)
     {
         if (message is ReplicaStatus status)
             _stores[status.Replica] = sender;
+        else if (message is NodeCard card)
+            _stores[card.Replica] = sender;
     }
 
     /// <summary>Sends to one store. One that is not known yet is not sent to: the replica asks again.</summary>
@@ -112,20 +116,21 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     }
 
     /// <summary>
-    /// Sends to the store at every other member's address, known or not: once, where a killed process is still a member
-    /// beside the one that listens there now. May be called from any thread.
+    /// Sends to the store at the address of every other member of this group, known or not: once, even if a killed
+    /// process is still a member beside the one that listens there now. May be called from any thread.
     /// </summary>
-    public void Broadcast(PeerMessage message)
-    {
-        foreach (var store in _others)
-            link.Send(store, message, PeerCodec.SizeOf(message));
-    }
+    public void Broadcast(PeerMessage message) => SendToEach(_inGroup, message);
+
+    /// <summary>As <see cref="Broadcast"/>, to the members of all groups.</summary>
+    public void Announce(PeerMessage message) => SendToEach(_others, message);
 
     /// <summary>The name of a member's node; empty until its store has reported it.</summary>
     public string NameOf(Member member) =>
         member.UniqueAddress == _self
             ? replica.Administration.Settings.Name
-            : replica.Status.Peers.FirstOrDefault(p => p.Member == Key(member.UniqueAddress))?.Name ?? "";
+            : replica.Status.Peers.FirstOrDefault(p => p.Member == Key(member.UniqueAddress))?.Name
+                ?? replica.Groups.Nodes.FirstOrDefault(n => n.Member == Key(member.UniqueAddress))?.Name
+                ?? "";
 
     /// <summary>The members as CLUSTER INFO lists them.</summary>
     public IReadOnlyCollection<ClusterMemberInfo> DescribeMembers() =>
@@ -140,14 +145,37 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
         _members.Remove(member.UniqueAddress);
         ListOthers();
         replica.MemberRemoved(Key(member.UniqueAddress));
-        var known = replica.Status.Peers.Select(static p => p.Replica).ToHashSet();
+        var known = replica.Status.Peers.Select(static p => p.Replica)
+            .Concat(replica.Groups.Nodes.Select(static n => n.Replica)).ToHashSet();
         foreach (var gone in _stores.Keys.Where(id => !known.Contains(id)).ToList())
             _stores.Remove(gone);
     }
 
-    private void ListOthers() => _others =
+    private bool IsInGroup(Member member) => GroupRoles.GroupOf(member.Roles) == replica.Groups.Name;
+
+    private void Report(Member member)
+    {
+        if (IsInGroup(member))
+            replica.MemberUp(Key(member.UniqueAddress));
+        else
+            replica.Groups.MemberUp(Key(member.UniqueAddress), GroupRoles.GroupOf(member.Roles));
+    }
+
+    private void SendToEach(ActorSelection[] stores, PeerMessage message)
+    {
+        foreach (var store in stores)
+            link.Send(store, message, PeerCodec.SizeOf(message));
+    }
+
+    private void ListOthers()
+    {
+        _others = StoresOf(_members.Values);
+        _inGroup = StoresOf(_members.Values.Where(e => IsInGroup(e.Member)));
+    }
+
+    private ActorSelection[] StoresOf(IEnumerable<Entry> members) =>
     [
-        .. _members.Values.DistinctBy(static e => e.Member.Address)
+        .. members.DistinctBy(static e => e.Member.Address)
             .Where(e => !e.Member.Address.Equals(_self.Address))
             .Select(static e => e.Store),
     ];

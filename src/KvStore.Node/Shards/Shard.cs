@@ -34,6 +34,10 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
 
     public Replica Replica => replica;
 
+    /// <summary>The topic of this shard's group. The default group has the topic of a cluster without groups.</summary>
+    public string GroupTopic { get; } =
+        replica.Groups.Name == SlotMap.DefaultGroup ? Topic : $"{Topic}.{replica.Groups.Name}";
+
     public IStoreLog Log => log;
 
     public ReplyGate Gate { get; } = new();
@@ -123,7 +127,9 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         outbox.Clear();
         Settle(isWritten, isEndOfRound);
         WakeForBallots();
-        if (replica.NeedsFlush && (!log.DefersFlush || replica.Quorum.NeedsFlush || replica.Leadership.NeedsFlush))
+        if (replica.NeedsFlush
+            && (!log.DefersFlush || replica.Quorum.NeedsFlush || replica.Leadership.NeedsFlush
+                || replica.Groups.NeedsFlush))
             QueueFlush();
     }
 
@@ -178,10 +184,13 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         {
             case EffectKind.Publish:
                 var message = effect.Message is Mutations mutations ? AttachEvents(mutations) : effect.Message;
-                link.Publish(Topic, message, PeerCodec.SizeOf(message));
+                link.Publish(GroupTopic, message, PeerCodec.SizeOf(message));
                 break;
             case EffectKind.Send:
                 Peers.Send(effect.Replica, effect.Message);
+                break;
+            case EffectKind.Announce:
+                Peers.Announce(effect.Message);
                 break;
             default:
                 Peers.Broadcast(effect.Message);

@@ -12,7 +12,7 @@ namespace KvStore.Node.Store;
 /// </summary>
 public sealed class StoreActor : UntypedActor, IWithTimers
 {
-    /// <summary>The topic to which mutations are published.</summary>
+    /// <summary>The topic to which the default group publishes its mutations.</summary>
     public const string MutationsTopic = Shard.Topic;
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
@@ -119,7 +119,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     private void Subscribe()
     {
-        _cluster.Link.Subscribe(MutationsTopic);
+        _cluster.Link.Subscribe(_shard.GroupTopic);
         _cluster.SubscribeToMembers();
     }
 }

@@ -24,7 +24,7 @@ internal sealed record StoreParts(
     public static StoreParts Create(NodeEnvironment node, IActorRef store, ILoggingAdapter logger)
     {
         var link = new ClusterLink(node.Runtime, store);
-        var replica = CreateReplica(node, PeerDirectory.Key(link.Cluster.SelfUniqueAddress));
+        var replica = CreateReplica(node, link.Cluster);
         var operatorLog = new OperatorLog(logger, replica, node.Time);
         var log = StoreDisk.Open(
             node.Disk, node.Settings.Durability, replica, operatorLog, node.Time, store,
@@ -37,10 +37,20 @@ internal sealed record StoreParts(
         return new(shard, batches, cluster, services, busy);
     }
 
-    private static Replica CreateReplica(NodeEnvironment node, string member)
+    private static Replica CreateReplica(NodeEnvironment node, Cluster cluster)
     {
         var (limits, identity) = (node.Settings.Limits, node.Identity);
-        var settings = node.Settings.Replica with { LongestBytes = (limits.MaxKeyBytes, limits.MaxValueBytes) };
+        var seeds = ClusterAdministration.Seeds(node.Runtime.System);
+        var settings = node.Settings.Replica with
+        {
+            LongestBytes = (limits.MaxKeyBytes, limits.MaxValueBytes),
+            Group = node.Settings.Replica.Group with
+            {
+                Name = GroupRoles.GroupOf(cluster.SelfRoles),
+                IsFounder = seeds.Count == 0 || seeds[0].Equals(cluster.SelfAddress),
+            },
+        };
+        var member = PeerDirectory.Key(cluster.SelfUniqueAddress);
         var replica = new Replica(settings, identity.Incarnation, identity.HashSeed, member, identity.ReplicaId);
         replica.Advance(node.Time.GetUtcNow().ToUnixTimeMilliseconds());
         return replica;

@@ -62,6 +62,7 @@ internal static class StatusFormats
         to.Flag(status.Leader.IsActive);
         to.Flag(status.Leader.IsEligible);
         to.Flag(status.Leader.HasOldCalls);
+        to.Int64(status.MapEpoch);
     }
 
     private static ReplicaStatus ReadStatus(ref ByteReader from) =>
@@ -85,6 +86,7 @@ internal static class StatusFormats
             {
                 HasOldCalls = from.Flag(),
             },
+            MapEpoch = from.Number(),
         };
 
     private static void Write(ByteWriter to, WriteLimits limits)

@@ -12,8 +12,11 @@ public enum EffectKind : byte
     /// <summary>To one replica.</summary>
     Send,
 
-    /// <summary>To every member, whether it has subscribed or not.</summary>
+    /// <summary>To every member of this group, whether it has subscribed or not.</summary>
     Broadcast,
+
+    /// <summary>To every member of every group.</summary>
+    Announce,
 }
 
 /// <summary>One message that the replica wants sent.</summary>
@@ -75,4 +78,8 @@ public sealed class Outbox
     /// <summary>Broadcasts what promises nothing that waits to be written.</summary>
     internal void BroadcastAtOnce(PeerMessage message) =>
         _effects.Add(new Effect(EffectKind.Broadcast, IncarnationId.None, message, AfterWrite: false));
+
+    /// <summary>Sends to all groups what promises nothing that waits to be written.</summary>
+    internal void Announce(PeerMessage message) =>
+        _effects.Add(new Effect(EffectKind.Announce, IncarnationId.None, message, AfterWrite: false));
 }

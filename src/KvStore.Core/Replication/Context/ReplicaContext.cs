@@ -44,6 +44,12 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
     /// <summary>The view of the leadership that statuses report. Written by the election.</summary>
     public LeaderView Leader { get; set; }
 
+    /// <summary>The epoch of the slot map that is on disk, which statuses report.</summary>
+    public long MapEpoch { get; set; }
+
+    /// <summary>False while the replica must wait for a newer slot map before it serves.</summary>
+    public Func<bool> IsMapCurrent { get; set; } = static () => true;
+
     public void Advance(long nowMs)
     {
         if (StartedMs == 0)

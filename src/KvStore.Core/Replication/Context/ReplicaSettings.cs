@@ -8,6 +8,9 @@ public sealed record ReplicaSettings
     /// <summary>The node's name, for people; <c>kv.node.name</c>.</summary>
     public string Name { get; init; } = "node";
 
+    /// <summary>Its group, and how slots are rebalanced.</summary>
+    public GroupSettings Group { get; init; } = new();
+
     /// <summary>Whether what happens is to be written to a log.</summary>
     public bool Durable { get; init; }
 

@@ -73,6 +73,8 @@ internal sealed class Bootstrap(
         }
         if (!registrar.EnsureRegistered() && !MayServeReads())
             return;
+        if (!context.IsMapCurrent())
+            return;
         contents.Expiry.ExpireRestored();
         lifecycle.Serve();
         _leader = null;

@@ -94,6 +94,7 @@ internal sealed class StatusBoard(
             Gateway = Gateway,
             Limits = context.Settings.Limits,
             Leader = context.Leader,
+            MapEpoch = context.MapEpoch,
         };
     }
 }

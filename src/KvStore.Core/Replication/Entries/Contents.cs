@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -36,6 +37,12 @@ internal sealed class Contents : IDisposable
     public Keyspace Keyspace { get; }
 
     public Expiry Expiry { get; }
+
+    /// <summary>The ranges that this replica's group does not own. Clients' counts and scans leave them out.</summary>
+    public RangeSet Hidden { get; set; }
+
+    /// <summary>Collects the changes of ranges that this replica is sending to another group.</summary>
+    public ChangedNames? Changes { get; set; }
 
     /// <summary>Deleted and expired keys that wait to be collected. A missing value waits for a peer instead.</summary>
     public long Tombstones => Keyspace.Count - Keyspace.Live - Keyspace.Missing.Now;
@@ -123,6 +130,7 @@ internal sealed class Contents : IDisposable
             return raised;
         }
         var outcome = Keyspace.Apply(record.Key, record.Entry, out previous, out _);
+        Changes?.Add(record.Key);
         if (outcome == ApplyOutcome.Diverged)
             _context.Counters.Diverged++;
         if (outcome == ApplyOutcome.Restored)
@@ -138,6 +146,7 @@ internal sealed class Contents : IDisposable
     public ApplyOutcome Write(
         ReadOnlySpan<byte> key, in EntryView entry, out VersionStamp replaced, out EntryView stored)
     {
+        Changes?.Add(key);
         var outcome = Keyspace.Apply(key, entry, out replaced, out stored);
         // A deletion that was forgotten here may still be known to the others: of the key, of a member that it covers,
         // or of the key of a member.
@@ -196,6 +205,8 @@ internal sealed class Contents : IDisposable
 
     public void RaiseFlushVersion(VersionStamp version)
     {
+        if (version > Keyspace.FlushVersion)
+            Changes?.Lose("the donor was flushed");
         if (Keyspace.RaiseFlushVersion(version) > 0)
             IsSnapshotVoid = true;
     }

@@ -23,6 +23,7 @@ public sealed class Persistence
     private readonly Origins _origins;
     private readonly Rebuild _rebuild;
     private readonly Quorum _quorum;
+    private readonly Groups _groups;
     private readonly ReplicaSnapshot _snapshot;
     private readonly ReplicaRecovery _recovery;
 
@@ -37,6 +38,7 @@ public sealed class Persistence
         Origins origins,
         Rebuild rebuild,
         Quorum quorum,
+        Groups groups,
         ReplicaSnapshot snapshot,
         ReplicaRecovery recovery)
     {
@@ -50,6 +52,7 @@ public sealed class Persistence
         _origins = origins;
         _rebuild = rebuild;
         _quorum = quorum;
+        _groups = groups;
         _snapshot = snapshot;
         _recovery = recovery;
     }
@@ -120,6 +123,7 @@ public sealed class Persistence
         _durability.SyncStarting(
             _lifecycle.IsComplete ? _origins.Vector() : VersionVector.Empty, _registrations.Registry);
         _quorum.SyncStarting();
+        _groups.SyncStarting();
     }
 
     /// <summary>Reports that everything written before the last <see cref="SyncStarting"/> is on disk.</summary>
@@ -127,6 +131,7 @@ public sealed class Persistence
     {
         _durability.SyncDone();
         _quorum.SyncDone();
+        _groups.SyncDone();
     }
 
     /// <summary>
@@ -137,6 +142,7 @@ public sealed class Persistence
     {
         _durability.SyncClaimed();
         _quorum.SyncClaimed();
+        _groups.SyncClaimed();
     }
 
     /// <summary>

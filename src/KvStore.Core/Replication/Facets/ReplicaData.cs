@@ -120,7 +120,7 @@ public sealed class ReplicaData
         _contents.VisitMembers(key, ref visitor);
 
     /// <inheritdoc cref="Keyspace.CountsOf"/>
-    public DatabaseCounts CountsOf(int database) => _contents.Keyspace.CountsOf(database);
+    public DatabaseCounts CountsOf(int database) => _contents.Keyspace.CountsOf(database, _contents.Hidden);
 
     /// <summary>Walks over the live keys of a database, as <see cref="Scan"/> does over entries.</summary>
     /// <param name="cursor">0, or the result of the last call.</param>
@@ -129,7 +129,7 @@ public sealed class ReplicaData
     /// <param name="visitor">Must not change the replica.</param>
     public ulong ScanKeys<TVisitor>(ulong cursor, int budget, int database, ref TVisitor visitor)
         where TVisitor : IKeyVisitor, allows ref struct =>
-        _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor);
+        _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor, _contents.Hidden);
 
     /// <summary>
     /// Walks over the entries that clients see, from cursor 0 until it returns 0. An entry that exists throughout is

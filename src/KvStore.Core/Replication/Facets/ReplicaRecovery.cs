@@ -5,6 +5,7 @@ using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Replication.Streams;
 
 namespace KvStore.Core.Replication.Facets;
@@ -20,7 +21,8 @@ internal sealed class ReplicaRecovery(
     Origins origins,
     MutationStream stream,
     Rebuild rebuild,
-    Electorate electorate)
+    Electorate electorate,
+    MapStore maps)
 {
     /// <summary>Takes back one item of the log or of a snapshot, in the order in which they were written.</summary>
     public void Restore(LogItem item)
@@ -50,6 +52,9 @@ internal sealed class ReplicaRecovery(
                 break;
             case RegistryItem registry:
                 Restore(ReplicaRegistry.Decode(registry.State));
+                break;
+            case SlotMapItem map:
+                maps.Restore(map);
                 break;
             case UsersItem known:
                 users.Restore(UserRegistry.Decode(known.State));

@@ -5,6 +5,7 @@ using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Replication.Streams;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
@@ -24,7 +25,8 @@ internal sealed class ReplicaSnapshot(
     Watermark watermark,
     Contents contents,
     Origins origins,
-    Electorate electorate)
+    Electorate electorate,
+    MapStore maps)
 {
     private const int LastPartition = Keyspace.Partitions - 1;
 
@@ -55,6 +57,8 @@ internal sealed class ReplicaSnapshot(
         claims.Add(new RegistryItem(registrations.Registry.Bytes));
         if (users.Registry != UserRegistry.Empty)
             claims.Add(new UsersItem(users.Registry.Bytes));
+        if (maps.Item is { } map)
+            claims.Add(map);
         // A folder whose contents were never given up is the store that its identity says.
         if (context.Identity.ReplicaId != context.Identity.Folder)
             claims.Insert(0, new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: false));

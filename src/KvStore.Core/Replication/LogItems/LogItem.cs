@@ -93,3 +93,6 @@ public sealed record RegistryItem(ReadOnlyMemory<byte> State) : LogItem;
 /// The users that were made while nodes ran, all of them: a later item takes the place of an earlier.
 /// </summary>
 public sealed record UsersItem(ReadOnlyMemory<byte> State) : LogItem;
+
+/// <summary>The slot map, and this replica's vote on the next one. A later item replaces an earlier one.</summary>
+public sealed record SlotMapItem(SlotMap Map, MapVote Vote) : LogItem;

@@ -41,7 +41,8 @@ public static class LogItemCodec
         new ByteFormat<LogItem, UsersItem>(
             14, static (to, item) => to.Block(item.State.Span), static (ref from) => new UsersItem(from.Block())),
         new ByteFormat<LogItem, VoterItem>(
-            15, static (to, item) => to.UInt64(item.Epoch), static (ref from) => new VoterItem(from.UInt64())));
+            15, static (to, item) => to.UInt64(item.Epoch), static (ref from) => new VoterItem(from.UInt64())),
+        new ByteFormat<LogItem, SlotMapItem>(16, Write, static (ref from) => new(from.Map(), from.Vote())));
 
     /// <summary>Appends the bytes of <paramref name="item"/>.</summary>
     /// <exception cref="ArgumentException">A kind of item that has no bytes.</exception>
@@ -130,6 +131,12 @@ public static class LogItemCodec
     {
         to.Int64(item.TimeMs);
         to.UInt64(item.Clock);
+    }
+
+    private static void Write(ByteWriter to, SlotMapItem item)
+    {
+        to.Map(item.Map);
+        to.Vote(item.Vote);
     }
 
     private static void WriteCollected(ByteWriter to, VersionVector vector, ulong clock)

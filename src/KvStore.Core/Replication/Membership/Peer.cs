@@ -94,6 +94,9 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// <summary>What it lets its clients write.</summary>
     public WriteLimits Limits { get; private set; }
 
+    /// <summary>The newest epoch of the slot map that it has reported.</summary>
+    public long MapEpoch { get; private set; }
+
     /// <summary>Has a session with it, for this reason or for a more urgent one.</summary>
     public void ScheduleSync(SyncSessionReason reason)
     {
@@ -108,5 +111,6 @@ internal sealed class Peer(IncarnationId replica, string member)
         (Ready, Complete, Entries) = (status.Ready, status.Complete, status.Entries);
         (Vector, ReplicaId, Generation, Limits) = (status.Applied, status.ReplicaId, status.Generation, status.Limits);
         (Synced, Vote) = (status.Synced, status.Vote);
+        MapEpoch = Math.Max(MapEpoch, status.MapEpoch);
     }
 }

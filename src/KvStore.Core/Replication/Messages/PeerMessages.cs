@@ -99,6 +99,9 @@ public sealed record ReplicaStatus(
 
     /// <summary>Its view of the leadership.</summary>
     public LeaderView Leader { get; init; }
+
+    /// <summary>The epoch of the slot map that it has on disk.</summary>
+    public long MapEpoch { get; init; }
 }
 
 /// <summary>

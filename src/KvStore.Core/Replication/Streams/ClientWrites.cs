@@ -111,7 +111,8 @@ internal sealed class ClientWrites(
         var cursor = 0UL;
         do
         {
-            cursor = contents.Keyspace.ScanKeys(cursor, KeysPerWalk, database, Keyspace.Everything, ref keys);
+            cursor = contents.Keyspace.ScanKeys(
+                cursor, KeysPerWalk, database, Keyspace.Everything, ref keys, contents.Hidden);
             foreach (var key in keys.Names)
                 Delete(key);
             keys.Names.Clear();

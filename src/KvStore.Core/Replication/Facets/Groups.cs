@@ -1,0 +1,267 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Control;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Sharding;
+using KvStore.Core.Slots;
+
+namespace KvStore.Core.Replication.Facets;
+
+/// <summary>
+/// The replica's group among others: the slot map, the nodes of all groups, and rebalancing. The replica does not check
+/// which keys are written: its owner must run no command on a slot outside <see cref="Served"/>.
+/// </summary>
+public sealed class Groups
+{
+    private readonly ReplicaContext _context;
+    private readonly Peers _peers;
+    private readonly StatusBoard _status;
+    private readonly MapStore _store;
+    private readonly NodeDirectory _directory;
+    private readonly GroupBarrier _barrier;
+    private readonly GroupPost _post;
+    private readonly MapIntake _intake;
+    private readonly MapKeeper _keeper;
+    private readonly MapProposer _proposer;
+    private readonly Rebalancer _rebalancer;
+    private readonly Mover _mover;
+    private readonly CardBoard _cards;
+    private long _reportedEpoch;
+    private bool _hasSynced;
+
+    internal Groups(
+        Lifecycle lifecycle,
+        Registrations registrations,
+        Peers peers,
+        ReplicatedUsers users,
+        StatusBoard status,
+        MoveParts parts)
+    {
+        (_context, _peers, _status) = (parts.Context, peers, status);
+        (_store, _directory, _barrier) = (parts.Store, parts.Directory, parts.Barrier);
+        _post = new(_context);
+        _intake = new(_context, lifecycle, peers, parts.Contents, _directory, _store, _post);
+        _keeper = new(_context, lifecycle, _store, _post);
+        _proposer = new(_context, registrations, _store, _post);
+        _rebalancer = new(_context, _proposer);
+        _mover = new(lifecycle, parts);
+        _cards = new(lifecycle, registrations, users, status, _mover, parts);
+        _context.IsMapCurrent = () => _intake.IsCurrent;
+        _store.Changed = OnMapChanged;
+        OnMapChanged();
+    }
+
+    /// <summary>Raised when <see cref="Map"/> has changed. Handlers must not call the replica's driver.</summary>
+    public event EventHandler? MapChanged;
+
+    /// <summary>The name of this replica's group.</summary>
+    public string Name => _context.Settings.Group.Name;
+
+    /// <summary>The newest slot map that this replica knows.</summary>
+    public SlotMap Map => _store.Map;
+
+    /// <summary>The ranges of this group. Counts and scans of keys leave the others out.</summary>
+    public RangeSet Owned => _store.Owned;
+
+    /// <summary>The ranges on which commands may run here: those that are owned and not fenced.</summary>
+    public RangeSet Served { get; private set; }
+
+    /// <summary>False while this group serves every slot and none is moving, so that no command needs routing.</summary>
+    public bool IsRouting { get; private set; }
+
+    /// <summary>False in a cluster that has only ever had the default group. Then this facet sends nothing.</summary>
+    public bool IsActive { get; private set; }
+
+    /// <summary>This node's card as of now.</summary>
+    public NodeCard Self => _cards.Current;
+
+    /// <summary>The last card of every node, live or not, this one included, ordered by group and name.</summary>
+    public IReadOnlyList<NodeCard> Nodes =>
+    [
+        .. (IsActive ? _directory.Others : _peers.All.Select(_cards.Of)).Append(Self)
+            .OrderBy(static n => n.Group, StringComparer.Ordinal).ThenBy(static n => n.Name, StringComparer.Ordinal),
+    ];
+
+    /// <summary>Milliseconds in which this replica was running, for timeouts that its own pauses must not cause.</summary>
+    public long RunningMs => _directory.RunningMs;
+
+    /// <summary>The name of a member whose slot map is from another cluster; null if there is none.</summary>
+    public string? Stranger =>
+        _intake.Stranger is { } stranger && _context.ElapsedMs - stranger.HeardMs < _context.Settings.LeaderTimeoutMs
+            ? stranger.Name
+            : null;
+
+    /// <summary>True if the next flush has a slice of a move to do, or a sync to report.</summary>
+    public bool NeedsFlush => _hasSynced || _mover.HasWork;
+
+    /// <summary>True while other nodes wait for a sync, whatever the fsync policy is.</summary>
+    public bool AwaitsSync => !_store.IsDurable || _barrier.AwaitsSync;
+
+    // Before there is a map, the default group leads, or else the group of the first seed once all have been heard.
+    private bool IsRebalancer => _context.Leader.IsActive && (Map.FirstGroup == Name || (Map.Epoch == 0
+        && _directory.Others.Append(Self).Any(n => n.Group == Name && n.Is(NodeTraits.Founder))
+        && _directory.Others.All(static n => n.Epoch == 0)
+        && _directory.ForeignMembers.All(
+            m => m.Group != SlotMap.DefaultGroup && _directory.Others.Any(n => n.Member == m.Member))));
+
+    /// <summary>The last card of another node; null if there is none.</summary>
+    public NodeCard? Find(IncarnationId node) => _directory.Find(node);
+
+    /// <summary>Whether a node of any group has been heard within the last two seconds.</summary>
+    public bool IsAlive(IncarnationId node) =>
+        _directory.IsAlive(node) || (!IsActive && _peers.Find(node) is { } peer && _peers.IsWitness(peer));
+
+    /// <summary>The cluster has a member that belongs to another group. <see cref="Replica.MemberRemoved"/> ends it.</summary>
+    public void MemberUp(string member, string group)
+    {
+        _directory.AddForeign(member, group);
+        IsActive = true;
+        _cards.Hasten();
+        Settle();
+    }
+
+    /// <summary>Asks a node for its slot map, when one of its replies has shown that it is newer.</summary>
+    public void FetchMap(IncarnationId from) => _intake.Request(from);
+
+    /// <summary>
+    /// Asks the rebalancer for a plan. Repeat it until <see cref="RebalanceState.Number"/> has reached the number; the
+    /// plan was taken if this replica is then its author.
+    /// </summary>
+    /// <param name="number">One more than the number of the plan that it replaces.</param>
+    /// <param name="groups">From <see cref="RebalancePlanner.Balance"/>; null to cancel.</param>
+    /// <param name="entriesPerSecond">The throttle; 0 for none.</param>
+    public void RequestPlan(long number, IReadOnlyList<GroupSlots>? groups, int entriesPerSecond)
+    {
+        _post.SendToAllGroups(new PlanRequest(_context.Identity.Incarnation, number, groups, entriesPerSecond));
+        Decide();
+    }
+
+    internal void MemberRemoved(string member) => _directory.Remove(member);
+
+    internal void Tick()
+    {
+        _directory.Tick();
+        if (IsActive)
+            Decide();
+    }
+
+    /// <summary>Takes in any peer message, after the rest of the replica has.</summary>
+    internal void Receive(PeerMessage message)
+    {
+        if (message is GroupMessage ofGroups)
+        {
+            Handle(ofGroups);
+            if (IsActive && message is not (SlotChunk or SlotChunkAck))
+                Decide();
+            else if (IsActive)
+                Update();
+        }
+        else if (IsActive)
+        {
+            if (message is StillBusy busy)
+                _directory.Hear(busy.Replica);
+            Update();
+        }
+    }
+
+    /// <summary>Does a slice of a move, and reacts to a sync. Its writes are published by the same flush.</summary>
+    internal void Flush()
+    {
+        if (!NeedsFlush)
+            return;
+        _hasSynced = false;
+        _mover.Work();
+        Update();
+    }
+
+    internal void SyncStarting() => _store.SyncStarting();
+
+    // The owner may report a sync after it has drained the outbox, so the messages follow with the next flush.
+    internal void SyncDone()
+    {
+        _hasSynced |= IsActive && AwaitsSync;
+        _store.SyncDone();
+    }
+
+    internal void SyncClaimed() => _hasSynced |= IsActive && _barrier.Requested is not null;
+
+    private void Update()
+    {
+        var stage = _mover.Report.Stage;
+        Settle();
+        if (_post.Loopback.Count > 0 || stage != _mover.Report.Stage)
+            Decide();
+    }
+
+    private void Settle()
+    {
+        _keeper.Settle();
+        _mover.Settle();
+        // Barriers wait for these statuses while commands are held.
+        if (_barrier.TakeSynced() || _reportedEpoch != _context.MapEpoch)
+            _status.Send();
+        _reportedEpoch = _context.MapEpoch;
+        _cards.SendIfDue();
+    }
+
+    private void Decide()
+    {
+        do
+        {
+            while (_post.Loopback.TryDequeue(out var message))
+                Handle(message);
+            Settle();
+            if (!IsRebalancer)
+                continue;
+            var wanted = _rebalancer.Next(Map, [.. Nodes.Where(n => IsAlive(n.Replica))]);
+            // During a move the next epoch is prepared in advance, which shortens the fence.
+            if (wanted is not null || Map.Move is not null)
+                _proposer.Propose(wanted);
+        }
+        while (_post.Loopback.Count > 0);
+    }
+
+    private void Handle(GroupMessage message)
+    {
+        switch (message)
+        {
+            case NodeCard card when _directory.IsOfMember(card) && _intake.OnCard(card):
+                _directory.Note(card);
+                break;
+            case MapRequest request:
+                _post.Send(request.Replica, new MapUpdate(_context.Identity.Incarnation, Map));
+                break;
+            case MapUpdate update:
+                _intake.OnUpdate(update);
+                break;
+            case MapProposal proposal when IsActive:
+                _keeper.OnProposal(proposal);
+                break;
+            case MapAnswer answer:
+                _proposer.OnAnswer(answer);
+                break;
+            case PlanRequest request:
+                _rebalancer.OnRequest(request);
+                break;
+            case SyncRequest request:
+                _barrier.OnRequest(request);
+                break;
+            case SlotChunk chunk:
+                _mover.OnChunk(chunk);
+                break;
+            case SlotChunkAck ack:
+                _mover.OnAck(ack);
+                break;
+            default:
+                break;
+        }
+    }
+
+    private void OnMapChanged()
+    {
+        Served = Owned.Without(Map.Fenced);
+        IsRouting = Served != RangeSet.All || Map.IsSplit;
+        IsActive |= Map.Epoch > 0 || Name != SlotMap.DefaultGroup;
+        MapChanged?.Invoke(this, EventArgs.Empty);
+    }
+}

@@ -1,0 +1,179 @@
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Messages;
+
+/// <summary>A message about groups and their slots. A cluster that has only the default group sends none.</summary>
+public abstract record GroupMessage : PeerMessage;
+
+/// <summary>
+/// What a node tells the members of all groups about itself, twice a second and when its part of a move advances. If
+/// it is lost, the next one says the same.
+/// </summary>
+/// <param name="Replica">The sender.</param>
+/// <param name="Sequence">Grows with each card, so that a late one does not undo a newer one.</param>
+/// <param name="Member">Its cluster member, <c>address#uid</c>.</param>
+/// <param name="Name">Its <c>kv.node.name</c>.</param>
+/// <param name="Group">Its group.</param>
+public sealed record NodeCard(IncarnationId Replica, long Sequence, string Member, string Name, string Group)
+    : GroupMessage
+{
+    /// <summary>The identity of its data.</summary>
+    public ReplicaId ReplicaId { get; init; }
+
+    /// <summary>Its <c>kv.zone</c>; empty for none.</summary>
+    public string Zone { get; init; } = "";
+
+    /// <summary>Where clients reach it, <c>host:port</c>; empty if they do not.</summary>
+    public string Gateway { get; init; } = "";
+
+    /// <summary>Its state.</summary>
+    public NodeTraits Traits { get; init; }
+
+    /// <summary>The lineage of its slot map.</summary>
+    public ulong Lineage { get; init; }
+
+    /// <summary>The epoch of its slot map.</summary>
+    public long Epoch { get; init; }
+
+    /// <summary>The number of replicas that are registered in its group, whether they are live or not.</summary>
+    public int Registered { get; init; }
+
+    /// <summary>A registered replica of its group that is away or loading; empty if there is none.</summary>
+    public string Missing { get; init; } = "";
+
+    /// <summary>The keys in the slots that its group owns.</summary>
+    public long Keys { get; init; }
+
+    /// <summary>The keys in other slots: those of a move, or of another cluster that this node was in.</summary>
+    public long StrayKeys { get; init; }
+
+    /// <summary>The memory that counts towards its limit.</summary>
+    public long MemoryBytes { get; init; }
+
+    /// <summary>Its <c>kv.limits.memory</c>; 0 for no limit.</summary>
+    public long MemoryLimitBytes { get; init; }
+
+    /// <summary>The hash of the users that it knows.</summary>
+    public ulong Users { get; init; }
+
+    /// <summary>Its part in the current move.</summary>
+    public MoveReport Move { get; init; } = MoveReport.None;
+
+    /// <summary>Whether it has all of these traits.</summary>
+    public bool Is(NodeTraits traits) => (Traits & traits) == traits;
+}
+
+/// <summary>The state of a node on its <see cref="NodeCard"/>.</summary>
+[Flags]
+public enum NodeTraits
+{
+    /// <summary>It is loading.</summary>
+    None = 0,
+
+    /// <summary>It answers clients.</summary>
+    Serving = 1,
+
+    /// <summary>It serves, accepts writes and is not stopping.</summary>
+    Eligible = 2,
+
+    /// <summary>It leads its group.</summary>
+    Leader = 4,
+
+    /// <summary>It is a voter of its group.</summary>
+    Voter = 8,
+
+    /// <summary>It is the cluster's first seed.</summary>
+    Founder = 16,
+}
+
+/// <summary>How far a node has come with its part of a move.</summary>
+/// <param name="Attempt">The <see cref="SlotMove.Attempt"/>; 0 for none.</param>
+/// <param name="Stage">The stage.</param>
+/// <param name="Keys">The keys that it has sent or deleted.</param>
+/// <param name="TotalKeys">The keys that it had in the ranges when it began.</param>
+/// <param name="Clock">Once delivered: an upper bound of the versions of both groups.</param>
+/// <param name="Error">Once failed or refused: why.</param>
+public sealed record MoveReport(
+    long Attempt, MoveStage Stage, long Keys = 0, long TotalKeys = 0, ulong Clock = 0, string Error = "")
+{
+    /// <summary>The report of a node without a part.</summary>
+    public static readonly MoveReport None = new(0, MoveStage.Waiting);
+}
+
+/// <summary>The stages of a <see cref="MoveReport"/>. The byte is part of the peer protocol.</summary>
+public enum MoveStage : byte
+{
+    /// <summary>It waits for other nodes.</summary>
+    Waiting,
+
+    /// <summary>It sends, imports or deletes keys.</summary>
+    Working,
+
+    /// <summary>The sender has sent every key, and keeps up with the changes.</summary>
+    Copied,
+
+    /// <summary>Every replica of the receiver has the ranges on disk, with the last change.</summary>
+    Delivered,
+
+    /// <summary>Every replica of the group has the deletion of its copy on disk.</summary>
+    Dropped,
+
+    /// <summary>This attempt cannot succeed, but another may.</summary>
+    Failed,
+
+    /// <summary>No attempt can succeed until an operator acts.</summary>
+    Refused,
+}
+
+/// <summary>Asks a node with a newer slot map for it. If it is lost, that node's next card causes another.</summary>
+public sealed record MapRequest(IncarnationId Replica) : GroupMessage;
+
+/// <summary>A slot map that the keepers have decided on. If it is lost, cards show that it exists.</summary>
+public sealed record MapUpdate(IncarnationId Replica, SlotMap Map) : GroupMessage;
+
+/// <summary>A round of Paxos for the map of one epoch. It is repeated until it is answered.</summary>
+/// <param name="Lineage">The lineage of the map before.</param>
+/// <param name="Epoch">The epoch to decide.</param>
+/// <param name="Ballot">A round number, and the proposer.</param>
+/// <param name="Value">Null to prepare; otherwise the map to accept.</param>
+public sealed record MapProposal(ulong Lineage, long Epoch, VersionStamp Ballot, SlotMap? Value) : GroupMessage;
+
+/// <summary>A keeper's vote, once it is on disk. If it is lost, the proposal is repeated.</summary>
+public sealed record MapAnswer(ReplicaId Keeper, MapVote Vote) : GroupMessage;
+
+/// <summary>A keeper's state in the Paxos instance for one epoch.</summary>
+/// <param name="Epoch">The epoch.</param>
+/// <param name="Promised">It accepts no lower ballot.</param>
+/// <param name="Accepted">The ballot of <paramref name="Value"/>.</param>
+/// <param name="Value">The map that it accepted last; null for none.</param>
+public sealed record MapVote(long Epoch, VersionStamp Promised, VersionStamp Accepted, SlotMap? Value)
+{
+    /// <summary>The state of a keeper that has never voted.</summary>
+    public static readonly MapVote None = new(0, VersionStamp.None, VersionStamp.None, null);
+}
+
+/// <summary>An operator starts or cancels a rebalance. It is repeated until the map has this number.</summary>
+/// <param name="Author">The sender.</param>
+/// <param name="Number">One more than the number of the plan that it replaces.</param>
+/// <param name="Groups">The target of each group; null to cancel.</param>
+/// <param name="EntriesPerSecond">The throttle; 0 for none.</param>
+public sealed record PlanRequest(
+    IncarnationId Author, long Number, IReadOnlyList<GroupSlots>? Groups, int EntriesPerSecond) : GroupMessage;
+
+/// <summary>
+/// Asks the sender's peers to sync their logs once they have these mutations, and then to send their status. It is
+/// repeated until they have.
+/// </summary>
+public sealed record SyncRequest(VersionVector Position) : GroupMessage;
+
+/// <summary>Keys of moving ranges. It is repeated until it is acknowledged.</summary>
+/// <param name="Attempt">The move.</param>
+/// <param name="Number">From 1. Chunks are applied in this order.</param>
+/// <param name="Clock">The sender's clock.</param>
+/// <param name="IsLast">True if the ranges are fenced, and no change follows.</param>
+/// <param name="Records">The <see cref="MovedRecord"/>s, checked when it was decoded.</param>
+public sealed record SlotChunk(long Attempt, long Number, ulong Clock, bool IsLast, ReadOnlyMemory<byte> Records)
+    : GroupMessage;
+
+/// <summary>The importer has applied the chunks up to this one. If it is lost, chunks are repeated.</summary>
+public sealed record SlotChunkAck(long Attempt, long Number) : GroupMessage;

@@ -1,0 +1,134 @@
+using KvStore.Core.Slots;
+
+namespace KvStore.Core.Replication.Messages;
+
+/// <summary>
+/// Which group owns which slots, and how far a rebalance has come. The keepers agree on one map for each epoch, and
+/// every node stores the newest that it has seen. Immutable.
+/// </summary>
+public sealed record SlotMap
+{
+    /// <summary>The group of a node that names none.</summary>
+    public const string DefaultGroup = "g1";
+
+    /// <summary>The most groups in a map. Each group that stores data needs a range.</summary>
+    public const int MaxGroups = 2 * RangeSet.Ranges;
+
+    /// <summary>The map of a cluster that has never changed it: the default group owns every slot.</summary>
+    public static readonly SlotMap Initial = new();
+
+    /// <summary>Tells the maps of one cluster from those of another; 0 in the initial map.</summary>
+    public ulong Lineage { get; init; }
+
+    /// <summary>Grows by one with each change.</summary>
+    public long Epoch { get; init; }
+
+    /// <summary>The group that owned every slot at first.</summary>
+    public string Founder { get; init; } = DefaultGroup;
+
+    /// <summary>The group whose leader changes the map: the founder, unless that was drained.</summary>
+    public string FirstGroup { get; init; } = DefaultGroup;
+
+    /// <summary>The replicas of the first group that decide on the next map.</summary>
+    public IReadOnlyList<ReplicaId> Keepers { get; init; } = [];
+
+    /// <summary>The groups, ordered by name. Each range has one owner and one target.</summary>
+    public IReadOnlyList<GroupSlots> Groups { get; init; } = [new(DefaultGroup, RangeSet.All, RangeSet.All)];
+
+    /// <summary>An upper bound of the versions that moved keys had in their former groups.</summary>
+    public ulong Clock { get; init; }
+
+    /// <summary>The move in progress; null for none.</summary>
+    public SlotMove? Move { get; init; }
+
+    /// <summary>The last rebalance that was started or cancelled.</summary>
+    public RebalanceState Plan { get; init; } = new(0, IncarnationId.None, 0, "");
+
+    /// <summary>True if the keys are on several groups, or are about to be.</summary>
+    public bool IsSplit => Move is not null || Groups.Count(static g => !g.Owned.IsEmpty) > 1;
+
+    /// <summary>True until every range is with its target and the last move has been cleaned up.</summary>
+    public bool IsRebalancing => Move is not null || Groups.Any(static g => g.Owned != g.Target);
+
+    /// <summary>The ranges on which no command may run, because they are changing owner.</summary>
+    public RangeSet Fenced => Move is { Phase: MovePhase.Fenced } move ? move.Ranges : RangeSet.None;
+
+    /// <summary>A group's entry; one without slots if the map does not have the group.</summary>
+    public GroupSlots this[string group] =>
+        Groups.FirstOrDefault(g => g.Name == group) ?? new(group, RangeSet.None, RangeSet.None);
+
+    /// <summary>The group that owns a slot.</summary>
+    public GroupSlots OwnerOf(int slot)
+    {
+        var at = 0;
+        while (!Groups[at].Owned.ContainsSlot(slot))
+            at++;
+        return Groups[at];
+    }
+
+    /// <summary>This map with some entries added or replaced.</summary>
+    public SlotMap With(params IEnumerable<GroupSlots> changed) => this with
+    {
+        Groups =
+        [
+            .. changed.Concat(Groups).DistinctBy(static g => g.Name, StringComparer.Ordinal)
+                .OrderBy(static g => g.Name, StringComparer.Ordinal),
+        ],
+    };
+}
+
+/// <summary>The slots of one group.</summary>
+/// <param name="Name">The group.</param>
+/// <param name="Owned">The ranges that it serves.</param>
+/// <param name="Target">The ranges that it will own when the rebalance has ended.</param>
+/// <param name="IsDraining">True if plans give it no slots, so that it can be removed.</param>
+public sealed record GroupSlots(string Name, RangeSet Owned, RangeSet Target, bool IsDraining = false);
+
+/// <summary>The settings and outcome of a rebalance.</summary>
+/// <param name="Number">Grows with each plan and each cancellation.</param>
+/// <param name="Author">The node that asked for it.</param>
+/// <param name="EntriesPerSecond">The most keys and members to copy in a second; 0 for no limit.</param>
+/// <param name="Error">Why it was given up; empty if it was not.</param>
+public sealed record RebalanceState(long Number, IncarnationId Author, int EntriesPerSecond, string Error);
+
+/// <summary>One attempt to move ranges between two groups. If either process is lost, a new attempt follows.</summary>
+/// <param name="Attempt">The epoch at which it began.</param>
+/// <param name="From">The donor group.</param>
+/// <param name="To">The receiving group.</param>
+/// <param name="Ranges">The ranges.</param>
+/// <param name="Sender">The process of the donor that reads the keys.</param>
+/// <param name="Importer">The process of the receiver that writes them.</param>
+/// <param name="Phase">How far it has come.</param>
+public sealed record SlotMove(
+    long Attempt,
+    string From,
+    string To,
+    RangeSet Ranges,
+    IncarnationId Sender,
+    IncarnationId Importer,
+    MovePhase Phase)
+{
+    /// <summary>The group that must delete its copy of the ranges; null until the move is decided.</summary>
+    public string? DroppedBy => Phase switch
+    {
+        MovePhase.Committed => From,
+        MovePhase.Aborted => To,
+        _ => null,
+    };
+}
+
+/// <summary>The phases of a <see cref="SlotMove"/>. The byte is stored and sent.</summary>
+public enum MovePhase : byte
+{
+    /// <summary>The donor serves the ranges, while their keys and changes are copied.</summary>
+    Copying,
+
+    /// <summary>Commands on the ranges wait, while the last changes are copied.</summary>
+    Fenced,
+
+    /// <summary>The receiver owns the ranges, and the donor deletes its copy.</summary>
+    Committed,
+
+    /// <summary>The donor keeps the ranges, and the receiver deletes its copy.</summary>
+    Aborted,
+}

@@ -1,0 +1,88 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Control;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+
+namespace KvStore.Core.Replication.Sharding;
+
+/// <summary>Writes this node's <see cref="NodeCard"/>, and sends it when it is due or others wait for it.</summary>
+internal sealed class CardBoard(
+    Lifecycle lifecycle,
+    Registrations registrations,
+    ReplicatedUsers users,
+    StatusBoard status,
+    Mover mover,
+    MoveParts parts)
+{
+    private readonly ReplicaContext _context = parts.Context;
+    private (long Attempt, MoveStage Stage, NodeTraits Traits, long LeadersEpoch) _sent;
+    private long _sequence;
+    private long _nextMs;
+
+    public NodeCard Current
+    {
+        get
+        {
+            var (identity, settings, map) = (_context.Identity, _context.Settings, parts.Store.Map);
+            var keyspace = parts.Contents.Keyspace;
+            return new(identity.Incarnation, _sequence, identity.Member, identity.Name, settings.Group.Name)
+            {
+                ReplicaId = identity.ReplicaId,
+                Zone = settings.Group.Zone,
+                Gateway = status.Gateway,
+                Traits = Traits,
+                Lineage = map.Lineage,
+                Epoch = map.Epoch,
+                Registered = registrations.Registry.Current.Count(),
+                Missing = parts.Barrier.Missing,
+                Keys = keyspace.KeysIn(parts.Store.Owned),
+                StrayKeys = keyspace.KeysIn(RangeSet.All.Without(parts.Store.Owned)),
+                MemoryBytes = keyspace.MemoryBytes,
+                MemoryLimitBytes = settings.MemoryLimitBytes,
+                Users = users.Registry.Hash,
+                Move = mover.Report,
+            };
+        }
+    }
+
+    private NodeTraits Traits =>
+        (lifecycle.IsServing ? NodeTraits.Serving : NodeTraits.None)
+        | (_context.Leader.IsEligible ? NodeTraits.Eligible : NodeTraits.None)
+        | (_context.Leader.IsActive ? NodeTraits.Leader : NodeTraits.None)
+        | (Votes(_context.Identity.ReplicaId) ? NodeTraits.Voter : NodeTraits.None)
+        | (_context.Settings.Group.IsFounder ? NodeTraits.Founder : NodeTraits.None);
+
+    /// <summary>The card of a peer that sends none, because the cluster has only one group.</summary>
+    public NodeCard Of(Peer peer) => Current with
+    {
+        Replica = peer.Replica,
+        Member = peer.Member,
+        Name = peer.Name,
+        ReplicaId = peer.ReplicaId,
+        Zone = "",
+        Gateway = peer.Gateway,
+        Traits = (peer.Ready ? NodeTraits.Serving : NodeTraits.None)
+            | (peer.Leader.IsEligible ? NodeTraits.Eligible : NodeTraits.None)
+            | (peer.Leader.IsActive ? NodeTraits.Leader : NodeTraits.None)
+            | (Votes(peer.ReplicaId) ? NodeTraits.Voter : NodeTraits.None),
+    };
+
+    /// <summary>Has the card sent with the next <see cref="SendIfDue"/>.</summary>
+    public void Hasten() => _nextMs = 0;
+
+    public void SendIfDue()
+    {
+        // The next move starts only from a leader's card that shows the current map.
+        var map = parts.Store.Map;
+        var leadersEpoch = _context.Leader.IsActive && map.Move is null ? map.Epoch : _sent.LeadersEpoch;
+        var state = (mover.Report.Attempt, mover.Report.Stage, Traits, leadersEpoch);
+        if (_context.ElapsedMs < _nextMs && state == _sent)
+            return;
+        (_sent, _nextMs) = (state, _context.ElapsedMs + _context.Settings.StatusIntervalMs);
+        _sequence++;
+        _context.Outbox.Announce(Current);
+    }
+
+    private bool Votes(ReplicaId replica) => registrations.Registry.Find(replica) is { Votes: true };
+}

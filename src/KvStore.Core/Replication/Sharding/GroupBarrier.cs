@@ -1,0 +1,84 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Streams;
+
+namespace KvStore.Core.Replication.Sharding;
+
+/// <summary>
+/// Waits for every registered replica of this group, because each accepts writes on its own. The statuses must agree
+/// on the registry. A replica that registers later loads from one that has answered, and adopts its map before it
+/// serves. This replica has one role in a move at a time, and so one wait of each kind.
+/// </summary>
+internal sealed class GroupBarrier(
+    ReplicaContext context, Registrations registrations, Origins origins, Causality causality)
+{
+    private (long Epoch, ulong Registry, VersionVector Writes, IncarnationId[] Open)? _target;
+    private VersionVector? _asked;
+    private long _askAgainMs;
+
+    /// <summary>The mutations that a peer wants synced here; null for none.</summary>
+    public VersionVector? Requested { get; private set; }
+
+    /// <summary>True if a sync would answer a peer's request.</summary>
+    public bool AwaitsSync => Requested is { } requested && origins.Vector().Covers(requested);
+
+    /// <summary>A registered replica that keeps the barriers from being passed; empty if there is none.</summary>
+    public string Missing => registrations.Registry.Current.FirstOrDefault(IsMissing)?.Name ?? "";
+
+    /// <summary>
+    /// Whether every replica has the map of an epoch on disk, and this one has all that they wrote under older maps.
+    /// </summary>
+    public bool HasPassed(long epoch)
+    {
+        if (context.MapEpoch < epoch
+            || registrations.AgreedReports() is not { } reports
+            || !reports.TrueForAll(r => r.Status.MapEpoch >= epoch))
+            return false;
+        // Writes to other ranges go on, so the first statuses that qualify set the target.
+        if (_target is not { } target || target.Epoch != epoch || target.Registry != registrations.Registry.Hash)
+        {
+            var writes = reports.Aggregate(
+                VersionVector.Empty, static (all, r) => VersionVector.Max(all, r.Status.Applied));
+            _target = target = (epoch, registrations.Registry.Hash, writes, [.. reports.SelectMany(r => r.Status.Open)]);
+        }
+        // A peer may have mutations of a dead origin beyond a gap, which no number shows.
+        return causality.Covers(target.Writes)
+            && Array.TrueForAll(target.Open, origin => origins.Find(origin) is { IsClosed: true }
+                || origin == context.Identity.Incarnation
+                || registrations.Registry.IsCurrent(origin));
+    }
+
+    /// <summary>Whether every replica has some mutations on disk. Asks them to sync if not.</summary>
+    public bool IsOnEveryDisk(VersionVector position)
+    {
+        if (origins.Synced.Covers(position)
+            && registrations.AgreedReports() is { } reports
+            && reports.TrueForAll(r => r.Status.Synced.Covers(position)))
+            return true;
+        if (!ReferenceEquals(_asked, position) || context.ElapsedMs >= _askAgainMs)
+        {
+            (_asked, _askAgainMs) = (position, context.ElapsedMs + context.Settings.StatusIntervalMs);
+            Requested = position;
+            context.Outbox.BroadcastAtOnce(new SyncRequest(position));
+        }
+        return false;
+    }
+
+    public void OnRequest(SyncRequest request) => Requested = request.Position;
+
+    /// <summary>True once after the requested mutations have been synced.</summary>
+    public bool TakeSynced()
+    {
+        if (Requested is not { } requested || !origins.Synced.Covers(requested))
+            return false;
+        Requested = null;
+        return true;
+    }
+
+    private bool IsMissing(RegisteredReplica entry) =>
+        entry.ReplicaId != context.Identity.ReplicaId
+        && !(registrations.ReportOf(entry.ReplicaId) is { Status.Ready: true } report
+            && report.Status.Replica == entry.Incarnation
+            && context.ElapsedMs - report.ReceivedMs < context.Settings.LeaderTimeoutMs);
+}

@@ -1,0 +1,85 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Core.Replication.Sharding;
+
+/// <summary>
+/// Decides which slot maps this replica adopts, and fetches them. A map from another cluster is never adopted, because
+/// it would hide this group's keys.
+/// </summary>
+internal sealed class MapIntake(
+    ReplicaContext context,
+    Lifecycle lifecycle,
+    Peers peers,
+    Contents contents,
+    NodeDirectory directory,
+    MapStore store,
+    GroupPost post)
+{
+    /// <summary>Many cards show the same newer map, and one request is enough.</summary>
+    private const long RequestIntervalMs = 100;
+
+    private long _nextRequestMs;
+
+    /// <summary>A node whose map is from another cluster, and when it was last heard; null for none.</summary>
+    public (string Name, long HeardMs)? Stranger { get; private set; }
+
+    /// <summary>
+    /// False while this replica must not begin to serve, because it may not know a fence that its donor knows, or
+    /// that the cluster has other groups.
+    /// </summary>
+    public bool IsCurrent =>
+        !peers.Serving().Any(p => p.MapEpoch > store.Map.Epoch)
+        && (store.Map.Epoch > 0 || !directory.AwaitsOtherGroups)
+        && (Stranger is not null || !directory.Others.Any(card => IsNewer(card.Replica, card.Lineage, card.Epoch)));
+
+    /// <summary>Fetches the sender's map if it is newer. False if the sender belongs to another cluster.</summary>
+    public bool OnCard(NodeCard card)
+    {
+        if (IsNewer(card.Replica, card.Lineage, card.Epoch))
+        {
+            Request(card.Replica);
+            return true;
+        }
+        if (card.Lineage == 0 || card.Lineage == store.Map.Lineage || lifecycle.IsRecovering)
+            return true;
+        Stranger = (card.Name, context.ElapsedMs);
+        return false;
+    }
+
+    public void Request(IncarnationId from)
+    {
+        if (context.ElapsedMs < _nextRequestMs)
+            return;
+        _nextRequestMs = context.ElapsedMs + RequestIntervalMs;
+        post.Send(from, new MapRequest(context.Identity.Incarnation));
+    }
+
+    public void OnUpdate(MapUpdate update)
+    {
+        var map = update.Map;
+        if (!IsNewer(update.Replica, map.Lineage, map.Epoch))
+            return;
+        // This replica has served every slot, and the map says that another group had them from the start.
+        if (store.Map.Epoch == 0 && !store.Owned.IsEmpty && lifecycle.IsComplete && contents.Keyspace.Count > 0
+            && map.Founder != context.Settings.Group.Name)
+        {
+            Stranger = (directory.Find(update.Replica)?.Name ?? "", context.ElapsedMs);
+            return;
+        }
+        _nextRequestMs = 0;
+        store.Adopt(map);
+    }
+
+    private bool IsNewer(IncarnationId sender, ulong lineage, long epoch)
+    {
+        if (lifecycle.IsRecovering)
+            return false;
+        if (store.Map.Lineage == 0 || lineage == store.Map.Lineage)
+            return epoch > store.Map.Epoch;
+        // A replica that loads its keys from a peer takes that peer's map too.
+        return lineage != 0 && !lifecycle.IsComplete && peers.Serving().Any(p => p.Replica == sender);
+    }
+}

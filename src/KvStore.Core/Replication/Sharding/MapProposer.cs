@@ -1,0 +1,102 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Core.Replication.Sharding;
+
+/// <summary>
+/// The proposer of Paxos, with one instance for each epoch. The map of an epoch names the keepers that decide the next
+/// one, so changing them needs no protocol of its own (Lamport's reconfiguration with α = 1).
+/// </summary>
+internal sealed class MapProposer(ReplicaContext context, Registrations registrations, MapStore store, GroupPost post)
+{
+    private readonly Dictionary<ReplicaId, MapVote> _votes = [];
+    private MapProposal? _proposal;
+    private ulong _highestRound;
+    private long _repeatAtMs;
+    private bool _isOutbid;
+
+    /// <summary>The replicas that should keep the map, if this is the first group.</summary>
+    public ReplicaId[] Voters
+    {
+        get
+        {
+            var current = registrations.Registry.Current.Where(static e => e.Complete).ToList();
+            var hasVoters = current.Exists(static e => e.Votes);
+            return [.. current.Where(e => e.Votes || !hasVoters).Select(static e => e.ReplicaId).Order()];
+        }
+    }
+
+    public void OnAnswer(MapAnswer answer)
+    {
+        if (_proposal is null || answer.Vote.Epoch != _proposal.Epoch)
+            return;
+        _highestRound = Math.Max(_highestRound, answer.Vote.Promised.Clock);
+        _isOutbid |= answer.Vote.Promised > _proposal.Ballot;
+        // A late promise must not replace the same keeper's acceptance.
+        if (answer.Vote.Promised == _proposal.Ballot
+            && registrations.Registry.Find(answer.Keeper) is not null
+            && _votes.GetValueOrDefault(answer.Keeper)?.Accepted != _proposal.Ballot)
+            _votes[answer.Keeper] = answer.Vote;
+    }
+
+    /// <summary>Takes the next step towards a decision on the next epoch.</summary>
+    /// <param name="wanted">The map to propose; null to only prepare, and finish what another proposer began.</param>
+    public void Propose(SlotMap? wanted)
+    {
+        var map = store.Map;
+        if (_proposal is null
+            || _proposal.Epoch != map.Epoch + 1
+            || _proposal.Lineage != map.Lineage
+            || _proposal.Ballot.Incarnation != context.Identity.Incarnation
+            || (context.ElapsedMs >= _repeatAtMs && _isOutbid))
+        {
+            _votes.Clear();
+            _isOutbid = false;
+            Send(new(map.Lineage, map.Epoch + 1, new(++_highestRound, context.Identity.Incarnation), Value: null));
+        }
+        else if (_proposal.Value is { } value)
+        {
+            if (HasQuorum(vote => vote.Accepted == _proposal.Ballot))
+                post.SendToAllGroups(new MapUpdate(context.Identity.Incarnation, value));
+            else
+                RepeatIfDue(_proposal);
+        }
+        else if (!HasQuorum(static _ => true))
+        {
+            RepeatIfDue(_proposal);
+        }
+        else if ((_votes.Values.MaxBy(static v => v.Accepted)!.Value ?? wanted) is { } chosen)
+        {
+            Send(_proposal with { Value = chosen });
+        }
+    }
+
+    private bool HasQuorum(Func<MapVote, bool> agrees)
+    {
+        var registry = registrations.Registry;
+        var keepers = store.Map.Keepers.Where(k => registry.Find(k) is not { Forgotten: true }).ToArray();
+        var needed = (keepers.Length / 2) + 1;
+        // The first map has no keepers, and a group that was founded again knows none of them. Then two proposers may
+        // see different voters, and only unanimity makes their quorums intersect.
+        if (!Array.Exists(keepers, k => registry.Find(k) is not null))
+        {
+            keepers = Voters;
+            needed = Math.Max(keepers.Length, 1);
+        }
+        return keepers.Count(k => _votes.TryGetValue(k, out var vote) && agrees(vote)) >= needed;
+    }
+
+    private void RepeatIfDue(MapProposal proposal)
+    {
+        if (context.ElapsedMs >= _repeatAtMs)
+            Send(proposal);
+    }
+
+    private void Send(MapProposal proposal)
+    {
+        _proposal = proposal;
+        _repeatAtMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
+        post.SendToOwnGroup(proposal);
+    }
+}

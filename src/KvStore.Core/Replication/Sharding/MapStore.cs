@@ -1,0 +1,82 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+
+namespace KvStore.Core.Replication.Sharding;
+
+/// <summary>
+/// This replica's slot map and its vote on the next one. A map takes effect at once. Peers learn its epoch from the
+/// status only once it is on disk, so an acknowledged fence outlives a crash.
+/// </summary>
+internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents contents)
+{
+    // Counts of changes: written, covered by the sync in flight, and synced.
+    private long _written;
+    private long _syncing;
+    private long _synced;
+    private long _syncingEpoch;
+
+    public SlotMap Map { get; private set; } = SlotMap.Initial;
+
+    public MapVote Vote { get; private set; } = MapVote.None;
+
+    /// <summary>The ranges of this replica's group.</summary>
+    public RangeSet Owned { get; private set; } = Hide(contents, SlotMap.Initial[context.Settings.Group.Name].Owned);
+
+    public Action? Changed { get; set; }
+
+    /// <summary>True if the map and the vote are on disk.</summary>
+    public bool IsDurable => _synced == _written || !context.Settings.Durable;
+
+    /// <summary>What a snapshot must contain; null if there is nothing.</summary>
+    public SlotMapItem? Item => Map.Epoch == 0 && Vote.Epoch == 0 ? null : new(Map, Vote);
+
+    public void Adopt(SlotMap map)
+    {
+        Use(map, Vote.Epoch > map.Epoch && map.Lineage == Map.Lineage ? Vote : MapVote.None);
+        Persist();
+        Changed?.Invoke();
+    }
+
+    public void Cast(MapVote vote)
+    {
+        Vote = vote;
+        Persist();
+    }
+
+    public void Restore(SlotMapItem item)
+    {
+        Use(item.Map, item.Vote);
+        // Recovery may have read it from the page cache. Every start writes to the log, so a sync follows.
+        _written++;
+        Changed?.Invoke();
+    }
+
+    public void SyncStarting() => (_syncing, _syncingEpoch) = (_written, Map.Epoch);
+
+    public void SyncDone() => (_synced, context.MapEpoch) = (_syncing, _syncingEpoch);
+
+    private static RangeSet Hide(Contents contents, RangeSet owned)
+    {
+        contents.Hidden = RangeSet.All.Without(owned);
+        return owned;
+    }
+
+    private void Use(SlotMap map, MapVote vote)
+    {
+        (Map, Vote) = (map, vote);
+        Owned = Hide(contents, map[context.Settings.Group.Name].Owned);
+        if (contents.IsPossible(map.Clock))
+            context.Clock.Observe(map.Clock);
+    }
+
+    private void Persist()
+    {
+        _written++;
+        log.Persist(new SlotMapItem(Map, Vote));
+        if (!context.Settings.Durable)
+            context.MapEpoch = Map.Epoch;
+    }
+}

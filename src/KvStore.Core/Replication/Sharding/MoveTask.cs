@@ -1,0 +1,42 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Streams;
+
+namespace KvStore.Core.Replication.Sharding;
+
+/// <summary>The parts of a replica that a <see cref="MoveTask"/> works with.</summary>
+internal sealed record MoveParts(
+    ReplicaContext Context,
+    Contents Contents,
+    ClientWrites Writes,
+    PacedWrites Pace,
+    Causality Causality,
+    GroupBarrier Barrier,
+    NodeDirectory Directory,
+    MapStore Store);
+
+/// <summary>This replica's part in one attempt of a move. It ends when the map no longer gives it that part.</summary>
+internal abstract class MoveTask(SlotMove move)
+{
+    /// <summary>The move as it was when the task began.</summary>
+    public SlotMove Move => move;
+
+    public MoveReport Report { get; protected set; } = new(move.Attempt, MoveStage.Waiting);
+
+    /// <summary>True if <see cref="Work"/> can do something now.</summary>
+    public abstract bool HasWork { get; }
+
+    /// <summary>Advances as far as other nodes allow. Called after every input.</summary>
+    public abstract void Settle();
+
+    /// <summary>Does one slice of work, of about a millisecond.</summary>
+    public abstract void Work();
+
+    /// <summary>Releases what it has attached to the replica.</summary>
+    public virtual void End()
+    {
+    }
+
+    protected void Enter(MoveStage stage, string error = "") => Report = Report with { Stage = stage, Error = error };
+}

@@ -1,0 +1,65 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Core.Replication.Sharding;
+
+/// <summary>Runs the <see cref="MoveTask"/> that the current map gives this replica, if any.</summary>
+internal sealed class Mover(Lifecycle lifecycle, MoveParts parts)
+{
+    private MoveTask? _task;
+
+    public MoveReport Report => _task?.Report ?? MoveReport.None;
+
+    public bool HasWork => _task is { HasWork: true };
+
+    public void OnChunk(SlotChunk chunk)
+    {
+        if (_task is SlotImporter importer && importer.Move.Attempt == chunk.Attempt)
+            importer.OnChunk(chunk);
+    }
+
+    public void OnAck(SlotChunkAck ack)
+    {
+        if (_task is SlotSender sender && sender.Move.Attempt == ack.Attempt)
+            sender.OnAck(ack);
+    }
+
+    public void Settle()
+    {
+        var move = lifecycle.IsServing ? parts.Store.Map.Move : null;
+        if (_task is not null && (_task.Move.Attempt != move?.Attempt || !StillHas(_task, move)))
+        {
+            _task.End();
+            _task = null;
+        }
+        if (move is not null)
+            _task ??= Begin(move);
+        _task?.Settle();
+    }
+
+    public void Work()
+    {
+        if (HasWork)
+            _task!.Work();
+    }
+
+    private bool StillHas(MoveTask task, SlotMove move) => task switch
+    {
+        SlotDropper => IsDropper(move),
+        _ => move.DroppedBy is null && parts.Context.Identity.Incarnation is var self
+            && (move.Sender == self || move.Importer == self),
+    };
+
+    private bool IsDropper(SlotMove move) =>
+        move.DroppedBy == parts.Context.Settings.Group.Name && parts.Context.Leader.IsActive;
+
+    private MoveTask? Begin(SlotMove move)
+    {
+        var self = parts.Context.Identity.Incarnation;
+        return IsDropper(move) ? new SlotDropper(move, parts.Store.Map.Epoch, parts)
+            : move.Phase != MovePhase.Copying ? null
+            : move.Sender == self ? new SlotSender(move, parts)
+            : move.Importer == self ? new SlotImporter(move, parts)
+            : null;
+    }
+}

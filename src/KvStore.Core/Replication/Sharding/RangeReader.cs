@@ -1,0 +1,148 @@
+using KvStore.Core.Binary;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+
+namespace KvStore.Core.Replication.Sharding;
+
+/// <summary>
+/// Turns the keys of moving ranges, and their later changes, into <see cref="MovedRecord"/>s. Each record says what
+/// clients see at that moment, and any later change makes another. So the records, in order, end in the current state.
+/// </summary>
+internal sealed class RangeReader(Contents contents, RangeSet ranges, int chunkBytes)
+{
+    /// <summary>A collection up to this size is read in one step, which keeps the order of a hash's fields.</summary>
+    private const int SmallCollection = 512;
+
+    private const int MembersPerPage = 64;
+
+    private readonly RangeWalk _walk = new(contents.Keyspace, ranges);
+    private readonly ByteWriter _chunk = new();
+    private byte[] _name = [];
+
+    // The large collection that is being read, and where its next page begins: a cursor, or the last name.
+    private (byte[] Key, KeyType Type, ulong Cursor, byte[] After)? _collection;
+
+    public ChangedNames Changes { get; } = new(ranges);
+
+    /// <summary>The chunks that are complete. One step adds at most a page of members.</summary>
+    public Queue<byte[]> Chunks { get; } = new();
+
+    /// <summary>The keys that the walk has read.</summary>
+    public long Keys { get; private set; }
+
+    /// <summary>The strings and members that have been read.</summary>
+    public long Entries { get; private set; }
+
+    /// <summary>True once every key has been read at least once.</summary>
+    public bool HasWalked => _walk.IsOver && _collection is null;
+
+    /// <summary>Whether <see cref="Step"/> has anything to read.</summary>
+    /// <param name="isThrottled">True if only changes may be read.</param>
+    public bool HasWork(bool isThrottled) =>
+        _collection is not null ? !isThrottled : Changes.Count > 0 || !(isThrottled || _walk.IsOver);
+
+    /// <summary>Reads the next page, change or key.</summary>
+    /// <param name="prefersChanges">True to read a change although the walk is not over.</param>
+    public void Step(bool prefersChanges)
+    {
+        if (_collection is { } collection)
+        {
+            ReadPage(collection.Key, collection.Type, collection.Cursor, collection.After);
+        }
+        else if (Changes.Count > 0 && (prefersChanges || _walk.IsOver))
+        {
+            ReadChange(Changes.Take());
+        }
+        else if (_walk.Next() is { } key)
+        {
+            Keys++;
+            ReadKey(key);
+        }
+    }
+
+    /// <summary>Completes the current chunk, if it has a record.</summary>
+    public void Seal()
+    {
+        if (_chunk.Length > 0)
+            Chunks.Enqueue(_chunk.Bytes.ToArray());
+        _chunk.CutTo(0);
+    }
+
+    private void ReadChange(byte[] name)
+    {
+        var parsed = StorageKey.Parse(name);
+        var key = parsed.IsMember ? parsed.Owner.ToArray() : name;
+        // A change of the key's own entry, its expiry or its type may change every member.
+        if (!parsed.IsMember || parsed.IsExpiry || contents.TypeOfCollection(key) != parsed.Collection)
+            ReadKey(key);
+        else if (contents.TryGet(name, out var entry))
+            AddValue(name, entry.Value, entry.ExpiresAtMs);
+        else
+            AddDeletion(name);
+    }
+
+    private void ReadKey(byte[] key)
+    {
+        if (contents.TryGet(key, out var entry, out var type))
+        {
+            AddValue(key, entry.Value, entry.ExpiresAtMs);
+            return;
+        }
+        AddDeletion(key);
+        if (type != KeyType.None)
+            ReadPage(key, type, cursor: 0, after: []);
+    }
+
+    private void ReadPage(byte[] key, KeyType type, ulong cursor, byte[] after)
+    {
+        var isFirst = _collection is null;
+        _collection = null;
+        var members = contents.Members(key, out var found);
+        if (found != type)
+            return;
+        var size = isFirst && members.Count <= SmallCollection ? SmallCollection : MembersPerPage;
+        MemberList.Enumerator page;
+        if (type is KeyType.List or KeyType.Stream)
+        {
+            var first = members.LowerBound(after);
+            var count = Math.Min(size, members.Count - first);
+            page = members.Forward(first, count);
+            if (first + count < members.Count)
+                _collection = (key, type, 0, members[first + count].Name.ToArray());
+        }
+        else
+        {
+            page = members.Page(cursor, size, out var next);
+            if (next != 0)
+                _collection = (key, type, next, []);
+        }
+        var owner = StorageKey.Parse(key);
+        foreach (var member in page)
+        {
+            var name = new StorageKey(owner.Database, owner.Key, type, member.Name).In(ref _name);
+            AddValue(name, member.Value, members.ExpiresAtMs);
+        }
+    }
+
+    private void AddValue(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs)
+    {
+        MakeRoom(name.Length + value.Length);
+        MovedRecord.WriteValue(_chunk, name, value, expiresAtMs);
+        Entries++;
+    }
+
+    private void AddDeletion(ReadOnlySpan<byte> name)
+    {
+        MakeRoom(name.Length);
+        MovedRecord.WriteDeletion(_chunk, name);
+    }
+
+    // A large record gets a chunk of its own, so that every chunk fits a frame.
+    private void MakeRoom(int bytes)
+    {
+        if (_chunk.Length + bytes + MovedRecord.OverheadBytes > chunkBytes)
+            Seal();
+    }
+}

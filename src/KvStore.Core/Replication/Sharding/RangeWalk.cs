@@ -1,0 +1,38 @@
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+
+namespace KvStore.Core.Replication.Sharding;
+
+/// <summary>
+/// Walks over the keys of some ranges in all databases, including expired ones. A key that exists throughout is found
+/// at least once.
+/// </summary>
+internal sealed class RangeWalk(Keyspace keyspace, RangeSet ranges)
+{
+    private const int KeysPerStep = 256;
+
+    private readonly Queue<byte[]> _found = new();
+    private int _database;
+    private ulong _cursor;
+
+    public bool IsOver => _found.Count == 0 && _database == StorageKey.Databases;
+
+    /// <summary>The storage key of the next key; null if this step found none.</summary>
+    public byte[]? Next()
+    {
+        if (_found.Count == 0 && _database < StorageKey.Databases)
+        {
+            var names = new Names(_database, _found);
+            var skipped = RangeSet.All.Without(ranges);
+            _cursor = keyspace.ScanKeys(_cursor, KeysPerStep, _database, Keyspace.Everything, ref names, skipped);
+            _database += _cursor == 0 ? 1 : 0;
+        }
+        return _found.TryDequeue(out var name) ? name : null;
+    }
+
+    private readonly struct Names(int database, Queue<byte[]> found) : IKeyVisitor
+    {
+        public void Visit(ReadOnlySpan<byte> key, KeyType type) =>
+            found.Enqueue(new StorageKey(database, key).ToArray());
+    }
+}

@@ -1,0 +1,47 @@
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Core.Replication.Sharding;
+
+/// <summary>
+/// The last part of a move, on the leader of the group that does not own the ranges: deletes their keys with ordinary
+/// mutations, so that tombstones keep them from coming back.
+/// </summary>
+/// <param name="move">The move, committed or aborted.</param>
+/// <param name="epoch">An epoch in which it is.</param>
+/// <param name="parts">The replica.</param>
+internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : MoveTask(move)
+{
+    private const int KeysPerSlice = 1_024;
+
+    private readonly RangeWalk _walk = new(parts.Contents.Keyspace, move.Ranges);
+    private VersionVector? _dropped;
+
+    public override bool HasWork => IsDeleting && parts.Pace.MayWrite;
+
+    private bool IsDeleting => Report.Stage == MoveStage.Working && !_walk.IsOver;
+
+    public override void Settle()
+    {
+        // The importer of an aborted move may still be writing.
+        if (Report.Stage == MoveStage.Waiting && parts.Barrier.HasPassed(epoch))
+            Report = Report with { Stage = MoveStage.Working, TotalKeys = parts.Contents.Keyspace.KeysIn(Move.Ranges) };
+        if (IsDeleting)
+            parts.Pace.Prepare();
+        else if (Report.Stage == MoveStage.Working && parts.Barrier.IsOnEveryDisk(_dropped!))
+            Enter(MoveStage.Dropped);
+    }
+
+    public override void Work()
+    {
+        var keys = Report.Keys;
+        for (var step = 0; step < KeysPerSlice && !_walk.IsOver; step++)
+        {
+            if (_walk.Next() is { } key && parts.Writes.Delete(key))
+                keys++;
+        }
+        parts.Pace.EndSlice();
+        Report = Report with { Keys = keys };
+        if (_walk.IsOver)
+            _dropped = parts.Causality.Position();
+    }
+}

@@ -1,0 +1,71 @@
+using KvStore.Core.Binary;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+
+namespace KvStore.Core.Replication.Sharding;
+
+/// <summary>
+/// The receiver's part of a move: writes the donor's keys as this replica's own mutations, with a clock above the
+/// donor's, and reports when every replica has them on disk.
+/// </summary>
+internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(move)
+{
+    // Bounded by the sender's window.
+    private readonly Dictionary<long, SlotChunk> _received = [];
+    private long _applied;
+    private VersionVector? _delivered;
+
+    public override bool HasWork => HasNextChunk && parts.Pace.MayWrite;
+
+    private bool HasNextChunk => Report.Stage == MoveStage.Working && _received.ContainsKey(_applied + 1);
+
+    public void OnChunk(SlotChunk chunk)
+    {
+        if (chunk.Number <= _applied)
+            Acknowledge();
+        else if (chunk.Number <= _applied + SlotSender.Window)
+            _received[chunk.Number] = chunk;
+    }
+
+    public override void Settle()
+    {
+        // No replica may still flush or delete under an older map, and those writes must be older than the import.
+        if (Report.Stage == MoveStage.Waiting && parts.Barrier.HasPassed(Move.Attempt))
+            Enter(MoveStage.Working);
+        if (HasNextChunk)
+            parts.Pace.Prepare();
+        if (Report.Stage == MoveStage.Working && _delivered is not null && parts.Barrier.IsOnEveryDisk(_delivered))
+            Report = Report with { Stage = MoveStage.Delivered, Clock = parts.Context.Clock.Last };
+    }
+
+    public override void Work()
+    {
+        var limit = parts.Context.Settings.MemoryLimitBytes;
+        // A move never evicts keys.
+        if (limit > 0 && parts.Contents.Keyspace.MemoryBytes > limit)
+        {
+            Enter(MoveStage.Refused, $"group {Move.To} has reached kv.limits.memory");
+            return;
+        }
+        _received.Remove(++_applied, out var chunk);
+        parts.Context.Clock.Observe(chunk!.Clock);
+        for (var from = new ByteReader(chunk.Records, "moved records"); !from.IsEmpty;)
+            Write(MovedRecord.Read(ref from));
+        parts.Pace.EndSlice();
+        Acknowledge();
+        if (chunk.IsLast)
+            _delivered = parts.Causality.Position();
+    }
+
+    private void Write(MovedRecord record)
+    {
+        if (!Move.Ranges.ContainsSlot(Slot.Of(record.Name.Span)))
+            return;
+        if (record.Value is { } value)
+            parts.Writes.Set(record.Name.Span, value.Span, record.ExpiresAtMs);
+        else
+            parts.Writes.Delete(record.Name.Span);
+    }
+
+    private void Acknowledge() => parts.Context.Outbox.SendAtOnce(Move.Sender, new SlotChunkAck(Move.Attempt, _applied));
+}

@@ -1,0 +1,157 @@
+using KvStore.Core.Binary;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Protocol.Peer;
+
+/// <summary>
+/// The messages about groups and their slots. Their fields follow in the order of the records; maps, groups and votes
+/// are as <see cref="SlotMapFormat"/> has them, and a flag precedes a field that may be absent.
+/// </summary>
+internal static class GroupFormats
+{
+    private const int CardBytes = 256;
+    private const int MapBytes = 128;
+    private const int GroupBytes = 24;
+
+    public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
+    [
+        new ByteFormat<PeerMessage, NodeCard>((byte)'c', Write, ReadCard, static _ => CardBytes),
+        new ByteFormat<PeerMessage, MapRequest>(
+            (byte)'q', static (to, m) => to.Incarnation(m.Replica), static (ref from) => new(from.Incarnation())),
+        new ByteFormat<PeerMessage, MapUpdate>(
+            (byte)'s', Write, static (ref from) => new(from.Incarnation(), from.Map()), static m => SizeOf(m.Map)),
+        new ByteFormat<PeerMessage, MapProposal>((byte)'o', Write, ReadProposal, static m => SizeOf(m.Value)),
+        new ByteFormat<PeerMessage, MapAnswer>(
+            (byte)'v',
+            Write,
+            static (ref from) => new(new(from.UInt64()), from.Vote()),
+            static m => SizeOf(m.Vote.Value)),
+        new ByteFormat<PeerMessage, PlanRequest>((byte)'l', Write, ReadPlan),
+        new ByteFormat<PeerMessage, SyncRequest>(
+            (byte)'y', static (to, m) => to.Vector(m.Position), static (ref from) => new(from.Vector())),
+        new ByteFormat<PeerMessage, SlotChunk>((byte)'k', Write, ReadChunk, static m => MapBytes + m.Records.Length),
+        new ByteFormat<PeerMessage, SlotChunkAck>(
+            (byte)'a', Write, static (ref from) => new(from.Number(), from.Number())),
+    ];
+
+    private static int SizeOf(SlotMap? map) => MapBytes + ((map?.Groups.Count ?? 0) * GroupBytes);
+
+    private static void Write(ByteWriter to, NodeCard card)
+    {
+        to.Incarnation(card.Replica);
+        to.Int64(card.Sequence);
+        to.Text(card.Member);
+        to.Text(card.Name);
+        to.ShortText(card.Group);
+        to.UInt64(card.ReplicaId.Value);
+        to.ShortText(card.Zone);
+        to.Text(card.Gateway);
+        to.Byte((byte)card.Traits);
+        to.UInt64(card.Lineage);
+        to.Int64(card.Epoch);
+        to.UInt16(card.Registered);
+        to.Text(card.Missing);
+        to.Int64(card.Keys);
+        to.Int64(card.StrayKeys);
+        to.Int64(card.MemoryBytes);
+        to.Int64(card.MemoryLimitBytes);
+        to.UInt64(card.Users);
+        to.Int64(card.Move.Attempt);
+        to.Byte((byte)card.Move.Stage);
+        to.Int64(card.Move.Keys);
+        to.Int64(card.Move.TotalKeys);
+        to.UInt64(card.Move.Clock);
+        to.Text(card.Move.Error);
+    }
+
+    private static NodeCard ReadCard(ref ByteReader from)
+    {
+        var card = new NodeCard(from.Incarnation(), from.Number(), from.Text(), from.Text(), from.ShortText())
+        {
+            ReplicaId = new(from.UInt64()),
+            Zone = from.ShortText(),
+            Gateway = from.Text(),
+            Traits = (NodeTraits)from.Byte(),
+            Lineage = from.UInt64(),
+            Epoch = from.Number(),
+            Registered = from.UInt16(),
+            Missing = from.Text(),
+            Keys = from.Number(),
+            StrayKeys = from.Number(),
+            MemoryBytes = from.Number(),
+            MemoryLimitBytes = from.Number(),
+            Users = from.UInt64(),
+            Move = new(from.Number(), (MoveStage)from.Byte(), from.Number(), from.Number(), from.Clock(), from.Text()),
+        };
+        return Enum.IsDefined(card.Move.Stage) ? card : throw from.Malformed("an unknown stage of a move");
+    }
+
+    private static void Write(ByteWriter to, MapUpdate update)
+    {
+        to.Incarnation(update.Replica);
+        to.Map(update.Map);
+    }
+
+    private static void Write(ByteWriter to, MapProposal proposal)
+    {
+        to.UInt64(proposal.Lineage);
+        to.Int64(proposal.Epoch);
+        to.Version(proposal.Ballot);
+        to.Flag(proposal.Value is not null);
+        if (proposal.Value is not null)
+            to.Map(proposal.Value);
+    }
+
+    private static MapProposal ReadProposal(ref ByteReader from)
+    {
+        var proposal = new MapProposal(from.UInt64(), from.Number(), from.Version(), from.Flag() ? from.Map() : null);
+        return proposal.Ballot.Clock < from.ClockLimit && (proposal.Value?.Epoch ?? proposal.Epoch) == proposal.Epoch
+            ? proposal
+            : throw from.Malformed("a proposal with an impossible ballot, or a map of another epoch");
+    }
+
+    private static void Write(ByteWriter to, MapAnswer answer)
+    {
+        to.UInt64(answer.Keeper.Value);
+        to.Vote(answer.Vote);
+    }
+
+    private static void Write(ByteWriter to, PlanRequest request)
+    {
+        to.Incarnation(request.Author);
+        to.Int64(request.Number);
+        to.Flag(request.Groups is not null);
+        if (request.Groups is not null)
+            to.Groups(request.Groups);
+        to.Int32(request.EntriesPerSecond);
+    }
+
+    private static PlanRequest ReadPlan(ref ByteReader from)
+    {
+        var request = new PlanRequest(
+            from.Incarnation(), from.Number(), from.Flag() ? from.Groups() : null, from.Int32());
+        return request.EntriesPerSecond >= 0 ? request : throw from.Malformed("a negative throttle");
+    }
+
+    private static void Write(ByteWriter to, SlotChunk chunk)
+    {
+        to.Int64(chunk.Attempt);
+        to.Int64(chunk.Number);
+        to.UInt64(chunk.Clock);
+        to.Flag(chunk.IsLast);
+        to.Rest(chunk.Records.Span);
+    }
+
+    private static SlotChunk ReadChunk(ref ByteReader from)
+    {
+        var chunk = new SlotChunk(from.Number(), from.Number(), from.Clock(), from.Flag(), from.Rest());
+        MovedRecord.Validate(chunk.Records);
+        return chunk;
+    }
+
+    private static void Write(ByteWriter to, SlotChunkAck ack)
+    {
+        to.Int64(ack.Attempt);
+        to.Int64(ack.Number);
+    }
+}
