@@ -22,6 +22,9 @@ internal sealed unsafe class Arena : IDisposable
     /// </summary>
     private const int ChunkBytes = 1 << 18;
 
+    /// <summary>From this size on a chunk is one huge page, whose unused rest no longer matters.</summary>
+    private const int HugePagesFromBytes = 16 << 20;
+
     /// <summary>
     /// User-space addresses fit in 48 bits on x64 and arm64; the keyspace keeps a tag in the 16 bits above.
     /// </summary>
@@ -119,9 +122,10 @@ internal sealed unsafe class Arena : IDisposable
             *(nint*)_next = head;
             head = (nint)_next;
         }
-        _next = Checked(NativeMemory.AlignedAlloc(ChunkBytes, Granularity));
-        _left = ChunkBytes;
-        ReservedBytes += ChunkBytes;
+        var isHuge = HugePages.AreSupported && ReservedBytes >= HugePagesFromBytes;
+        _next = Checked(isHuge ? HugePages.Allocate() : NativeMemory.AlignedAlloc(ChunkBytes, Granularity));
+        _left = isHuge ? HugePages.Bytes : ChunkBytes;
+        ReservedBytes += _left;
         _chunks.Add((nint)_next);
     }
 

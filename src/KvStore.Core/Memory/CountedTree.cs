@@ -240,17 +240,29 @@ internal unsafe struct CountedTree
     private static int Search<TProbe>(nint* first, int strideBytes, int count, scoped ref TProbe probe)
         where TProbe : ITreeProbe, allows ref struct
     {
+        // Each comparison would wait for its item to come from memory. So the search takes two rounds, over every
+        // eighth item and then over those between two of them, and fetches all items of a round at once.
+        const int fan = 8;
+        var start = fan * Round((byte*)first + ((fan - 1) * strideBytes), fan * strideBytes, count / fan, ref probe);
+        var rest = Math.Min(fan - 1, count - start);
+        return start + Round((byte*)first + (start * strideBytes), strideBytes, rest, ref probe);
+    }
+
+    private static int Round<TProbe>(byte* first, int strideBytes, int count, scoped ref TProbe probe)
+        where TProbe : ITreeProbe, allows ref struct
+    {
+        for (var i = 0; Sse.IsSupported && i < count; i++)
+        {
+            // An item's name and score may lie in its second cache line.
+            var item = *(byte**)(first + (i * strideBytes));
+            Sse.Prefetch0(item + 16);
+            Sse.Prefetch0(item + 64);
+        }
         var (low, high) = (0, count);
         while (low < high)
         {
             var middle = (low + high) >> 1;
-            // Each comparison waits for its item, so the two that may come next are fetched meanwhile.
-            if (Sse.IsSupported && high - low > 2)
-            {
-                Sse.Prefetch0(*(void**)((byte*)first + (((low + middle) >> 1) * strideBytes)));
-                Sse.Prefetch0(*(void**)((byte*)first + (((middle + 1 + high) >> 1) * strideBytes)));
-            }
-            if (probe.IsAfter(*(nint*)((byte*)first + (middle * strideBytes))))
+            if (probe.IsAfter(*(nint*)(first + (middle * strideBytes))))
                 low = middle + 1;
             else
                 high = middle;
