@@ -16,6 +16,9 @@ public sealed unsafe partial class Keyspace
     /// </summary>
     private const long BucketsPerEntry = 10;
 
+    /// <summary>An expired member also leaves its collection's indexes, at the cost of this many buckets.</summary>
+    private const int BucketsPerExpiredMember = 3;
+
     // Partitions take turns to be first, so that one busy queue cannot use every budget.
     private int _firstCollected;
 
@@ -62,9 +65,12 @@ public sealed unsafe partial class Keyspace
         var within = cursor >> PartitionBits;
         while (buckets-- > 0)
         {
+            var before = expired;
             within = _partitions[partition] is { Expiring: 0, Rules: 0 }
                 ? 0
                 : _partitions[partition].Expire(within, nowMs, upToClock, ref expired);
+            if (_partitions[partition].Members > 0)
+                buckets -= BucketsPerExpiredMember * (expired - before);
             if (within == 0 && ++partition == Partitions)
                 return 0;
         }
