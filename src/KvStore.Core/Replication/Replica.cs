@@ -132,7 +132,8 @@ public sealed class Replica : IDisposable
         Groups = new(_lifecycle, registrations, _peers, _users, _status, MovePartsOf(registrations, writes, maps));
         var voters = Quorum.Electorate;
         var recovery = new ReplicaRecovery(
-            _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, rebuild, voters, maps);
+            _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, rebuild, voters,
+            maps);
         Persistence = new(
             _context, _lifecycle, log, _clock, durability, registrations, _contents, _origins, rebuild, Quorum, Groups,
             new(_context, _lifecycle, _clock, registrations, _users, watermark, _contents, _origins, voters, maps),

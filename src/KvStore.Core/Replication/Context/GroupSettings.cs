@@ -17,7 +17,9 @@ public sealed record GroupSettings
     /// <summary>The number of nodes that make a group complete; <c>kv.replication-factor</c>, 0 if not set.</summary>
     public int ReplicationFactor { get; init; }
 
-    /// <summary>Whether a new group gets its share of the slots once it is complete; <c>kv.rebalance.auto</c>.</summary>
+    /// <summary>
+    /// Whether a new group gets its share of the slots once it is complete; <c>kv.rebalance.auto</c>.
+    /// </summary>
     public bool RebalancesAutomatically { get; init; }
 
     /// <summary>The throttle of an automatic rebalance; <c>kv.rebalance.throttle</c>, 0 for none.</summary>

@@ -66,7 +66,9 @@ public sealed class Groups
     /// <summary>The ranges on which commands may run here: those that are owned and not fenced.</summary>
     public RangeSet Served { get; private set; }
 
-    /// <summary>False while this group serves every slot and none is moving, so that no command needs routing.</summary>
+    /// <summary>
+    /// False while this group serves every slot and none is moving, so that no command needs routing.
+    /// </summary>
     public bool IsRouting { get; private set; }
 
     /// <summary>False in a cluster that has only ever had the default group. Then this facet sends nothing.</summary>
@@ -82,7 +84,9 @@ public sealed class Groups
             .OrderBy(static n => n.Group, StringComparer.Ordinal).ThenBy(static n => n.Name, StringComparer.Ordinal),
     ];
 
-    /// <summary>Milliseconds in which this replica was running, for timeouts that its own pauses must not cause.</summary>
+    /// <summary>
+    /// Milliseconds in which this replica was running, for timeouts that its own pauses must not cause.
+    /// </summary>
     public long RunningMs => _directory.RunningMs;
 
     /// <summary>The name of a member whose slot map is from another cluster; null if there is none.</summary>
@@ -111,7 +115,9 @@ public sealed class Groups
     public bool IsAlive(IncarnationId node) =>
         _directory.IsAlive(node) || (!IsActive && _peers.Find(node) is { } peer && _peers.IsWitness(peer));
 
-    /// <summary>The cluster has a member that belongs to another group. <see cref="Replica.MemberRemoved"/> ends it.</summary>
+    /// <summary>
+    /// The cluster has a member that belongs to another group. <see cref="Replica.MemberRemoved"/> ends it.
+    /// </summary>
     public void MemberUp(string member, string group)
     {
         _directory.AddForeign(member, group);

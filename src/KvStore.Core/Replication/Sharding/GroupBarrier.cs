@@ -40,7 +40,8 @@ internal sealed class GroupBarrier(
         {
             var writes = reports.Aggregate(
                 VersionVector.Empty, static (all, r) => VersionVector.Max(all, r.Status.Applied));
-            _target = target = (epoch, registrations.Registry.Hash, writes, [.. reports.SelectMany(r => r.Status.Open)]);
+            var open = reports.SelectMany(static r => r.Status.Open).ToArray();
+            _target = target = (epoch, registrations.Registry.Hash, writes, open);
         }
         // A peer may have mutations of a dead origin beyond a gap, which no number shows.
         return causality.Covers(target.Writes)

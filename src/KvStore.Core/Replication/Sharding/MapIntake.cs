@@ -35,6 +35,14 @@ internal sealed class MapIntake(
         && (store.Map.Epoch > 0 || !directory.AwaitsOtherGroups)
         && (Stranger is not null || !directory.Others.Any(card => IsNewer(card.Replica, card.Lineage, card.Epoch)));
 
+    // It has nothing to lose, and the group that made its map is gone or has joined another cluster.
+    private bool IsOrphan =>
+        store.Owned.IsEmpty
+        && contents.Keyspace.Count == 0
+        && store.Map.FirstGroup != context.Settings.Group.Name
+        && !directory.Others.Any(card => card.Group == store.Map.FirstGroup && directory.IsAlive(card.Replica)
+            && card.Lineage == store.Map.Lineage);
+
     /// <summary>Fetches the sender's map if it is newer. False if the sender belongs to another cluster.</summary>
     public bool OnCard(NodeCard card)
     {
@@ -80,6 +88,7 @@ internal sealed class MapIntake(
         if (store.Map.Lineage == 0 || lineage == store.Map.Lineage)
             return epoch > store.Map.Epoch;
         // A replica that loads its keys from a peer takes that peer's map too.
-        return lineage != 0 && !lifecycle.IsComplete && peers.Serving().Any(p => p.Replica == sender);
+        return lineage != 0
+            && ((!lifecycle.IsComplete && peers.Serving().Any(p => p.Replica == sender)) || IsOrphan);
     }
 }

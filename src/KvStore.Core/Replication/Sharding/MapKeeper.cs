@@ -3,7 +3,9 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Core.Replication.Sharding;
 
-/// <summary>The acceptor of Paxos for the next slot map. It answers with its whole vote, once that is on disk.</summary>
+/// <summary>
+/// The acceptor of Paxos for the next slot map. It answers with its whole vote, once that is on disk.
+/// </summary>
 internal sealed class MapKeeper(ReplicaContext context, Lifecycle lifecycle, MapStore store, GroupPost post)
 {
     // Bounded by the replicas of the group that believe that they lead it.

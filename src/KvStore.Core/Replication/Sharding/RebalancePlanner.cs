@@ -6,7 +6,9 @@ namespace KvStore.Core.Replication.Sharding;
 /// <summary>Chooses the ranges that each group should own.</summary>
 public static class RebalancePlanner
 {
-    /// <summary>Spreads the ranges evenly over the groups that are not draining, and moves as few as possible.</summary>
+    /// <summary>
+    /// Spreads the ranges evenly over the groups that are not draining, and moves as few as possible.
+    /// </summary>
     /// <param name="groups">The map's groups and any new ones. At least one must not be draining.</param>
     /// <returns>The same groups with their targets, ordered by name.</returns>
     public static IReadOnlyList<GroupSlots> Balance(IEnumerable<GroupSlots> groups)
@@ -15,7 +17,8 @@ public static class RebalancePlanner
         var ranked = groups.OrderBy(static g => g.IsDraining).ThenByDescending(static g => g.Owned.Count)
             .ThenBy(static g => g.Name, StringComparer.Ordinal).ToList();
         var owners = ranked.Count(static g => !g.IsDraining);
-        ArgumentOutOfRangeException.ThrowIfZero(owners);
+        if (owners == 0)
+            throw new ArgumentException("Every group is draining.", nameof(groups));
         var shares = ranked.Select((g, rank) => g.IsDraining
             ? 0
             : (RangeSet.Ranges / owners) + (rank < RangeSet.Ranges % owners ? 1 : 0)).ToList();

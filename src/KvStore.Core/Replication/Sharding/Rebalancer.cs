@@ -53,8 +53,8 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
     // Every group keeps what it owns, and an unfinished move is aborted.
     private static SlotMap Stop(SlotMap map, RebalanceState plan)
     {
-        var stopped = map.With(map.Groups.Select(
-            static g => g with { Target = g.Owned, IsDraining = g.IsDraining && g.Owned.IsEmpty })) with { Plan = plan };
+        var stopped = (map with { Plan = plan }).With(
+            map.Groups.Select(static g => g with { Target = g.Owned, IsDraining = g.IsDraining && g.Owned.IsEmpty }));
         return map.Move is { DroppedBy: null } ? Enter(stopped, MovePhase.Aborted) : stopped;
     }
 
@@ -138,7 +138,8 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
 
     private SlotMap? Tidy(SlotMap map, IReadOnlyList<NodeCard> nodes)
     {
-        if (map.Epoch > 0 && !map.Keepers.SequenceEqual(proposer.Voters))
+        // This also makes the first map, which needs every voter, before an operator waits for it.
+        if (!map.Keepers.SequenceEqual(proposer.Voters))
             return map;
         if (map.IsRebalancing)
             return null;

@@ -67,5 +67,6 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
             parts.Writes.Delete(record.Name.Span);
     }
 
-    private void Acknowledge() => parts.Context.Outbox.SendAtOnce(Move.Sender, new SlotChunkAck(Move.Attempt, _applied));
+    private void Acknowledge() =>
+        parts.Context.Outbox.SendAtOnce(Move.Sender, new SlotChunkAck(Move.Attempt, _applied));
 }

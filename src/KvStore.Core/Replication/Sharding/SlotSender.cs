@@ -48,6 +48,8 @@ internal sealed class SlotSender : MoveTask
         && _parts.Store.Map.Plan.EntriesPerSecond is > 0 and var rate
         && _reader.Entries * 1000 > (_parts.Context.ElapsedMs - _startedMs) * rate;
 
+    private bool IsCaughtUp => _reader.HasWalked && _reader.Changes.Count < FewChanges;
+
     // An entry that is being repaired from a peer must not be left behind.
     private bool IsSound => _parts.Contents.Keyspace is { Missing.Now: 0, SuspectSlots.Count: 0 };
 
@@ -68,7 +70,7 @@ internal sealed class SlotSender : MoveTask
             Enter(MoveStage.Failed, loss);
         else if (Report.Stage == MoveStage.Waiting)
             StartIfAwaited();
-        else if (Report.Stage == MoveStage.Working && _reader.HasWalked && _reader.Changes.Count < FewChanges && IsSound)
+        else if (Report.Stage == MoveStage.Working && IsCaughtUp && IsSound)
             Enter(MoveStage.Copied);
         else if (Report.Stage == MoveStage.Copied && !_isLastSent)
             FinishIfFenced();
