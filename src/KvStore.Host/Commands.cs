@@ -21,6 +21,7 @@ internal static class Commands
     {
         var config = new Option<FileInfo?>("--config") { Description = ConfigHelp, HelpName = "FILE" };
         var name = new Option<string?>("--name") { Description = "The node's name (kv.node.name)." };
+        var group = new Option<string?>("--group") { Description = "The node's group (kv.group)." };
         var gateway = new Option<int?>("--gateway-port") { Description = "The port for clients (kv.gateway.port); 0 picks a free port." };
         var remoting = new Option<int?>("--remoting-port") { Description = "The port for other nodes (akka.remote.dot-netty.tcp.port); 0 picks a free port." };
         var web = new Option<int?>("--web-port")
@@ -31,7 +32,7 @@ internal static class Commands
         var set = SetOption();
         var child = new Option<bool>(StopSignal.ChildOption) { Hidden = true };
         var command = new Command(
-            "node", "Runs one node in this process.") { config, name, gateway, remoting, web, seeds, set, child };
+            "node", "Runs one node in this process.") { config, name, group, gateway, remoting, web, seeds, set, child };
         command.SetAction((parsed, cancellation) => NodeProcess.RunAsync(
             new NodeArguments(
                 parsed.GetValue(config)?.ToString(),
@@ -39,7 +40,7 @@ internal static class Commands
                 parsed.GetValue(gateway),
                 parsed.GetValue(remoting),
                 parsed.GetValue(seeds) ?? [],
-                parsed.GetValue(set) ?? []) { WebPort = parsed.GetValue(web) },
+                parsed.GetValue(set) ?? []) { WebPort = parsed.GetValue(web), Group = parsed.GetValue(group) },
             parsed.GetValue(child)));
         return command;
     }
@@ -47,6 +48,11 @@ internal static class Commands
     private static Command Local()
     {
         var nodes = new Argument<int>("nodes") { Description = "Node count.", DefaultValueFactory = static _ => 3 };
+        var groups = new Option<int>("--groups")
+        {
+            Description = "Divides the nodes into this many groups, each of which stores a share of the keys.",
+            DefaultValueFactory = static _ => 1,
+        };
         var gateway = new Option<int>("--gateway-port") { Description = "The first node's client port; the others count up. 0 picks free ports.", DefaultValueFactory = static _ => 6100 };
         var remoting = new Option<int>("--remoting-port") { Description = "The first node's cluster port; the others count up. 0 picks free ports.", DefaultValueFactory = static _ => 4053 };
         var web = new Option<int>("--web-port")
@@ -60,7 +66,7 @@ internal static class Commands
             "local",
             "Starts a cluster of node processes on this machine, and stops them all on Ctrl-C.")
         {
-            nodes, gateway, remoting, web, set, verbose,
+            nodes, groups, gateway, remoting, web, set, verbose,
         };
         command.SetAction((parsed, cancellation) => LocalCluster.RunAsync(
             new LocalArguments(
@@ -68,7 +74,7 @@ internal static class Commands
                 parsed.GetValue(gateway),
                 parsed.GetValue(remoting),
                 parsed.GetValue(set) ?? [],
-                parsed.GetValue(verbose)) { WebPort = parsed.GetValue(web) }));
+                parsed.GetValue(verbose)) { WebPort = parsed.GetValue(web), Groups = parsed.GetValue(groups) }));
         return command;
     }
 

@@ -31,11 +31,11 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
             var logsJson = LogFormat.IsJson(config);
             Ports.ThrowIfTaken(config);
             var identity = NewIdentity();
-            if (nodeSettings.Durability is { } durability)
-            {
-                disk = new FileDisk(durability.Folder);
-                identity = identity with { ReplicaId = disk.Identify(identity.ReplicaId).Replica };
-            }
+            disk = nodeSettings.Durability is { } durability ? new FileDisk(durability.Folder) : null;
+            var group = NodeGroup.Choose(nodeSettings, disk is null ? null : FolderIdentity.Find(disk.Folder));
+            if (disk is not null)
+                identity = identity with { ReplicaId = disk.Identify(identity.ReplicaId, group).Replica };
+            config = NodeGroup.WithRole(config, group);
             var runtime = await ActorEngine.StartAsync(NodeArguments.SystemName, config, logsJson);
             system = runtime.System;
             var node = new StoreNode(runtime, nodeSettings, identity, TimeProvider.System, disk);

@@ -1,6 +1,7 @@
 using KvStore.Core.Log;
 using KvStore.Engine;
 using KvStore.Engine.Seam;
+using KvStore.Node.Disk;
 using KvStore.Node.Gateway;
 using KvStore.Node.Observation;
 using KvStore.Node.Store;
@@ -42,12 +43,17 @@ public sealed class StoreNode
     /// <param name="identity">Fresh for each node, also for the second one of a process.</param>
     /// <param name="time">The clock.</param>
     /// <param name="disk">The data folder, which becomes the node's; null to keep all in memory.</param>
+    /// <exception cref="NodeSettingsException"><c>kv.group</c> disagrees with the system's roles.</exception>
+    /// <exception cref="DataFolderException">The data folder belongs to another group.</exception>
     public StoreNode(
         INodeRuntime runtime, NodeSettings settings, NodeIdentity identity, TimeProvider time, IDisk? disk = null)
     {
         ArgumentNullException.ThrowIfNull(runtime);
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(time);
+        var group = GroupConfiguration.Check(settings, runtime.Membership.Cluster.SelfRoles);
+        if (disk is FileDisk { Folder: var folder })
+            FolderIdentity.Find(folder)?.ThrowIfNotOf(group, folder);
         settings = settings with { Replica = settings.Replica with { Durable = disk is not null } };
         _runtime = runtime;
         _settings = settings;

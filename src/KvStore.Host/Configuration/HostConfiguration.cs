@@ -93,6 +93,7 @@ internal static partial class HostConfiguration
                 "kv.conflicts.keep",
                 "kv.limits.tracked-keys",
                 "kv.consistency.voters",
+                "kv.replication-factor", "kv.rebalance.throttle",
                 "akka.remote.dot-netty.tcp.port",
             ];
         string[] durations = [
@@ -108,7 +109,7 @@ internal static partial class HostConfiguration
             "akka.cluster.split-brain-resolver.stable-after",
         ];
         string[] texts = [
-            "kv.node.name",
+            "kv.node.name", "kv.group", "kv.zone",
             "kv.gateway.host",
             "kv.web.host",
             "kv.data-folder",
@@ -121,7 +122,7 @@ internal static partial class HostConfiguration
         string[] switches =
         [
             "kv.cluster.start-alone", "kv.cluster.wait-for-majority", "kv.consistency.votes",
-            "kv.durability",
+            "kv.durability", "kv.rebalance.auto",
             "kv.log.accept-damage",
             "kv.protected-mode",
             "kv.web.enabled",

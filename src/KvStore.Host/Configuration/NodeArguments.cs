@@ -21,6 +21,9 @@ internal sealed record NodeArguments(
     /// <summary>Short for <c>kv.web.port</c>.</summary>
     public int? WebPort { get; init; }
 
+    /// <summary>Short for <c>kv.group</c>.</summary>
+    public string? Group { get; init; }
+
     /// <summary>All of it as <c>path=value</c>; what was set by its full path comes last and wins.</summary>
     /// <param name="protocol">That of the nodes' addresses: <c>akka.tcp</c>, or <c>akka.ssl.tcp</c> between nodes that
     /// use TLS.</param>
@@ -28,6 +31,8 @@ internal sealed record NodeArguments(
     {
         if (Name is not null)
             yield return $"kv.node.name=\"{Escape(Name)}\"";
+        if (Group is not null)
+            yield return $"kv.group=\"{Escape(Group)}\"";
         if (GatewayPort is { } gateway)
             yield return $"kv.gateway.port={gateway}";
         if (RemotingPort is { } remoting)
@@ -53,6 +58,11 @@ internal sealed record NodeArguments(
         {
             yield return "--name";
             yield return Name;
+        }
+        if (Group is not null)
+        {
+            yield return "--group";
+            yield return Group;
         }
         if (GatewayPort is { } gateway)
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Host.Local;
 
@@ -18,26 +19,34 @@ internal sealed class HealthWatch(IReadOnlyList<ChildNode> nodes, Action<string>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<string, string> _last = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _groups = new(StringComparer.Ordinal);
 
-    /// <summary>Waits until every node serves and sees all the others.</summary>
+    /// <summary>The group that a node was started in, or has reported since; empty if neither is known.</summary>
+    public string GroupOf(ChildNode node) => node.Arguments.Group ?? _groups.GetValueOrDefault(node.Name, "");
+
+    /// <summary>Waits until every node serves and sees all the others, and the groups have their slots.</summary>
     /// <returns>False when a node has ended before.</returns>
-    public async Task<bool> WaitUntilWholeAsync(CancellationToken cancellation)
+    public async Task<bool> WaitUntilWholeAsync(LocalGroups groups, CancellationToken cancellation)
     {
         var startedAt = TimeProvider.System.GetTimestamp();
         using var timer = new PeriodicTimer(StartInterval);
         while (true)
         {
             var isLong = TimeProvider.System.GetElapsedTime(startedAt) >= Patience;
-            var whole = 0;
+            var (whole, spares) = (0, 0);
             foreach (var node in nodes)
             {
                 var health = await AskAsync(node.Gateway, cancellation);
-                if (health is { IsLocked: true } || (health is { Serves: true } && health.Reachable == nodes.Count))
+                var isReady = health is { Serves: true } && (health.HasItsSlots || !groups.AreBalanced);
+                if (health is { IsLocked: true } || (isReady && health!.Reachable == nodes.Count))
                     whole++;
+                else if (health is { IsSpare: true })
+                    spares++;
+                _groups[node.Name] = health?.Group ?? "";
                 if (HasChanged(node, health) && isLong)
                     Print(node, health);
             }
-            if (whole == nodes.Count)
+            if (whole + Math.Min(spares, groups.Spares) == nodes.Count)
                 return true;
             if (nodes.Any(static node => node.HasExited))
                 return false;
@@ -75,7 +84,9 @@ internal sealed class HealthWatch(IReadOnlyList<ChildNode> nodes, Action<string>
         null when node.HasExited => $"exited with code {node.ExitCode}",
         null => "does not answer",
         { IsLocked: true } => "is up and requires a password",
-        _ => $"{(health.Serves ? "serves" : "is loading")}, sees {health.Reachable} of {health.Members} members",
+        { IsSpare: true } => $"is a spare, sees {health.Reachable} of {health.Members} members",
+        _ => $"{(health.Serves ? "serves" : "is loading")}, sees {health.Reachable} of {health.Members} members"
+            + (health.HasItsSlots ? "" : "; the slots are not spread yet"),
     };
 
     private bool HasChanged(ChildNode node, Health? health)
@@ -131,12 +142,24 @@ internal sealed class HealthWatch(IReadOnlyList<ChildNode> nodes, Action<string>
         /// <summary>True for <see cref="Locked"/>.</summary>
         public bool IsLocked => ReferenceEquals(this, Locked);
 
+        /// <summary>Its group.</summary>
+        public string Group { get; init; } = "";
+
+        /// <summary>False while its group is not in the slot map, or slots are being moved.</summary>
+        public bool HasItsSlots { get; init; }
+
+        public bool IsSpare => Group == SlotMap.SpareGroup;
+
         /// <summary>Reads the fields of INFO; null where they are not of a node that is whole yet.</summary>
         public static Health? From(IReadOnlyDictionary<string, string> info) =>
             info.TryGetValue("loading", out var loading)
             && int.TryParse(info.GetValueOrDefault("kvstore_members_reachable"), out var reachable)
             && int.TryParse(info.GetValueOrDefault("kvstore_members"), out var members)
                 ? new(loading == "0", reachable, members, info.GetValueOrDefault("db0")?.Split(',')[0])
+                {
+                    Group = info.GetValueOrDefault("group", ""),
+                    HasItsSlots = info.GetValueOrDefault("group_settled") != "0",
+                }
                 : null;
     }
 }

@@ -16,4 +16,14 @@ internal sealed record LocalArguments(
 
     /// <summary>The first node's; 0 for any free ones.</summary>
     public int WebPort { get; init; }
+
+    /// <summary>The number of groups.</summary>
+    public int Groups { get; init; } = 1;
+
+    /// <summary>Why these counts make no cluster; null if they do.</summary>
+    public string? Refusal =>
+        Nodes is < 1 or > MaxNodes ? $"{Nodes} nodes; use 1 to {MaxNodes}."
+        : Groups < 1 || Nodes % Groups != 0
+            ? $"--groups {Groups} does not divide {Nodes} nodes into equal groups; for example, use: local 6 --groups 2"
+        : null;
 }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
+using KvStore.Node;
 
 namespace KvStore.Host.Local;
 
@@ -14,22 +15,23 @@ internal static class LocalCluster
 
     public static async Task<int> RunAsync(LocalArguments arguments)
     {
-        if (arguments.Nodes is < 1 or > LocalArguments.MaxNodes)
-            return await ExitReason.PrintAsync(
-                ($"{arguments.Nodes} nodes; use 1 to {LocalArguments.MaxNodes}.", ExitCodes.Configuration));
+        if (arguments.Refusal is { } refusal)
+            return await ExitReason.PrintAsync((refusal, ExitCodes.Configuration));
         using var stop = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => Stop(signal, stop));
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Stop(signal, stop));
         try
         {
-            var set = arguments.Set;
+            var set = arguments.Groups > 1 ? ["kv.rebalance.auto=on", .. arguments.Set] : arguments.Set;
             var folder = LocalFolder.Choose(
                 ref set, Environment.GetEnvironmentVariables(), Environment.CurrentDirectory, out var note);
+            var groups = new LocalGroups(arguments, SettingsOf(set));
+            var idleGroups = groups.Check(folder);
             ThrowIfPortsAreTaken(arguments);
-            if (note is not null)
-                Print(note);
+            foreach (var line in new[] { note, idleGroups }.OfType<string>())
+                Print(line);
             Print($"starting {Count(arguments.Nodes)}; data and logs are in {folder}");
-            return await RunAsync(arguments with { Set = set }, folder, stop.Token);
+            return await RunAsync(arguments with { Set = set }, groups, folder, stop.Token);
         }
         catch (Exception error) when (ExitReason.Explain(error, arguments: null) is { } explanation)
         {
@@ -37,18 +39,23 @@ internal static class LocalCluster
         }
     }
 
-    private static async Task<int> RunAsync(LocalArguments arguments, string folder, CancellationToken stop)
+    private static NodeSettings SettingsOf(IReadOnlyList<string> set) =>
+        NodeSettings.From(ConfigurationFactory.ParseString(HostConfiguration.Load(
+            new NodeArguments(null, null, null, null, [], set), Environment.GetEnvironmentVariables())));
+
+    private static async Task<int> RunAsync(
+        LocalArguments arguments, LocalGroups groups, string folder, CancellationToken stop)
     {
         var nodes = new List<ChildNode>();
         try
         {
-            var exitCode = await StartAsync(arguments, folder, nodes, stop);
+            var exitCode = await StartAsync(arguments, groups, folder, nodes, stop);
             if (exitCode != ExitCodes.Ok)
                 return exitCode;
             var watch = new HealthWatch(nodes, Print);
-            if (!await watch.WaitUntilWholeAsync(stop))
+            if (!await watch.WaitUntilWholeAsync(groups, stop))
                 return nodes.First(static node => node.HasExited).ExitCode;
-            PrintTable(nodes);
+            PrintTable(nodes, watch);
             await watch.RunAsync(stop);
             Print("stopping");
             return ExitCodes.Ok;
@@ -76,14 +83,18 @@ internal static class LocalCluster
     private static string Count(int nodes) => nodes == 1 ? "1 node" : $"{nodes} nodes";
 
     private static async Task<int> StartAsync(
-        LocalArguments arguments, string folder, List<ChildNode> nodes, CancellationToken cancellation)
+        LocalArguments arguments,
+        LocalGroups groups,
+        string folder,
+        List<ChildNode> nodes,
+        CancellationToken cancellation)
     {
         var portsAreFixed = arguments.RemotingPort != 0;
         IReadOnlyList<string> seeds = portsAreFixed
             ? [.. Enumerable.Range(arguments.RemotingPort, arguments.Nodes).Select(static port => $"127.0.0.1:{port}")]
             : [];
         // One that is started again while it hears none of the others is no majority.
-        IReadOnlyList<string> common = [$"kv.consistency.voters={arguments.Nodes}", .. arguments.Set];
+        IReadOnlyList<string> common = [$"kv.consistency.voters={groups.Size}", .. arguments.Set];
         for (var i = 0; i < arguments.Nodes; i++)
         {
             var name = $"n{i + 1}";
@@ -95,7 +106,7 @@ internal static class LocalCluster
                     arguments.GatewayPort == 0 ? 0 : arguments.GatewayPort + i,
                     portsAreFixed ? arguments.RemotingPort + i : 0,
                     seeds,
-                    set) { WebPort = arguments.WebPort == 0 ? 0 : arguments.WebPort + i },
+                    set) { WebPort = arguments.WebPort == 0 ? 0 : arguments.WebPort + i, Group = groups.GroupOf(i) },
                 new LogFile(Path.Combine(folder, name + ".log")),
                 Print,
                 arguments.Verbose));
@@ -117,14 +128,17 @@ internal static class LocalCluster
         return ExitCodes.Ok;
     }
 
-    private static void PrintTable(IReadOnlyList<ChildNode> nodes)
+    private static void PrintTable(IReadOnlyList<ChildNode> nodes, HealthWatch watch)
     {
+        var hasGroups = nodes.Select(watch.GroupOf).Distinct(StringComparer.Ordinal).Skip(1).Any();
         Console.Out.WriteLine();
-        Console.Out.WriteLine($"{"node",-6}{"pid",-9}{"clients",-18}{"other nodes",-18}web page");
+        Console.Out.WriteLine(
+            $"{"node",-6}{(hasGroups ? "group  " : "")}{"pid",-9}{"clients",-18}{"other nodes",-18}web page");
         foreach (var node in nodes)
         {
             var page = node.Web == "none" ? "none: its port is taken" : "http://" + node.Web;
-            Console.Out.WriteLine($"{node.Name,-6}{node.Pid,-9}{node.Gateway,-18}{node.Remoting,-18}{page}");
+            var group = hasGroups ? $"{watch.GroupOf(node),-7}" : "";
+            Console.Out.WriteLine($"{node.Name,-6}{group}{node.Pid,-9}{node.Gateway,-18}{node.Remoting,-18}{page}");
         }
         Console.Out.WriteLine();
         PbmPorts.Print(nodes);

@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Log;
+using KvStore.Core.Replication.Messages;
 using Microsoft.Win32.SafeHandles;
 
 namespace KvStore.Node.Disk;
@@ -140,7 +141,18 @@ public sealed class FileDisk : IDisk
     /// <param name="fresh">Random: the replica id of a folder that has none.</param>
     /// <exception cref="DataFolderException">It can't be read or written, is damaged, or of a later
     /// version.</exception>
-    public FolderIdentity Identify(ReplicaId fresh) => FolderIdentity.ReadOrCreate(this, fresh);
+    public FolderIdentity Identify(ReplicaId fresh) => FolderIdentity.ReadOrCreate(this, fresh, SlotMap.DefaultGroup);
+
+    /// <summary>Reads the identity of a folder of this group, or gives it one at its first start.</summary>
+    /// <param name="fresh">The replica id for a new folder; random.</param>
+    /// <param name="group">The node's group.</param>
+    /// <exception cref="DataFolderException">The identity is unusable, or names another group.</exception>
+    public FolderIdentity Identify(ReplicaId fresh, string group)
+    {
+        var identity = FolderIdentity.ReadOrCreate(this, fresh, group);
+        identity.ThrowIfNotOf(group, Folder);
+        return identity;
+    }
 
     /// <summary>
     /// Writes a small file so that it is there wholly or not at all. Takes its time on the caller's thread: for the

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using KvStore.Core;
 using KvStore.Core.Log;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Node.Disk;
 
@@ -13,14 +14,15 @@ namespace KvStore.Node.Disk;
 ///   replica 0123456789abcdef
 ///   crc32c 01234567
 /// </code>
-/// The checksum, in hexadecimal like the id, is of everything before its line.
+/// The checksum, in hexadecimal like the id, is of everything before its line. A folder outside the default group has
+/// version 2 and a line <c>group NAME</c> before the checksum, so a release without groups refuses it.
 /// </summary>
 /// <param name="Replica">The replica's id, which every file of the folder carries.</param>
 /// <param name="IsNew">True when this start gave it: the folder has never been used.</param>
 public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
 {
     /// <summary>Of the folder's layout. A folder of a later one is refused.</summary>
-    public const int Version = 1;
+    public const int Version = 2;
 
     private const string Name = "identity";
     private const string Title = "kvstore data folder";
@@ -31,28 +33,58 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
     /// <summary>An identity is about 80 bytes; a file longer than this is none, and not read to its end.</summary>
     private const int MaxBytes = 4096;
 
-    internal static FolderIdentity ReadOrCreate(FileDisk disk, ReplicaId fresh)
+    /// <summary>The group whose data the folder stores.</summary>
+    public string Group { get; init; } = SlotMap.DefaultGroup;
+
+    /// <summary>Reads a folder's identity, and changes nothing; null if the folder has never been used.</summary>
+    /// <exception cref="DataFolderException">It can't be read, is missing or damaged, or of a later version.</exception>
+    public static FolderIdentity? Find(string folder)
     {
         try
         {
-            var path = disk.PathOf(Name);
+            var path = Path.Combine(folder, Name);
             if (File.Exists(path))
-                return new FolderIdentity(Read(disk.Folder, path), IsNew: false);
-            if (disk.Files.FirstOrDefault(
+                return Read(folder, path);
+            var files = Directory.Exists(folder) ? Directory.GetFiles(folder) : [];
+            if (files.Select(static f => Path.GetFileName(f)).Order(StringComparer.Ordinal).FirstOrDefault(
                 static f => LogFormat.TrySegment(f, out _) || LogFormat.TrySnapshot(f, out _)) is { } file)
                 throw new DataFolderException(
-                    $"The data folder {disk.Folder} has {file} but no file 'identity': restore that file from a copy.");
-            disk.WriteAtomically(Name, Format(fresh));
-            return new FolderIdentity(fresh, IsNew: true);
+                    $"The data folder {folder} has {file} but no file 'identity': restore that file from a copy.");
+            return null;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new DataFolderException(
-                $"The identity of the data folder {disk.Folder} can't be read or written: {error.Message}", error);
+            throw Unusable(folder, error);
         }
     }
 
-    private static ReplicaId Read(string folder, string path)
+    internal static FolderIdentity ReadOrCreate(FileDisk disk, ReplicaId fresh, string group)
+    {
+        if (Find(disk.Folder) is { } found)
+            return found;
+        try
+        {
+            var identity = new FolderIdentity(fresh, IsNew: true) { Group = group };
+            disk.WriteAtomically(Name, identity.Format());
+            return identity;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw Unusable(disk.Folder, error);
+        }
+    }
+
+    // In another group the node would discard its data, and load that group's.
+    internal void ThrowIfNotOf(string group, string folder)
+    {
+        if (group != Group)
+        {
+            throw new DataFolderException(
+                $"The data folder {folder} belongs to group '{Group}', but the node is configured for group '{group}': set kv.group = {Group}, or start it with an empty folder.");
+        }
+    }
+
+    private static FolderIdentity Read(string folder, string path)
     {
         if (new FileInfo(path).Length > MaxBytes)
             throw Damaged(folder);
@@ -68,12 +100,17 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
                 $"The data folder {folder} has layout version {version}, but this release supports versions up to {Version}: use the newer release that wrote it.");
         }
         if (!TryValue(lines[2], "replica ", out var id)
-            || !ulong.TryParse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var replica)
-            || string.Join('\n', lines) != Encoding.ASCII.GetString(Format(new ReplicaId(replica))))
+            || !ulong.TryParse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var replica))
         {
             throw Damaged(folder);
         }
-        return new ReplicaId(replica);
+        var identity = new FolderIdentity(new ReplicaId(replica), IsNew: false)
+        {
+            Group = TryValue(lines[3], "group ", out var group) ? group.ToString() : SlotMap.DefaultGroup,
+        };
+        return string.Join('\n', lines) == Encoding.ASCII.GetString(identity.Format())
+            ? identity
+            : throw Damaged(folder);
     }
 
     private static bool TryValue(string line, string name, out ReadOnlySpan<char> value)
@@ -82,12 +119,17 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
         return !value.IsEmpty;
     }
 
-    private static byte[] Format(ReplicaId replica)
+    private byte[] Format()
     {
-        var text = string.Create(CultureInfo.InvariantCulture, $"{Title}\nversion {Version}\nreplica {replica:x16}\n");
+        var (version, group) = Group == SlotMap.DefaultGroup ? (1, "") : (Version, $"group {Group}\n");
+        var text = string.Create(
+            CultureInfo.InvariantCulture, $"{Title}\nversion {version}\nreplica {Replica:x16}\n{group}");
         var crc = Crc32c.Of(Encoding.ASCII.GetBytes(text));
         return Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{text}crc32c {crc:x8}\n"));
     }
+
+    private static DataFolderException Unusable(string folder, Exception error) =>
+        new($"The identity of the data folder {folder} can't be read or written: {error.Message}", error);
 
     private static DataFolderException Damaged(string folder) =>
         new(

@@ -8,6 +8,9 @@ namespace KvStore.Node.Replication;
 /// </summary>
 public static class GroupRoles
 {
+    /// <summary>The setting that lists a node's roles.</summary>
+    public const string Setting = "akka.cluster.roles";
+
     private const string Prefix = "kv-group-";
 
     /// <summary>The role of a group's nodes.</summary>
@@ -15,6 +18,10 @@ public static class GroupRoles
 
     /// <summary>The group of a member with these roles.</summary>
     public static string GroupOf(IEnumerable<string> roles) =>
-        roles.Where(static role => role.StartsWith(Prefix, StringComparison.Ordinal)).Min(StringComparer.Ordinal)
-            ?[Prefix.Length..] ?? SlotMap.DefaultGroup;
+        GroupsOf(roles).Min(StringComparer.Ordinal) ?? SlotMap.DefaultGroup;
+
+    /// <summary>The groups that these roles name.</summary>
+    internal static IEnumerable<string> GroupsOf(IEnumerable<string> roles) =>
+        roles.Where(static role => role.StartsWith(Prefix, StringComparison.Ordinal))
+            .Select(static role => role[Prefix.Length..]);
 }

@@ -121,6 +121,9 @@ internal sealed class NodeInfo(
                 cluster.AppendInfo(info);
                 info.Field("other_database_nodes", string.Join(',', replica.Administration.Rival?.Nodes ?? []));
                 info.Field("waiting_for_majority", replica.Administration.AwaitedMajority is null ? 0 : 1);
+                var map = replica.Groups.Map;
+                info.Field(
+                    "group_settled", !map.IsRebalancing && map.Groups.Any(g => g.Name == replica.Groups.Name) ? 1 : 0);
                 RemotingInfo.Append(runtime.Statistics, info);
                 break;
         }

@@ -49,6 +49,9 @@ public sealed record NodeSettings
     /// <summary>The replica's bounds; <c>kv.node.name</c> and <c>kv.replication</c>.</summary>
     public ReplicaSettings Replica { get; init; } = new();
 
+    /// <summary>True if <c>kv.group</c> or a role names the group. Otherwise the data folder may.</summary>
+    public bool NamesGroup { get; init; }
+
     /// <summary><c>kv.notify-keyspace-events</c>: which events of keys subscribers of this node get.</summary>
     public KeyspaceEvents KeyspaceEvents { get; init; }
 
@@ -113,8 +116,10 @@ public sealed record NodeSettings
                 MemoryBytes = Bytes(config, "kv.scripts.memory", 1 << 20, int.MaxValue),
                 MaxScripts = Number(config, "kv.scripts.keep", 1, 1 << 20),
             },
+            NamesGroup = GroupConfiguration.NamedGroup(config) is not null,
             Replica = new ReplicaSettings
             {
+                Group = GroupConfiguration.Read(config),
                 LeastVoters = Number(config, "kv.consistency.voters", 1, ReplicaRegistry.MaxEntries),
                 TakesVote = config.ReadSwitch("kv.consistency.votes"),
                 WaitsForMajority = config.ReadSwitch("kv.cluster.wait-for-majority"),
@@ -222,7 +227,7 @@ public sealed record NodeSettings
     private static int Bytes(Config config, string path, int min, int max) =>
         InRange(path, config.ReadSize(path), min, max);
 
-    private static int Number(Config config, string path, int min, int max) =>
+    internal static int Number(Config config, string path, int min, int max) =>
         InRange(path, config.ReadNumber(path), min, max);
 
     // An hour is longer than any of them makes sense.

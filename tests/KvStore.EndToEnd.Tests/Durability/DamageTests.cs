@@ -117,7 +117,7 @@ public sealed class DamageTests
 
     [Theory]
     [InlineData("log-*.kvl", "has format version 7, but this release supports versions up to 4")]
-    [InlineData("identity", "has layout version 7, but this release supports versions up to 1")]
+    [InlineData("identity", "has layout version 7, but this release supports versions up to 2")]
     public async Task A_folder_of_a_later_version_is_left_alone(string pattern, string says)
     {
         var files = await WriteAndKillAsync(rounds: 0);

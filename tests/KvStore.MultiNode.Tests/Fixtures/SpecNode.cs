@@ -1,6 +1,7 @@
 using KvStore.Engine.Seam;
 using KvStore.Node;
 using KvStore.Node.Disk;
+using KvStore.Node.Replication;
 
 namespace KvStore.MultiNode.Tests.Fixtures;
 
@@ -78,7 +79,8 @@ internal sealed class SpecNode
         {
             _disk = new FileDisk(Path.Combine(folder, name));
             settings = settings with { Durability = new DurabilitySettings { Folder = _disk.Folder } };
-            identity = new NodeIdentity(new(number), 7, _disk.Identify(new(number)).Replica);
+            var group = GroupRoles.GroupOf(Cluster.SelfRoles);
+            identity = new NodeIdentity(new(number), 7, _disk.Identify(new(number), group).Replica);
         }
         _store = new StoreNode(_runtime, settings, identity, TimeProvider.System, _disk);
         return _store.StartAsync().WaitAsync(Patience);

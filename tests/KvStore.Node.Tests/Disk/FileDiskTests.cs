@@ -230,9 +230,9 @@ public sealed class FileDiskTests : IDisposable
         using var disk = new FileDisk(_folder);
         disk.Identify(new(1));
         var path = Path.Combine(_folder, "identity");
-        File.WriteAllText(path, File.ReadAllText(path).Replace("version 1", "version 2", StringComparison.Ordinal));
+        File.WriteAllText(path, File.ReadAllText(path).Replace("version 1", "version 3", StringComparison.Ordinal));
         Should.Throw<DataFolderException>(() => disk.Identify(new(2))).Message.ShouldContain(
-            "has layout version 2, but this release supports versions up to 1");
+            "has layout version 3, but this release supports versions up to 2");
     }
 
     [Fact]

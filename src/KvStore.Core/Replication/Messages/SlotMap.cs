@@ -11,6 +11,9 @@ public sealed record SlotMap
     /// <summary>The group of a node that names none.</summary>
     public const string DefaultGroup = "g1";
 
+    /// <summary>Reserved for nodes that wait to be placed in a group. They store nothing, and get no slots.</summary>
+    public const string SpareGroup = "spare";
+
     /// <summary>The most groups in a map. Each group that stores data needs a range.</summary>
     public const int MaxGroups = 2 * RangeSet.Ranges;
 
