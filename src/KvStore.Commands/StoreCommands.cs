@@ -15,6 +15,7 @@ using KvStore.Commands.Families.PubSub;
 using KvStore.Commands.Families.Scripts;
 using KvStore.Commands.Families.Server;
 using KvStore.Commands.Families.Sets;
+using KvStore.Commands.Families.Shards;
 using KvStore.Commands.Families.SortedSets;
 using KvStore.Commands.Families.Sorting;
 using KvStore.Commands.Families.Streams;
@@ -57,6 +58,7 @@ public static class StoreCommands
             .. UserTable.Commands,
             .. FunctionTable.Commands,
             .. ClusterTable.Commands,
+            .. ShardTable.Commands,
             .. AdministrationTable.Commands,
         ],
         [("delete", "del"), ("exit", "quit")])

@@ -202,6 +202,7 @@ internal sealed class Admission(
             "shutdown" or "config|set" or "config|rewrite" or "acl|save" => true,
             // Tools need these to report that the node is loading. They show no keys.
             "kvcluster|show" or "kvcluster|status" or "kvcluster|members" or "kvdata|nodes" => false,
+            "kvshards|status" => false,
             "kvdata|digest" when argumentCount == 2 => false,
             // Once the disk is read, the node may load until an operator joins it to a cluster or removes a member.
             _ => views.Replica.Administration.IsRestoringUsers,

@@ -28,6 +28,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     private readonly DatabaseLog _database = new(log, replica);
     private readonly LeaderLog _leader = new(log, replica);
+    private readonly RebalanceLog _rebalance = new(log, replica);
 
     private long _progressAt = time.GetTimestamp();
     private bool _wasBlocked;
@@ -201,6 +202,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         AwayForLong();
         _database.Observe();
         _leader.Observe();
+        _rebalance.Observe();
     }
 
     // A client chooses it, and must not write lines of its own into the log.

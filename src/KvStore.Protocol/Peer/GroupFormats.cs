@@ -1,5 +1,6 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 
 namespace KvStore.Protocol.Peer;
 
@@ -52,6 +53,12 @@ internal static class GroupFormats
         to.UInt16(card.Registered);
         to.Text(card.Missing);
         to.Int64(card.Keys);
+        to.Byte((byte)card.Databases.Count);
+        foreach (var database in card.Databases)
+        {
+            to.Int64(database.Keys);
+            to.Int64(database.Expiring);
+        }
         to.Int64(card.StrayKeys);
         to.Int64(card.MemoryBytes);
         to.Int64(card.MemoryLimitBytes);
@@ -77,6 +84,7 @@ internal static class GroupFormats
             Registered = from.UInt16(),
             Missing = from.Text(),
             Keys = from.Number(),
+            Databases = ReadDatabases(ref from),
             StrayKeys = from.Number(),
             MemoryBytes = from.Number(),
             MemoryLimitBytes = from.Number(),
@@ -84,6 +92,17 @@ internal static class GroupFormats
             Move = new(from.Number(), (MoveStage)from.Byte(), from.Number(), from.Number(), from.Clock(), from.Text()),
         };
         return Enum.IsDefined(card.Move.Stage) ? card : throw from.Malformed("an unknown stage of a move");
+    }
+
+    private static DatabaseCounts[] ReadDatabases(ref ByteReader from)
+    {
+        int count = from.Byte();
+        if (count > StorageKey.Databases)
+            throw from.Malformed("too many databases");
+        DatabaseCounts[] databases = count == 0 ? [] : new DatabaseCounts[count];
+        foreach (ref var database in databases.AsSpan())
+            database = new() { Keys = from.Number(), Expiring = from.Number() };
+        return databases;
     }
 
     private static void Write(ByteWriter to, MapUpdate update)

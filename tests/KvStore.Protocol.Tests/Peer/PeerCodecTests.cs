@@ -138,6 +138,7 @@ public sealed class PeerCodecTests
     private static readonly PeerMessage[] OfGroups =
     [
         new NodeCard(new(1), 2, "member", "name", "g2") { Zone = "z", Move = new(3, MoveStage.Refused, Error: "why") },
+        new NodeCard(new(1), 2, "member", "name", "g2") { Databases = [default, new() { Keys = 3, Expiring = 1 }] },
         new MapRequest(new(1)),
         new MapUpdate(new(1), Moving),
         new MapProposal(1, 2, new(3, new(4)), Moving),

@@ -3,7 +3,9 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Keys;
 using KvStore.Core;
 using KvStore.Core.Backup;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -12,11 +14,13 @@ namespace KvStore.Commands.Families.Administration;
 /// <summary>
 /// KVDATA EXPORT: the live entries page by page, for <c>kv backup</c>.
 /// <code>
-/// EXPORT cursor [FORMAT n] = array: next cursor ("0" at the end), records (without origin), count
+/// EXPORT cursor [FORMAT n [RANGE r]] = array: next cursor ("0" at the end), records (without origin), count
 /// </code>
 /// An entry that is there from the first page to the last is in one of them at least; one that is written meanwhile
 /// may be in two, the later page with the later value. A page may be empty before the end. FORMAT is that of the file
 /// that the caller writes. A page that needs a later format is refused, because it would be restored as strings.
+/// With several groups the caller must name a range, from 0 to 63, and ask a node of the group that serves it. That is
+/// checked for each page: after TRYAGAIN the caller starts the range again, at its current owner.
 /// </summary>
 internal static class KvExportCommand
 {
@@ -33,14 +37,16 @@ internal static class KvExportCommand
 
     public static void Export(ref CommandContext context)
     {
-        if (!TryReadFormat(ref context, out var format) || !ScanCursor.TryRead(ref context, 2, out var cursor))
+        if (!TryReadOptions(ref context, out var format, out var range)
+            || !ScanCursor.TryRead(ref context, 2, out var cursor)
+            || !IsServed(ref context, range))
             return;
-        var page = new Page();
+        var page = new Page(range);
         try
         {
             var steps = 0;
             do
-                cursor = context.Replica.Data.Scan(cursor, budget: 1, ref page);
+                cursor = Step(context.Replica.Data, cursor, range, page);
             while (cursor != 0 && page.Length < PageBytes && ++steps < EntriesPerCall);
             if (page.FormatNeeded > format)
             {
@@ -58,17 +64,50 @@ internal static class KvExportCommand
         }
     }
 
-    private static bool TryReadFormat(ref CommandContext context, out long format)
+    // A cursor of the whole keyspace has the range in its low bits; one of a range is the rest.
+    private static ulong Step(ReplicaData data, ulong cursor, int? range, Page page)
     {
-        format = BackupFormat.HashesOnlyVersion;
-        if (context.Count == 5 && context.Is(3, "FORMAT"u8))
-            return context.TryInteger(4, out format);
-        if (context.Count > 3)
-            context.Reply.Error(Errors.WrongArity(context.Spec));
-        return context.Count == 3;
+        if (range is not { } only)
+            return data.Scan(cursor, budget: 1, ref page);
+        var next = data.Scan((cursor * RangeSet.Ranges) + (uint)only, budget: 1, ref page);
+        return next % RangeSet.Ranges == (uint)only ? next / RangeSet.Ranges : 0;
     }
 
-    private sealed class Page : IEntryVisitor, IDisposable
+    private static bool IsServed(ref CommandContext context, int? range)
+    {
+        var groups = context.Replica.Groups;
+        if (range is { } only ? groups.Served.Contains(only) : !groups.IsRouting)
+            return true;
+        context.Reply.Error(range is null
+            ? "ERR the keys are spread over groups, and this node does not have all; use 'kv backup' of this release"
+            : $"TRYAGAIN group {groups.Name} does not serve range {range} now");
+        return false;
+    }
+
+    private static bool TryReadOptions(ref CommandContext context, out long format, out int? range)
+    {
+        (format, range) = (BackupFormat.HashesOnlyVersion, null);
+        if (context.Count == 3)
+            return true;
+        var hasRange = context.Count == 7 && context.Is(5, "RANGE"u8);
+        if ((context.Count != 5 && !hasRange) || !context.Is(3, "FORMAT"u8))
+        {
+            context.Reply.Error(Errors.WrongArity(context.Spec));
+            return false;
+        }
+        var number = 0L;
+        if (!context.TryInteger(4, out format) || (hasRange && !context.TryInteger(6, out number)))
+            return false;
+        if (number is < 0 or >= RangeSet.Ranges)
+        {
+            context.Reply.Error($"ERR the range must be from 0 to {RangeSet.Ranges - 1}");
+            return false;
+        }
+        range = hasRange ? (int)number : null;
+        return true;
+    }
+
+    private sealed class Page(int? range) : IEntryVisitor, IDisposable
     {
         private byte[] _records = ArrayPool<byte>.Shared.Rent(2 * PageBytes);
 
@@ -82,6 +121,9 @@ internal static class KvExportCommand
 
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
+            // The last step of a range may run on into the next.
+            if (range is { } only && Slot.Of(key) / RangeSet.SlotsPerRange != only)
+                return;
             var needed = Length + EntryRecord.MaxSize(key.Length, entry.Value.Length);
             if (needed > _records.Length)
                 Grow(needed);

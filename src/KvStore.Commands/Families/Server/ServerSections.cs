@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Settings;
+using KvStore.Commands.Shards;
 using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Families.Server;
@@ -87,16 +88,23 @@ internal static class ServerSections
         info.Field("cluster_enabled", 0);
         info.Field("kvstore_members", context.Server.Members.Count);
         info.Field("kvstore_members_reachable", context.Server.Members.Count(static m => m.IsReachable));
+        info.Field("group", context.Replica.Groups.Name);
+        var self = context.Replica.Groups.Self;
+        info.Field("local_keys", self.Keys + self.StrayKeys);
     }
 
     public static void Keyspace(ref readonly CommandContext context, InfoText info)
     {
+        // As DBSIZE, it covers all groups. The counts of the others are those that they last reported.
+        var others = context.Replica.Groups.IsRouting ? ShardStatus.Of(context.Replica).OtherGroups.ToList() : [];
         // By number; those without keys are left out.
         for (var i = 0; i < context.DatabaseCount; i++)
         {
-            var keys = context.Database(i);
-            if (keys.Count > 0)
-                info.Field($"db{i}", $"keys={keys.Count},expires={keys.ExpiringCount},avg_ttl=0");
+            var own = context.Database(i);
+            var keys = own.Count + others.Sum(group => group.CountsOf(i).Keys);
+            var expiring = own.ExpiringCount + others.Sum(group => group.CountsOf(i).Expiring);
+            if (keys > 0)
+                info.Field($"db{i}", $"keys={keys},expires={expiring},avg_ttl=0");
         }
     }
 

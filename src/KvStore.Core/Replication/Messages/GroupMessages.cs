@@ -1,3 +1,4 @@
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Messages;
@@ -43,6 +44,9 @@ public sealed record NodeCard(IncarnationId Replica, long Sequence, string Membe
 
     /// <summary>The keys in the slots that its group owns.</summary>
     public long Keys { get; init; }
+
+    /// <summary>Those keys by database, up to the last one that has any. Only cards that were sent have it.</summary>
+    public IReadOnlyList<DatabaseCounts> Databases { get; init; } = [];
 
     /// <summary>The keys in other slots: those of a move, or of another cluster that this node was in.</summary>
     public long StrayKeys { get; init; }

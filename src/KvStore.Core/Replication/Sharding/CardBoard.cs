@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Control;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Sharding;
 
@@ -81,7 +82,15 @@ internal sealed class CardBoard(
             return;
         (_sent, _nextMs) = (state, _context.ElapsedMs + _context.Settings.StatusIntervalMs);
         _sequence++;
-        _context.Outbox.Announce(Current);
+        _context.Outbox.Announce(Current with { Databases = CountDatabases() });
+    }
+
+    private DatabaseCounts[] CountDatabases()
+    {
+        var counts = new DatabaseCounts[StorageKey.Databases];
+        for (var database = 0; database < counts.Length; database++)
+            counts[database] = parts.Contents.Keyspace.CountsOf(database, parts.Contents.Hidden);
+        return counts[..(Array.FindLastIndex(counts, static count => count.Keys > 0) + 1)];
     }
 
     private bool Votes(ReplicaId replica) => registrations.Registry.Find(replica) is { Votes: true };

@@ -1,0 +1,43 @@
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Commands.Families.Shards;
+
+/// <summary>A command that repeats its request to the rebalancer until the slot map shows a decision.</summary>
+/// <param name="replica">This node's replica.</param>
+/// <param name="groups">The targets; null to cancel.</param>
+/// <param name="entriesPerSecond">The throttle; 0 for none.</param>
+internal sealed class PlanWait(Replica replica, IReadOnlyList<GroupSlots>? groups, int entriesPerSecond) : ISuspension
+{
+    private const long RepeatMs = 250;
+
+    /// <summary>Enough for an election in the first group, and less than the default timeout of <c>kv</c>.</summary>
+    private const long TimeoutMs = 5_000;
+
+    private readonly long _number = replica.Groups.Map.Plan.Number + 1;
+    private readonly long _untilMs = replica.ElapsedMs + TimeoutMs;
+    private long _repeatAtMs;
+
+    public bool IsOver => IsDecided || replica.ElapsedMs >= _repeatAtMs;
+
+    /// <summary>True once this request, or a rival, is in the map.</summary>
+    public bool IsDecided => replica.Groups.Map.Plan.Number >= _number;
+
+    public bool HasTimedOut => replica.ElapsedMs >= _untilMs;
+
+    /// <summary>True if the map has this request. The author alone does not tell two connections of a node apart.</summary>
+    public bool WasTaken =>
+        replica.Groups.Map is var map
+        && map.Plan.Number == _number
+        && map.Plan.Author == replica.Incarnation
+        && map.Plan.EntriesPerSecond == entriesPerSecond
+        && (map.Plan.Error.Length > 0
+            || (groups?.All(g => map[g.Name].Target == g.Target) ?? map.Groups.All(static g => g.Target == g.Owned)));
+
+    public void Send()
+    {
+        _repeatAtMs = replica.ElapsedMs + RepeatMs;
+        replica.Groups.RequestPlan(_number, groups, entriesPerSecond);
+    }
+}

@@ -1,0 +1,184 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Settings;
+using KvStore.Commands.Shards;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Shards;
+
+/// <summary>
+/// The replies of KVSHARDS. Ranges are text such as <c>0-255,8192-16383</c>, and a text that does not apply is empty.
+/// <code>
+/// STATUS    = map: node, group, epoch, first-group, groups (array of group), spares (array of node), rebalance,
+///             stranger
+/// group     = map: name, state, slots, ranges, target-slots, target-ranges, keys, memory, memory-limit, leader,
+///             nodes (array of node)
+/// node      = map: name, state, zone, address, gateway
+/// rebalance = map: running (boolean), number, throttle, slots-left, move (or null), waiting-for, error
+/// move      = map: from, to, slots, ranges, phase, keys, total-keys
+/// PLAN      = map: id, changes (boolean), moves (array of map: from, to, slots, ranges, keys, bytes),
+///             groups (array of map: name, slots, target-slots, draining (boolean))
+/// </code>
+/// In the text format each group, node and move is a line instead.
+/// </summary>
+internal static class ShardReplies
+{
+    public static void WriteStatus(ShardStatus status, string node, ReplyWriter reply)
+    {
+        if (reply.Format == ReplyFormat.Text)
+        {
+            WriteLines([.. StatusLines(status)], reply);
+            return;
+        }
+        reply.Map(8);
+        reply.Field("node", node);
+        reply.Field("group", status.Group);
+        reply.Field("epoch", status.Map.Epoch);
+        reply.Field("first-group", status.Map.FirstGroup);
+        reply.Bulk("groups");
+        reply.Array(status.Groups.Count);
+        foreach (var group in status.Groups)
+            WriteGroup(status, group, reply);
+        reply.Bulk("spares");
+        WriteNodes(status.Spares, reply);
+        reply.Bulk("rebalance");
+        WriteRebalance(status, reply);
+        reply.Field("stranger", status.Stranger ?? "");
+    }
+
+    public static void WritePlan(ShardPlan plan, ReplyWriter reply)
+    {
+        if (reply.Format == ReplyFormat.Text)
+        {
+            var moves = plan.Moves.Select(static m => $"{m.From} -> {m.To} | slots {m.Ranges} | about {m.Keys} keys");
+            WriteLines([$"plan {plan.Id}{(plan.ChangesMap ? "" : ": nothing to do")}", .. moves], reply);
+            return;
+        }
+        reply.Map(4);
+        reply.Field("id", plan.Id);
+        reply.Field("changes", plan.ChangesMap);
+        reply.Bulk("moves");
+        reply.Array(plan.Moves.Count);
+        foreach (var move in plan.Moves)
+        {
+            reply.Map(6);
+            reply.Field("from", move.From);
+            reply.Field("to", move.To);
+            WriteRanges("", move.Ranges, reply);
+            reply.Field("keys", move.Keys);
+            reply.Field("bytes", move.Bytes);
+        }
+        reply.Bulk("groups");
+        reply.Array(plan.Groups.Count);
+        foreach (var group in plan.Groups)
+        {
+            reply.Map(4);
+            reply.Field("name", group.Name);
+            reply.Field("slots", group.Owned.Count * RangeSet.SlotsPerRange);
+            reply.Field("target-slots", group.Target.Count * RangeSet.SlotsPerRange);
+            reply.Field("draining", group.IsDraining);
+        }
+    }
+
+    private static void WriteGroup(ShardStatus status, GroupStatus group, ReplyWriter reply)
+    {
+        reply.Map(11);
+        reply.Field("name", group.Name);
+        reply.Field("state", status.StateOf(group));
+        WriteRanges("", group.Slots.Owned, reply);
+        WriteRanges("target-", group.Slots.Target, reply);
+        reply.Field("keys", group.Keys);
+        reply.Field("memory", group.MemoryBytes);
+        reply.Field("memory-limit", group.MemoryLimitBytes);
+        reply.Field("leader", group.Leader?.Name ?? "");
+        reply.Bulk("nodes");
+        WriteNodes(group.Nodes, reply);
+    }
+
+    private static void WriteNodes(IReadOnlyList<ShardNode> nodes, ReplyWriter reply)
+    {
+        reply.Array(nodes.Count);
+        foreach (var node in nodes)
+        {
+            reply.Map(5);
+            reply.Field("name", node.Card.Name);
+            reply.Field("state", node.State);
+            reply.Field("zone", node.Card.Zone);
+            reply.Field("address", node.Address);
+            reply.Field("gateway", node.Card.Gateway);
+        }
+    }
+
+    private static void WriteRebalance(ShardStatus status, ReplyWriter reply)
+    {
+        var plan = status.Map.Plan;
+        reply.Map(7);
+        reply.Field("running", status.IsRebalancing);
+        reply.Field("number", plan.Number);
+        reply.Field("throttle", plan.EntriesPerSecond);
+        reply.Field("slots-left", status.SlotsLeft);
+        reply.Bulk("move");
+        if (status.Map.Move is { } move)
+        {
+            reply.Map(7);
+            reply.Field("from", move.From);
+            reply.Field("to", move.To);
+            WriteRanges("", move.Ranges, reply);
+            reply.Field("phase", PhaseOf(move));
+            reply.Field("keys", status.MoveProgress.Keys);
+            reply.Field("total-keys", status.MoveProgress.TotalKeys);
+        }
+        else
+        {
+            reply.Null();
+        }
+        reply.Field("waiting-for", status.Obstacle ?? "");
+        reply.Field("error", plan.Error);
+    }
+
+    private static void WriteRanges(string prefix, RangeSet ranges, ReplyWriter reply)
+    {
+        reply.Field(prefix + "slots", ranges.Count * RangeSet.SlotsPerRange);
+        reply.Field(prefix + "ranges", ranges.ToString());
+    }
+
+    private static IEnumerable<string> StatusLines(ShardStatus status)
+    {
+        yield return $"epoch: {status.Map.Epoch}";
+        foreach (var group in status.Groups)
+        {
+            yield return $"{group.Name} | {status.StateOf(group)} | {group.SlotCount} slots [{group.Slots.Owned}]"
+                + $" | {group.Keys} keys | {MemorySize.Human(group.MemoryBytes)} | leader {group.Leader?.Name ?? "-"}";
+            foreach (var node in group.Nodes)
+                yield return "  " + Line(node);
+        }
+        foreach (var node in status.Spares)
+            yield return "spare: " + Line(node);
+        if (status.IsRebalancing)
+            yield return $"rebalancing: {status.SlotsLeft} slots left";
+        if (status.Map.Move is { } move)
+        {
+            yield return $"move: {move.From} -> {move.To} | slots {move.Ranges} | {PhaseOf(move)}"
+                + $" | {status.MoveProgress.Keys} of {status.MoveProgress.TotalKeys} keys";
+        }
+        if (status.Obstacle is { } obstacle)
+            yield return $"waiting: {obstacle}";
+        if (status.Map.Plan.Error.Length > 0)
+            yield return $"the last rebalance failed: {status.Map.Plan.Error}";
+        if (status.Stranger is { } stranger)
+            yield return $"{stranger} has the slot map of another cluster";
+    }
+
+    private static string Line(ShardNode node) =>
+        $"{node.Card.Name} | {node.State} | {node.Card.Gateway}"
+        + (node.Card.Zone.Length > 0 ? $" | zone {node.Card.Zone}" : "");
+
+    private static string PhaseOf(SlotMove move) => move.Phase.ToString().ToLowerInvariant();
+
+    private static void WriteLines(List<string> lines, ReplyWriter reply)
+    {
+        reply.Array(lines.Count);
+        lines.ForEach(reply.Line);
+    }
+}

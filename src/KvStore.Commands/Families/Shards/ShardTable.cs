@@ -1,0 +1,57 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Shards;
+
+/// <summary>The commands about groups and rebalancing. Not in Redis.</summary>
+internal static class ShardTable
+{
+    private const string Group = "cluster";
+    private const string Since = "0.1.0";
+    private const CommandFlags Asks = NoScript | Stale | Extension;
+    private const CommandFlags Changes = Asks | Admin | NoMulti;
+
+    public static CommandSpec[] Commands { get; } =
+    [
+        new(Group, "kvshards", -2, Extension, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for commands about groups and rebalancing",
+            Since = Since,
+            Subcommands = Subcommands(),
+        },
+    ];
+
+    private static CommandSpec[] Subcommands() =>
+    [
+        new(Group, "kvshards|status", 2, Asks | Always, NoKey, KvShardsCommands.Status)
+        {
+            Summary = "Return the groups with their slots, keys and nodes, and the state of the rebalance",
+            Since = Since,
+        },
+        new(Group, "kvshards|plan", -2, Asks, NoKey, KvShardsCommands.Plan)
+        {
+            Syntax = "[DRAIN group [group ...]]",
+            Summary = "Return the moves that would spread the slots evenly, without starting them",
+            Since = Since,
+        },
+        new(Group, "kvshards|start", -2, Changes, NoKey, KvShardsCommands.Start)
+        {
+            Syntax = "[PLAN id] [THROTTLE entries-per-second] [DRAIN group [group ...]]",
+            Summary = "Start a rebalance; with an id, only if the plan is still the same",
+            Since = Since,
+        },
+        new(Group, "kvshards|throttle", 3, Changes, NoKey, KvShardsCommands.Throttle)
+        {
+            Syntax = "entries-per-second",
+            Summary = "Change the throttle of the running rebalance; 0 removes it",
+            Since = Since,
+        },
+        new(Group, "kvshards|cancel", 2, Changes, NoKey, KvShardsCommands.Cancel)
+        {
+            Summary = "Stop the rebalance; slots that have moved stay with their new group",
+            Since = Since,
+        },
+        ContainerCommands.HelpOf(Group, "kvshards", Since, Asks | Always),
+    ];
+}
