@@ -1,4 +1,5 @@
 using KvStore.Core.Memory;
+using KvStore.Core.Slots;
 
 namespace KvStore.Core.Storage;
 
@@ -101,11 +102,13 @@ public sealed unsafe partial class Keyspace
     /// Only keys whose deletion frees memory at once: a tombstone may be as large as a small value.
     /// </param>
     /// <param name="key">The key; the span is good until the next change.</param>
+    /// <param name="skipped">The ranges to leave out.</param>
     /// <returns>False when none was found.</returns>
-    public bool SampleLeastRecentlyUsed(long nowMs, bool mustFree, out ReadOnlySpan<byte> key)
+    public bool SampleLeastRecentlyUsed(
+        long nowMs, bool mustFree, out ReadOnlySpan<byte> key, RangeSet skipped = default)
     {
         key = default;
-        var live = Sum(static p => p.Keys);
+        var live = KeysIn(RangeSet.All.Without(skipped));
         if (live == 0)
             return false;
         Record* oldest = null;
@@ -113,7 +116,7 @@ public sealed unsafe partial class Keyspace
         var longest = -1;
         for (var draws = 0; draws < MaxDraws && samples < LruSamples; draws++)
         {
-            var partition = PartitionOfLive((long)(NextRandom() % (ulong)live));
+            var partition = PartitionOfLive((long)(NextRandom() % (ulong)live), skipped);
             var record = partition.Sample(NextRandom(), MaxProbes, nowMs, mustFree);
             if (record == null)
                 continue;
@@ -131,13 +134,13 @@ public sealed unsafe partial class Keyspace
     }
 
     /// <summary>The partition that has the key of this number, so that each key has the same chance.</summary>
-    private Partition PartitionOfLive(long number)
+    private Partition PartitionOfLive(long number, RangeSet skipped)
     {
-        foreach (var partition in _partitions)
+        for (var range = 0; range < Partitions; range++)
         {
-            number -= partition.Keys;
+            number -= skipped.Contains(range) ? 0 : _partitions[range].Keys;
             if (number < 0)
-                return partition;
+                return _partitions[range];
         }
         throw new CorruptStateException("The partitions hold fewer keys than the keyspace.");
     }

@@ -73,6 +73,12 @@ public sealed unsafe partial class Keyspace
         return keys;
     }
 
+    /// <summary>The ranges that have keys.</summary>
+    public RangeSet RangesWithKeys => RangesWhere(static partition => partition.Keys > 0);
+
+    /// <summary>The ranges with expired values that were renewed elsewhere, and are yet to be fetched again.</summary>
+    public RangeSet RangesWithMissing => RangesWhere(static partition => partition.Missing > 0);
+
     /// <summary>The type of the collection under a key; <see cref="KeyType.None"/> if it has no live member.</summary>
     /// <param name="key">The storage key.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
@@ -226,6 +232,14 @@ public sealed unsafe partial class Keyspace
                 return 0;
         }
         return (within << PartitionBits) | (uint)partition;
+    }
+
+    private RangeSet RangesWhere(Func<Partition, bool> holds)
+    {
+        var ranges = RangeSet.None;
+        for (var range = 0; range < Partitions; range++)
+            ranges = holds(_partitions[range]) ? ranges.With(RangeSet.Of(range)) : ranges;
+        return ranges;
     }
 
     private KeyMembers MembersOf(ReadOnlySpan<byte> key)

@@ -12,7 +12,7 @@ internal static class GroupFormats
 {
     private const int CardBytes = 256;
     private const int MapBytes = 128;
-    private const int GroupBytes = 24;
+    private const int GroupBytes = 32;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
@@ -60,6 +60,9 @@ internal static class GroupFormats
             to.Int64(database.Expiring);
         }
         to.Int64(card.StrayKeys);
+        to.UInt64(card.Strays.Bits);
+        to.UInt64(card.Generation);
+        to.Int64(card.NowMs);
         to.Int64(card.MemoryBytes);
         to.Int64(card.MemoryLimitBytes);
         to.UInt64(card.Users);
@@ -86,6 +89,9 @@ internal static class GroupFormats
             Keys = from.Number(),
             Databases = ReadDatabases(ref from),
             StrayKeys = from.Number(),
+            Strays = new(from.UInt64()),
+            Generation = from.UInt64(),
+            NowMs = from.Number(),
             MemoryBytes = from.Number(),
             MemoryLimitBytes = from.Number(),
             Users = from.UInt64(),
@@ -143,12 +149,16 @@ internal static class GroupFormats
         if (request.Groups is not null)
             to.Groups(request.Groups);
         to.Int32(request.EntriesPerSecond);
+        to.Flag(request.DiscardsStrays);
     }
 
     private static PlanRequest ReadPlan(ref ByteReader from)
     {
         var request = new PlanRequest(
-            from.Incarnation(), from.Number(), from.Flag() ? from.Groups() : null, from.Int32());
+            from.Incarnation(), from.Number(), from.Flag() ? from.Groups() : null, from.Int32())
+        {
+            DiscardsStrays = from.Flag(),
+        };
         return request.EntriesPerSecond >= 0 ? request : throw from.Malformed("a negative throttle");
     }
 

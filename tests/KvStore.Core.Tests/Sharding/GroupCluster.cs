@@ -67,6 +67,10 @@ internal sealed class GroupCluster : IDisposable
         Request(RebalancePlanner.Balance(groups), entriesPerSecond);
     }
 
+    public void PlanDiscardingStrays() => Net.Turn(
+        Net.Replicas[^1],
+        r => r.Groups.RequestPlan(Map.Plan.Number + 1, RebalancePlanner.Balance(Map.Groups), 0, discardsStrays: true));
+
     public void Cancel() => Request(groups: null, 0);
 
     public void Rebalance(params string[] drained)

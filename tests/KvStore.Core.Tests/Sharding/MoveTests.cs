@@ -177,6 +177,7 @@ public sealed class MoveTests
             cluster.Crash(replica);
         cluster.StartGroup("g3");
         cluster.Rebalance();
+        cluster.RunUntil(() => cluster.Map.Groups.Count == 2);
         cluster.Map.Groups.Select(static g => (g.Name, g.Owned.Count)).ShouldBe([("g2", 32), ("g3", 32)]);
         cluster.Serving("k").Select(static r => ReplicaCluster.Get(r, "k")).ShouldBe(["v", "v", "v"]);
     }

@@ -40,7 +40,7 @@ public sealed class Groups
         (_context, _peers, _status) = (parts.Context, peers, status);
         (_store, _directory, _barrier) = (parts.Store, parts.Directory, parts.Barrier);
         _post = new(_context);
-        _intake = new(_context, lifecycle, peers, parts.Contents, _directory, _store, _post);
+        _intake = new(_context, lifecycle, registrations, peers, parts.Contents, _directory, _store, _post);
         _keeper = new(_context, lifecycle, _store, _post);
         _proposer = new(_context, registrations, _store, _post);
         _rebalancer = new(_context, _proposer);
@@ -101,12 +101,15 @@ public sealed class Groups
     /// <summary>True while other nodes wait for a sync, whatever the fsync policy is.</summary>
     public bool AwaitsSync => !_store.IsDurable || _barrier.AwaitsSync;
 
-    // Before there is a map, the default group leads, or else the group of the first seed once all have been heard.
-    private bool IsRebalancer => _context.Leader.IsActive && (Map.FirstGroup == Name || (Map.Epoch == 0
-        && _directory.Others.Append(Self).Any(n => n.Group == Name && n.Is(NodeTraits.Founder))
-        && _directory.Others.All(static n => n.Epoch == 0)
-        && _directory.ForeignMembers.All(
-            m => m.Group != SlotMap.DefaultGroup && _directory.Others.Any(n => n.Member == m.Member))));
+    private bool IsRebalancer => _context.Leader.IsActive && (Map.Epoch > 0 ? Map.FirstGroup == Name : MayFound);
+
+    // Once all are known to have no map, the default group makes the first one, or else the group of the first seed.
+    private bool MayFound =>
+        _directory.Others.All(static n => n.Epoch == 0)
+        && _directory.ForeignMembers.All(m => _directory.Others.Any(n => n.Member == m.Member))
+        && (Name == SlotMap.DefaultGroup
+            || (_directory.ForeignMembers.All(static m => m.Group != SlotMap.DefaultGroup)
+                && _directory.Others.Append(Self).Any(n => n.Group == Name && n.Is(NodeTraits.Founder))));
 
     /// <summary>The last card of another node; null if there is none.</summary>
     public NodeCard? Find(IncarnationId node) => _directory.Find(node);
@@ -136,9 +139,12 @@ public sealed class Groups
     /// <param name="number">One more than the number of the plan that it replaces.</param>
     /// <param name="groups">From <see cref="RebalancePlanner.Balance"/>; null to cancel.</param>
     /// <param name="entriesPerSecond">The throttle; 0 for none.</param>
-    public void RequestPlan(long number, IReadOnlyList<GroupSlots>? groups, int entriesPerSecond)
+    /// <param name="discardsStrays">See <see cref="RebalanceState.DiscardsStrays"/>.</param>
+    public void RequestPlan(
+        long number, IReadOnlyList<GroupSlots>? groups, int entriesPerSecond, bool discardsStrays = false)
     {
-        _post.SendToAllGroups(new PlanRequest(_context.Identity.Incarnation, number, groups, entriesPerSecond));
+        var request = new PlanRequest(_context.Identity.Incarnation, number, groups, entriesPerSecond);
+        _post.SendToAllGroups(request with { DiscardsStrays = discardsStrays });
         Decide();
     }
 
@@ -162,10 +168,12 @@ public sealed class Groups
             else if (IsActive)
                 Update();
         }
-        else if (IsActive)
+        else if (message is StillBusy busy)
         {
-            if (message is StillBusy busy)
-                _directory.Hear(busy.Replica);
+            _directory.Hear(busy.Replica);
+        }
+        else if (IsActive && (message is ReplicaStatus || _barrier.AwaitsMutations))
+        {
             Update();
         }
     }
@@ -219,10 +227,11 @@ public sealed class Groups
             Settle();
             if (!IsRebalancer)
                 continue;
-            var wanted = _rebalancer.Next(Map, [.. Nodes.Where(n => IsAlive(n.Replica))]);
+            NodeCard[] live = [.. Nodes.Where(n => IsAlive(n.Replica))];
+            var wanted = _rebalancer.Next(Map, live);
             // During a move the next epoch is prepared in advance, which shortens the fence.
             if (wanted is not null || Map.Move is not null)
-                _proposer.Propose(wanted);
+                _proposer.Propose(wanted, live);
         }
         while (_post.Loopback.Count > 0);
     }
@@ -250,7 +259,7 @@ public sealed class Groups
                 _rebalancer.OnRequest(request);
                 break;
             case SyncRequest request:
-                _barrier.OnRequest(request);
+                _barrier.Request(request.Position);
                 break;
             case SlotChunk chunk:
                 _mover.OnChunk(chunk);

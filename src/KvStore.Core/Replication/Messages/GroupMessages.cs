@@ -1,4 +1,5 @@
 using KvStore.Core.Storage;
+using KvStore.Core.Slots;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Messages;
@@ -51,6 +52,15 @@ public sealed record NodeCard(IncarnationId Replica, long Sequence, string Membe
     /// <summary>The keys in other slots: those of a move, or of another cluster that this node was in.</summary>
     public long StrayKeys { get; init; }
 
+    /// <summary>The ranges of those keys.</summary>
+    public RangeSet Strays { get; init; }
+
+    /// <summary>The generation of its data.</summary>
+    public ulong Generation { get; init; }
+
+    /// <summary>Its wall clock, in Unix milliseconds.</summary>
+    public long NowMs { get; init; }
+
     /// <summary>The memory that counts towards its limit.</summary>
     public long MemoryBytes { get; init; }
 
@@ -88,6 +98,9 @@ public enum NodeTraits
 
     /// <summary>It is the cluster's first seed.</summary>
     Founder = 16,
+
+    /// <summary>In its slot map, a range has changed owner.</summary>
+    HasMoved = 32,
 }
 
 /// <summary>How far a node has come with its part of a move.</summary>
@@ -162,7 +175,11 @@ public sealed record MapVote(long Epoch, VersionStamp Promised, VersionStamp Acc
 /// <param name="Groups">The target of each group; null to cancel.</param>
 /// <param name="EntriesPerSecond">The throttle; 0 for none.</param>
 public sealed record PlanRequest(
-    IncarnationId Author, long Number, IReadOnlyList<GroupSlots>? Groups, int EntriesPerSecond) : GroupMessage;
+    IncarnationId Author, long Number, IReadOnlyList<GroupSlots>? Groups, int EntriesPerSecond) : GroupMessage
+{
+    /// <inheritdoc cref="RebalanceState.DiscardsStrays"/>
+    public bool DiscardsStrays { get; init; }
+}
 
 /// <summary>
 /// Asks the sender's peers to sync their logs once they have these mutations, and then to send their status. It is

@@ -50,6 +50,9 @@ public sealed record SlotMap
     /// <summary>True if the keys are on several groups, or are about to be.</summary>
     public bool IsSplit => Move is not null || Groups.Count(static g => !g.Owned.IsEmpty) > 1;
 
+    /// <summary>True once any range has changed owner.</summary>
+    public bool HasMoved => Clock > 0;
+
     /// <summary>True until every range is with its target and the last move has been cleaned up.</summary>
     public bool IsRebalancing => Move is not null || Groups.Any(static g => g.Owned != g.Target);
 
@@ -85,14 +88,22 @@ public sealed record SlotMap
 /// <param name="Owned">The ranges that it serves.</param>
 /// <param name="Target">The ranges that it will own when the rebalance has ended.</param>
 /// <param name="IsDraining">True if plans give it no slots, so that it can be removed.</param>
-public sealed record GroupSlots(string Name, RangeSet Owned, RangeSet Target, bool IsDraining = false);
+public sealed record GroupSlots(string Name, RangeSet Owned, RangeSet Target, bool IsDraining = false)
+{
+    /// <summary>The generation of its data when the plan was made; 0 if it is not known.</summary>
+    public ulong Generation { get; init; }
+}
 
 /// <summary>The settings and outcome of a rebalance.</summary>
 /// <param name="Number">Grows with each plan and each cancellation.</param>
 /// <param name="Author">The node that asked for it.</param>
 /// <param name="EntriesPerSecond">The most keys and members to copy in a second; 0 for no limit.</param>
 /// <param name="Error">Why it was given up; empty if it was not.</param>
-public sealed record RebalanceState(long Number, IncarnationId Author, int EntriesPerSecond, string Error);
+public sealed record RebalanceState(long Number, IncarnationId Author, int EntriesPerSecond, string Error)
+{
+    /// <summary>True if a receiver may delete the keys that it stores in slots that it does not own.</summary>
+    public bool DiscardsStrays { get; init; }
+}
 
 /// <summary>One attempt to move ranges between two groups. If either process is lost, a new attempt follows.</summary>
 /// <param name="Attempt">The epoch at which it began.</param>

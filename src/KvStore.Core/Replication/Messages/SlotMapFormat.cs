@@ -7,15 +7,15 @@ namespace KvStore.Core.Replication.Messages;
 /// The bytes of a slot map, in the log and between nodes. Names are short texts.
 /// <code>
 /// map     lineage 8, epoch 8, founder, first group, clock 8, count 2, keepers 8 each, groups, plan, has-move 1, [move]
-/// groups  count 2, each: name, owned 8, target 8, is-draining 1
-/// plan    number 8, author 8, entries per second 4, error as text
+/// groups  count 2, each: name, owned 8, target 8, is-draining 1, generation 8
+/// plan    number 8, author 8, entries per second 4, error as text, discards-strays 1
 /// move    attempt 8, from, to, ranges 8, sender 8, importer 8, phase 1
 /// vote    epoch 8, promised 16, accepted 16, has-value 1, [map]
 /// </code>
 /// </summary>
 public static class SlotMapFormat
 {
-    private const int GroupBytes = 18;
+    private const int GroupBytes = 26;
 
     /// <summary>Writes a map.</summary>
     public static void Map(this ByteWriter to, SlotMap map)
@@ -33,6 +33,7 @@ public static class SlotMapFormat
         to.Incarnation(map.Plan.Author);
         to.Int32(map.Plan.EntriesPerSecond);
         to.Text(map.Plan.Error);
+        to.Flag(map.Plan.DiscardsStrays);
         to.Flag(map.Move is not null);
         if (map.Move is not { } move)
             return;
@@ -57,7 +58,7 @@ public static class SlotMapFormat
             Clock = from.UInt64(),
             Keepers = ReadKeepers(ref from),
             Groups = from.Groups(),
-            Plan = new(from.Number(), from.Incarnation(), from.Int32(), from.Text()),
+            Plan = new(from.Number(), from.Incarnation(), from.Int32(), from.Text()) { DiscardsStrays = from.Flag() },
             Move = from.Flag() ? ReadMove(ref from) : null,
         };
         if (map.Clock >= from.ClockLimit || map.Plan.EntriesPerSecond < 0)
@@ -78,6 +79,7 @@ public static class SlotMapFormat
             to.UInt64(group.Owned.Bits);
             to.UInt64(group.Target.Bits);
             to.Flag(group.IsDraining);
+            to.UInt64(group.Generation);
         }
     }
 
@@ -86,7 +88,10 @@ public static class SlotMapFormat
     {
         var groups = new GroupSlots[from.ShortCount(GroupBytes)];
         foreach (ref var group in groups.AsSpan())
+        {
             group = new(from.ShortText(), new(from.UInt64()), new(from.UInt64()), from.Flag());
+            group = group with { Generation = from.UInt64() };
+        }
         return groups.Length <= SlotMap.MaxGroups
             && groups.DistinctBy(static g => g.Name, StringComparer.Ordinal).Count() == groups.Length
             && CoversOnce(groups.Select(static g => g.Target))

@@ -39,6 +39,9 @@ internal sealed class CardBoard(
                 Missing = parts.Barrier.Missing,
                 Keys = keyspace.KeysIn(parts.Store.Owned),
                 StrayKeys = keyspace.KeysIn(RangeSet.All.Without(parts.Store.Owned)),
+                Strays = keyspace.RangesWithKeys.Without(parts.Store.Owned),
+                Generation = registrations.Registry.Generation,
+                NowMs = _context.NowMs,
                 MemoryBytes = keyspace.MemoryBytes,
                 MemoryLimitBytes = settings.MemoryLimitBytes,
                 Users = users.Registry.Hash,
@@ -52,6 +55,7 @@ internal sealed class CardBoard(
         | (_context.Leader.IsEligible ? NodeTraits.Eligible : NodeTraits.None)
         | (_context.Leader.IsActive ? NodeTraits.Leader : NodeTraits.None)
         | (Votes(_context.Identity.ReplicaId) ? NodeTraits.Voter : NodeTraits.None)
+        | (parts.Store.Map.HasMoved ? NodeTraits.HasMoved : NodeTraits.None)
         | (_context.Settings.Group.IsFounder ? NodeTraits.Founder : NodeTraits.None);
 
     /// <summary>The card of a peer that sends none, because the cluster has only one group.</summary>

@@ -16,9 +16,14 @@ internal sealed class GroupBarrier(
     private (long Epoch, ulong Registry, VersionVector Writes, IncarnationId[] Open)? _target;
     private VersionVector? _asked;
     private long _askAgainMs;
+    private long _requestedUntilMs;
+    private long _isBehindUntilMs;
 
     /// <summary>The mutations that a peer wants synced here; null for none.</summary>
     public VersionVector? Requested { get; private set; }
+
+    /// <summary>True while arriving mutations may end a wait.</summary>
+    public bool AwaitsMutations => Requested is not null || context.ElapsedMs < _isBehindUntilMs;
 
     /// <summary>True if a sync would answer a peer's request.</summary>
     public bool AwaitsSync => Requested is { } requested && origins.Vector().Covers(requested);
@@ -43,11 +48,14 @@ internal sealed class GroupBarrier(
             var open = reports.SelectMany(static r => r.Status.Open).ToArray();
             _target = target = (epoch, registrations.Registry.Hash, writes, open);
         }
+        if (!causality.Covers(target.Writes))
+        {
+            _isBehindUntilMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
+            return false;
+        }
         // A peer may have mutations of a dead origin beyond a gap, which no number shows.
-        return causality.Covers(target.Writes)
-            && Array.TrueForAll(target.Open, origin => origins.Find(origin) is { IsClosed: true }
-                || origin == context.Identity.Incarnation
-                || registrations.Registry.IsCurrent(origin));
+        return Array.TrueForAll(
+            target.Open, origin => !registrations.IsGone(origin) || origins.Find(origin) is { IsClosed: true });
     }
 
     /// <summary>Whether every replica has some mutations on disk. Asks them to sync if not.</summary>
@@ -60,17 +68,21 @@ internal sealed class GroupBarrier(
         if (!ReferenceEquals(_asked, position) || context.ElapsedMs >= _askAgainMs)
         {
             (_asked, _askAgainMs) = (position, context.ElapsedMs + context.Settings.StatusIntervalMs);
-            Requested = position;
+            Request(position);
             context.Outbox.BroadcastAtOnce(new SyncRequest(position));
         }
         return false;
     }
 
-    public void OnRequest(SyncRequest request) => Requested = request.Position;
+    /// <summary>Syncs the log once it has these mutations. The request lapses unless it is repeated.</summary>
+    public void Request(VersionVector position) =>
+        (Requested, _requestedUntilMs) = (position, context.ElapsedMs + context.Settings.LeaderTimeoutMs);
 
     /// <summary>True once after the requested mutations have been synced.</summary>
     public bool TakeSynced()
     {
+        if (context.ElapsedMs > _requestedUntilMs)
+            Requested = null;
         if (Requested is not { } requested || !origins.Synced.Covers(requested))
             return false;
         Requested = null;

@@ -12,6 +12,7 @@ namespace KvStore.Core.Replication.Sharding;
 internal sealed class MapIntake(
     ReplicaContext context,
     Lifecycle lifecycle,
+    Registrations registrations,
     Peers peers,
     Contents contents,
     NodeDirectory directory,
@@ -32,8 +33,9 @@ internal sealed class MapIntake(
     /// </summary>
     public bool IsCurrent =>
         !peers.Serving().Any(p => p.MapEpoch > store.Map.Epoch)
+        && (registrations.ReportOf(registrations.Donor)?.Status.MapEpoch ?? 0) <= store.Map.Epoch
         && (store.Map.Epoch > 0 || !directory.AwaitsOtherGroups)
-        && (Stranger is not null || !directory.Others.Any(card => IsNewer(card.Replica, card.Lineage, card.Epoch)));
+        && (Stranger is not null || !directory.Others.Any(card => directory.IsAlive(card.Replica) && IsNewer(card)));
 
     // It has nothing to lose, and the group that made its map is gone or has joined another cluster.
     private bool IsOrphan =>
@@ -46,7 +48,7 @@ internal sealed class MapIntake(
     /// <summary>Fetches the sender's map if it is newer. False if the sender belongs to another cluster.</summary>
     public bool OnCard(NodeCard card)
     {
-        if (IsNewer(card.Replica, card.Lineage, card.Epoch))
+        if (IsNewer(card))
         {
             Request(card.Replica);
             return true;
@@ -68,11 +70,11 @@ internal sealed class MapIntake(
     public void OnUpdate(MapUpdate update)
     {
         var map = update.Map;
-        if (!IsNewer(update.Replica, map.Lineage, map.Epoch))
+        if (!IsNewer(update.Replica, map.Lineage, map.Epoch, map.HasMoved))
             return;
         // This replica has served every slot, and the map says that another group had them from the start.
-        if (store.Map.Epoch == 0 && !store.Owned.IsEmpty && lifecycle.IsComplete && contents.Keyspace.Count > 0
-            && map.Founder != context.Settings.Group.Name)
+        if (map.Lineage != store.Map.Lineage && !store.Owned.IsEmpty && lifecycle.IsComplete
+            && contents.Keyspace.Count > 0 && map.Founder != context.Settings.Group.Name)
         {
             Stranger = (directory.Find(update.Replica)?.Name ?? "", context.ElapsedMs);
             return;
@@ -81,14 +83,20 @@ internal sealed class MapIntake(
         store.Adopt(map);
     }
 
-    private bool IsNewer(IncarnationId sender, ulong lineage, long epoch)
+    private bool IsNewer(NodeCard card) =>
+        IsNewer(card.Replica, card.Lineage, card.Epoch, card.Is(NodeTraits.HasMoved));
+
+    private bool IsNewer(IncarnationId sender, ulong lineage, long epoch, bool hasMoved)
     {
-        if (lifecycle.IsRecovering)
+        var own = store.Map;
+        if (lifecycle.IsRecovering || lineage == 0)
             return false;
-        if (store.Map.Lineage == 0 || lineage == store.Map.Lineage)
-            return epoch > store.Map.Epoch;
+        if (own.Lineage == 0 || lineage == own.Lineage)
+            return epoch > own.Epoch;
         // A replica that loads its keys from a peer takes that peer's map too.
-        return lineage != 0
-            && ((!lifecycle.IsComplete && peers.Serving().Any(p => p.Replica == sender)) || IsOrphan);
+        if (!lifecycle.IsComplete && peers.Serving().Any(p => p.Replica == sender))
+            return true;
+        // A first group that started empty and alone has made a map that only repeats the initial one.
+        return epoch >= own.Epoch && (IsOrphan || (hasMoved && !own.HasMoved && own.Move is null));
     }
 }

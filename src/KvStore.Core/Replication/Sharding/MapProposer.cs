@@ -16,6 +16,9 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
     private long _repeatAtMs;
     private bool _isOutbid;
 
+    // True if every group with slots is heard, and no node has a newer map.
+    private bool _isMapNewest;
+
     /// <summary>The replicas that should keep the map, if this is the first group.</summary>
     public ReplicaId[] Voters
     {
@@ -42,9 +45,12 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
 
     /// <summary>Takes the next step towards a decision on the next epoch.</summary>
     /// <param name="wanted">The map to propose; null to only prepare, and finish what another proposer began.</param>
-    public void Propose(SlotMap? wanted)
+    /// <param name="nodes">The cards of the live nodes.</param>
+    public void Propose(SlotMap? wanted, IReadOnlyList<NodeCard> nodes)
     {
         var map = store.Map;
+        _isMapNewest = nodes.All(n => n.Epoch <= map.Epoch)
+            && map.Groups.All(g => g.Owned.IsEmpty || map.Epoch == 0 || nodes.Any(n => n.Group == g.Name));
         if (_proposal is null
             || _proposal.Epoch != map.Epoch + 1
             || _proposal.Lineage != map.Lineage
@@ -76,15 +82,16 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
     {
         var registry = registrations.Registry;
         var keepers = store.Map.Keepers.Where(k => registry.Find(k) is not { Forgotten: true }).ToArray();
-        var needed = (keepers.Length / 2) + 1;
-        // The first map has no keepers, and a group that was founded again knows none of them. Then two proposers may
-        // see different voters, and only unanimity makes their quorums intersect.
+        var majority = (store.Map.Keepers.Count / 2) + 1;
+        if (keepers.Count(Agrees) >= majority)
+            return true;
+        // The first map has no keepers, and a majority of later ones may have lost their data. Then all that are left
+        // must agree, or all voters if none is left, and no lost keeper's decision may have reached another group.
         if (!Array.Exists(keepers, k => registry.Find(k) is not null))
-        {
             keepers = Voters;
-            needed = Math.Max(keepers.Length, 1);
-        }
-        return keepers.Count(k => _votes.TryGetValue(k, out var vote) && agrees(vote)) >= needed;
+        return _isMapNewest && keepers.Length > 0 && Array.TrueForAll(keepers, Agrees);
+
+        bool Agrees(ReplicaId keeper) => _votes.TryGetValue(keeper, out var vote) && agrees(vote);
     }
 
     private void RepeatIfDue(MapProposal proposal)

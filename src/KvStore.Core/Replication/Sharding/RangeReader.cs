@@ -17,9 +17,13 @@ internal sealed class RangeReader(Contents contents, RangeSet ranges, int chunkB
 
     private const int MembersPerPage = 64;
 
-    private readonly RangeWalk _walk = new(contents.Keyspace, ranges);
+    /// <summary>A page has fewer members where it would be larger than this, but at least one.</summary>
+    private const int PageBytes = 1024 * 1024;
+
+    private readonly RangeWalk _walk = new(contents.Keyspace, ranges, liveAtMs: 0);
     private readonly ByteWriter _chunk = new();
     private byte[] _name = [];
+    private bool _isReadingChange;
 
     // The large collection that is being read, and where its next page begins: a cursor, or the last name.
     private (byte[] Key, KeyType Type, ulong Cursor, byte[] After)? _collection;
@@ -32,34 +36,39 @@ internal sealed class RangeReader(Contents contents, RangeSet ranges, int chunkB
     /// <summary>The keys that the walk has read.</summary>
     public long Keys { get; private set; }
 
-    /// <summary>The strings and members that have been read.</summary>
+    /// <summary>The strings and members that the walk has read.</summary>
     public long Entries { get; private set; }
 
     /// <summary>True once every key has been read at least once.</summary>
-    public bool HasWalked => _walk.IsOver && _collection is null;
+    public bool HasWalked => _walk.IsOver && (_collection is null || _isReadingChange);
 
     /// <summary>Whether <see cref="Step"/> has anything to read.</summary>
     /// <param name="isThrottled">True if only changes may be read.</param>
     public bool HasWork(bool isThrottled) =>
-        _collection is not null ? !isThrottled : Changes.Count > 0 || !(isThrottled || _walk.IsOver);
+        _collection is not null
+            ? _isReadingChange || !isThrottled
+            : Changes.Count > 0 || !(isThrottled || _walk.IsOver);
 
-    /// <summary>Reads the next page, change or key.</summary>
+    /// <summary>Reads the next page, change or key; false if the walk has searched and found nothing.</summary>
     /// <param name="prefersChanges">True to read a change although the walk is not over.</param>
-    public void Step(bool prefersChanges)
+    public bool Step(bool prefersChanges)
     {
         if (_collection is { } collection)
         {
             ReadPage(collection.Key, collection.Type, collection.Cursor, collection.After);
+            return true;
         }
-        else if (Changes.Count > 0 && (prefersChanges || _walk.IsOver))
+        _isReadingChange = Changes.Count > 0 && (prefersChanges || _walk.IsOver);
+        if (_isReadingChange)
         {
             ReadChange(Changes.Take());
+            return true;
         }
-        else if (_walk.Next() is { } key)
-        {
-            Keys++;
-            ReadKey(key);
-        }
+        if (_walk.Next() is not { } key)
+            return false;
+        Keys++;
+        ReadKey(key);
+        return true;
     }
 
     /// <summary>Completes the current chunk, if it has a record.</summary>
@@ -103,21 +112,9 @@ internal sealed class RangeReader(Contents contents, RangeSet ranges, int chunkB
         if (found != type)
             return;
         var size = isFirst && members.Count <= SmallCollection ? SmallCollection : MembersPerPage;
-        MemberList.Enumerator page;
-        if (type is KeyType.List or KeyType.Stream)
-        {
-            var first = members.LowerBound(after);
-            var count = Math.Min(size, members.Count - first);
-            page = members.Forward(first, count);
-            if (first + count < members.Count)
-                _collection = (key, type, 0, members[first + count].Name.ToArray());
-        }
-        else
-        {
-            page = members.Page(cursor, size, out var next);
-            if (next != 0)
-                _collection = (key, type, next, []);
-        }
+        var page = PageOf(members, key, cursor, after, size);
+        while (size > 1 && SizeOf(page, key) > PageBytes)
+            page = PageOf(members, key, cursor, after, size /= 2);
         var owner = StorageKey.Parse(key);
         foreach (var member in page)
         {
@@ -126,11 +123,34 @@ internal sealed class RangeReader(Contents contents, RangeSet ranges, int chunkB
         }
     }
 
+    // Also notes where the next page begins.
+    private MemberList.Enumerator PageOf(MemberList members, byte[] key, ulong cursor, byte[] after, int size)
+    {
+        if (members.Type is not (KeyType.List or KeyType.Stream))
+        {
+            var page = members.Page(cursor, size, out var next);
+            _collection = next == 0 ? null : (key, members.Type, next, []);
+            return page;
+        }
+        var first = members.LowerBound(after);
+        var end = Math.Min(first + size, members.Count);
+        _collection = end == members.Count ? null : (key, members.Type, 0, members[end].Name.ToArray());
+        return members.Forward(first, end - first);
+    }
+
+    private static long SizeOf(MemberList.Enumerator page, byte[] key)
+    {
+        var bytes = 0L;
+        foreach (var member in page)
+            bytes += key.Length + member.Name.Length + member.Value.Length;
+        return bytes;
+    }
+
     private void AddValue(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs)
     {
         MakeRoom(name.Length + value.Length);
         MovedRecord.WriteValue(_chunk, name, value, expiresAtMs);
-        Entries++;
+        Entries += _isReadingChange ? 0 : 1;
     }
 
     private void AddDeletion(ReadOnlySpan<byte> name)

@@ -4,10 +4,13 @@ using KvStore.Core.Storage;
 namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>
-/// Walks over the keys of some ranges in all databases, including expired ones. A key that exists throughout is found
-/// at least once.
+/// Walks over the keys of some ranges in all databases. A key that exists throughout is found at least once.
 /// </summary>
-internal sealed class RangeWalk(Keyspace keyspace, RangeSet ranges)
+/// <param name="keyspace">The keys.</param>
+/// <param name="ranges">The ranges.</param>
+/// <param name="liveAtMs">Keys that had expired by then are left out; <see cref="Keyspace.Everything"/> for
+/// none.</param>
+internal sealed class RangeWalk(Keyspace keyspace, RangeSet ranges, long liveAtMs)
 {
     private const int KeysPerStep = 256;
 
@@ -17,14 +20,14 @@ internal sealed class RangeWalk(Keyspace keyspace, RangeSet ranges)
 
     public bool IsOver => _found.Count == 0 && _database == StorageKey.Databases;
 
-    /// <summary>The storage key of the next key; null if this step found none.</summary>
+    /// <summary>The storage key of the next key; null if a step over thousands of buckets found none.</summary>
     public byte[]? Next()
     {
         if (_found.Count == 0 && _database < StorageKey.Databases)
         {
             var names = new Names(_database, _found);
             var skipped = RangeSet.All.Without(ranges);
-            _cursor = keyspace.ScanKeys(_cursor, KeysPerStep, _database, Keyspace.Everything, ref names, skipped);
+            _cursor = keyspace.ScanKeys(_cursor, KeysPerStep, _database, liveAtMs, ref names, skipped);
             _database += _cursor == 0 ? 1 : 0;
         }
         return _found.TryDequeue(out var name) ? name : null;

@@ -16,6 +16,14 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
     /// <summary>The pause after an aborted attempt, so that a lasting fault does not cause a busy loop.</summary>
     private const long RetryMs = 1_000;
 
+    /// <summary>
+    /// A group counts as gone once none of its nodes has been heard for this long, which a restart is not.
+    /// </summary>
+    private const long GoneMs = 60_000;
+
+    // For each group of the map without a live node: since when, as far as this node has been the rebalancer.
+    private Dictionary<string, long> _silentSinceMs = [];
+    private long _lastStepMs;
     private (long Attempt, long SinceMs) _fence;
     private long _retryAtMs;
     private PlanRequest? _request;
@@ -29,6 +37,7 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
     {
         if (map.Move is { Phase: MovePhase.Aborted })
             _retryAtMs = context.ElapsedMs + RetryMs;
+        NoteSilentGroups(map, nodes);
         var next = Found(map)
             ?? ApplyRequest(map, nodes)
             ?? (map.Move is { } move ? Advance(map, move, nodes) : StartMove(map, nodes) ?? Tidy(map, nodes));
@@ -45,6 +54,11 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
     private static NodeCard? LeaderOf(string group, IReadOnlyList<NodeCard> nodes) =>
         nodes.FirstOrDefault(n => n.Group == group && n.Is(NodeTraits.Leader | NodeTraits.Eligible));
 
+    // 0 unless the group's serving nodes agree on one.
+    private static ulong GenerationOf(GroupSlots group, IReadOnlyList<NodeCard> nodes) =>
+        nodes.Where(n => n.Group == group.Name && n.Is(NodeTraits.Serving)).Select(static n => n.Generation)
+            .Distinct().ToList() is [var only] ? only : 0;
+
     private static MoveReport ReportOf(NodeCard? node, SlotMove move) =>
         node?.Move.Attempt == move.Attempt ? node.Move : MoveReport.None;
 
@@ -58,6 +72,18 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
         return map.Move is { DroppedBy: null } ? Enter(stopped, MovePhase.Aborted) : stopped;
     }
 
+    private void NoteSilentGroups(SlotMap map, IReadOnlyList<NodeCard> nodes)
+    {
+        if (context.ElapsedMs - _lastStepMs > context.Settings.LeaderTimeoutMs)
+            _silentSinceMs.Clear();
+        _lastStepMs = context.ElapsedMs;
+        _silentSinceMs = map.Groups.Select(static g => g.Name).Where(group => !nodes.Any(n => n.Group == group))
+            .ToDictionary(static g => g, g => _silentSinceMs.GetValueOrDefault(g, _lastStepMs), StringComparer.Ordinal);
+    }
+
+    private bool IsGone(string group) =>
+        _silentSinceMs.TryGetValue(group, out var sinceMs) && context.ElapsedMs - sinceMs > GoneMs;
+
     private SlotMap? Found(SlotMap map) => context.Settings.Group.Name is var group && map.FirstGroup != group
         ? map with { Founder = group, FirstGroup = group, Groups = [new(group, RangeSet.All, RangeSet.All)] }
         : null;
@@ -66,15 +92,19 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
     {
         if (_request is not { } request || request.Number != map.Plan.Number + 1)
             return null;
-        var plan = new RebalanceState(request.Number, request.Author, request.EntriesPerSecond, Error: "");
+        var plan = new RebalanceState(request.Number, request.Author, request.EntriesPerSecond, Error: "")
+        {
+            DiscardsStrays = request.DiscardsStrays,
+        };
         if (request.Groups is null)
         {
             // Nothing else ends a move whose cleanup waits for a group that is gone for good.
-            var isOrphaned = map.Move?.DroppedBy is { } group && !nodes.Any(n => n.Group == group);
+            var isOrphaned = map.Move?.DroppedBy is { } group && IsGone(group);
             return Stop(isOrphaned ? map with { Move = null } : map, plan);
         }
         var planned = map.With(map.Groups.Select(static g => g with { Target = RangeSet.None }))
-            .With(request.Groups.Select(g => g with { Owned = map[g.Name].Owned }));
+            .With(request.Groups.Select(
+                g => g with { Owned = map[g.Name].Owned, Generation = GenerationOf(g, nodes) }));
         return planned.Groups.Count <= SlotMap.MaxGroups ? planned with { Plan = plan } : null;
     }
 
@@ -98,7 +128,7 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
         }
         if (imported.Stage == MoveStage.Refused)
             return Stop(map, map.Plan with { Error = imported.Error });
-        if (sender is null || importer is null || sent.Stage == MoveStage.Failed)
+        if (sender is null || importer is null || sent.Stage == MoveStage.Failed || imported.Stage == MoveStage.Failed)
             return Enter(map, MovePhase.Aborted);
         var isWhole = sender.Missing.Length == 0 && importer.Missing.Length == 0;
         if (move.Phase == MovePhase.Copying)
@@ -118,23 +148,33 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
                 || LeaderOf(to.Name, nodes) is not { Missing: "" } importer
                 || importer.Epoch != map.Epoch)
                 continue;
-            // An aborted move would delete them.
-            if (importer.StrayKeys > 0)
-            {
-                var error = $"group {to.Name} stores {importer.StrayKeys} keys in slots that it does not own";
-                return Stop(map, map.Plan with { Error = error });
-            }
             var rangeBytes = Math.Max(RebalancePlanner.EstimateBytes(from, ranges.Highest(1), nodes), 1);
             var count = (int)Math.Clamp(context.Settings.Group.MoveBytes / rangeBytes, 1, RangeSet.Ranges);
-            return map with
-            {
-                Move = new(
-                    map.Epoch + 1, from.Name, to.Name, ranges.Highest(count), sender.Replica, importer.Replica,
-                    MovePhase.Copying),
-            };
+            var move = new SlotMove(
+                map.Epoch + 1, from.Name, to.Name, ranges.Highest(count), sender.Replica, importer.Replica,
+                MovePhase.Copying);
+            var hasStrays = !importer.Strays.Within(move.Ranges).IsEmpty;
+            var error = Refounded(from, nodes) ?? Refounded(to, nodes) ?? ClockSkew(sender, importer);
+            if (hasStrays && !map.Plan.DiscardsStrays)
+                error ??= $"group {to.Name} stores {importer.StrayKeys} keys in slots that it does not own";
+            return error is not null ? Stop(map, map.Plan with { Error = error })
+                // The cleanup of an aborted move deletes them.
+                : map with { Move = hasStrays ? move with { Phase = MovePhase.Aborted } : move };
         }
         return null;
     }
+
+    // The nodes with the group's earlier data may return, and would then have keys in slots that have moved away.
+    private static string? Refounded(GroupSlots group, IReadOnlyList<NodeCard> nodes) =>
+        GenerationOf(group, nodes) is var generation && (generation == 0 || generation != group.Generation)
+            ? $"group {group.Name} was down when the rebalance was planned, or has started again without its data"
+            : null;
+
+    // A receiver whose clock is ahead would expire keys early. A card may be as old as the timeout.
+    private string? ClockSkew(NodeCard sender, NodeCard importer) =>
+        Math.Abs(sender.NowMs - importer.NowMs) > context.Settings.MaxDriftMs + context.Settings.LeaderTimeoutMs
+            ? $"the clocks of {sender.Name} and {importer.Name} differ by more than kv.clock.max-drift"
+            : null;
 
     private SlotMap? Tidy(SlotMap map, IReadOnlyList<NodeCard> nodes)
     {
@@ -146,14 +186,15 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
         if (map[map.FirstGroup] is { IsDraining: true })
             return HandOver(map, nodes);
         // A drained group is forgotten once its nodes have stopped.
-        if (map.Groups.FirstOrDefault(g => g.IsDraining && !nodes.Any(n => n.Group == g.Name)) is { } gone)
+        if (map.Groups.FirstOrDefault(g => g.IsDraining && g.Owned.IsEmpty && IsGone(g.Name)) is { } gone)
             return map with { Groups = [.. map.Groups.Where(g => g != gone)] };
         return context.Settings.Group.RebalancesAutomatically ? AddCompleteGroups(map, nodes) : null;
     }
 
     private static SlotMap? HandOver(SlotMap map, IReadOnlyList<NodeCard> nodes)
     {
-        var heir = map.Groups.FirstOrDefault(g => !g.Owned.IsEmpty && LeaderOf(g.Name, nodes) is { Missing: "" });
+        var heir = map.Groups.FirstOrDefault(
+            g => !g.IsDraining && !g.Owned.IsEmpty && LeaderOf(g.Name, nodes) is { Missing: "" });
         ReplicaId[] keepers =
         [
             .. nodes.Where(n => n.Group == heir?.Name && n.Is(NodeTraits.Voter | NodeTraits.Serving))
@@ -175,9 +216,10 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
                 .Select(group => map[group.Key])
                 .Take(SlotMap.MaxGroups - map.Groups.Count),
         ];
-        if (added.Length == 0)
+        if (added.Length == 0 || map.Groups.Any(g => !g.Owned.IsEmpty && LeaderOf(g.Name, nodes) is null))
             return null;
-        var groups = RebalancePlanner.Balance(map.Groups.Concat(added));
+        var groups = RebalancePlanner.Balance(map.Groups.Concat(added).Select(
+            g => g.Generation == 0 || g.Owned.IsEmpty ? g with { Generation = GenerationOf(g, nodes) } : g));
         var plan = new RebalanceState(
             map.Plan.Number + 1, context.Identity.Incarnation, settings.Group.EntriesPerSecond,
             RebalancePlanner.RefusalByMemory(groups, nodes) ?? "");

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Sharding;
 
@@ -11,9 +12,11 @@ namespace KvStore.Core.Replication.Sharding;
 /// <param name="parts">The replica.</param>
 internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : MoveTask(move)
 {
-    private const int KeysPerSlice = 1_024;
+    /// <summary>Keys, and members that are removed with them.</summary>
+    private const int EntriesPerSlice = 1_024;
 
-    private readonly RangeWalk _walk = new(parts.Contents.Keyspace, move.Ranges);
+    // An expired key is deleted too, or a late renewal would bring it back.
+    private readonly RangeWalk _walk = new(parts.Contents.Keyspace, move.Ranges, Keyspace.Everything);
     private VersionVector? _dropped;
 
     public override bool HasWork => IsDeleting && parts.Pace.MayWrite;
@@ -34,10 +37,10 @@ internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : 
     public override void Work()
     {
         var keys = Report.Keys;
-        for (var step = 0; step < KeysPerSlice && !_walk.IsOver; step++)
+        for (var entries = 0; entries < EntriesPerSlice && _walk.Next() is { } key; entries++)
         {
-            if (_walk.Next() is { } key && parts.Writes.Delete(key))
-                keys++;
+            entries += parts.Contents.Keyspace.CountMembers(key).Live;
+            keys += parts.Writes.Delete(key) ? 1 : 0;
         }
         parts.Pace.EndSlice();
         Report = Report with { Keys = keys };

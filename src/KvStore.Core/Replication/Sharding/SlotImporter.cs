@@ -31,7 +31,7 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
     {
         // No replica may still flush or delete under an older map, and those writes must be older than the import.
         if (Report.Stage == MoveStage.Waiting && parts.Barrier.HasPassed(Move.Attempt))
-            Enter(MoveStage.Working);
+            Start();
         if (HasNextChunk)
             parts.Pace.Prepare();
         if (Report.Stage == MoveStage.Working && _delivered is not null && parts.Barrier.IsOnEveryDisk(_delivered))
@@ -56,6 +56,10 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
         if (chunk.IsLast)
             _delivered = parts.Causality.Position();
     }
+
+    // Keys that the barrier has brought are left from an earlier attempt, and the abort deletes them.
+    private void Start() =>
+        Enter(parts.Contents.Keyspace.KeysIn(Move.Ranges) == 0 ? MoveStage.Working : MoveStage.Failed);
 
     private void Write(MovedRecord record)
     {

@@ -50,8 +50,8 @@ internal sealed class SlotSender : MoveTask
 
     private bool IsCaughtUp => _reader.HasWalked && _reader.Changes.Count < FewChanges;
 
-    // An entry that is being repaired from a peer must not be left behind.
-    private bool IsSound => _parts.Contents.Keyspace is { Missing.Now: 0, SuspectSlots.Count: 0 };
+    // A renewed value that is being fetched from a peer must not be left behind.
+    private bool IsSound => _parts.Contents.Keyspace.RangesWithMissing.Within(Move.Ranges).IsEmpty;
 
     public void OnAck(SlotChunkAck ack)
     {
@@ -66,6 +66,8 @@ internal sealed class SlotSender : MoveTask
     {
         if (Report.Stage == MoveStage.Failed)
             return;
+        if (_parts.Contents.Keyspace.SuspectSlots is { Count: > 0 } suspects && suspects.Any(Move.Ranges.ContainsSlot))
+            _reader.Changes.Lose("memory corruption was detected in the moving slots");
         if (_reader.Changes.Loss is { } loss && !_isLastSent)
             Enter(MoveStage.Failed, loss);
         else if (Report.Stage == MoveStage.Waiting)
@@ -84,7 +86,10 @@ internal sealed class SlotSender : MoveTask
     public override void Work()
     {
         for (var step = 0; step < StepsPerSlice && _reader.Chunks.Count == 0 && _reader.HasWork(IsThrottled); step++)
-            _reader.Step(prefersChanges: IsThrottled || _reader.Changes.Count > FewChanges);
+        {
+            if (!_reader.Step(prefersChanges: IsThrottled || _reader.Changes.Count > FewChanges))
+                break;
+        }
         if (_reader.Chunks.Count == 0 || !_reader.HasWork(IsThrottled))
             _reader.Seal();
         while (_unacknowledged.Count < Window && _reader.Chunks.TryDequeue(out var records))

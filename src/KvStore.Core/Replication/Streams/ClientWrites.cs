@@ -191,7 +191,8 @@ internal sealed class ClientWrites(
         {
             var before = contents.Keyspace.Count;
             var mustFree = contents.Keyspace.TombstoneBytes > limit / TombstonePart;
-            if (!contents.Keyspace.SampleLeastRecentlyUsed(context.NowMs, mustFree, out var key))
+            // Of a collection that is still being imported, only the rest would arrive.
+            if (!contents.Keyspace.SampleLeastRecentlyUsed(context.NowMs, mustFree, out var key, contents.Hidden))
                 return false;
             // Counted first, so that an observer of the keyspace can tell an eviction from a client's deletion.
             context.Counters.Evicted++;
