@@ -219,7 +219,7 @@ public sealed class UserAccounts : IUsers
         var (before, wasOpen) = (user.Rules.AllChannels, user.Rules.IsOpen);
         user.Change(RuleBuilder.Read(_table, text, user.Rules.Credentials));
         // A node that loads has let its clients in before it knew that they need a password.
-        if (wasOpen && !user.Rules.IsOpen && _server.Loading)
+        if (wasOpen && !user.Rules.IsOpen && (_server.Loading || _store.IsReplacingUsers))
             Disconnect(user);
         // A subscriber is sent messages without asking again.
         var now = user.Rules.AllChannels;

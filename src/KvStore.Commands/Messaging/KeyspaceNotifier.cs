@@ -35,7 +35,7 @@ public sealed class KeyspaceNotifier(
         .Concat(CommandEvents.Common.Select(static common => (common.Key, common.Value)))
         .ToDictionary(StringComparer.Ordinal);
 
-    private readonly SubscriberEvents _local = new(subscriptions);
+    private readonly SubscriberEvents _local = new(subscriptions, peers, replica);
     private int _depth;
     private long _evicted;
 
@@ -50,6 +50,13 @@ public sealed class KeyspaceNotifier(
             peers.Published = value.IsOn ? value.Classes : KeyspaceEventClasses.None;
             Observe();
         }
+    }
+
+    /// <summary>Carries events to the subscribers of other groups; null if there can be none.</summary>
+    public GroupRelay? OtherGroups
+    {
+        get => _local.OtherGroups;
+        set => _local.OtherGroups = value;
     }
 
     // The classes of events that anyone may be waiting for.
@@ -98,7 +105,7 @@ public sealed class KeyspaceNotifier(
     {
         var isEvicted = entry.Kind == EntryKind.Deleted && HasEvicted();
         var name = StorageKey.Parse(key);
-        if (Wanted == KeyspaceEventClasses.None || IsLoading)
+        if (Wanted == KeyspaceEventClasses.None || IsLoading || !IsOwned(key))
             return;
         if (entry.IsLapsed)
         {
@@ -122,7 +129,7 @@ public sealed class KeyspaceNotifier(
     void IKeyspaceObserver.OnExpired(ReadOnlySpan<byte> key)
     {
         var name = StorageKey.Parse(key);
-        if (!IsLoading && (!name.IsMember || IsLastMember(name)))
+        if (!IsLoading && IsOwned(key) && (!name.IsMember || IsLastMember(name)))
             _local.Publish(KeyEvent.Expired, name.Database, name.Key);
     }
 
@@ -153,6 +160,10 @@ public sealed class KeyspaceNotifier(
         (false, _) => executor.Table.Types[collection].MemberRemoved,
     };
 
+    // A move writes and deletes keys in ranges that the group does not own.
+    private bool IsOwned(ReadOnlySpan<byte> storageKey) =>
+        !replica.Groups.IsRouting || replica.Groups.Owned.ContainsSlot(Slot.Of(storageKey));
+
     // Each eviction is counted, and then deletes its key.
     private bool HasEvicted()
     {
@@ -165,7 +176,7 @@ public sealed class KeyspaceNotifier(
 
     // The members of a collection expire one by one.
     private bool IsLastMember(StorageKey name) =>
-        !subscriptions.IsSilent && replica.Data.CountMembers(name.Owner.ToArray()).Live == 0;
+        !_local.IsSilent && replica.Data.CountMembers(name.Owner.ToArray()).Live == 0;
 
     // What a command looks for and does not find: Redis says so at once where it reads, and of what it then writes that
     // it is new.
@@ -179,7 +190,7 @@ public sealed class KeyspaceNotifier(
                 continue;
             _absent.Add(context[i].ToArray());
             if (reads)
-                _local.Publish(KeyEvent.Miss, context.Keyspace.Database, context[i]);
+                _local.PublishUnreplicated(KeyEvent.Miss, context.Keyspace.Database, context[i]);
         }
     }
 
@@ -227,7 +238,7 @@ public sealed class KeyspaceNotifier(
             // Without a change there is no mutation for the event to travel with, so it stays on this node.
             if (_changes.FindLast(c => c.Key.AsSpan().SequenceEqual(key)) is not { } change)
             {
-                _local.Publish(keyEvent, context.Keyspace.Database, key);
+                _local.PublishUnreplicated(keyEvent, context.Keyspace.Database, key);
                 continue;
             }
             if (change.IsWritten && _absent.Remove(key))

@@ -67,6 +67,27 @@ public sealed class PeerSubscriptions(long maxBytes = PeerSubscriptions.MaxPeerB
         return total;
     }
 
+    /// <summary>Whether a message to the channel reaches a subscriber on one peer.</summary>
+    public bool HasReceiver(IncarnationId peer, bool isSharded, ReadOnlySpan<byte> channel)
+    {
+        if (!_peers.TryGetValue(peer, out var table))
+            return false;
+        var names = table[isSharded ? SubscriptionKind.ShardChannel : SubscriptionKind.Channel];
+        if (names.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(channel))
+            return true;
+        if (isSharded)
+            return false;
+        foreach (var pattern in table[SubscriptionKind.Pattern].Keys)
+        {
+            if (GlobPattern.IsMatch(pattern, channel))
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Whether a peer has any subscriber.</summary>
+    public bool HasAny(IncarnationId peer) => _peers.TryGetValue(peer, out var table) && table.SizeBytes > 0;
+
     private sealed class Table
     {
         private readonly Dictionary<byte[], int>[] _kinds =

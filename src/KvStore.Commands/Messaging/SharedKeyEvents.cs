@@ -94,6 +94,9 @@ public sealed class SharedKeyEvents : ISharedState
         UpdateWanted();
     }
 
+    /// <summary>The events that one peer publishes.</summary>
+    internal KeyspaceEvents Of(IncarnationId peer) => new(_peers.GetValueOrDefault(peer));
+
     /// <summary>Queues an event until this node's mutation with that number is published.</summary>
     internal void Add(long number, KeyEvent keyEvent, int database, ReadOnlySpan<byte> key)
     {

@@ -1,28 +1,34 @@
 using System.Text;
 using KvStore.Commands.Notifications;
 using KvStore.Core.Memory;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Messaging;
 
-/// <summary>Delivers the keyspace events that this node has chosen to its own subscribers.</summary>
-internal sealed class SubscriberEvents(Subscriptions subscriptions)
+/// <summary>
+/// Delivers the keyspace events that this node has chosen to its own subscribers. Every replica sees each event of its
+/// group, so only the leader relays them to the nodes of other groups, each according to that node's setting.
+/// </summary>
+internal sealed class SubscriberEvents(Subscriptions subscriptions, SharedKeyEvents peers, Replica replica)
 {
     // The keyspace channels of the keys that a peer's named mutations have changed so far; null at any other time.
     private HashSet<byte[]>? _changed;
 
     public KeyspaceEvents Events { get; set; }
 
-    public void Publish(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key)
-    {
-        if (!Events.Has(keyEvent.Class) || subscriptions.IsSilent)
-            return;
-        var name = Encoding.ASCII.GetBytes(keyEvent.Name);
-        if (Events.Has(KeyspaceEventClasses.ByKey))
-            subscriptions.Deliver(isSharded: false, KeyChannel(database, key), name);
-        if (Events.Has(KeyspaceEventClasses.ByEvent))
-            subscriptions.Deliver(isSharded: false, Channel("keyevent", database, name), key);
-    }
+    public GroupRelay? OtherGroups { get; set; }
+
+    /// <summary>True if no event can reach a subscriber from this node.</summary>
+    public bool IsSilent => subscriptions.IsSilent && !(OtherGroups?.Nodes.Count > 0 && replica.Leadership.IsLeading);
+
+    /// <summary>Publishes an event that every replica of the group sees.</summary>
+    public void Publish(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key) =>
+        Publish(keyEvent, database, key, replica.Leadership.IsLeading);
+
+    /// <summary>Publishes an event that only this node sees, because it has changed nothing.</summary>
+    public void PublishUnreplicated(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key) =>
+        Publish(keyEvent, database, key, relays: true);
 
     /// <summary>Publishes an event that was derived from an entry, unless the command's own events follow.</summary>
     public void PublishDerived(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key)
@@ -48,6 +54,34 @@ internal sealed class SubscriberEvents(Subscriptions subscriptions)
         {
             if (changed.Contains(KeyChannel(database, key.Span)))
                 Publish(new KeyEvent((KeyspaceEventClasses)eventClass, name), database, key.Span);
+        }
+    }
+
+    private void Publish(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key, bool relays)
+    {
+        if (relays && OtherGroups is { Nodes.Count: > 0 } relay)
+            Relay(relay, keyEvent, database, key);
+        if (!Events.Has(keyEvent.Class) || subscriptions.IsSilent)
+            return;
+        var name = Encoding.ASCII.GetBytes(keyEvent.Name);
+        if (Events.Has(KeyspaceEventClasses.ByKey))
+            subscriptions.Deliver(isSharded: false, KeyChannel(database, key), name);
+        if (Events.Has(KeyspaceEventClasses.ByEvent))
+            subscriptions.Deliver(isSharded: false, Channel("keyevent", database, name), key);
+    }
+
+    private void Relay(GroupRelay relay, KeyEvent keyEvent, int database, ReadOnlySpan<byte> key)
+    {
+        foreach (var node in relay.Nodes)
+        {
+            var events = peers.Of(node);
+            if (!events.Has(keyEvent.Class) || !subscriptions.Peers.HasAny(node))
+                continue;
+            var name = Encoding.ASCII.GetBytes(keyEvent.Name);
+            if (events.Has(KeyspaceEventClasses.ByKey))
+                relay.Add(node, isSharded: false, KeyChannel(database, key), name);
+            if (events.Has(KeyspaceEventClasses.ByEvent))
+                relay.Add(node, isSharded: false, Channel("keyevent", database, name), key);
         }
     }
 

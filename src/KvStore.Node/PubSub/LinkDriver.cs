@@ -1,4 +1,6 @@
+using KvStore.Commands.Messaging;
 using KvStore.Commands.Sharing;
+using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Shards;
 
@@ -9,11 +11,13 @@ internal sealed class LinkDriver
 {
     private readonly IActorRef _store;
     private readonly Shard _shard;
+    private readonly GroupRelay _otherGroups;
+    private IncarnationId[] _outsiders = [];
     private bool _isFlushQueued;
 
-    public LinkDriver(IActorRef store, Shard shard)
+    public LinkDriver(IActorRef store, Shard shard, GroupRelay otherGroups)
     {
-        (_store, _shard) = (store, shard);
+        (_store, _shard, _otherGroups) = (store, shard, otherGroups);
         var settings = shard.Replica.Administration.Settings;
         Links = new PeerLinks(() => shard.Replica.ElapsedMs, settings.MessageBytes, settings.LongestMessageBytes)
         {
@@ -36,11 +40,21 @@ internal sealed class LinkDriver
         return true;
     }
 
-    /// <summary>Follows the replica's reachable peers, and repeats unanswered messages.</summary>
+    /// <summary>Follows the live nodes of all groups, and repeats unanswered messages.</summary>
     public void Refresh()
     {
-        Links.SetPeers([.. _shard.Replica.Status.Peers.Where(static p => p.Reachable).Select(static p => p.Replica)]);
+        var peers = _shard.Replica.Status.Peers.Where(static p => p.Reachable).Select(static p => p.Replica);
+        _outsiders = [.. _shard.Replica.Groups.LiveOutsiders];
+        _otherGroups.SetNodes(_outsiders);
+        Links.SetPeers([.. peers, .. _outsiders]);
         Flush();
+    }
+
+    /// <summary>Links to a new node of another group at once.</summary>
+    public void OnCard(NodeCard card)
+    {
+        if (card.Group != _shard.Replica.Groups.Name && !_outsiders.Contains(card.Replica))
+            Refresh();
     }
 
     private void Flush() =>

@@ -1,5 +1,6 @@
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Views;
+using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Reporting;
@@ -28,6 +29,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
     {
         (_store, _shard, _replica, _log) = (store, shard, shard.Replica, log);
         Subscriptions = new Subscriptions(this);
+        OtherGroups = new(Subscriptions, _replica.Administration.Settings.MessageBytes, SendOutside, QueueForward);
         var causality = _replica.Leadership.Causality;
         // A loading node answers no reads, so its subscribers cannot see an old value.
         _inbox = new(position => !_replica.Ready || causality.Covers(position), causality.Fetch, Deliver);
@@ -35,6 +37,9 @@ internal sealed class MessageRelay : ISubscriptionsHost
 
     /// <summary>The subscribers of this node.</summary>
     public Subscriptions Subscriptions { get; }
+
+    /// <summary>Collects the messages for other groups.</summary>
+    public GroupRelay OtherGroups { get; }
 
     /// <summary>Handles a message about subscribers; false for any other.</summary>
     public bool Receive(object message)
@@ -47,6 +52,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
             case ForwardMessages:
                 _isForwardQueued = false;
                 Send();
+                OtherGroups.Flush();
                 return true;
             case RetrySuspended:
                 _isRetryQueued = false;
@@ -71,10 +77,8 @@ internal sealed class MessageRelay : ISubscriptionsHost
         if (_collector.Length + PublishedMessages.Collector.SizeOf(channel, message) > maxBytes)
             Send();
         _collector.Add(isSharded, channel, message);
-        if (_isForwardQueued)
-            return;
-        _isForwardQueued = true;
-        _store.Tell(ForwardMessages.Instance, _store);
+        OtherGroups.Publish(isSharded, channel, message);
+        QueueForward();
     }
 
     /// <inheritdoc/>
@@ -98,6 +102,18 @@ internal sealed class MessageRelay : ISubscriptionsHost
             return;
         var position = _replica.Leadership.Causality.Position();
         _shard.Peers.Broadcast(new PublishedBatch(_replica.Incarnation, ++_lastBatch, position, _collector.Take()));
+    }
+
+    // Without a position: the receiver does not store this group's writes, so it has nothing to wait for.
+    private void SendOutside(IncarnationId node, byte[] messages) =>
+        _shard.Peers.Send(node, new PublishedBatch(_replica.Incarnation, ++_lastBatch, VersionVector.Empty, messages));
+
+    private void QueueForward()
+    {
+        if (_isForwardQueued)
+            return;
+        _isForwardQueued = true;
+        _store.Tell(ForwardMessages.Instance, _store);
     }
 
     private void Deliver(PublishedBatch batch)

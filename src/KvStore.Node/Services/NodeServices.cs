@@ -37,7 +37,7 @@ internal sealed class NodeServices : IDisposable
             settings, node.Identity, node.Time, node.Clients, node.Endpoints, _replica, shard.Peers, log,
             cluster.Administration, node.Runtime, shard.Log, shard.Gate);
         Messages = new MessageRelay(store, shard, log);
-        _links = new LinkDriver(store, shard);
+        _links = new LinkDriver(store, shard, Messages.OtherGroups);
         SharedSubscriptions.Connect(Messages.Subscriptions, Links);
         var keyEvents = new SharedKeyEvents(Links, _replica);
         shard.AttachEvents = keyEvents.Attach;
@@ -47,6 +47,7 @@ internal sealed class NodeServices : IDisposable
         Executor.Tracking.MaxKeys = settings.TrackedKeys;
         shard.Gate.Failed = Executor.CountLateError;
         _notifier = new(Executor, Messages.Subscriptions, _replica, keyEvents) { Events = settings.KeyspaceEvents };
+        _notifier.OtherGroups = Messages.OtherGroups;
         _ = new MonitorFeed(Executor, Messages.Subscriptions);
         _reporter = new(settings, Executor, views, _replica, node.Clients, cluster.Events, cluster.Healing);
         JitWarmUp.RunOnce(settings, _info, views);
@@ -75,8 +76,10 @@ internal sealed class NodeServices : IDisposable
     {
         Messages.Release();
         // Without waiting for a tick, so that a node that joins has the scripts by the time it serves.
-        if (message is ReplicaStatus or ClusterEvent.IClusterDomainEvent)
+        if (message is ReplicaStatus or MapUpdate or ClusterEvent.IClusterDomainEvent)
             _links.Refresh();
+        else if (message is NodeCard card)
+            _links.OnCard(card);
     }
 
     /// <summary>Does the periodic work, and publishes the node's status.</summary>

@@ -87,6 +87,21 @@ public sealed class NamedEventTests : IDisposable
         Published().ShouldHaveSingleItem().ShouldBeOfType<Mutations>();
     }
 
+    [Fact]
+    public void A_key_in_a_range_that_the_group_does_not_own_has_no_events()
+    {
+        using var receiver = new TestStore(settings: new ReplicaSettings { Group = new() { Name = "g2" } });
+        var listener = TestStore.Connect(10);
+        receiver.SendAs(listener, "PSUBSCRIBE __keyevent@*\n");
+        receiver.Notify("EA");
+
+        receiver.Replica.Data.Set("imported"u8, "1"u8);
+        _reader.Replica.Data.Set("owned"u8, "1"u8);
+
+        ((TestPushes)listener.Pushes!).Take().ShouldBeEmpty();
+        Events().ShouldBe(["0 set owned"]);
+    }
+
     private void Link() => _writer.KeyEvents.Apply(Peer, _reader.KeyEvents.Read(SharedKind.KeyspaceEvents, [])!.Value);
 
     private List<PeerMessage> Published()

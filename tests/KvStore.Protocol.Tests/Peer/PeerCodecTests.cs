@@ -141,6 +141,7 @@ public sealed class PeerCodecTests
         new NodeCard(new(1), 2, "member", "name", "g2") { Databases = [default, new() { Keys = 3, Expiring = 1 }] },
         new MapRequest(new(1)),
         new MapUpdate(new(1), Moving),
+        new MapUpdate(new(1), Moving) { Users = UserRegistry.Empty.With("ann", "on", nowMs: 2) },
         new MapProposal(1, 2, new(3, new(4)), Moving),
         new MapAnswer(new(1), new(2, new(3, new(4)), new(3, new(4)), Moving)),
         new PlanRequest(new(1), 2, Moving.Groups, 3),

@@ -18,6 +18,12 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
     /// <summary>Is called when they have changed.</summary>
     public Action? Changed { get; set; }
 
+    /// <summary>Sends a change to all groups. Set once there is a slot map; then cards repair, not statuses.</summary>
+    public Action? Announce { get; set; }
+
+    /// <inheritdoc cref="Facets.Administration.IsReplacingUsers"/>
+    public bool IsReplacing { get; private set; }
+
     /// <inheritdoc cref="Facets.Administration.PutUsers"/>
     public string? Put(IReadOnlyList<(string Name, string Rules)> changes)
     {
@@ -34,7 +40,9 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
             && next.Bytes.Length > Math.Min(UserRegistry.MaxBytes, context.Settings.LongestMessageBytes))
             return "ERR too many users: all users and their rules must fit in one message between nodes";
         Set(next);
-        if (peers.HasMembers)
+        if (Announce is not null)
+            Announce();
+        else if (peers.HasMembers)
             context.Outbox.BroadcastAtOnce(new UsersUpdate(context.Identity.Incarnation, Registry));
         return null;
     }
@@ -42,15 +50,29 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
     /// <summary>Sends the users to a replica that knows others.</summary>
     public void Answer(ReplicaStatus theirs)
     {
-        if (theirs.Users != Registry.Hash && lifecycle.IsComplete)
+        if (theirs.Users != Registry.Hash && lifecycle.IsComplete && Announce is null)
             context.Outbox.SendAtOnce(theirs.Replica, new UsersUpdate(context.Identity.Incarnation, Registry));
     }
 
     /// <summary>Takes in what a peer knows.</summary>
     public void OnUpdate(UsersUpdate update)
     {
+        // The sender has no slot map, so its users may be from another cluster.
+        if (Announce is not null && lifecycle.IsComplete)
+            return;
         if (peers.Find(update.Replica) is { } peer && !peers.HasDivergentHistory(peer))
             Set(lifecycle.IsComplete ? Registry.Merge(update.Registry) : update.Registry);
+    }
+
+    /// <summary>Merges the users of another node of this cluster.</summary>
+    public void Merge(UserRegistry theirs) => Set(Registry.Merge(theirs));
+
+    /// <summary>Discards this node's users for those of the cluster that it joins.</summary>
+    public void Replace(UserRegistry theirs)
+    {
+        IsReplacing = true;
+        Set(theirs);
+        IsReplacing = false;
     }
 
     /// <summary>Takes back what an earlier process knew last.</summary>

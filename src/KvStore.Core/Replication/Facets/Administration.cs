@@ -56,6 +56,9 @@ public sealed class Administration
     /// <summary>True while the log is replayed, so that <see cref="Users"/> may be missing or outdated.</summary>
     public bool IsRestoringUsers => _lifecycle.IsRecovering;
 
+    /// <summary>True within <see cref="UsersChanged"/> if the users are those of a cluster just joined.</summary>
+    public bool IsReplacingUsers => _users.IsReplacing;
+
     /// <summary>Called when <see cref="Users"/> changes, on this node or another.</summary>
     public Action? UsersChanged
     {

@@ -20,6 +20,7 @@ public sealed class Groups
     private readonly NodeDirectory _directory;
     private readonly GroupBarrier _barrier;
     private readonly GroupPost _post;
+    private readonly UserExchange _users;
     private readonly MapIntake _intake;
     private readonly MapKeeper _keeper;
     private readonly MapProposer _proposer;
@@ -40,13 +41,15 @@ public sealed class Groups
         (_context, _peers, _status) = (parts.Context, peers, status);
         (_store, _directory, _barrier) = (parts.Store, parts.Directory, parts.Barrier);
         _post = new(_context);
-        _intake = new(_context, lifecycle, registrations, peers, parts.Contents, _directory, _store, _post);
+        _users = new(_context, lifecycle, registrations, users, _directory, _store);
+        _intake = new(_context, lifecycle, registrations, peers, parts.Contents, _directory, _store, _users, _post);
         _keeper = new(_context, lifecycle, _store, _post);
         _proposer = new(_context, registrations, _store, _post);
-        _rebalancer = new(_context, _proposer);
+        _rebalancer = new(_context, registrations, _proposer);
         _mover = new(lifecycle, parts);
         _cards = new(lifecycle, registrations, users, status, _mover, parts);
-        _context.IsMapCurrent = () => _intake.IsCurrent;
+        // A group that cannot make the first map waits for it, because the cluster's users come with it.
+        _context.IsMapCurrent = () => _intake.IsCurrent && (Map.Epoch > 0 || Name == SlotMap.DefaultGroup || MayFound);
         _store.Changed = OnMapChanged;
         OnMapChanged();
     }
@@ -83,6 +86,12 @@ public sealed class Groups
         .. (IsActive ? _directory.Others : _peers.All.Select(_cards.Of)).Append(Self)
             .OrderBy(static n => n.Group, StringComparer.Ordinal).ThenBy(static n => n.Name, StringComparer.Ordinal),
     ];
+
+    /// <summary>The live nodes of other groups that have this cluster's map, and so its users.</summary>
+    public IEnumerable<IncarnationId> LiveOutsiders => Map.Lineage == 0
+        ? []
+        : _directory.Others.Where(n => n.Group != Name && n.Lineage == Map.Lineage && IsAlive(n.Replica))
+            .Select(static n => n.Replica);
 
     /// <summary>
     /// Milliseconds in which this replica was running, for timeouts that its own pauses must not cause.
@@ -242,12 +251,14 @@ public sealed class Groups
         {
             case NodeCard card when _directory.IsOfMember(card) && _intake.OnCard(card):
                 _directory.Note(card);
+                _users.OnCard(card);
                 break;
             case MapRequest request:
-                _post.Send(request.Replica, new MapUpdate(_context.Identity.Incarnation, Map));
+                _post.Send(request.Replica, _users.Update);
                 break;
             case MapUpdate update:
                 _intake.OnUpdate(update);
+                _users.OnUpdate(update);
                 break;
             case MapProposal proposal when IsActive:
                 _keeper.OnProposal(proposal);
@@ -277,6 +288,7 @@ public sealed class Groups
         Served = Owned.Without(Map.Fenced);
         IsRouting = Served != RangeSet.All || Map.IsSplit;
         IsActive |= Map.Epoch > 0 || Name != SlotMap.DefaultGroup;
+        _users.OnMapChanged();
         MapChanged?.Invoke(this, EventArgs.Empty);
     }
 }

@@ -146,7 +146,11 @@ public enum MoveStage : byte
 public sealed record MapRequest(IncarnationId Replica) : GroupMessage;
 
 /// <summary>A slot map that the keepers have decided on. If it is lost, cards show that it exists.</summary>
-public sealed record MapUpdate(IncarnationId Replica, SlotMap Map) : GroupMessage;
+public sealed record MapUpdate(IncarnationId Replica, SlotMap Map) : GroupMessage
+{
+    /// <summary>The sender's users, when they have changed or the receiver may have others; otherwise null.</summary>
+    public UserRegistry? Users { get; init; }
+}
 
 /// <summary>A round of Paxos for the map of one epoch. It is repeated until it is answered.</summary>
 /// <param name="Lineage">The lineage of the map before.</param>

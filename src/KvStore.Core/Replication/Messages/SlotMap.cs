@@ -20,7 +20,7 @@ public sealed record SlotMap
     /// <summary>The map of a cluster that has never changed it: the default group owns every slot.</summary>
     public static readonly SlotMap Initial = new();
 
-    /// <summary>Tells the maps of one cluster from those of another; 0 in the initial map.</summary>
+    /// <summary>Identifies the cluster: the founder's generation at the first change; 0 in the initial map.</summary>
     public ulong Lineage { get; init; }
 
     /// <summary>Grows by one with each change.</summary>

@@ -17,7 +17,7 @@ internal sealed class CardBoard(
     MoveParts parts)
 {
     private readonly ReplicaContext _context = parts.Context;
-    private (long Attempt, MoveStage Stage, NodeTraits Traits, long LeadersEpoch) _sent;
+    private (long Attempt, MoveStage Stage, NodeTraits Traits, long LeadersEpoch, ulong Lineage) _sent;
     private long _sequence;
     private long _nextMs;
 
@@ -81,7 +81,7 @@ internal sealed class CardBoard(
         // The next move starts only from a leader's card that shows the current map.
         var map = parts.Store.Map;
         var leadersEpoch = _context.Leader.IsActive && map.Move is null ? map.Epoch : _sent.LeadersEpoch;
-        var state = (mover.Report.Attempt, mover.Report.Stage, Traits, leadersEpoch);
+        var state = (mover.Report.Attempt, mover.Report.Stage, Traits, leadersEpoch, map.Lineage);
         if (_context.ElapsedMs < _nextMs && state == _sent)
             return;
         (_sent, _nextMs) = (state, _context.ElapsedMs + _context.Settings.StatusIntervalMs);

@@ -17,6 +17,7 @@ internal sealed class MapIntake(
     Contents contents,
     NodeDirectory directory,
     MapStore store,
+    UserExchange users,
     GroupPost post)
 {
     /// <summary>Many cards show the same newer map, and one request is enough.</summary>
@@ -28,13 +29,14 @@ internal sealed class MapIntake(
     public (string Name, long HeardMs)? Stranger { get; private set; }
 
     /// <summary>
-    /// False while this replica must not begin to serve, because it may not know a fence that its donor knows, or
-    /// that the cluster has other groups.
+    /// False while this replica must not begin to serve, because it may not know a fence that its donor knows, that
+    /// the cluster has other groups, or the cluster's users.
     /// </summary>
     public bool IsCurrent =>
         !peers.Serving().Any(p => p.MapEpoch > store.Map.Epoch)
         && (registrations.ReportOf(registrations.Donor)?.Status.MapEpoch ?? 0) <= store.Map.Epoch
         && (store.Map.Epoch > 0 || !directory.AwaitsOtherGroups)
+        && users.IsCurrent
         && (Stranger is not null || !directory.Others.Any(card => directory.IsAlive(card.Replica) && IsNewer(card)));
 
     // It has nothing to lose, and the group that made its map is gone or has joined another cluster.
@@ -72,16 +74,27 @@ internal sealed class MapIntake(
         var map = update.Map;
         if (!IsNewer(update.Replica, map.Lineage, map.Epoch, map.HasMoved))
             return;
-        // This replica has served every slot, and the map says that another group had them from the start.
-        if (map.Lineage != store.Map.Lineage && !store.Owned.IsEmpty && lifecycle.IsComplete
-            && contents.Keyspace.Count > 0 && map.Founder != context.Settings.Group.Name)
+        if (map.Lineage != store.Map.Lineage && WouldLoseData(map))
         {
             Stranger = (directory.Find(update.Replica)?.Name ?? "", context.ElapsedMs);
+            return;
+        }
+        if (map.Lineage != store.Map.Lineage && !users.TryJoin(update))
+        {
+            Request(update.Replica);
             return;
         }
         _nextRequestMs = 0;
         store.Adopt(map);
     }
+
+    // This replica has served slots. Either the map says that another group had them from the start, or it would
+    // replace users that were created here, and neither this replica nor its peers have made it.
+    private bool WouldLoseData(SlotMap map) => !store.Owned.IsEmpty && lifecycle.IsComplete
+        && ((contents.Keyspace.Count > 0 && map.Founder != context.Settings.Group.Name)
+            || (users.HasUsers && !users.HasFounded(map) && !IsOfPeers(map)));
+
+    private bool IsOfPeers(SlotMap map) => peers.Serving().Any(p => directory.Find(p.Replica)?.Lineage == map.Lineage);
 
     private bool IsNewer(NodeCard card) =>
         IsNewer(card.Replica, card.Lineage, card.Epoch, card.Is(NodeTraits.HasMoved));

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 
@@ -8,7 +9,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// Chooses the next slot map from the current one and the nodes' cards. It runs on the leader of the first group. All
 /// progress is in the map, so any node can resume it, and two at once only compete for the next epoch.
 /// </summary>
-internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
+internal sealed class Rebalancer(ReplicaContext context, Registrations registrations, MapProposer proposer)
 {
     /// <summary>A fence is lifted after this long, whatever the move waits for.</summary>
     private const long MaxFenceMs = 10_000;
@@ -46,7 +47,7 @@ internal sealed class Rebalancer(ReplicaContext context, MapProposer proposer)
         return next with
         {
             Epoch = map.Epoch + 1,
-            Lineage = map.Lineage == 0 ? context.Identity.Incarnation.Value : map.Lineage,
+            Lineage = map.Lineage == 0 ? registrations.Registry.Generation : map.Lineage,
             Keepers = next.FirstGroup == context.Settings.Group.Name ? proposer.Voters : next.Keepers,
         };
     }
