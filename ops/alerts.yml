@@ -41,17 +41,44 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees another cluster of this database."
       - alert: KvStoreNoLeader
-        expr: sum by (job) (kvstore_is_leader) == 0
+        expr: >-
+          sum by (job, kv_group)
+          (kvstore_is_leader * on (job, instance) group_left (kv_group) kvstore_group_info{kv_group!="spare"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No scraped node is the command leader, so read-modify-write commands may be failing."
+          summary: "No scraped node leads group {{ $labels.kv_group }}, so read-modify-write commands may be failing."
       - alert: KvStoreSeveralLeaders
-        expr: sum by (job) (kvstore_is_leader) > 1
+        expr: >-
+          sum by (job, kv_group)
+          (kvstore_is_leader * on (job, instance) group_left (kv_group) kvstore_group_info{kv_group!="spare"}) > 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} nodes are command leaders, so counters and locks are not atomic across them."
+          summary: "{{ $value }} nodes lead group {{ $labels.kv_group }}, so counters and locks are not atomic."
+      - alert: KvStoreGroupDown
+        expr: kvstore_groups_down > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} finds no serving node in {{ $value }} groups, and commands on their keys fail."
+      - alert: KvStoreForeignSlotMap
+        expr: kvstore_slot_map_foreign == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} sees a member with the slot map of another cluster."
+      - alert: KvStoreRebalanceWaiting
+        expr: max by (job) (kvstore_rebalance_waiting) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The rebalance has been waiting for a node for ten minutes; kv shards says for which."
+      - alert: KvStoreRebalanceFailed
+        expr: max by (job) (kvstore_rebalance_failed) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The last rebalance was given up; kv shards says why."
       - alert: KvStoreBehind
         expr: kvstore_peer_lag > 100000
         for: 5m

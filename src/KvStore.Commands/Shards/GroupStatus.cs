@@ -16,6 +16,9 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
     /// <summary>The number of slots that it owns.</summary>
     public int SlotCount => Slots.Owned.Count * RangeSet.SlotsPerRange;
 
+    /// <summary>The number of slots that it will own when the rebalance has ended.</summary>
+    public int TargetSlotCount => Slots.Target.Count * RangeSet.SlotsPerRange;
+
     /// <summary>The cards of its live nodes.</summary>
     public IEnumerable<NodeCard> Live => Nodes.Where(static n => n.IsAlive).Select(static n => n.Card);
 
@@ -25,7 +28,7 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
     /// <summary>True if none of its nodes answers clients.</summary>
     public bool IsDown => !Live.Any(static n => n.Is(NodeTraits.Serving));
 
-    /// <summary>The card that best describes its data: the leader's, or the last one known. Null without nodes.</summary>
+    /// <summary>The leader's card, or else the best one known; null if it has no nodes.</summary>
     public NodeCard? Sample =>
         Leader ?? Nodes.MaxBy(static n => (n.Card.Is(NodeTraits.Serving), n.IsAlive))?.Card;
 

@@ -20,8 +20,8 @@ internal sealed class ShardPlan
             .. from move in RebalancePlanner.Moves(groups)
                let donor = status[move.From.Name]
                let share = move.Ranges.Count / (double)move.From.Owned.Count
-               select new PlannedMove(
-                   donor.Name, move.To.Name, move.Ranges, (long)(donor.Keys * share), (long)(donor.MemoryBytes * share)),
+               let bytes = (long)(donor.MemoryBytes * share)
+               select new PlannedMove(donor.Name, move.To.Name, move.Ranges, (long)(donor.Keys * share), bytes),
         ];
         ChangesMap = groups.Any(g => g != status.Map[g.Name]);
         var text = string.Join('\n', groups.Select(static g => $"{g.Name} {g.Owned} {g.Target} {g.IsDraining}"));
@@ -36,7 +36,7 @@ internal sealed class ShardPlan
 
     public IReadOnlyList<PlannedMove> Moves { get; }
 
-    /// <summary>False if there is nothing to do. Draining a group without slots changes the map but moves none.</summary>
+    /// <summary>False if there is nothing to do. Draining an empty group changes the map without a move.</summary>
     public bool ChangesMap { get; }
 
     /// <summary>Makes a plan, or says why there can be none.</summary>
@@ -96,8 +96,5 @@ internal sealed class ShardPlan
     }
 }
 
-/// <summary>Slots that change owner. Keys and bytes are estimates that assume an even spread within the donor.</summary>
-internal sealed record PlannedMove(string From, string To, RangeSet Ranges, long Keys, long Bytes)
-{
-    public int SlotCount => Ranges.Count * RangeSet.SlotsPerRange;
-}
+/// <summary>Slots that change owner. Keys and bytes assume an even spread within the donor.</summary>
+internal sealed record PlannedMove(string From, string To, RangeSet Ranges, long Keys, long Bytes);

@@ -43,6 +43,13 @@ public sealed class ShardStatus
     /// <summary>The groups but that of the node that reports.</summary>
     public IEnumerable<GroupStatus> OtherGroups => Groups.Where(g => g.Name != Group);
 
+    /// <summary>The other groups that own slots and have no node that serves.</summary>
+    public IEnumerable<GroupStatus> Down => OtherGroups.Where(static g => g.SlotCount > 0 && g.IsDown);
+
+    /// <summary>The other groups that own slots and serve, but have no leader.</summary>
+    public IEnumerable<GroupStatus> Leaderless =>
+        OtherGroups.Where(static g => g.SlotCount > 0 && !g.IsDown && g.Leader is null);
+
     /// <summary>The nodes that wait for a group.</summary>
     public IReadOnlyList<ShardNode> Spares { get; }
 

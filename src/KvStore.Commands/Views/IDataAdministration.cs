@@ -9,7 +9,11 @@ namespace KvStore.Commands.Views;
 /// known.</param>
 /// <param name="State"><c>ready</c>, <c>loading</c>, <c>unreachable</c>, or <c>unknown</c> before its first status
 /// came.</param>
-public sealed record DataNode(string Name, string Address, string Gateway, string State);
+public sealed record DataNode(string Name, string Address, string Gateway, string State)
+{
+    /// <summary>Its group; empty while that is not known.</summary>
+    public string Group { get; init; } = "";
+}
 
 /// <summary>
 /// The data of the cluster, for those who look after it. Called on the store's turn only. A request answers null when

@@ -1,3 +1,4 @@
+using KvStore.Commands.Shards;
 using KvStore.Node.Observation;
 
 namespace KvStore.Host.Web;
@@ -36,6 +37,8 @@ internal static class Concerns
             yield return $"this node is not serving yet: {awaited}";
         if (status.ClustersOutside > 0)
             yield return "a network split has left a second cluster: run kv cluster heal to merge them";
+        foreach (var concern in status.Shards is { } shards ? OfGroups(shards) : [])
+            yield return concern;
         foreach (var member in status.Members.Where(static m => m.State == "unreachable"))
             yield return $"{(member.Name.Length > 0 ? member.Name : member.Address)} can't be reached; "
                 + "the other nodes continue to serve; restart it or check the network";
@@ -48,5 +51,20 @@ internal static class Concerns
             yield return $"the data uses {100 * data.Bytes / data.LimitBytes} % of kv.limits.memory";
         if (clients.Connected > clients.Limit * Near)
             yield return $"{clients.Connected} clients are connected; kv.gateway.max-clients is {clients.Limit}";
+    }
+
+    private static IEnumerable<string> OfGroups(ShardStatus shards)
+    {
+        foreach (var group in shards.Down)
+            yield return $"group {group.Name} has no node that serves, so its {group.SlotCount} slots are down: "
+                + "restart its nodes or check the network";
+        foreach (var group in shards.Leaderless)
+            yield return $"group {group.Name} has no leader: check /health/ready on its nodes";
+        if (shards.Stranger is { } stranger)
+            yield return $"{stranger} has the slot map of another cluster, and is ignored: check its seeds and folder";
+        if (shards.Obstacle is { } obstacle)
+            yield return $"the rebalance is waiting: {obstacle}";
+        if (shards.Map.Plan.Error is { Length: > 0 } error)
+            yield return $"the last rebalance failed: {error}; resolve that, and run kv rebalance";
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using KvStore.Commands.Shards;
 using KvStore.Node.Observation;
 
 namespace KvStore.Host.Web;
@@ -25,6 +26,7 @@ internal sealed class NodeInstruments : IDisposable
         OfReplication();
         OfLeader();
         OfCluster();
+        OfGroups();
     }
 
     /// <summary>What they belong to.</summary>
@@ -84,7 +86,7 @@ internal sealed class NodeInstruments : IDisposable
 
     private void OfData()
     {
-        Gauge("keys", "Live keys of all databases.", static s => s.Data.Keys);
+        Gauge("keys", "Live keys of this node's group, in all databases.", static s => s.Data.Keys);
         Gauge("keys.expiring", "Keys with an expiry.", static s => s.Data.Expiring);
         Gauge("tombstones", "Tombstones of deleted or expired keys.", static s => s.Data.Tombstones);
         Gauge("data.size", "Memory used by entries and their hash tables.", static s => s.Data.Bytes, "By");
@@ -150,6 +152,31 @@ internal sealed class NodeInstruments : IDisposable
         Gauge("clusters.outside", "Other clusters left by a network split.", static s => s.ClustersOutside);
         Gauge("other.database.nodes", "Members that serve another database.", static s => s.Rival?.Nodes.Count ?? 0);
     }
+
+    private void OfGroups()
+    {
+        // Not "group", which many scrape configurations already use as a label of their targets.
+        Gauges("group.info", "Always 1; the label is this node's group.", static s =>
+            s.Shards is { } shards ? [Labelled(1, "kv_group", shards.Group)] : []);
+        ShardGauge("slots.owned", "Slots that this node's group owns.", static s => s[s.Group].SlotCount);
+        ShardGauge("slot.map.epoch", "Epoch of the newest slot map known here.", static s => s.Map.Epoch);
+        ShardGauge("slot.map.foreign", "1 while a member has another cluster's slot map.", static s =>
+            s.Stranger is null ? 0 : 1);
+        ShardGauge("groups", "Groups that own slots.", static s => s.Groups.Count(static g => g.SlotCount > 0));
+        ShardGauge("groups.down", "Other groups with slots and no node that serves.", static s => s.Down.Count());
+        ShardGauge("groups.leaderless", "Other groups that serve slots without a leader.", static s =>
+            s.Leaderless.Count());
+        ShardGauge("spares", "Nodes that wait for a group.", static s => s.Spares.Count);
+        ShardGauge("rebalance.running", "1 while a rebalance is running.", static s => s.IsRebalancing ? 1 : 0);
+        ShardGauge("rebalance.slots.left", "Slots that have yet to change owner.", static s => s.SlotsLeft);
+        ShardGauge("rebalance.waiting", "1 while the rebalance waits for a node.", static s =>
+            s.Obstacle is null ? 0 : 1);
+        ShardGauge("rebalance.failed", "1 if the last rebalance was given up.", static s =>
+            s.Map.Plan.Error.Length > 0 ? 1 : 0);
+    }
+
+    private void ShardGauge(string name, string description, Func<ShardStatus, long> read) =>
+        Gauges(name, description, s => s.Shards is { } shards ? [new(read(shards))] : []);
 
     private void Counter(string name, string description, Func<NodeStatus, long> read, string? unit = null) =>
         Counters(name, description, s => [new(read(s))], unit);

@@ -37,6 +37,12 @@ internal sealed record PageModel(
     /// <summary>As many as a reader compares at a glance.</summary>
     private const int MaxCommands = 8;
 
+    /// <summary>The node's group.</summary>
+    public string Group { get; private init; } = "";
+
+    /// <summary>The groups; empty if there is only one.</summary>
+    public IReadOnlyList<GroupLine> Groups { get; private init; } = [];
+
     /// <summary>Puts it together.</summary>
     /// <param name="status">What the store said last.</param>
     /// <param name="silence">How long ago that was.</param>
@@ -60,7 +66,11 @@ internal sealed record PageModel(
                 .OrderByDescending(static c => c.Microseconds)
                 .Take(MaxCommands)
                 .Select(CommandLine.Of),
-        ]);
+        ])
+    {
+        Group = status.Shards?.Group ?? "",
+        Groups = GroupLine.Of(status.Shards),
+    };
 }
 
 /// <summary>One command on the page.</summary>

@@ -1,3 +1,4 @@
+using KvStore.Commands.Shards;
 using KvStore.Commands.Statistics;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Membership;
@@ -60,6 +61,9 @@ public sealed record NodeStatus
 
     /// <summary>The cluster as this node sees it.</summary>
     public required IReadOnlyList<MemberFigures> Members { get; init; }
+
+    /// <summary>The groups and the rebalance. A store always reports it.</summary>
+    public ShardStatus? Shards { get; init; }
 
     /// <summary>Members that this node has seen go down: by the resolver, or by an operator.</summary>
     public required long MembersDowned { get; init; }
@@ -199,4 +203,8 @@ public sealed record MemberFigures(
     string State,
     bool IsSelf,
     long? Lag,
-    long? SilentMs);
+    long? SilentMs)
+{
+    /// <summary>Its group; empty while that is not known.</summary>
+    public string Group { get; init; } = "";
+}

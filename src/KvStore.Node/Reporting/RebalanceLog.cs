@@ -8,7 +8,7 @@ namespace KvStore.Node.Reporting;
 /// <summary>Logs each step of a rebalance that this node sees, and what holds the rebalance up.</summary>
 internal sealed class RebalanceLog
 {
-    /// <summary>Obstacles are checked this often, and logged when two checks agree, which an election outlasts.</summary>
+    /// <summary>An obstacle is logged when two checks this far apart agree, so that an election is not.</summary>
     private const long CheckIntervalMs = 2_000;
 
     private readonly ILoggingAdapter _log;
@@ -37,7 +37,7 @@ internal sealed class RebalanceLog
             _log.Warning("rebalance is waiting: {0}", obstacle);
         _obstacle = (obstacle, isLasting ? obstacle : _obstacle.Logged);
         if (status.Stranger is { } stranger && _stranger is null)
-            _log.Warning("{0} has the slot map of another cluster, and is ignored: check its seeds and folder", stranger);
+            _log.Warning("{0} has the slot map of another cluster: check its seeds and folder", stranger);
         _stranger = status.Stranger;
     }
 

@@ -1,6 +1,8 @@
+using KvStore.Commands.Shards;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
 using KvStore.Node.Shards;
 
 namespace KvStore.Node.Services;
@@ -14,12 +16,21 @@ internal sealed class DataAdministration(
 {
     public string Gateway => endpoints.Gateway?.ToString() ?? "";
 
-    public IReadOnlyList<DataNode> Nodes =>
-        [
-            .. peers.DescribeMembers()
-                .Select(View)
-                .OrderBy(static n => n.Name, StringComparer.Ordinal),
-        ];
+    public IReadOnlyList<DataNode> Nodes
+    {
+        get
+        {
+            var foreign = replica.Groups.IsActive
+                ? replica.Groups.Nodes.Where(card => card.Group != replica.Groups.Name).ToList()
+                : [];
+            return
+            [
+                .. peers.DescribeMembers()
+                    .Select(m => foreign.Find(card => card.Name == m.Name) is { } card ? View(m, card) : View(m))
+                    .OrderBy(static n => n.Name, StringComparer.Ordinal),
+            ];
+        }
+    }
 
     public IReadOnlyList<RepairView> Repairs => replica.Administration.Repairs;
 
@@ -48,6 +59,16 @@ internal sealed class DataAdministration(
             : !isSelf && peer is null ? "unknown"
             : isReady ? "ready"
             : "loading";
-        return new DataNode(member.Name, member.Address, isSelf ? Gateway : peer?.Gateway ?? "", state);
+        return new DataNode(member.Name, member.Address, isSelf ? Gateway : peer?.Gateway ?? "", state)
+        {
+            Group = isSelf || peer is not null ? replica.Groups.Name : "",
+        };
     }
+
+    // Members of other groups are not the replica's peers; their cards describe them.
+    private static DataNode View(ClusterMemberInfo member, NodeCard card) =>
+        new(member.Name, member.Address, card.Gateway, new ShardNode(card, member.IsReachable).State)
+        {
+            Group = card.Group,
+        };
 }

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Shards;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
@@ -47,6 +48,7 @@ internal sealed class StatusReporter(
             Replication = Replication(),
             Leader = Leader(),
             Members = Members(),
+            Shards = ShardStatus.Of(replica),
             MembersDowned = events.Downed,
             ClustersOutside = healing.ClustersOutside,
             Rival = replica.Administration.Rival,
@@ -137,7 +139,10 @@ internal sealed class StatusReporter(
                 node.State,
                 node.Name == views.Server.NodeName,
                 replica.Status.LastNumber - peer?.Acknowledged,
-                peer?.SilentMs);
+                peer?.SilentMs)
+            {
+                Group = node.Group,
+            };
         })];
     }
 }

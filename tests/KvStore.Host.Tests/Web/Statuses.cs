@@ -1,5 +1,7 @@
+using KvStore.Commands.Shards;
 using KvStore.Commands.Statistics;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Messages;
 using KvStore.Node.Observation;
 
 namespace KvStore.Host.Tests.Web;
@@ -56,9 +58,15 @@ internal static class Statuses
             new("n1", "10.0.0.1:4053", "10.0.0.1:6100", "up", "ready", IsSelf: true, Lag: null, SilentMs: null),
             new("n2", "10.0.0.2:4053", "10.0.0.2:6100", "up", "ready", IsSelf: false, Lag: 4, SilentMs: 10),
         ],
+        Shards = new(SlotMap.Initial, "g1", [Node("n1", "g1", NodeTraits.Leader)], groupSize: 1),
         MembersDowned = 0,
         ClustersOutside = 0,
     };
+
+    /// <summary>A live node that accepts writes.</summary>
+    public static ShardNode Node(string name, string group, NodeTraits traits = NodeTraits.None) => new(
+        new(new(1), 1, name, name, group) { Traits = traits | NodeTraits.Serving | NodeTraits.Eligible },
+        IsAlive: true);
 
     private static long[] Durations(params (int Bucket, long Calls)[] counts)
     {
