@@ -7,6 +7,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Cli.Sessions;
+using KvStore.Cli.Shards;
 using KvStore.Cli.Verbs;
 using KvStore.Cli.Verify;
 
@@ -79,6 +80,8 @@ internal static class KvCommand
         "keep" => new DiscardCommands(line, terminal).KeepAsync(),
         "replicas" => new ReplicasCommand(line, terminal).RunAsync(),
         "voters" => new VotersCommand(line, terminal).RunAsync(),
+        "shards" => new ShardsCommand(line, terminal).RunAsync(),
+        "rebalance" => new RebalanceCommand(line, terminal).RunAsync(),
         "certs" => Task.FromResult(RunCertificates(line.Data.Words, terminal)),
         _ => new ConflictsCommand(line, terminal).RunAsync(),
     };

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using KvStore.Cli;
 using KvStore.Cli.Lines;
 using KvStore.Cli.Printing;
@@ -10,6 +11,7 @@ using var error = Console.OpenStandardError();
 var terminal = new Terminal(input, output, error)
 {
     Prompt = Console.IsInputRedirected || Console.IsOutputRedirected ? null : CreatePrompt,
+    OnInterrupt = static action => PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => action()),
 };
 return await KvCommand.RunAsync(args, terminal).ConfigureAwait(false);
 

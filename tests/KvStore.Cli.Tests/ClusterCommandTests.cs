@@ -7,6 +7,7 @@ namespace KvStore.Cli.Tests;
 
 public sealed class ClusterCommandTests
 {
+    private const string NoGroups = "-ERR unknown command 'KVSHARDS'\r\n";
     private const string Hello = "%1\r\n$6\r\nserver\r\n$5\r\nredis\r\n";
     private const string First = "$4\r\nname\r\n$2\r\nn1\r\n$7\r\naddress\r\n$7\r\nfirst:1\r\n$5\r\nroles\r\n*2\r\n$1\r\na\r\n$1\r\nb\r\n$6\r\nstatus\r\n$2\r\nup\r\n$9\r\nreachable\r\n#t\r\n$11\r\napp-version\r\n$5\r\n1.2.3\r\n";
     private const string Second = "$4\r\nname\r\n$0\r\n\r\n$7\r\naddress\r\n$8\r\nsecond:2\r\n$5\r\nroles\r\n*0\r\n$6\r\nstatus\r\n$7\r\nleaving\r\n$9\r\nreachable\r\n#f\r\n$11\r\napp-version\r\n$0\r\n\r\n";
@@ -80,7 +81,7 @@ public sealed class ClusterCommandTests
     [Fact]
     public async Task Leader_waits_for_the_end_of_an_election()
     {
-        using var server = new ScriptedServer([Hello + "_\r\n", "$2\r\nn1\r\n"]);
+        using var server = new ScriptedServer([Hello + NoGroups, "_\r\n", "$2\r\nn1\r\n"]);
         (await RunAsync(server, "leader")).ShouldBe(ExitCode.Ok);
         Output.ShouldBe("n1\n");
     }
@@ -88,7 +89,7 @@ public sealed class ClusterCommandTests
     [Fact]
     public async Task Leader_with_a_name_asks_once_and_waits_until_that_node_leads()
     {
-        using var server = new ScriptedServer([Hello + "+OK\r\n", "$2\r\nn1\r\n", "_\r\n", "$2\r\nn2\r\n"]);
+        using var server = new ScriptedServer([Hello + NoGroups, "+OK\r\n", "$2\r\nn1\r\n", "_\r\n", "$2\r\nn2\r\n"]);
         (await RunAsync(server, "leader", "n2")).ShouldBe(ExitCode.Ok);
         Output.ShouldBe("n2\n");
         server.Received.Split("LEADER\r\n$2\r\nn2\r\n").Length.ShouldBe(2);
@@ -97,7 +98,7 @@ public sealed class ClusterCommandTests
     [Fact]
     public async Task Leader_fails_if_the_role_does_not_move_in_time()
     {
-        using var server = new ScriptedServer([Hello + "+OK\r\n", .. Enumerable.Repeat("$2\r\nn1\r\n", 201)]);
+        using var server = new ScriptedServer([Hello + NoGroups, "+OK\r\n", .. Enumerable.Repeat("$2\r\nn1\r\n", 201)]);
         (await RunAsync(server, "leader", "n2")).ShouldBe(ExitCode.ErrorReply);
         Output.ShouldBeEmpty();
         Error.ShouldBe("kv: n2 did not become the command leader within 10 s; it is n1\n");
@@ -130,7 +131,8 @@ public sealed class ClusterCommandTests
     [InlineData("leader", "x")]
     public async Task A_refusal_goes_to_stderr_and_exits_with_1(params string[] verb)
     {
-        using var server = new ScriptedServer([Hello + "-ERR 'x' is no member\r\n"]);
+        const string refusal = "-ERR 'x' is no member\r\n";
+        using var server = new ScriptedServer([Hello + refusal, refusal]);
         (await RunAsync(server, verb)).ShouldBe(ExitCode.ErrorReply);
         Output.ShouldBeEmpty();
         Error.ShouldBe("ERR 'x' is no member\n");

@@ -28,15 +28,18 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly CommandDispatcher _dispatcher;
-    private readonly Lock _turn = new();
+    private readonly FakeCluster? _cluster;
+    private readonly Lock _turn;
     private int _sessions;
 
     public FakeNode(string name, IncarnationId incarnation, RequestLimits? limits = null)
-    {
-        NodeName = name;
-        limits ??= RequestLimits.Default;
-        Replica = new Replica(new ReplicaSettings(), incarnation, hashSeed: incarnation.Value, member: name);
+        : this(name, new Replica(new ReplicaSettings(), incarnation, incarnation.Value, name), null, limits) =>
         Replica.Advance(StartMs);
+
+    public FakeNode(string name, Replica replica, FakeCluster? cluster, RequestLimits? limits = null)
+    {
+        (NodeName, Replica, _cluster, _turn) = (name, replica, cluster, cluster?.Turn ?? new());
+        limits ??= RequestLimits.Default;
         _dispatcher = new(new CommandExecutor(StoreCommands.Table, Views(new ReplicaViews(Replica)), limits));
         _listener.Start();
         Nodes = [new DataNode(name, "127.0.0.1:4053", Gateway, "ready")];
@@ -166,7 +169,8 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     public void Dispose()
     {
         _listener.Dispose();
-        Replica.Dispose();
+        if (_cluster is null)
+            Replica.Dispose();
     }
 
     private CommandViews Views(ReplicaViews shown) => new()
@@ -233,7 +237,8 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
             lock (_turn)
             {
                 OnBatch?.Invoke();
-                status = _dispatcher.Run(batch, session);
+                status = _cluster?.Run(Replica, session, () => _dispatcher.Run(batch, session))
+                    ?? _dispatcher.Run(batch, session);
             }
             var reply = batch.Output.Written.ToArray();
             batch.Output.Clear();

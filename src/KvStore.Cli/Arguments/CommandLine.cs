@@ -81,6 +81,9 @@ internal sealed record CommandLine
         return line with { Endpoint = endpoint, Command = command };
     }
 
+    /// <summary>The same command line for another node.</summary>
+    public CommandLine At(Endpoint endpoint) => this with { Endpoint = endpoint };
+
     // Keys are numbers too: "get 42" reads one. A host of such a name is written get:42.
     private static bool IsCommand(string first) =>
         StoreCommands.Table.All.Any(command => command.Name == first.ToLowerInvariant());
@@ -111,10 +114,13 @@ internal sealed record CommandLine
         var line = this;
         var plain = new List<string>();
         var flags = new HashSet<string>(StringComparer.Ordinal);
+        var options = new List<(string Name, string Value)>();
         for (var at = 0; at < words.Length; at++)
         {
             if (DataArguments.IsFlag(verb, words[at]))
                 flags.Add(words[at]);
+            else if (DataArguments.TakeOption(verb, words, ref at) is { } option)
+                options.Add(option);
             else if (words[at].StartsWith('-'))
                 line = line.Option(words, ref at);
             else
@@ -122,7 +128,11 @@ internal sealed record CommandLine
         }
         if (line.Help || line.Version)
             return line;
-        return line with { Data = DataArguments.Create(verb, plain, flags), Endpoint = line.Endpoint ?? ClusterArguments.DefaultEndpoint };
+        var data = DataArguments.Create(verb, plain, flags) with
+        {
+            Options = options.ToLookup(static o => o.Name, static o => o.Value, StringComparer.Ordinal),
+        };
+        return line with { Data = data, Endpoint = line.Endpoint ?? ClusterArguments.DefaultEndpoint };
     }
 
     private AccessOptions? AccessOption(string option, string value, ref int at)

@@ -22,8 +22,15 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["forget"] = new(1, 1, "NODE", ["--yes"]),
         ["keep"] = new(0, 0, "", ["--yes"]),
         ["conflicts"] = new(0, 1, "[COUNT]"),
+        ["shards"] = new(0, 0, ""),
+        ["rebalance"] =
+            new(0, 0, "", ["--yes"], ["--cancel", "--discard-strays"]) { Options = ["--drain", "--throttle"] },
         ["certs"] = new(2, int.MaxValue, "create DIR HOST ... | show FILE ..."),
     };
+
+    /// <summary>The values of the verb's own options.</summary>
+    public ILookup<string, string> Options { get; init; } =
+        Array.Empty<string>().ToLookup(static name => name, StringComparer.Ordinal);
 
     /// <summary>
     /// Whether <paramref name="words"/> mean this. A host of such a name is still reached, as <c>verify:6100</c>.
@@ -33,6 +40,19 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
     /// <summary>True when <paramref name="word"/> is a flag of the verb.</summary>
     public static bool IsFlag(string verb, string word) =>
         Verbs[verb].Flags.Any(choices => choices.Contains(word, StringComparer.Ordinal));
+
+    /// <summary>Reads <c>--name value</c> or <c>--name=value</c>; null if the word is no option of the verb.</summary>
+    /// <exception cref="UsageException">The value is missing.</exception>
+    public static (string Name, string Value)? TakeOption(string verb, ReadOnlySpan<string> words, ref int at)
+    {
+        var parts = words[at].Split('=', 2);
+        if (!Verbs[verb].Options.Contains(parts[0], StringComparer.Ordinal))
+            return null;
+        var value = parts.Length == 2 ? parts[1] : ++at < words.Length ? words[at] : "";
+        return value.Length > 0 && !value.StartsWith("--", StringComparison.Ordinal)
+            ? (parts[0], value)
+            : throw new UsageException($"{parts[0]} takes a value");
+    }
 
     /// <summary>Checks what was given to the verb.</summary>
     /// <exception cref="UsageException">It takes more or less.</exception>
@@ -53,4 +73,8 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
 }
 
 /// <summary>A verb's number of words, their names in help, and its flags in groups that exclude each other.</summary>
-internal sealed record VerbSyntax(int Least, int Most, string Takes, params string[][] Flags);
+internal sealed record VerbSyntax(int Least, int Most, string Takes, params string[][] Flags)
+{
+    /// <summary>Its options that take a value.</summary>
+    public IReadOnlyList<string> Options { get; init; } = [];
+}

@@ -55,6 +55,15 @@ internal static class HelpText
           forget NODE [--yes]              stop keeping tombstones for a replica that is gone for good; asks first
           keep [--yes]                     if the cluster has two databases, keep the one at --at; asks first
           conflicts [COUNT]                list the latest writes that lost to a concurrent write (default: 10)
+          shards                           list the groups with their slots, keys, memory, leader and nodes
+          rebalance [--yes]                spread the slots evenly over the groups; shows the plan and asks first.
+                                           If a rebalance is running, show its progress. Ctrl-C does not stop it
+            --drain GROUP                  move all slots off a group, so that its nodes can be stopped; repeatable
+            --throttle N                   copy at most N keys and members per second; 0 for no limit
+            --discard-strays               let a receiver delete keys that it stores in slots that it does not own
+            --cancel                       stop the running rebalance, or dismiss the error of the last one
+
+        With several groups, verify, repair, replicas, voters and cluster leader report on each group.
 
         Without a node:
 

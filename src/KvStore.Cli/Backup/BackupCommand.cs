@@ -1,11 +1,9 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
-using KvStore.Client;
-using KvStore.Core;
 using KvStore.Core.Backup;
-using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Cli.Backup;
 
@@ -22,14 +20,23 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
     {
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var nowMs = await NodeClock.AskAsync(connection);
+        using var progress = new Progress(terminal);
+        if (await ClusterLayout.AskIfSeveralAsync(connection, line.Endpoint!) is not { } layout)
+            return await WriteFromOneNodeAsync(connection, nowMs, progress);
+        using var export = new RangeExport(line, terminal, connection, layout);
+        using var file = new BackupWriter(line.Data!.Words[0], nowMs);
+        return Complete(file, await export.WriteAsync(file, progress), progress);
+    }
+
+    private async Task<int> WriteFromOneNodeAsync(NodeConnection connection, long nowMs, Progress progress)
+    {
         // The first page before the file: a node that refuses leaves nothing behind.
         var first = await connection.SendAsync("KVDATA", "EXPORT", "0", "FORMAT", Format);
         var isOld = first.IsError && first.ToString().StartsWith("ERR wrong number", StringComparison.Ordinal);
         var page = isOld ? await AskAsync(connection, "0", isOld)
             : first.IsError ? throw new RefusedException(first)
-            : Read(first);
+            : ExportPage.Read(first);
         var hasPlainKeys = isOld && await HasPlainKeysAsync(connection);
-        using var progress = new Progress(terminal);
         using var file = new BackupWriter(line.Data!.Words[0], nowMs);
         var keys = new KeyCounter();
         while (true)
@@ -37,21 +44,22 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             var records = hasPlainKeys ? BackupKeys.FromPlain(page.Records.Span)
                 : isOld ? BackupKeys.FromHashesOnly(page.Records.Span)
                 : page.Records;
-            file.Write(records.Span, page.Count);
-            for (var rest = records.Span; !rest.IsEmpty;)
-                keys.Add(EntryRecord.Read(ref rest, IncarnationId.None).Key);
+            (page with { Records = records }).WriteTo(file, keys);
             progress.Show($"{keys.Count} keys");
             if (page.Next == "0")
-                break;
+                return Complete(file, keys.Count, progress);
             page = await AskAsync(connection, page.Next, isOld);
         }
+    }
+
+    private int Complete(BackupWriter file, long keys, Progress progress)
+    {
         file.Complete();
         progress.Clear();
         if (line.Json)
-            terminal.WriteLine($$"""{"keys":{{keys.Count}},"bytes":{{file.Length}}}""");
+            terminal.WriteLine($$"""{"keys":{{keys}},"bytes":{{file.Length}}}""");
         else
-            terminal.WriteLine(
-                $"{keys.Count} {(keys.Count == 1 ? "key" : "keys")}, {file.Length} bytes: {file.FileName}");
+            terminal.WriteLine($"{keys} {(keys == 1 ? "key" : "keys")}, {file.Length} bytes: {file.FileName}");
         return ExitCode.Ok;
     }
 
@@ -60,27 +68,10 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
         await connection.SendAsync(["HLEN"u8.ToArray(), []]) is { IsError: true } reply
         && reply.ToString().StartsWith("ERR unknown command", StringComparison.Ordinal);
 
-    private static async Task<Page> AskAsync(NodeConnection connection, string cursor, bool isOld) => Read(
-        await (isOld
+    private static async Task<ExportPage> AskAsync(NodeConnection connection, string cursor, bool isOld) =>
+        ExportPage.Read(await (isOld
             ? connection.AskAsync("KVDATA", "EXPORT", cursor)
             : connection.AskAsync("KVDATA", "EXPORT", cursor, "FORMAT", Format)));
-
-    private static Page Read(Reply reply)
-    {
-        var parts = reply.Array(3);
-        var page = new Page(parts[0].ToString(), parts[1].Bytes, (int)parts[2].Integer);
-        try
-        {
-            EntryRecord.Validate(page.Records.Span, page.Count);
-        }
-        catch (FormatException error)
-        {
-            throw new NoConnectionException($"invalid reply from the node: {error.Message}");
-        }
-        return page;
-    }
-
-    private sealed record Page(string Next, ReadOnlyMemory<byte> Records, int Count);
 }
 
 /// <summary>What time it is on the node, by whose clock keys expire.</summary>

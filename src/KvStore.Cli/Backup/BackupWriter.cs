@@ -47,6 +47,21 @@ internal sealed class BackupWriter : IDisposable
         Drain();
     }
 
+    /// <summary>The current end, for <see cref="Rewind"/>.</summary>
+    public BackupMark Mark()
+    {
+        var mark = _encoder.Mark();
+        Drain();
+        return mark;
+    }
+
+    /// <summary>Removes what was written after a mark.</summary>
+    public void Rewind(BackupMark mark)
+    {
+        _encoder.Rewind(mark);
+        _file.SetLength(mark.Length);
+    }
+
     /// <summary>Ends the file and gives it its name.</summary>
     /// <exception cref="FailedException">There is a backup already, which was not there before.</exception>
     public void Complete()

@@ -2,9 +2,11 @@ using System.Text;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Core.Backup;
+using KvStore.Core.Slots;
 
 namespace KvStore.Cli.Backup;
 
@@ -43,7 +45,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         var plan = RestorePlan.Verify(file, line.Data.Flags, _progress);
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var nowMs = await NodeClock.AskAsync(connection);
-        await CheckNodeAsync(connection, plan, nowMs);
+        await CheckClusterAsync(connection, plan, nowMs);
         try
         {
             if (_replaces)
@@ -62,16 +64,40 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
 
     private static byte[] Ascii(string text) => Encoding.ASCII.GetBytes(text);
 
-    private async Task CheckNodeAsync(NodeConnection connection, RestorePlan plan, long nowMs)
+    // Each group has its own keys, limits and disks. The writes then go through the node that was asked.
+    private async Task CheckClusterAsync(NodeConnection asked, RestorePlan plan, long nowMs)
     {
-        // Of all databases, as in the backup.
-        var keys = (await connection.AskAsync("KVDATA", "DIGEST")).Number("keys");
+        if (await ClusterLayout.AskIfSeveralAsync(asked, line.Endpoint!) is not { } layout)
+        {
+            await CheckNodeAsync(asked, plan, nowMs);
+            return;
+        }
+        var keys = 0L;
+        var targets = new List<RestoreTarget>();
+        foreach (var group in layout.Groups.Where(static g => !g.Ranges.IsEmpty))
+        {
+            using var connection = await group.ConnectAsync(line);
+            keys += (await connection.AskAsync("KVDATA", "DIGEST")).Number("keys");
+            targets.Add(new(await connection.AskAsync("KVDATA", "IMPORT", "CHECK"), group.Ranges, group.Name));
+        }
+        CheckMode(keys);
+        Warn(plan.Warning, plan.CheckLimits(targets, nowMs, writesAll: !_onlyNewer));
+    }
+
+    private void CheckMode(long keys)
+    {
         if (keys > 0 && !_replaces && !_onlyNewer && !line.Data!.Flags.Contains("--merge"))
         {
             throw new FailedException(
                 $"the store has {keys} keys: --replace removes them first, --merge writes the backup's keys over them "
                 + "and keeps the rest, --newer writes only those that are newer in the backup");
         }
+    }
+
+    private async Task CheckNodeAsync(NodeConnection connection, RestorePlan plan, long nowMs)
+    {
+        // Of all databases, as in the backup.
+        CheckMode((await connection.AskAsync("KVDATA", "DIGEST")).Number("keys"));
         var limits = await connection.SendAsync("KVDATA", "IMPORT", "CHECK");
         // A node of an earlier release. It has checked nothing, not even the user's permissions.
         var isOld = limits.IsError && limits.ToString().StartsWith("ERR wrong number", StringComparison.Ordinal);
@@ -85,9 +111,14 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         }
         var warning = isOld ? "the node's release does not report its limits, so entries are not checked against them"
             : limits.IsError ? throw new RefusedException(limits)
-            : plan.CheckLimits(limits, nowMs, writesAll: !_onlyNewer);
+            : plan.CheckLimits([new(limits, RangeSet.All, Group: null)], nowMs, writesAll: !_onlyNewer);
+        Warn(plan.Warning, warning);
+    }
+
+    private void Warn(params string?[] warnings)
+    {
         _progress.Clear();
-        foreach (var text in ((string?[])[plan.Warning, warning]).OfType<string>())
+        foreach (var text in warnings.OfType<string>())
             terminal.WriteError($"kv: warning: {text}");
     }
 

@@ -1,11 +1,9 @@
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
-using KvStore.Client;
-using KvStore.Commands.Families.Administration;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
-using KvStore.Protocol.Resp;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Text;
 
 namespace KvStore.Cli.Backup;
@@ -75,22 +73,15 @@ internal sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Enc
         };
     }
 
-    /// <summary>Checks every entry against the limits of the node. Returns a warning, or null.</summary>
-    /// <param name="node">The answer to <c>KVDATA IMPORT CHECK</c>.</param>
+    /// <summary>Checks every entry against the limits of its group. Returns a warning, or null.</summary>
+    /// <param name="targets">The groups, which together own every range.</param>
     /// <param name="nowMs">The node's time.</param>
     /// <param name="writesAll">Whether every entry will be written, so that all of them must fit in memory.</param>
-    /// <exception cref="FailedException">The node would refuse an entry.</exception>
-    public string? CheckLimits(Reply node, long nowMs, bool writesAll)
+    /// <exception cref="FailedException">A node would refuse an entry.</exception>
+    public string? CheckLimits(IReadOnlyList<RestoreTarget> targets, long nowMs, bool writesAll)
     {
-        var limits = RequestLimits.Default with
-        {
-            MaxKeyBytes = (int)node.Number("key-limit"),
-            MaxValueBytes = (int)node.Number("value-limit"),
-            MaxRequestBytes = (int)node.Number("request-limit"),
-        };
-        var memory = new MemoryEstimate();
-        // A node checks its memory before a write, so the last entry may exceed the limit.
-        var bytesBeforeLast = 0L;
+        RestoreTarget[] owners =
+            [.. Enumerable.Range(0, RangeSet.Ranges).Select(range => targets.First(t => t.Ranges.Contains(range)))];
         byte[] buffer = [];
         File.Rewind();
         while (File.TryRead(out var record))
@@ -98,17 +89,13 @@ internal sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Enc
             if (HasExpired(record, nowMs))
                 continue;
             var name = BackupKeys.StorageKeyOf(record.Key, Encoding, ref buffer);
-            if (KvImportCommand.RefusalOf(name, record.Value.Length, limits) is { } refusal)
+            var owner = owners[Slot.Of(name) / RangeSet.SlotsPerRange];
+            if (owner.Add(name, record.Value.Length, record.ExpiresAtMs != 0) is { } refusal)
                 throw new FailedException($"nothing was changed: the node would refuse {Shown(name)}: {refusal}");
-            bytesBeforeLast = memory.Bytes;
-            memory.Add(name, record.Value.Length, record.ExpiresAtMs != 0);
         }
-        var limit = node.Number("memory-limit");
-        if (!writesAll || limit == 0 || bytesBeforeLast <= limit)
-            return null;
-        var tooLarge = $"the backup needs {memory.Bytes} bytes of memory, and kv.limits.memory is {limit}";
-        return node.Number("evicts") != 0
-            ? $"{tooLarge}: the node will evict some of the keys"
-            : throw new FailedException($"nothing was changed: {tooLarge}");
+        var full = targets.Where(target => writesAll && target.Excess is not null).ToList();
+        if (full.Find(static target => !target.Evicts) is { } refusing)
+            throw new FailedException($"nothing was changed: {refusing.Excess}");
+        return full.Count > 0 ? $"{full[0].Excess}: the node will evict some of the keys" : null;
     }
 }

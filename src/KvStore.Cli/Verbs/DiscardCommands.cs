@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
 
 namespace KvStore.Cli.Verbs;
@@ -15,7 +16,9 @@ internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
     public async Task<int> ForgetAsync()
     {
         var name = line.Data!.Words[0];
-        using var connection = await OpenAsync($"forget {name}");
+        RequireConfirmable($"forget {name}");
+        using var connection = await new GroupRunner(line, terminal)
+            .ConnectToGroupOfReplicaAsync(name, static replica => replica.Text("state") == "away");
         var replicas = (await connection.AskAsync("KVDATA", "REPLICAS")).Items;
         // A node that lost its folder is registered twice: as what it was, which is the one that can be forgotten, and
         // live.
@@ -35,7 +38,8 @@ internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
     /// <summary><c>kv keep</c>: of two databases in one cluster, keeps this node's. Returns the exit code.</summary>
     public async Task<int> KeepAsync()
     {
-        using var connection = await OpenAsync("keep");
+        RequireConfirmable("keep");
+        using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var warning = $"""
             The database of the node at {line.Endpoint} stays. The nodes of the other database set their keys aside
             in a backup in their data folders, and load this one. With kv.durability = off those keys are lost.
@@ -45,9 +49,11 @@ internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
             : ExitCode.ErrorReply;
     }
 
-    private Task<NodeConnection> OpenAsync(string verb) => terminal.Prompt is null && !IsConfirmed
-        ? throw new UsageException($"{verb} needs --yes when not run from a terminal")
-        : NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
+    private void RequireConfirmable(string verb)
+    {
+        if (terminal.Prompt is null && !IsConfirmed)
+            throw new UsageException($"{verb} needs --yes when not run from a terminal");
+    }
 
     private async Task<bool> ConfirmAsync(string warning, string word, string purpose)
     {

@@ -1,6 +1,7 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
 using KvStore.Client;
 
@@ -14,16 +15,22 @@ internal sealed class LeaderCommand(CommandLine line, Terminal terminal)
     /// <summary>Waits up to <c>--timeout</c> for the named leader, or for any, and prints its name.</summary>
     public async Task<int> RunAsync()
     {
-        var wanted = line.Cluster!.Address;
-        using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
-        if (wanted is not null)
-            await connection.AskAsync("KVCLUSTER", "LEADER", wanted);
+        var groups = new GroupRunner(line, terminal);
+        if (line.Cluster!.Address is not { } wanted)
+            return await groups.OnEachAsync((connection, _, output) => PrintAsync(connection, wanted: null, output));
+        using var node = await groups.ConnectToGroupOfMemberAsync(wanted);
+        await node.AskAsync("KVCLUSTER", "LEADER", wanted);
+        return await PrintAsync(node, wanted, terminal);
+    }
+
+    private async Task<int> PrintAsync(NodeConnection connection, string? wanted, Terminal output)
+    {
         for (var waited = TimeSpan.Zero; ; waited += PollInterval)
         {
             var reply = await connection.AskAsync("KVCLUSTER", "LEADER");
             var leader = reply.Kind == ReplyKind.Null ? null : reply.ToString();
             if (leader is not null && (wanted is null || leader == wanted))
-                return ReplyOutput.Print(reply, line, terminal);
+                return ReplyOutput.Print(reply, line, output);
             if (waited >= line.Timeout)
                 throw new FailedException(Failure(wanted, leader));
             await terminal.Pause(PollInterval);

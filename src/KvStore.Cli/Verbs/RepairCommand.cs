@@ -1,6 +1,7 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
 using KvStore.Client;
 
@@ -15,9 +16,10 @@ internal sealed class RepairCommand(CommandLine line, Terminal terminal)
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Repairs and returns the exit code.</summary>
-    public async Task<int> RunAsync()
+    public Task<int> RunAsync() => new GroupRunner(line, terminal).OnEachAsync(RepairAsync);
+
+    private async Task<int> RepairAsync(NodeConnection connection, NodeGroup? group, Terminal output)
     {
-        using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         await connection.AskAsync("KVDATA", "REPAIR");
         using var progress = new Progress(terminal);
         Reply status;
@@ -36,11 +38,11 @@ internal sealed class RepairCommand(CommandLine line, Terminal terminal)
         progress.Clear();
         var peers = status.Field("peers").Items;
         if (line.Json)
-            return Math.Max(ReplyOutput.Print(status, line, terminal), ExitCodeOf(peers));
+            return Math.Max(ReplyOutput.Print(status, line, output), ExitCodeOf(peers));
         foreach (var peer in peers)
-            terminal.WriteLine(Line(peer));
+            output.WriteLine(Line(peer));
         if (peers.Count == 0)
-            terminal.WriteLine("this node has no peers");
+            output.WriteLine("this node has no peers");
         return ExitCodeOf(peers);
     }
 

@@ -1,6 +1,7 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
 using KvStore.Client;
 
@@ -10,14 +11,15 @@ namespace KvStore.Cli.Verbs;
 internal sealed class ReplicasCommand(CommandLine line, Terminal terminal)
 {
     /// <summary>Prints them and returns the exit code.</summary>
-    public async Task<int> RunAsync()
+    public Task<int> RunAsync() => new GroupRunner(line, terminal).OnEachAsync(PrintAsync);
+
+    private async Task<int> PrintAsync(NodeConnection connection, NodeGroup? group, Terminal output)
     {
-        using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var replicas = await connection.AskAsync("KVDATA", "REPLICAS");
         if (line.Json)
-            return ReplyOutput.Print(replicas, line, terminal);
+            return ReplyOutput.Print(replicas, line, output);
         foreach (var replica in replicas.Items)
-            terminal.WriteLine(Line(replica));
+            output.WriteLine(Line(replica));
         return ExitCode.Ok;
     }
 

@@ -1,6 +1,7 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
 using KvStore.Client;
 
@@ -22,14 +23,20 @@ internal sealed class VotersCommand(CommandLine line, Terminal terminal)
             ["replace", var former, var name] => ["ADD", name, "REMOVE", former],
             _ => throw new UsageException($"voters takes {DataArguments.Verbs["voters"].Takes}"),
         };
-        using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
-        var reply = await connection.AskAsync(["KVDATA", "VOTERS", .. change]);
-        var exitCode = ReplyOutput.Print(reply, line, terminal);
+        var groups = new GroupRunner(line, terminal);
+        if (change.Length == 0)
+            return await groups.OnEachAsync(ListAsync);
+        using var connection = await groups.ConnectToGroupOfReplicaAsync(
+            change[1], replica => change[0] == "ADD" ? replica.Text("state") == "live" : replica.Number("votes") != 0);
+        return ReplyOutput.Print(await connection.AskAsync(["KVDATA", "VOTERS", .. change]), line, terminal);
+    }
+
+    private async Task<int> ListAsync(NodeConnection connection, NodeGroup? group, Terminal output)
+    {
+        var exitCode = ReplyOutput.Print(await connection.AskAsync("KVDATA", "VOTERS"), line, output);
         // On standard error, so that the output stays a list of names.
-        if (change.Length == 0
-            && !reply.IsError
-            && await connection.AskAsync(["KVDATA", "VOTERS", "PENDING"]) is { Kind: ReplyKind.Bulk } pending)
-            terminal.WriteError($"kv: {pending}");
+        if (await connection.AskAsync("KVDATA", "VOTERS", "PENDING") is { Kind: ReplyKind.Bulk } pending)
+            output.WriteError(group is null ? $"kv: {pending}" : $"{group.Name} | kv: {pending}");
         return exitCode;
     }
 }

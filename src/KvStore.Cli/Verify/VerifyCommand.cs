@@ -1,8 +1,8 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
-using KvStore.Client;
 
 namespace KvStore.Cli.Verify;
 
@@ -22,21 +22,31 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Runs the comparison and returns the exit code.</summary>
-    public async Task<int> RunAsync()
+    public Task<int> RunAsync() => line.Data!.Words switch
     {
-        var nodes = line.Data!.Words switch
-        {
-            [] => await AskedAsync(line.Endpoint!),
-            // Compared with itself alone, a node of any cluster would be identical.
-            [var only] => await AskedAsync(Endpoint.Take([only], out _) with { Access = line.Access }),
-            _ => Given(),
-        };
+        [] => VerifyClusterAsync(line),
+        // Compared with itself alone, a node of any cluster would be identical.
+        [var only] => VerifyClusterAsync(line.At(Endpoint.Take([only], out _))),
+        _ => VerifyAsync(Given(), terminal),
+    };
+
+    private Task<int> VerifyClusterAsync(CommandLine asked) => new GroupRunner(asked, terminal).OnEachAsync(
+        async (connection, group, output) => await VerifyAsync(
+            group?.Nodes.Select(node => new VerifiedNode(node.Name, node.Gateway, line.Access)).ToList()
+                ?? await AskedAsync(connection, asked.Endpoint!),
+            output));
+
+    private async Task<int> VerifyAsync(List<VerifiedNode> nodes, Terminal output)
+    {
         try
         {
             await Task.WhenAll(nodes.Select(n => n.LookAsync(line.Timeout)));
+            var groups = nodes.Select(static n => n.Digest?.Find("group")?.ToString()).OfType<string>();
+            if (groups.Distinct(StringComparer.Ordinal).ToList() is [var one, var other, ..])
+                throw new FailedException($"groups {one} and {other} store different keys: name nodes of one group");
             var report = new VerifyReport(nodes);
             await CompareAsync([.. nodes.Where(static n => n.Problem is null)], report);
-            report.Print(line.Json, terminal);
+            report.Print(line.Json, output);
             return report.IsIdentical ? ExitCode.Ok : ExitCode.ErrorReply;
         }
         finally
@@ -55,9 +65,8 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
     }
 
     // The node that is asked is reached as it just was, which may be through a tunnel.
-    private async Task<List<VerifiedNode>> AskedAsync(Endpoint asked)
+    private async Task<List<VerifiedNode>> AskedAsync(NodeConnection connection, Endpoint asked)
     {
-        using var connection = await NodeConnection.OpenAsync(asked, line.Timeout);
         var self = (await connection.AskAsync("KVDATA", "DIGEST")).Text("name");
         var members = (await connection.AskAsync("KVDATA", "NODES")).Items;
         var nodes = new List<VerifiedNode>();
@@ -67,21 +76,10 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
             nodes.Add(
                 new VerifiedNode(
                     name.Length > 0 ? name : member.Text("address"),
-                    name == self ? asked.ToString() : Gateway(member),
+                    name == self ? asked.ToString() : GroupNode.GatewayOf(member),
                     line.Access));
         }
         return nodes;
-    }
-
-    // A node that listens on every interface is reached where the other nodes reach it.
-    private static string Gateway(Reply member)
-    {
-        var gateway = member.Text("gateway");
-        var address = member.Text("address");
-        var port = gateway.LastIndexOf(':');
-        return port > 0 && gateway[..port] is "0.0.0.0" or "[::]"
-            ? address[..address.LastIndexOf(':')] + gateway[port..]
-            : gateway;
     }
 
     private async Task CompareAsync(List<VerifiedNode> nodes, VerifyReport report)

@@ -9,7 +9,7 @@ namespace KvStore.Commands.Settings;
 /// </code>
 /// Units come in any case; <c>k</c> is 1000 bytes, and <c>kb</c> 1024.
 /// </summary>
-internal static class MemorySize
+public static class MemorySize
 {
     private static readonly (string Unit, long Bytes)[] Units =
     [

@@ -59,6 +59,21 @@ public sealed class BackupEncoder
         Entries += count;
     }
 
+    /// <summary>Ends the current block, and returns the state for <see cref="Rewind"/>.</summary>
+    public BackupMark Mark()
+    {
+        EmitPending();
+        return new(Length, Entries, _recordBytes, _checksum);
+    }
+
+    /// <summary>Forgets the records added after a mark. The caller cuts its output to the mark's length.</summary>
+    public void Rewind(BackupMark mark)
+    {
+        _pending.ResetWrittenCount();
+        _pendingCount = 0;
+        (Length, Entries, _recordBytes, _checksum) = mark;
+    }
+
     /// <summary>Writes the last block and the end marker with the totals. Call it once.</summary>
     public void Complete()
     {
@@ -102,3 +117,10 @@ public sealed class BackupEncoder
         Length += bytes.Length;
     }
 }
+
+/// <summary>The state of a <see cref="BackupEncoder"/> between two blocks.</summary>
+/// <param name="Length">The bytes of the file.</param>
+/// <param name="Entries">The number of records.</param>
+/// <param name="RecordBytes">Their size.</param>
+/// <param name="Checksum">The checksum that the next block continues.</param>
+public sealed record BackupMark(long Length, long Entries, long RecordBytes, uint Checksum);

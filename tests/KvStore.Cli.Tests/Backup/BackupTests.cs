@@ -105,7 +105,7 @@ public sealed class BackupTests : IDisposable
     {
         Fill(_node.Replica, 10_000);
         var batches = 0;
-        _node.OnBatch = () => _node.Loading = ++batches > 2;
+        _node.OnBatch = () => _node.Loading = ++batches > 3;
         (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
         Directory.GetFiles(_folder).ShouldBeEmpty();
     }

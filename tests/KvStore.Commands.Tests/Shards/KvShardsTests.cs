@@ -164,7 +164,8 @@ public sealed class KvShardsTests
             .ShouldBe("ERR TRYAGAIN group g1 does not serve range 32 now");
         cluster.Ask("g1-1", "KVDATA EXPORT 0 FORMAT 9 RANGE 64").ShouldBe("ERR the range must be from 0 to 63");
         var counts = Enumerable.Range(0, 64).Select(range => cluster.Send(
-            range < 32 ? "g1-1" : "g2-1", TestStore.Encode("KVDATA", "EXPORT", "0", "FORMAT", "9", "RANGE", $"{range}")));
+            range < 32 ? "g1-1" : "g2-1",
+            TestStore.Encode("KVDATA", "EXPORT", "0", "FORMAT", "9", "RANGE", $"{range}")));
         counts.Sum(static page => int.Parse(page.TrimEnd().Split(':')[^1])).ShouldBe(100);
     }
 }

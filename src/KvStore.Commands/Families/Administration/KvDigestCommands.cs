@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Keys;
+using KvStore.Commands.Shards;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 using KvStore.Protocol.Resp;
@@ -17,7 +18,7 @@ namespace KvStore.Commands.Families.Administration;
 /// array: key, version, kind, hash (16 hex digits)
 /// </code>
 /// A page of keys may be empty before the end, as SCAN's may: the keys of a slot lie among those of its partition. In
-/// the text format each field and each key is a line.
+/// the text format each field and each key is a line. With several groups, the map of DIGEST also has group.
 /// </summary>
 internal static class KvDigestCommands
 {
@@ -67,7 +68,10 @@ internal static class KvDigestCommands
             reply.Line($"vector: {context.Replica.Status.Vector()}");
             return;
         }
-        reply.Map(8);
+        var shards = ShardStatus.Of(context.Replica);
+        reply.Map(shards.HasSeveralGroups ? 9 : 8);
+        if (shards.HasSeveralGroups)
+            reply.Field("group", shards.Group);
         reply.Field("name", context.Server.NodeName);
         reply.Field("gateway", context.Data.Gateway);
         reply.Field("ready", !context.Server.Loading);

@@ -19,20 +19,22 @@ internal static class KvShardsCommands
             ShardReplies.WritePlan(plan, context.Reply);
     }
 
-    /// <summary><c>START [PLAN id] [THROTTLE entries] [DRAIN group …]</c>.</summary>
+    /// <summary><c>START [PLAN id] [THROTTLE entries] [DISCARDSTRAYS] [DRAIN group …]</c>.</summary>
     public static void Start(ref CommandContext context)
     {
         if (TryResume(ref context))
             return;
         string? id = null;
-        var (at, throttle) = (2, 0);
-        for (; at + 1 < context.Count; at += 2)
+        var (at, throttle, discardsStrays) = (2, 0, false);
+        for (; at < context.Count; at++)
         {
-            if (context.Is(at, "PLAN"u8))
-                id = context.Text(at + 1);
-            else if (!context.Is(at, "THROTTLE"u8))
+            if (context.Is(at, "DISCARDSTRAYS"u8))
+                discardsStrays = true;
+            else if (at + 1 < context.Count && context.Is(at, "PLAN"u8))
+                id = context.Text(++at);
+            else if (at + 1 == context.Count || !context.Is(at, "THROTTLE"u8))
                 break;
-            else if (!TryReadThrottle(ref context, at + 1, out throttle))
+            else if (!TryReadThrottle(ref context, ++at, out throttle))
                 return;
         }
         if (ReadPlan(ref context, at) is not { } plan)
@@ -40,7 +42,7 @@ internal static class KvShardsCommands
         if (id is not null && id != plan.Id)
             context.Reply.Answer("the cluster has changed since that plan was made; ask for a new plan");
         else if (plan.ChangesMap)
-            Request(ref context, new(context.Replica, plan.Groups, throttle));
+            Request(ref context, new(context.Replica, plan.Groups, throttle) { DiscardsStrays = discardsStrays });
         else
             context.Reply.Ok();
     }
@@ -48,13 +50,15 @@ internal static class KvShardsCommands
     /// <summary><c>THROTTLE entries</c>.</summary>
     public static void Throttle(ref CommandContext context)
     {
-        if (!TryResume(ref context) && TryReadThrottle(ref context, 2, out var throttle) && IsRunning(ref context))
-            Request(ref context, new(context.Replica, context.Replica.Groups.Map.Groups, throttle));
+        var map = context.Replica.Groups.Map;
+        if (!TryResume(ref context) && TryReadThrottle(ref context, 2, out var rate) && IsRunning(ref context))
+            Request(ref context, new(context.Replica, map.Groups, rate) { DiscardsStrays = map.Plan.DiscardsStrays });
     }
 
     public static void Cancel(ref CommandContext context)
     {
-        if (!TryResume(ref context) && IsRunning(ref context))
+        var hasFailed = context.Replica.Groups.Map.Plan.Error.Length > 0;
+        if (!TryResume(ref context) && (hasFailed || IsRunning(ref context)))
             Request(ref context, new(context.Replica, groups: null, entriesPerSecond: 0));
     }
 

@@ -19,6 +19,9 @@ internal sealed class PlanWait(Replica replica, IReadOnlyList<GroupSlots>? group
     private readonly long _untilMs = replica.ElapsedMs + TimeoutMs;
     private long _repeatAtMs;
 
+    /// <inheritdoc cref="RebalanceState.DiscardsStrays"/>
+    public bool DiscardsStrays { get; init; }
+
     public bool IsOver => IsDecided || replica.ElapsedMs >= _repeatAtMs;
 
     /// <summary>True once this request, or a rival, is in the map.</summary>
@@ -26,7 +29,7 @@ internal sealed class PlanWait(Replica replica, IReadOnlyList<GroupSlots>? group
 
     public bool HasTimedOut => replica.ElapsedMs >= _untilMs;
 
-    /// <summary>True if the map has this request. The author alone does not tell two connections of a node apart.</summary>
+    /// <summary>True if the map has this request. Two connections of one node have the same author.</summary>
     public bool WasTaken =>
         replica.Groups.Map is var map
         && map.Plan.Number == _number
@@ -38,6 +41,6 @@ internal sealed class PlanWait(Replica replica, IReadOnlyList<GroupSlots>? group
     public void Send()
     {
         _repeatAtMs = replica.ElapsedMs + RepeatMs;
-        replica.Groups.RequestPlan(_number, groups, entriesPerSecond);
+        replica.Groups.RequestPlan(_number, groups, entriesPerSecond, DiscardsStrays);
     }
 }

@@ -37,7 +37,7 @@ internal static class ShardTable
         },
         new(Group, "kvshards|start", -2, Changes, NoKey, KvShardsCommands.Start)
         {
-            Syntax = "[PLAN id] [THROTTLE entries-per-second] [DRAIN group [group ...]]",
+            Syntax = "[PLAN id] [THROTTLE entries-per-second] [DISCARDSTRAYS] [DRAIN group [group ...]]",
             Summary = "Start a rebalance; with an id, only if the plan is still the same",
             Since = Since,
         },
@@ -49,7 +49,7 @@ internal static class ShardTable
         },
         new(Group, "kvshards|cancel", 2, Changes, NoKey, KvShardsCommands.Cancel)
         {
-            Summary = "Stop the rebalance; slots that have moved stay with their new group",
+            Summary = "Stop the rebalance, or dismiss its error; slots that have moved stay with their new group",
             Since = Since,
         },
         ContainerCommands.HelpOf(Group, "kvshards", Since, Asks | Always),

@@ -1,0 +1,85 @@
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
+using KvStore.Cli.Printing;
+using KvStore.Core.Backup;
+using KvStore.Core.Slots;
+
+namespace KvStore.Cli.Backup;
+
+/// <summary>
+/// Backs up a cluster of several groups, range by range in ascending order. All pages of a range come from one node
+/// that serves it throughout. If the range moves or the node fails, its pages are removed and it is read again.
+/// </summary>
+internal sealed class RangeExport(CommandLine line, Terminal terminal, NodeConnection asked, ClusterLayout layout)
+    : IDisposable
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly Dictionary<string, NodeConnection> _connections = new(StringComparer.Ordinal);
+    private ClusterLayout _layout = layout;
+
+    /// <summary>Writes all ranges, and returns the number of keys.</summary>
+    /// <exception cref="NoConnectionException">A range could not be read within <c>--timeout</c>.</exception>
+    public async Task<long> WriteAsync(BackupWriter file, Progress progress)
+    {
+        var keys = 0L;
+        for (var range = 0; range < RangeSet.Ranges; range++)
+        {
+            var before = keys;
+            keys += await WriteRangeAsync(file, range, count => progress.Show($"{before + count} keys"));
+        }
+        return keys;
+    }
+
+    public void Dispose()
+    {
+        foreach (var connection in _connections.Values)
+            connection.Dispose();
+    }
+
+    private static bool MayPass(Exception error) => error is NoConnectionException
+        || (error is RefusedException && error.Message.Split(' ')[0] is "TRYAGAIN" or "LOADING");
+
+    private async Task<long> WriteRangeAsync(BackupWriter file, int range, Action<long> report)
+    {
+        var start = file.Mark();
+        for (var waited = TimeSpan.Zero; ; waited += RetryInterval)
+        {
+            var owner = _layout.OwnerOf(range);
+            try
+            {
+                return await CopyAsync(owner, file, range, report);
+            }
+            catch (Exception error) when (MayPass(error))
+            {
+                if (waited >= line.Timeout)
+                    throw new NoConnectionException($"no backup was made: slots {RangeSet.Of(range)}: {error.Message}");
+            }
+            file.Rewind(start);
+            if (_connections.Remove(owner.Name, out var failed))
+                failed.Dispose();
+            await terminal.Pause(RetryInterval);
+            _layout = await ClusterLayout.AskAsync(asked, line.Endpoint!);
+        }
+    }
+
+    private async Task<long> CopyAsync(NodeGroup owner, BackupWriter file, int range, Action<long> report)
+    {
+        if (!_connections.TryGetValue(owner.Name, out var connection))
+            _connections[owner.Name] = connection = await owner.ConnectAsync(line);
+        var keys = new KeyCounter();
+        var cursor = "0";
+        do
+        {
+            var page = ExportPage.Read(await connection.AskAsync(
+                "KVDATA", "EXPORT", cursor, "FORMAT", $"{BackupFormat.Version}", "RANGE", $"{range}"));
+            page.WriteTo(file, keys);
+            report(keys.Count);
+            cursor = page.Next;
+        }
+        while (cursor != "0");
+        return keys.Count;
+    }
+}

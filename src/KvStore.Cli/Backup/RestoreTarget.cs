@@ -1,0 +1,45 @@
+using KvStore.Cli.Connections;
+using KvStore.Client;
+using KvStore.Commands.Families.Administration;
+using KvStore.Core.Backup;
+using KvStore.Core.Slots;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Cli.Backup;
+
+/// <summary>The limits of a group, and the memory that its share of a backup needs.</summary>
+/// <param name="Node">The answer of one of its nodes to <c>KVDATA IMPORT CHECK</c>.</param>
+/// <param name="Ranges">The ranges that it owns.</param>
+/// <param name="Group">Its name; null if it is the only group.</param>
+internal sealed record RestoreTarget(Reply Node, RangeSet Ranges, string? Group)
+{
+    private readonly MemoryEstimate _memory = new();
+
+    private readonly RequestLimits _limits = RequestLimits.Default with
+    {
+        MaxKeyBytes = (int)Node.Number("key-limit"),
+        MaxValueBytes = (int)Node.Number("value-limit"),
+        MaxRequestBytes = (int)Node.Number("request-limit"),
+    };
+
+    // A node checks its memory before a write, so the last entry may exceed the limit.
+    private long _bytesBeforeLast;
+
+    public bool Evicts => Node.Number("evicts") != 0;
+
+    /// <summary>Says that the entries do not fit in memory; null if they do.</summary>
+    public string? Excess => Node.Number("memory-limit") is > 0 and var limit && _bytesBeforeLast > limit
+        ? $"the backup needs {_memory.Bytes} bytes of memory{(Group is null ? "" : $" in group {Group}")}, "
+            + $"and kv.limits.memory is {limit}"
+        : null;
+
+    /// <summary>Counts an entry. Returns the error with which the node would refuse it, or null.</summary>
+    public string? Add(ReadOnlySpan<byte> name, int valueLength, bool hasExpiry)
+    {
+        if (KvImportCommand.RefusalOf(name, valueLength, _limits) is { } refusal)
+            return refusal;
+        _bytesBeforeLast = _memory.Bytes;
+        _memory.Add(name, valueLength, hasExpiry);
+        return null;
+    }
+}

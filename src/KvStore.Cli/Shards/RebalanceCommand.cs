@@ -1,0 +1,133 @@
+using System.Globalization;
+using System.Text;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
+using KvStore.Client;
+using KvStore.Commands.Settings;
+
+namespace KvStore.Cli.Shards;
+
+/// <summary>
+/// Runs <c>kv rebalance</c>: shows a plan, asks, starts it and watches it; or watches the one that is running. The
+/// cluster does the work, so ending <c>kv</c> stops nothing.
+/// </summary>
+internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
+{
+    private readonly string[] _drained = [.. line.Data!.Options["--drain"]];
+    private readonly string? _throttle = line.Data.Options["--throttle"].LastOrDefault();
+
+    private string[] DrainWords => _drained.Length > 0 ? ["DRAIN", .. _drained] : [];
+
+    /// <summary>Runs the verb and returns the exit code.</summary>
+    public async Task<int> RunAsync()
+    {
+        var cancels = line.Data!.Flags.Contains("--cancel");
+        if (cancels && line.Data.Options.Count > 0)
+            throw new UsageException("rebalance --cancel takes neither --drain nor --throttle");
+        if (_throttle is not null && !int.TryParse(_throttle, NumberStyles.None, CultureInfo.InvariantCulture, out _))
+            throw new UsageException($"--throttle takes entries per second, or 0 for no limit, not '{_throttle}'");
+        using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
+        if (cancels)
+            return await CancelAsync(connection);
+        var watch = new RebalanceWatch(connection, terminal);
+        var status = await connection.AskAsync("KVSHARDS", "STATUS");
+        if (status.Field("rebalance").Number("slots-left") > 0)
+            return await AttachAsync(connection, watch, status);
+        // Only the cleanup of an earlier rebalance is left, which may have been cancelled.
+        if (status.Field("rebalance").Number("running") != 0)
+            status = await watch.UntilEndAsync(0);
+        var plan = await connection.AskAsync(["KVSHARDS", "PLAN", .. DrainWords]);
+        if (plan.Number("changes") == 0)
+            return Finish(status, "nothing to do: the slots are spread evenly");
+        if (!await ConfirmAsync(plan))
+            return ExitCode.ErrorReply;
+        string[] discard = line.Data.Flags.Contains("--discard-strays") ? ["DISCARDSTRAYS"] : [];
+        await connection.AskAsync(
+            ["KVSHARDS", "START", "PLAN", plan.Text("id"), "THROTTLE", _throttle ?? "0", .. discard, .. DrainWords]);
+        var slots = plan.Field("moves").Items.Sum(static move => move.Number("slots"));
+        return Conclude(plan, await watch.UntilEndAsync(slots));
+    }
+
+    private static IEnumerable<string> Describe(Reply plan)
+    {
+        foreach (var move in plan.Field("moves").Items)
+        {
+            yield return $"{move.Text("from")} -> {move.Text("to")}: {move.Number("slots")} slots, "
+                + $"about {move.Number("keys")} keys, {MemorySize.Human(move.Number("bytes"))}";
+        }
+        yield return $"slots afterwards: {Shares(plan, "target-slots")}";
+    }
+
+    private static string Shares(Reply reply, string field) =>
+        string.Join(", ", reply.Field("groups").Items.Select(group => $"{group.Text("name")} {group.Number(field)}"));
+
+    private static Reply? Group(Reply reply, string name) =>
+        reply.Field("groups").Items.FirstOrDefault(group => group.Text("name") == name);
+
+    private async Task<int> CancelAsync(NodeConnection connection)
+    {
+        var reply = await connection.AskAsync("KVSHARDS", "CANCEL");
+        if (line.Json)
+            return ReplyOutput.Print(reply, line, terminal);
+        terminal.WriteLine("cancelled; slots that have moved stay with their new group");
+        return ExitCode.Ok;
+    }
+
+    private async Task<int> AttachAsync(NodeConnection connection, RebalanceWatch watch, Reply status)
+    {
+        if (Array.Find(_drained, name => Group(status, name)?.Number("target-slots") != 0) is { } kept)
+            throw new FailedException($"the running rebalance does not drain {kept}; wait for it, or use --cancel");
+        if (_throttle is not null)
+            await connection.AskAsync("KVSHARDS", "THROTTLE", _throttle);
+        if (!line.Json)
+            terminal.WriteLine($"a rebalance is running; slots afterwards: {Shares(status, "target-slots")}");
+        return Conclude(status, await watch.UntilEndAsync(status.Field("rebalance").Number("slots-left")));
+    }
+
+    private async Task<bool> ConfirmAsync(Reply plan)
+    {
+        var isConfirmed = line.Data!.Flags.Contains("--yes");
+        if (!line.Json || (!isConfirmed && terminal.IsInteractive))
+            terminal.WriteLine(string.Join('\n', Describe(plan)));
+        else if (!isConfirmed)
+            ReplyOutput.Print(plan, line, terminal);
+        if (isConfirmed)
+            return true;
+        if (terminal.Prompt is null)
+            throw new UsageException("nothing was started: rebalance needs --yes when not run from a terminal");
+        var typed = await terminal.Prompt(null).ReadAsync("start? [y/N] ");
+        if (Encoding.UTF8.GetString(typed ?? []).Trim().ToLowerInvariant() is "y" or "yes")
+            return true;
+        terminal.WriteError("kv: nothing was done");
+        return false;
+    }
+
+    private int Conclude(Reply targets, Reply status)
+    {
+        var slots = Shares(status, "slots");
+        var isReached = targets.Field("groups").Items.All(
+            group => group.Number("target-slots") == (Group(status, group.Text("name"))?.Number("slots") ?? 0));
+        if (isReached)
+            return Finish(status, $"done; slots: {slots}");
+        if (line.Json)
+            ReplyOutput.Print(status, line, terminal);
+        var error = status.Field("rebalance").Text("error");
+        var outcome = error.Length > 0 ? $"failed: {error}" : "was cancelled";
+        throw new FailedException($"the rebalance {outcome}; slots: {slots}");
+    }
+
+    private int Finish(Reply status, string summary)
+    {
+        if (line.Json)
+            return ReplyOutput.Print(status, line, terminal);
+        terminal.WriteLine(summary);
+        foreach (var group in status.Field("groups").Items.Where(static group => group.Text("state") == "drained"))
+        {
+            if (group.Field("nodes").Items.Select(static node => node.Text("name")).ToList() is [_, ..] nodes)
+                terminal.WriteLine($"{group.Text("name")} is drained: {string.Join(", ", nodes)} can be stopped");
+        }
+        return ExitCode.Ok;
+    }
+}

@@ -1,0 +1,137 @@
+using KvStore.Cli.Errors;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+
+namespace KvStore.Cli.Tests.Shards;
+
+public sealed class GroupVerbTests : IDisposable
+{
+    private readonly FakeCluster _cluster = new("g1-1", "g2-1", "g2-2", "spare-1");
+    private readonly KvRun _kv = new();
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kv-groups-");
+
+    public GroupVerbTests() => _kv.OnPause = () => _cluster.Pass(100);
+
+    public void Dispose()
+    {
+        _cluster.Dispose();
+        _folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Verify_compares_the_nodes_of_each_group()
+    {
+        await SplitAsync(100);
+        (await RunAsync("verify")).ShouldBe(ExitCode.Ok, _kv.Output);
+        _kv.Output.ShouldMatch(
+            @"^g1 \| g1-1 .* 48 keys .*\ng1 \| identical.*\n(g2 \| g2-\d .* 52 keys .*\n){2}g2 \| identical\n$");
+        (await RunAsync($"verify {_cluster["g1-1"].Port} {_cluster["g2-1"].Port}")).ShouldBe(ExitCode.ErrorReply);
+        _kv.Error.ShouldStartWith("kv: groups g1 and g2 store different keys");
+
+        _cluster.Net.Loses = static (_, _, message) => message is not NodeCard;
+        _cluster.Set(UpperKey, "only on one node");
+        _kv.OnPause = static () => { };
+        (await RunAsync("verify")).ShouldBe(ExitCode.ErrorReply);
+        _kv.Output.ShouldEndWith("g2 | differs: 1 slot\n");
+    }
+
+    [Fact]
+    public async Task A_group_that_is_down_does_not_hide_the_others()
+    {
+        await SplitAsync(0);
+        (await RunAsync("cluster leader")).ShouldBe(ExitCode.Ok);
+        _kv.Output.ShouldBe("g1 | g1-1\ng2 | g2-1\n");
+        _cluster.Kill("g1-1");
+        (await RunAsync("cluster leader --json")).ShouldBe(ExitCode.NoConnection);
+        _kv.Output.ShouldBe(
+            """{"groups":{"g1":{"error":"no connection to group g1: none of its nodes is reachable"},"g2":"g2-1"}}"""
+            + "\n");
+    }
+
+    [Fact]
+    public async Task A_verb_about_one_node_goes_to_its_group()
+    {
+        // It has moved from g2 to g1.
+        _cluster["g1-1"].Replicas = [new("n9", new(1), new(1), ReplicaState.Live, 0, 0, 0)];
+        _cluster["g2-1"].Replicas = [new("n9", new(2), new(2), ReplicaState.Away, -1, -1, 1)];
+        (await RunAsync("forget n9 --yes")).ShouldBe(ExitCode.Ok, _kv.Error);
+        (await RunAsync("voters add n9")).ShouldBe(ExitCode.Ok, _kv.Error);
+        _cluster["g2-1"].Requests.ShouldBe(["forget n9"]);
+        _cluster["g1-1"].Requests.ShouldBe(["voters +n9 -"]);
+        (await RunAsync("cluster leader g2-2")).ShouldBe(ExitCode.Ok, _kv.Error);
+        _kv.Output.ShouldBe("g2-2\n");
+        (await RunAsync("forget n8 --yes")).ShouldBe(ExitCode.ErrorReply);
+    }
+
+    [Fact]
+    public async Task A_backup_has_every_key_once_although_a_range_moves_between_its_pages()
+    {
+        await SplitAsync(100);
+        // Enough for several pages in the last range.
+        for (var n = 0; n < 8; n++)
+            _cluster.Set($"{{{UpperKey}}}{n}", new string('v', 100_000));
+        _cluster.Pass(600);
+        var (first, pages) = (_cluster["g1-1"].Replica, 0);
+        _cluster["g2-1"].OnBatch = () =>
+        {
+            // The handshake, 31 small ranges, and the first page of the last.
+            if (++pages != 34)
+                return;
+            GroupSlots[] targets = [new("g1", default, RangeSet.All), new("g2", default, RangeSet.None)];
+            _cluster.Net.Turn(first, replica => replica.Groups.RequestPlan(2, targets, 0));
+            _cluster.Pass(5_000);
+        };
+        (await RunAsync($"backup {_folder}")).ShouldBe(ExitCode.Ok, _kv.Error);
+        _kv.Output.ShouldStartWith("108 keys");
+        first.Groups.Owned.ShouldBe(RangeSet.All);
+
+        using var single = new FakeNode("single", new(99));
+        (await _kv.RunAsync("restore", $"{_folder}", "--at", single.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+        _kv.Output.ShouldBe("108 keys restored\n");
+        single.Replica.Data.Count.ShouldBe(108);
+    }
+
+    [Fact]
+    public async Task A_backup_without_one_group_fails_and_leaves_no_file()
+    {
+        await SplitAsync(100);
+        _cluster.Kill("g2-1");
+        _cluster.Kill("g2-2");
+        (await RunAsync($"backup {_folder} --timeout 1")).ShouldBe(ExitCode.NoConnection);
+        _kv.Error.ShouldStartWith("kv: no backup was made: slots 8192-8447: no connection to group g2");
+        _folder.EnumerateFiles().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Restore_checks_the_keys_and_the_memory_of_every_group()
+    {
+        _cluster.Fill(100, new string('v', 10_000));
+        (await RunAsync($"backup {_folder}")).ShouldBe(ExitCode.Ok, _kv.Error);
+        using var small = new FakeCluster("g1-1");
+        small.Start("g2-1", memoryLimitBytes: 600_000);
+        _kv.OnPause = () => small.Pass(100);
+        (await _kv.RunAsync("rebalance", "--yes", "--at", small["g1-1"].Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+        small.Set(UpperKey, "in the other group");
+        string[] restore = ["restore", $"{_folder}", "--at", small["g1-1"].Port];
+
+        (await _kv.RunAsync(restore)).ShouldBe(ExitCode.ErrorReply);
+        _kv.Error.ShouldStartWith("kv: the store has 1 keys");
+        (await _kv.RunAsync([.. restore, "--merge"])).ShouldBe(ExitCode.ErrorReply);
+        _kv.Error.ShouldMatch(@"nothing was changed: the backup needs [89]\d{5} bytes of memory in group g2");
+    }
+
+    private static string UpperKey => Enumerable.Range(0, 1_000).Select(static n => $"u{n}")
+        .First(static key => RangeSet.Of(63).ContainsSlot(Slot.Of(System.Text.Encoding.UTF8.GetBytes(key))));
+
+    private async Task SplitAsync(int keys)
+    {
+        _cluster.Fill(keys);
+        (await RunAsync("rebalance --yes")).ShouldBe(ExitCode.Ok, _kv.Error);
+        _cluster.Pass(600);
+    }
+
+    // A spare has no data, so every answer must come from another node.
+    private Task<int> RunAsync(string words) => _kv.RunAsync([.. words.Split(' '), "--at", _cluster["spare-1"].Port]);
+}
