@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Waiting;
 using KvStore.Core.Replication;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -26,6 +27,11 @@ internal sealed class WaiterRunner(CommandExecutor executor)
     public bool Serve()
     {
         executor.Blocked.FollowLeader();
+        if (_queues.Served != _replica.Groups.Served)
+        {
+            _queues.Served = _replica.Groups.Served;
+            _queues.Outside(_queues.Served).ForEach(static waiter => waiter.Evict());
+        }
         if (!HasReady
             || executor.Views.Server.Loading
             || (!_replica.Data.MayWriteNow && executor.Views.Server.WriteRefusal is null)

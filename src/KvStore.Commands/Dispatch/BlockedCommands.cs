@@ -10,7 +10,7 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Commands.Dispatch;
 
 /// <summary>Suspends a batch at a blocking command, and answers the command when its wait is over.</summary>
-internal sealed class BlockedCommands(CommandExecutor executor)
+internal sealed class BlockedCommands(CommandExecutor executor, MapWaits waits)
 {
     /// <summary>Queues the command that has just run here and found nothing to take.</summary>
     public void Wait(Waiter waiter, ref CommandContext context)
@@ -22,7 +22,7 @@ internal sealed class BlockedCommands(CommandExecutor executor)
         context.Suspend(executor.Blocked.Wait(session, waiter));
     }
 
-    /// <summary>Answers the batch's current command; null if it must be admitted again, at another leader.</summary>
+    /// <summary>Answers the batch's current command; null if it must be admitted again, at another node.</summary>
     public Verdict? Resume(BlockedClient client, ref CommandContext context)
     {
         if (context.Session.IsListener)
@@ -42,6 +42,8 @@ internal sealed class BlockedCommands(CommandExecutor executor)
         }
         return client.Call?.Outcome switch
         {
+            ForwardOutcome.Answered when ForwardFormat.EpochIfNotServed(client.Call.Reply.Span) is { } epoch =>
+                AnswerUnserved(client, ref context) ?? waits.AfterBounce(client.Call.Leader, epoch, ref context),
             ForwardOutcome.Answered => Relay(client.Call, ref context),
             ForwardOutcome.Unknown => Verdict.Refuse(Errors.LeaderLost),
             _ => AnswerUnserved(client, ref context),
@@ -69,7 +71,8 @@ internal sealed class BlockedCommands(CommandExecutor executor)
                 return Verdict.Answered;
             case WaitEnd.Error:
                 return Verdict.Refuse(Errors.Unblocked);
-            case WaitEnd.Gone when context.Server.Stopping:
+            // A guest hands the command back, and its gateway knows why it was withdrawn.
+            case WaitEnd.Gone when context.Server.Stopping || context.Session.Guest is not null:
                 return Verdict.Refuse(Errors.Stopping);
             case WaitEnd.Gone:
                 // As in Redis, neither this command nor those after it get a reply.

@@ -4,6 +4,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Hints;
 using KvStore.Commands.Removals;
+using KvStore.Commands.Routing;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Slices;
 using KvStore.Commands.Views;
@@ -24,13 +25,19 @@ public sealed class CommandDispatcher(CommandExecutor executor)
     private readonly CommandViews _views = executor.Views;
     private readonly Admission _admission = executor.Admission;
     private readonly QuorumPhases _quorum = new(executor);
-    private readonly Forwarder _forwarder = new(executor);
     private readonly TrackedCommands _tracked = new(executor);
-    private readonly BlockedCommands _blocked = new(executor);
     private readonly WaiterRunner _waiters = new(executor);
 
     /// <summary>Runs the commands that are admitted.</summary>
     public CommandExecutor Executor => executor;
+
+    internal MapWaits MapWaits { get; } = new(executor);
+
+    internal Router Router => field ??= new(executor, MapWaits);
+
+    private Forwarder Forwarder => field ??= new(executor, MapWaits);
+
+    private BlockedCommands Blocked => field ??= new(executor, MapWaits);
 
     /// <summary>True while keys have changed whose waiters <see cref="ServeWaiters"/> has not run yet.</summary>
     public bool HasReadyWaiters => _waiters.HasReady;
@@ -154,23 +161,22 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         context.Spec = spec;
         context.Session.LastCommand = spec.Name;
         var waiting = context.Session.Waiting;
-        var resumed = waiting is Removal removal ? RemovalRunner.Resume(removal, ref context)
-            : context.Session.Forwarded is { } run ? _forwarder.Resume(run, ref context)
-            : waiting is BlockedClient client ? _blocked.Resume(client, ref context)
+        var resumed = context.Session.Routes is not null && Router.Resume(batch, ref context) is { } routed ? routed
+            : waiting is Removal removal ? RemovalRunner.Resume(removal, ref context)
+            : context.Session.Forwarded is { } run ? Forwarder.Resume(run, ref context)
+            : waiting is BlockedClient client ? Blocked.Resume(client, ref context)
             : null;
         var verdict = resumed ?? _admission.Decide(spec, ref context, in state);
         if (spec.Has(CommandFlags.Blocking))
             verdict = WorkerDrain.Admit(verdict, ref context);
-        if (verdict.Kind == VerdictKind.AskVoters)
-            verdict = _quorum.Read(batch, ref context);
-        else if (verdict.Kind == VerdictKind.Forward)
-            verdict = _forwarder.Start(batch, ref context);
+        if (verdict.Kind != VerdictKind.Run)
+            verdict = InvolveOtherNodes(verdict, batch, ref context);
         switch (verdict.Kind)
         {
             case VerdictKind.Run:
                 executor.Call(spec, ref context);
                 if (context.Waiter is { } waiter)
-                    _blocked.Wait(waiter, ref context);
+                    Blocked.Wait(waiter, ref context);
                 break;
             case VerdictKind.Queue:
                 context.Session.Transaction!.Add(spec, context.Arguments, spec.MaxWrittenBytes(context.Arguments));
@@ -185,6 +191,21 @@ public sealed class CommandDispatcher(CommandExecutor executor)
             default:
                 break;
         }
+    }
+
+    private Verdict InvolveOtherNodes(Verdict verdict, CommandBatch batch, ref CommandContext context)
+    {
+        verdict = verdict.Kind switch
+        {
+            VerdictKind.AskVoters => _quorum.Read(batch, ref context),
+            VerdictKind.Forward => Forwarder.Start(batch, ref context),
+            VerdictKind.Route => Router.Start(batch, ref context),
+            _ => verdict,
+        };
+        // The gateway of a guest tries another node instead.
+        return context.Session.Guest is not null && verdict.Error is Errors.Loading or Errors.Stopping
+            ? Router.HandBack(ref context)
+            : verdict;
     }
 
     private void RejectUnknown(ref CommandContext context, string error, RequestError? cause = null)
@@ -239,6 +260,11 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         batch.Reply.Rollback();
         batch.Next--;
         executor.Counters.Processed--;
+        if (context.Session.Guest is { HasStopped: true })
+        {
+            context.Session.Waiting = null;
+            return BatchStatus.Done;
+        }
         // Earlier replies, and messages to a subscriber, do not wait with it.
         return batch.Output.Length > 0 || context.Session.Waiting is IOutsideWork
             ? BatchStatus.OutputFull

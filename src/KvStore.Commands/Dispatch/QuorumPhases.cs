@@ -138,6 +138,10 @@ internal sealed class QuorumPhases(CommandExecutor executor)
             if (request.Command is not CommandSpec spec || !spec.Has(CommandFlags.Write | CommandFlags.ReadOnly))
                 break;
             var arguments = batch.ArgumentsOf(in request);
+            if (context.Replica.Groups.IsRouting
+                && !(spec.Accepts(arguments.Count)
+                    && context.Executor.Placement.RunsHere(spec, arguments, context.Session)))
+                break;
             var next = CommandLevels.Of(spec, arguments, context.Session.Levels);
             if (next == level && MayJoin(spec, arguments, in context, level, contention))
                 AddKeys(round, spec, arguments, context.Session.Database);

@@ -18,7 +18,7 @@ internal static class WorkerDrain
     public static Verdict Admit(Verdict verdict, ref CommandContext context)
     {
         var (session, server) = (context.Session, context.Server);
-        if (verdict.Kind is not (VerdictKind.Run or VerdictKind.Forward))
+        if (verdict.Kind is not (VerdictKind.Run or VerdictKind.Forward or VerdictKind.Route))
             return verdict;
         session.IsWorker |= context.Spec.Writes;
         if (!server.Draining)

@@ -6,6 +6,7 @@ using KvStore.Commands.Statistics;
 using KvStore.Commands.Types;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -21,8 +22,11 @@ internal sealed class Admission(
     RequestLimits limits,
     ClientPause pause,
     RemovalQueue removals,
+    Placement placement,
     CommandCounters counters)
 {
+    private readonly Groups _groups = views.Replica.Groups;
+
     /// <summary>Reads the node's state for a run of a batch.</summary>
     /// <param name="hasStarted">True for a command that has already started: a stopping node lets it finish.</param>
     public NodeState ReadState(bool hasStarted) => new(
@@ -42,14 +46,18 @@ internal sealed class Admission(
         if (session.IsListener && RefusalForListener(spec, in context) is { } barred)
             return Reject(barred, TransactionRole.Queued);
         if (session.Transaction is { } transaction && spec.Role == TransactionRole.Queued)
-            return DecideOnQueueing(spec, context.Arguments, transaction, in state);
-        if (RefusalByNode(spec, in state) is { } refusal)
+            return DecideOnQueueing(spec, context.Arguments, session, transaction, in state);
+        // This node's memory and disk do not matter to a command that another group runs.
+        var isRouted = _groups.IsActive && IsRouted(spec, context.Arguments, session);
+        if ((isRouted ? state.ClosedTo(spec) : RefusalByNode(spec, in state)) is { } refusal)
             return Verdict.Refuse(refusal);
         if (pause.Holds(spec, session))
         {
             pause.Hold(ref context);
             return Verdict.Wait;
         }
+        if (isRouted)
+            return new Verdict(VerdictKind.Route);
         var level = LevelOf(spec, context.Arguments, session);
         if (CommandLevels.RefusalAt(level, spec, context.Arguments) is { } unsupported)
             return Verdict.Refuse(unsupported, spec.Role);
@@ -114,6 +122,7 @@ internal sealed class Admission(
         var state = ReadState(hasStarted: true);
         return Denial(spec, arguments, script.Session, CommandOrigin.Script)
             ?? script.RefusalOf(spec, arguments)
+            ?? placement.RefusalInScript(spec, arguments, script)
             ?? RefusalBySize(spec, arguments)
             ?? (script.HasWritten || script.AllowsOom ? null : RefusalByNode(spec, in state))
             ?? RefusalByLevel(spec, arguments, script.Session);
@@ -149,6 +158,10 @@ internal sealed class Admission(
         return Errors.OutOfMemory;
     }
 
+    private bool IsRouted(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        (session.Guest is { IsFull: true } && session.Waiting is null && session.Forwarded is null)
+        || !placement.RunsHere(spec, arguments, session);
+
     private bool WaitsForRemoval(CommandSpec spec, ref CommandContext context)
     {
         // A read that is itself running in slices keeps its state in the suspension.
@@ -166,11 +179,13 @@ internal sealed class Admission(
     }
 
     private Verdict DecideOnQueueing(
-        CommandSpec spec, RequestArguments arguments, Transaction transaction, ref readonly NodeState state)
+        CommandSpec spec, RequestArguments arguments, ClientSession session, Transaction transaction,
+        ref readonly NodeState state)
     {
+        var isRouted = _groups.IsRouting && !placement.RunsHere(spec, arguments, session);
         var bytes = transaction.Bytes + spec.MaxWrittenBytes(arguments);
         var refusal = spec.Has(CommandFlags.NoMulti) ? Errors.NotInTransaction
-            : RefusalByNode(spec, in state) is { } closed ? closed
+            : (isRouted ? state.ClosedTo(spec) : RefusalByNode(spec, in state)) is { } closed ? closed
             : transaction.Count >= RequestLimits.MaxCommandsPerTransaction ? RequestError.TooManyCommands.Message
             : bytes > limits.MaxTransactionBytes ? RequestError.TransactionTooLong(bytes, limits).Message
             : null;

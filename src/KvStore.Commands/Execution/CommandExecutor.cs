@@ -38,7 +38,8 @@ public sealed partial class CommandExecutor
         Blocked = new BlockedClients(views.Replica, views.Server, Waiters);
         Tracking = new ClientTracking(views);
         Pause = new ClientPause(views.Time);
-        Admission = new Admission(views, table.Types, limits, Pause, Removals, Counters);
+        Placement = new Placement(table, views.Replica);
+        Admission = new Admission(views, table.Types, limits, Pause, Removals, Placement, Counters);
         Settings = new SettingTable(
         [
             .. CommonSettings.Of(SlowLog), .. Encodings.Settings, Tracking.Setting, .. views.Settings,
@@ -79,6 +80,8 @@ public sealed partial class CommandExecutor
 
     internal Admission Admission { get; }
 
+    internal Placement Placement { get; }
+
     internal RequestLimits Limits { get; }
 
     internal WatchedKeys Watched { get; }
@@ -98,6 +101,7 @@ public sealed partial class CommandExecutor
         ArgumentNullException.ThrowIfNull(session);
         Discard(session);
         Tracking.Stop(session);
+        session.Routes?.Close();
         if (session.IsListener)
             Views.Subscriptions.Leave(session);
     }
@@ -117,10 +121,10 @@ public sealed partial class CommandExecutor
         session.Watch = null;
     }
 
-    /// <summary>Whether a watched key has changed on this node. A key whose time is up expires now.</summary>
+    /// <summary>Whether a watched key has changed, or was watched in another group. Expires keys that are due.</summary>
     internal bool IsWatchBroken(ClientSession session)
     {
-        if (session.Watch is not { IsBroken: false } watch)
+        if (session.Watch is not { IsBroken: false, RemoteNumber: 0 } watch)
             return session.Watch is not null;
         foreach (var name in watch.Keys)
         {

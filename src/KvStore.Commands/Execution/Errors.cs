@@ -97,6 +97,26 @@ internal static class Errors
     public const string LeaderLost =
         "TIMEOUT the leader failed or did not answer in time; the command may have been applied";
 
+    public const string HostLost =
+        "TIMEOUT a node of the key's group failed or did not answer in time; the command may have been applied";
+
+    public const string CrossSlot =
+        "CROSSSLOT Keys in request don't hash to the same slot. The keys are on several groups, so keys that are used "
+        + "together need the same hash tag, as in {user1}:name and {user1}:cart";
+
+    public const string OtherSlotInScript =
+        "CROSSSLOT the keys are on several groups, so a script can use only keys in the slot of its KEYS. "
+        + "Give them the same hash tag, as in {user1}:name and {user1}:cart";
+
+    public const string NoSwapInGroups = "ERR SWAPDB is not supported while the keys are on several groups";
+
+    public const string SlotMoving = "TRYAGAIN the key's slot is moving to another group; not applied";
+
+    public static string GroupDown(string group) => $"CLUSTERDOWN no node of group {group} is serving; not applied";
+
+    public static string AppliedInPart(string error) =>
+        $"TIMEOUT the command was applied in some groups, and another answered: {error}";
+
     public const string Unblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
     public static string TooLongToForward(int bytes) =>

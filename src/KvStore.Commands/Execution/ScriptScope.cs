@@ -1,3 +1,4 @@
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 
@@ -19,6 +20,9 @@ internal sealed class ScriptScope
 
     /// <summary>The script may use only one key.</summary>
     public bool IsConfined { get; private set; }
+
+    /// <summary>The slot of its KEYS, while keys are on several groups.</summary>
+    public SlotScope Slots { get; set; }
 
     /// <summary>Whether the script has called a write command.</summary>
     public bool HasWritten { get; set; }

@@ -21,7 +21,10 @@ internal enum VerdictKind
     /// <summary>Have the leader run the command, or catch up with the leader before a read.</summary>
     Forward,
 
-    /// <summary>The leader has run the command, and its reply is written.</summary>
+    /// <summary>Have another group run the command, or wait until its slot has moved.</summary>
+    Route,
+
+    /// <summary>Another node has run the command, and its reply is written.</summary>
     Answered,
 }
 
@@ -45,4 +48,7 @@ internal readonly record struct Verdict(
 /// <summary>Why the node refuses commands. It changes only between turns, so it is read once for each batch.</summary>
 /// <param name="Closed">The error for commands that need the data; null while the node serves.</param>
 /// <param name="WriteRefusal">The error for writes; null while they are accepted.</param>
-internal readonly record struct NodeState(string? Closed, string? WriteRefusal);
+internal readonly record struct NodeState(string? Closed, string? WriteRefusal)
+{
+    public string? ClosedTo(CommandSpec spec) => spec.IsAnsweredWhileLoading ? null : Closed;
+}

@@ -1,7 +1,10 @@
+using System.Buffers.Binary;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Forwarding;
@@ -9,7 +12,8 @@ namespace KvStore.Commands.Forwarding;
 /// <summary>
 /// The payload of a forwarded request and of its reply. Lengths and counts have 4 bytes.
 /// <code>
-/// request   is-transaction 1, database 1, RESP version 1, address, user block, rules block, [watch], commands
+/// request   header, [watch], commands
+/// header    kind 1, [expected ranges 8], database 1, RESP version 1, address, user block, rules block
 /// watch     in a transaction: count, storage key blocks, and the gateway's version vector if there are any
 /// command   reply format 1, count, argument blocks
 /// reply     <see cref="RunStatus"/> 1, blocks to the end
@@ -19,6 +23,10 @@ namespace KvStore.Commands.Forwarding;
 /// </summary>
 internal static class ForwardFormat
 {
+    // The kinds of requests, besides 0 for a pipeline.
+    private const byte Transaction = 1;
+    private const byte WithRanges = 2;
+
     /// <summary>
     /// Whether a command in a forwarded transaction runs on the leader. The rest concern the gateway, as does a SCAN
     /// cursor.
@@ -28,9 +36,11 @@ internal static class ForwardFormat
         || spec.Group == "scripting"
         || spec.Name is "publish" or "spublish" or "select";
 
-    public static void WriteHeader(ByteWriter to, ClientSession session, bool isTransaction)
+    public static void WriteHeader(ByteWriter to, ClientSession session, bool isTransaction, RangeSet expected)
     {
-        to.Flag(isTransaction);
+        to.Byte(isTransaction ? Transaction : expected.IsEmpty ? default : WithRanges);
+        if (!isTransaction && !expected.IsEmpty)
+            to.UInt64(expected.Bits);
         to.Byte((byte)session.Database);
         to.Byte((byte)session.RespVersion);
         to.ShortText(session.Address);
@@ -38,6 +48,30 @@ internal static class ForwardFormat
         to.Block(user.Forwarded.Name);
         to.Block(user.MayDoAll ? [] : user.Forwarded.Permissions);
     }
+
+    /// <summary>Reads the header into a session, and returns whether the request is a transaction.</summary>
+    public static bool ReadHeader(ref ByteReader from, ClientSession session, ForwardedUsers users)
+    {
+        var kind = from.Byte();
+        session.ExpectedRanges = new(kind == WithRanges ? from.UInt64() : 0);
+        (session.Database, session.RespVersion) = (from.Byte(), from.Byte());
+        if (kind > WithRanges || session.Database >= StorageKey.Databases || session.RespVersion is not (2 or 3))
+            throw from.Malformed("an unknown database or protocol");
+        session.Address = from.ShortText();
+        session.User = users.Find(from.Block().Span, from.Block().Span);
+        return kind == Transaction;
+    }
+
+    /// <summary>The reply of a leader that does not serve the slots of a request.</summary>
+    public static void WriteNotServed(ByteWriter to, long epoch)
+    {
+        to.Byte((byte)RunStatus.NotServed);
+        to.Int64(epoch);
+    }
+
+    /// <summary>The leader's epoch if it did not serve the slots of a request; otherwise null.</summary>
+    public static long? EpochIfNotServed(ReadOnlySpan<byte> reply) =>
+        (RunStatus)reply[0] == RunStatus.NotServed ? BinaryPrimitives.ReadInt64LittleEndian(reply[1..]) : null;
 
     public static void WriteWatch(ByteWriter to, IReadOnlyCollection<byte[]> keys, Func<VersionVector> seen)
     {
@@ -80,4 +114,7 @@ internal enum RunStatus : byte
 
     /// <summary>Nothing ran. One block follows with the error line.</summary>
     Refused,
+
+    /// <summary>Nothing ran, because the slots are fenced or have moved. The leader's epoch follows.</summary>
+    NotServed,
 }

@@ -4,6 +4,7 @@ using KvStore.Commands.Accounts;
 using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Removals;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Binary;
 using KvStore.Core.Memory;
@@ -19,16 +20,11 @@ namespace KvStore.Commands.Forwarding;
 /// <param name="executor">Runs the commands.</param>
 public sealed class ForwardedExecutor(CommandExecutor executor)
 {
-    /// <summary>Parsed users are kept up to this number, and then parsed again.</summary>
-    private const int MaxUsers = 1024;
-
     /// <summary>A request larger than this does not keep its memory for the next one.</summary>
     private const int RetainedBytes = 1024 * 1024;
 
-    private const string Unlimited = "~* &* +@all";
-
     private readonly Replica _replica = executor.Views.Replica;
-    private readonly Dictionary<(string Name, string Rules), User> _users = [];
+    private readonly ForwardedUsers _users = new(executor.Table);
     private readonly List<(CommandSpec Spec, int First, int Count, ReplyFormat Format)> _commands = [];
     private readonly ArgumentList _arguments = new();
     private readonly ByteWriter _result = new();
@@ -36,6 +32,7 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
     private readonly ParkedRequests _parked = new(executor);
     private readonly ReplyBuffer _output = new(executor.Limits.MaxReplyBytes);
     private readonly ClientSession _session = new(id: 0, address: "", localAddress: "", connectedAtMs: 0);
+    private SlotScope _watched;
 
     private ReplyWriter Reply => field ??= new ReplyWriter(_output);
 
@@ -50,6 +47,8 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
         _result.CutTo(0);
         if (Read(request.Payload, session, out var isTransaction, out var isWatchBroken) is { } unreadable)
             Refuse(unreadable);
+        else if (!(isTransaction ? ServesTransaction() : Serves(_commands[0].Spec, 0, _commands[0].Count)))
+            ForwardFormat.WriteNotServed(_result, _replica.Groups.Map.Epoch);
         else if (RemovalLocking(isTransaction ? _commands.Count : 1) is { } removal)
             RetryAfter(removal, request);
         else if (isTransaction)
@@ -78,6 +77,8 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
             if (executor.Removals.Count > 0
                 && executor.Admission.RemovalLocking(spec, _arguments.Take(first, count)) is not null)
                 return;
+            if (!Serves(spec, first, count))
+                return;
             Begin(format);
             if (executor.Admission.RefusalByNode(spec, in state) is { } refusal)
                 executor.RefuseNested(spec, refusal, Reply);
@@ -100,6 +101,19 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
             if (_waiters.HasReady)
                 _waiters.Serve();
         }
+    }
+
+    private bool Serves(CommandSpec spec, int first, int count) =>
+        !_replica.Groups.IsActive || executor.Placement.RunsHere(spec, _arguments.Take(first, count), _session);
+
+    private bool ServesTransaction()
+    {
+        if (!_replica.Groups.IsRouting)
+            return true;
+        var scope = _watched;
+        foreach (var (spec, first, count, _) in _commands)
+            scope = scope.With(executor.Placement.Of(spec, _arguments.Take(first, count), _session));
+        return executor.Placement.MayUse(scope);
     }
 
     private void RetryAfter(Removal removal, IncomingRequest request) =>
@@ -197,18 +211,13 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
     private string? Read(
         ReadOnlyMemory<byte> payload, ClientSession session, out bool isTransaction, out Func<bool>? isWatchBroken)
     {
-        (isTransaction, isWatchBroken) = (false, null);
+        (isTransaction, isWatchBroken, _watched) = (false, null, default);
         _commands.Clear();
         _arguments.Clear();
         try
         {
             var from = new ByteReader(payload, "forwarded request");
-            isTransaction = from.Flag();
-            (session.Database, session.RespVersion) = (from.Byte(), from.Byte());
-            if (session.Database >= StorageKey.Databases || session.RespVersion is not (2 or 3))
-                throw from.Malformed("an unknown database or protocol");
-            session.Address = from.ShortText();
-            session.User = UserOf(from.Block().Span, from.Block().Span);
+            isTransaction = ForwardFormat.ReadHeader(ref from, session, _users);
             isWatchBroken = isTransaction ? ReadWatch(ref from) : null;
             while (!from.IsEmpty)
                 ReadCommand(ref from);
@@ -241,21 +250,11 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
         var keys = new HashSet<byte[]>(BytesComparer.Instance);
         for (var i = 0; i < count; i++)
             keys.Add(from.Block().ToArray());
+        _watched = keys.Aggregate(_watched, static (scope, key) => scope.With(SlotScope.Of(Slot.Of(key))));
         var seen = from.Vector();
         var buffer = Array.Empty<byte>();
         var watched = keys.GetAlternateLookup<ReadOnlySpan<byte>>();
         return () => _replica.Leadership.HasWrittenSince(
             seen, name => watched.Contains(StorageKey.Parse(name).Owner.In(ref buffer)));
-    }
-
-    private User UserOf(ReadOnlySpan<byte> name, ReadOnlySpan<byte> rules)
-    {
-        var key = (
-            Name: Encoding.Latin1.GetString(name), Rules: rules.IsEmpty ? Unlimited : Encoding.Latin1.GetString(rules));
-        if (_users.TryGetValue(key, out var user))
-            return user;
-        if (_users.Count >= MaxUsers)
-            _users.Clear();
-        return _users[key] = new User(key.Name, RuleBuilder.Read(executor.Table, key.Rules, []));
     }
 }

@@ -22,7 +22,7 @@ namespace KvStore.Commands.Forwarding;
 /// the read runs here.</item>
 /// </list>
 /// </summary>
-internal sealed class Forwarder(CommandExecutor executor)
+internal sealed class Forwarder(CommandExecutor executor, MapWaits waits)
 {
     /// <summary>No further command joins a run of this size, so that one message carries many connections.</summary>
     private const int MaxRunBytes = 64 * 1024;
@@ -33,6 +33,7 @@ internal sealed class Forwarder(CommandExecutor executor)
     private readonly Replica _replica = executor.Views.Replica;
     private readonly ByteWriter _payload = new();
     private readonly ForwardedReads _reads = new(executor.Tracking);
+    private readonly TransactionRelay _transactions = new(executor);
     private byte[] _name = [];
 
     /// <summary>Forwards the batch's current command, or lets it run here if it needs no leader.</summary>
@@ -59,7 +60,7 @@ internal sealed class Forwarder(CommandExecutor executor)
         if (context.Server.WriteRefusal is null
             && (isTransaction ? MayCommit(session) : spec.MayWrite || ReadsExpiredKey(in context)))
         {
-            ForwardFormat.WriteHeader(_payload, session, isTransaction);
+            ForwardFormat.WriteHeader(_payload, session, isTransaction, session.ExpectedRanges);
             commands = isTransaction ? WriteTransaction(session, context.Reply.Format) : WriteRun(batch, in context);
         }
         else if (session.Levels.Read != ConsistencyLevel.Leader || MayRead(session))
@@ -98,6 +99,8 @@ internal sealed class Forwarder(CommandExecutor executor)
             return Fail(outcome, in context);
         if (outcome == ForwardOutcome.Moved || run.IsBarrier)
             return Readmit(session);
+        if (ForwardFormat.EpochIfNotServed(run.Call.Reply.Span) is { } epoch)
+            return Readmit(session) ?? waits.AfterBounce(run.Call.Leader, epoch, ref context);
         var status = (RunStatus)run.Call.Reply.Span[0];
         if (status == RunStatus.Refused)
         {
@@ -202,6 +205,9 @@ internal sealed class Forwarder(CommandExecutor executor)
             var arguments = batch.ArgumentsOf(in request);
             if (request.Command is not CommandSpec spec || !MayJoin(spec, arguments, session))
                 break;
+            if (_replica.Groups.IsActive
+                && (session.Routes?.HasAnswered(at) == true || !executor.Placement.RunsHere(spec, arguments, session)))
+                break;
             var level = executor.Admission.LevelOf(spec, arguments, session);
             if (level > ConsistencyLevel.Leader || CommandLevels.RefusalAt(level, spec, arguments) is not null)
                 break;
@@ -233,37 +239,12 @@ internal sealed class Forwarder(CommandExecutor executor)
 
     private void RelayTransaction(ForwardedRun run, RunStatus status, ref CommandContext context)
     {
-        var (session, reply) = (context.Session, context.Reply);
-        var transaction = session.Transaction!;
-        executor.Discard(session);
-        if (status == RunStatus.WatchBroken)
+        if (status != RunStatus.WatchBroken)
         {
-            reply.NullArray();
+            _transactions.Relay(ForwardFormat.RunsOnLeader, run.TakeReply, ref context);
             return;
         }
-        reply.Array(transaction.Count);
-        var hasTrackingChanged = false;
-        foreach (ref readonly var command in transaction.Commands)
-        {
-            var spec = (CommandSpec)command.Command;
-            reply.SwitchTo(session.Format);
-            var isRemote = ForwardFormat.RunsOnLeader(spec);
-            var remote = isRemote ? run.TakeReply() : default;
-            hasTrackingChanged |= spec.Name is "client|tracking" or "client|caching";
-            if (hasTrackingChanged)
-                _reads.Invalidate(session, spec, transaction.ArgumentsOf(command));
-            // SELECT runs on both nodes.
-            if (isRemote && spec.Name != "select")
-            {
-                executor.RelayNested(remote, ref context);
-                executor.NoteRelayed(spec, transaction.ArgumentsOf(command), session, reply);
-            }
-            else
-            {
-                executor.CallInTransaction(spec, transaction.ArgumentsOf(command), reply, session);
-            }
-        }
-        context.Select(session.Database);
-        session.UpdateLevels();
+        executor.Discard(context.Session);
+        context.Reply.NullArray();
     }
 }

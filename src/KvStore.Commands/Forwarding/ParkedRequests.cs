@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Commands.Waiting;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Leading;
@@ -30,6 +31,7 @@ internal sealed class ParkedRequests(CommandExecutor executor)
         waiter.Session = session.CopyForLeader();
         waiter.NeedsLeader = true;
         waiter.Answer = bytes => Answer(request, [(byte)RunStatus.Ran], bytes);
+        waiter.Evict = () => Evict(request, waiter);
         executor.Waiters.Add(waiter);
         var note = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(note, waiter.TimeoutMs);
@@ -43,5 +45,14 @@ internal sealed class ParkedRequests(CommandExecutor executor)
         _result.Block(reply);
         _leadership.Reserve(request, earlier.Length + _result.Length);
         Served.Enqueue((request, [.. earlier, .. _result.Bytes]));
+    }
+
+    private void Evict(IncomingRequest request, Waiter waiter)
+    {
+        executor.Waiters.Remove(waiter);
+        _result.CutTo(0);
+        ForwardFormat.WriteNotServed(_result, executor.Views.Replica.Groups.Map.Epoch);
+        _leadership.Reserve(request, _result.Length);
+        Served.Enqueue((request, _result.Bytes.ToArray()));
     }
 }

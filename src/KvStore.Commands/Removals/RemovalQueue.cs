@@ -18,6 +18,9 @@ internal sealed class RemovalQueue
     /// <summary>How many there are. Every command reads it.</summary>
     public int Count { get; private set; }
 
+    /// <summary>The removal that <see cref="Take"/> returns next.</summary>
+    public Removal Next => _turns.Peek();
+
     public bool HasRoomFor(ReadOnlySpan<byte> key) => Count < MaxRemovals && Find(key) is null;
 
     public Removal? Find(ReadOnlySpan<byte> key) =>

@@ -1,6 +1,7 @@
 using KvStore.Commands.Types;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Facets;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -111,9 +112,9 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     public void FlushAll() => data.FlushAll();
 
     /// <inheritdoc/>
-    public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor)
+    public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor, RangeSet stops = default)
         where TVisitor : IKeyVisitor, allows ref struct =>
-        data.ScanKeys(cursor, budget, database, ref visitor);
+        data.ScanKeys(cursor, budget, database, ref visitor, stops);
 
     /// <inheritdoc/>
     public byte[]? Random()

@@ -15,6 +15,9 @@ public interface ISuspension
     /// <summary>False while it is not yet known whether a blocking command has to wait.</summary>
     bool IsBlocked => true;
 
+    /// <summary>True if the store is told when it is over, and need not poll <see cref="IsOver"/>.</summary>
+    bool IsWoken => false;
+
     /// <summary>
     /// Has the command answer now, as when its time is up, or with an error: CLIENT UNBLOCK. False, and nothing
     /// changes, for one that can't be told to stop, or that is over.

@@ -1,4 +1,5 @@
 using KvStore.Core.Memory;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Sessions;
@@ -13,6 +14,12 @@ internal sealed class Watch
 
     /// <summary>True when a watched key has changed: the next transaction is not executed.</summary>
     public bool IsBroken { get; set; }
+
+    /// <summary>The slots of the keys that guests in other groups watch for the connection.</summary>
+    public SlotScope RemoteSlots { get; set; }
+
+    /// <summary>The number of the last request that had a guest watch keys; 0 for none.</summary>
+    public long RemoteNumber { get; set; }
 }
 
 /// <summary>
@@ -58,6 +65,13 @@ internal sealed class WatchedKeys(KeyspaceObservers observers) : IKeyspaceObserv
                 Forget(name);
         }
         watch.Keys.Clear();
+    }
+
+    /// <summary>Breaks the watches on keys in these ranges.</summary>
+    public void BreakIn(RangeSet ranges)
+    {
+        foreach (var name in _watched.Keys.Where(name => ranges.ContainsSlot(Slot.Of(name))))
+            Break(name, isGone: false);
     }
 
     /// <inheritdoc/>

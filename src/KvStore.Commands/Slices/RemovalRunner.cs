@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Removals;
 using KvStore.Commands.Views;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Slices;
@@ -38,6 +39,8 @@ public sealed class RemovalRunner
         var server = _executor.Views.Server;
         if ((server.Loading ? Errors.Loading : server.WriteRefusal) is { } refusal)
             _removals.Take().End(Interrupted + refusal);
+        else if (!_executor.Views.Replica.Groups.Served.ContainsSlot(Slot.OfKey(_removals.Next.Command.Key)))
+            _removals.Take().End(Interrupted + "its slot is moving to another group");
         else if (_executor.Views.Replica.Data.MayWriteNow)
             Run(_removals.Take());
     }

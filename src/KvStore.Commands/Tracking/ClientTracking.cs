@@ -18,6 +18,7 @@ public sealed class ClientTracking : IKeyspaceObserver
     private readonly InvalidationEncoder _encoder = new();
     private readonly Dictionary<TrackingState, Tracker> _trackers = [];
     private Tracker? _writer;
+    private long _version;
 
     internal ClientTracking(CommandViews views) => _views = views;
 
@@ -54,7 +55,10 @@ public sealed class ClientTracking : IKeyspaceObserver
 
     void IKeyspaceObserver.OnExpired(ReadOnlySpan<byte> key) => OnKeyChanged(key, writer: null);
 
-    void IKeyspaceObserver.OnFlushed()
+    void IKeyspaceObserver.OnFlushed() => InvalidateAll();
+
+    /// <summary>Tells every connection to drop all keys.</summary>
+    internal void InvalidateAll()
     {
         Broadcasts.Flush();
         Table.Clear();
@@ -66,9 +70,12 @@ public sealed class ClientTracking : IKeyspaceObserver
     internal Tracker Start(ClientSession session)
     {
         if (session.Tracking is { } state)
+        {
+            state.Version = ++_version;
             return _trackers[state];
+        }
         var tracker = new Tracker(session, _views.Subscriptions, _encoder);
-        session.Tracking = tracker.State;
+        (session.Tracking, tracker.State.Version) = (tracker.State, ++_version);
         _trackers.Add(tracker.State, tracker);
         if (_trackers.Count == 1)
         {
@@ -95,14 +102,18 @@ public sealed class ClientTracking : IKeyspaceObserver
     /// <summary>Records that a connection may have cached a key.</summary>
     internal void Remember(TrackingState reader, ReadOnlySpan<byte> key) => Table.Add(key, _trackers[reader]);
 
-    /// <summary>Tells one connection to drop keys, whether or not they have changed.</summary>
-    internal void Invalidate(TrackingState reader, IReadOnlyList<byte[]> keys) => _trackers[reader].Invalidate(keys);
+    /// <summary>Tells one connection to drop keys, whether or not they have changed; null for all.</summary>
+    internal void Invalidate(TrackingState reader, IReadOnlyList<byte[]>? keys) => _trackers[reader].Invalidate(keys);
 
     /// <summary>Attributes the following changes to a connection, for NOLOOP; null for none.</summary>
     internal void SetWriter(TrackingState? writer) => _writer = writer is null ? null : _trackers[writer];
 
     private void OnKeyChanged(ReadOnlySpan<byte> storageKey, Tracker? writer)
     {
+        // The keys of a move are imported or dropped here, but no client has changed them.
+        var groups = _views.Replica.Groups;
+        if (groups.IsRouting && !groups.Owned.ContainsSlot(Slot.Of(storageKey)))
+            return;
         var key = StorageKey.Parse(storageKey).Key;
         Table.Invalidate(key, writer);
         Broadcasts.NoteChange(key, writer);

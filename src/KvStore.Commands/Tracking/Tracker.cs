@@ -23,7 +23,11 @@ internal sealed class Tracker(ClientSession session, ISubscriptions subscription
     /// <summary>Sends one invalidation message; null stands for all keys.</summary>
     public void Invalidate(IReadOnlyList<byte[]>? keys)
     {
-        if (State.RedirectId == 0)
+        if (session.Guest is { } guest)
+        {
+            guest.Invalidate(keys);
+        }
+        else if (State.RedirectId == 0)
         {
             // RESP2 cannot tell a push from a reply.
             if (session.RespVersion == 3)

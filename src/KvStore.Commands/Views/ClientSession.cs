@@ -1,6 +1,7 @@
 using KvStore.Commands.Access;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Views;
@@ -137,9 +138,9 @@ public sealed class ClientSession
 
     /// <summary>
     /// True when the store keeps something for the connection that has to go with it: subscriptions, watched keys,
-    /// or tracking.
+    /// tracking, or guests in other groups.
     /// </summary>
-    public bool IsRemembered => IsListener || Watch is not null || Tracking is not null;
+    public bool IsRemembered => IsListener || Watch is not null || Tracking is not null || Routes is not null;
 
     /// <summary>
     /// Set when the connection has changed a subscription, script or setting that peers must know. Its replies and its
@@ -203,6 +204,18 @@ public sealed class ClientSession
     /// <summary>The commands that it has with the leader; null for none.</summary>
     internal ForwardedRun? Forwarded { get; set; }
 
+    /// <summary>Its state in other groups; null until a command is routed.</summary>
+    internal IRoutes? Routes { get; set; }
+
+    /// <summary>Set if it stands in for a connection of another gateway.</summary>
+    internal GuestState? Guest { get; init; }
+
+    /// <summary>For a group's part of a command on all keys: the ranges that the group must serve.</summary>
+    internal RangeSet ExpectedRanges { get; set; }
+
+    /// <summary>How often other nodes have handed its current command back.</summary>
+    internal Bounces Bounces { get; set; }
+
     /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
     internal bool IsCaughtUp { get; set; }
 
@@ -240,7 +253,7 @@ public sealed class ClientSession
     /// </summary>
     internal void MovePushesTo(ReplyWriter reply)
     {
-        var hasRead = Waiting is { HasRead: true } || Forwarded is { IsBarrier: false };
+        var hasRead = Waiting is { HasRead: true } || Forwarded is { IsBarrier: false } || Routes is { HasReplies: true };
         if (Tracking is null || !hasRead)
             Pushes?.MoveTo(reply);
     }

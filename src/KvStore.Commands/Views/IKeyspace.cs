@@ -1,3 +1,4 @@
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -97,7 +98,8 @@ public interface IKeyspace
     /// <param name="cursor">0, or what the last call returned.</param>
     /// <param name="budget">About how many entries to visit, tombstones and other databases included.</param>
     /// <param name="visitor">Must not write.</param>
-    ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor)
+    /// <param name="stops">The call ends at the start of any of these ranges.</param>
+    ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor, RangeSet stops = default)
         where TVisitor : IKeyVisitor, allows ref struct;
 
     /// <summary>Any key that clients see; null when there is none.</summary>

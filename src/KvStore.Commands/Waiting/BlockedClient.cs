@@ -27,8 +27,8 @@ internal enum WaitEnd
 }
 
 /// <summary>
-/// A connection's blocking command, as its gateway sees it. It waits either in this node's queues or in a call to the
-/// leader, and may move between the two when the leader changes. Unlike other suspensions it is never polled:
+/// A connection's blocking command, as its gateway sees it. It waits in this node's queues, in a call to the leader or in
+/// another group, and moves among them when the leader or the slot map changes. It is never polled:
 /// <see cref="BlockedClients.Woken"/> reports when its batch must run again.
 /// </summary>
 public sealed class BlockedClient : ISuspension, IBlockingCaller
@@ -42,13 +42,16 @@ public sealed class BlockedClient : ISuspension, IBlockingCaller
     public ClientSession Session { get; }
 
     /// <inheritdoc/>
-    public bool IsOver => Waiter is null && Call is not { Outcome: ForwardOutcome.Pending };
+    public bool IsOver => Waiter is null && Withdraw is null && Call is not { Outcome: ForwardOutcome.Pending };
 
     /// <inheritdoc/>
     public bool HasRead => Reply is not null;
 
     /// <inheritdoc/>
     public bool IsBlocked => DeadlineMs != 0;
+
+    /// <inheritdoc/>
+    public bool IsWoken => true;
 
     /// <summary>Grows with each blocking command of this node.</summary>
     internal long Number { get; }
@@ -67,12 +70,16 @@ public sealed class BlockedClient : ISuspension, IBlockingCaller
     /// <summary>Set if it was last sent to the leader.</summary>
     internal ForwardedCall? Call { get; set; }
 
+    /// <summary>Set while it waits in another group, or for the slot map. Asks for the end of that wait.</summary>
+    internal Action? Withdraw { get; set; }
+
     /// <summary>The rules of its user when it was last sent to the leader, which keeps a copy of them.</summary>
     internal UserRules? SentRules { get; set; }
 
     /// <summary>True if the leader has parked it with permissions that its user may have lost since.</summary>
     internal bool HasOutdatedRules =>
-        Call is not null && IsBlocked && !Session.User.MayDoAll && !ReferenceEquals(SentRules, Session.User.Rules);
+        (Call is not null || Withdraw is not null) && IsBlocked
+        && !Session.User.MayDoAll && !ReferenceEquals(SentRules, Session.User.Rules);
 
     /// <summary>Its reply, if it was served on this node.</summary>
     internal byte[]? Reply { get; set; }

@@ -83,6 +83,7 @@ public sealed class BlockedClients
             client.Reply = reply.ToArray();
             Finish(client);
         };
+        waiter.Evict = () => End(client, WaitEnd.None);
         _queues.Add(waiter);
         _local += waiter.NeedsLeader ? 1 : 0;
         SetDeadline(client, waiter.TimeoutMs);
@@ -96,6 +97,29 @@ public sealed class BlockedClients
         client.SentRules = session.User.Rules;
         client.Call = _replica.Leadership.Forward(payload, client);
         return client;
+    }
+
+    /// <summary>Has a command wait elsewhere until <see cref="Wake"/>. The node that runs it enforces its timeout.</summary>
+    internal BlockedClient WaitElsewhere(ClientSession session, Action withdraw)
+    {
+        var client = Begin(session);
+        _byDeadline.Remove(client);
+        (client.Withdraw, client.SentRules, client.DeadlineMs) = (withdraw, session.User.Rules, long.MaxValue);
+        return client;
+    }
+
+    /// <summary>Resumes a connection whose command, blocking or not, has waited for another group or the map.</summary>
+    internal void Wake(ClientSession session)
+    {
+        if (session.Waiting is BlockedClient { Withdraw: not null } client)
+        {
+            (client.Withdraw, client.DeadlineMs) = (null, 0);
+            Finish(client);
+        }
+        else
+        {
+            Woken?.Invoke(session);
+        }
     }
 
     /// <summary>Takes commands out of this node's queues once it has lost the leadership, to forward them.</summary>
@@ -112,7 +136,7 @@ public sealed class BlockedClients
         // One more, because the clock is in whole milliseconds and the wait must not be short.
         var deadlineMs = timeoutMs is <= 0 or > long.MaxValue / 2 ? long.MaxValue : client.StartedMs + timeoutMs + 1;
         if (!client.IsBlocked)
-            client.DeadlineMs = deadlineMs;
+            client.DeadlineMs = Math.Max(deadlineMs, 1);
         // A command that should have ended during its first try is due now.
         if (EndOf(client) != WaitEnd.None && !_byDeadline.Contains(client))
             (client.End, client.DeadlineMs) = (EndOf(client), Math.Max(_replica.ElapsedMs, 1));
@@ -130,6 +154,10 @@ public sealed class BlockedClients
         {
             _queues.Remove(waiter);
             Finish(client);
+        }
+        else if (client.Withdraw is { } withdraw)
+        {
+            withdraw();
         }
         else if (client.IsBlocked || client.Session.Closing || _replica.ElapsedMs - client.StartedMs >= FirstTryMs)
         {
@@ -149,7 +177,8 @@ public sealed class BlockedClients
     // A command that moves to another leader keeps its deadline.
     private BlockedClient Begin(ClientSession session)
     {
-        var client = session.Waiting as BlockedClient ?? new BlockedClient(this, session, _replica.ElapsedMs, ++_count);
+        var client = session.Waiting as BlockedClient
+            ?? new BlockedClient(this, session, _replica.ElapsedMs - (session.Guest?.WaitedMs ?? 0), ++_count);
         client.Call = null;
         _waiting.Add(client);
         if (client.IsBlocked)

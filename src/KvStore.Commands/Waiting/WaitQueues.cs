@@ -1,6 +1,7 @@
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Types;
 using KvStore.Core.Memory;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Waiting;
@@ -45,6 +46,16 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
         _bytes += waiter.Bytes;
         NeedingLeader += waiter.NeedsLeader ? 1 : 0;
     }
+
+    /// <summary>The waiters that have a key outside these ranges, in their order for each key.</summary>
+    public List<Waiter> Outside(RangeSet ranges) =>
+    [
+        .. _queues.Values.Where(queue => !ranges.ContainsSlot(Slot.Of(queue.Name)))
+            .SelectMany(static queue => queue.Waiters).Distinct(),
+    ];
+
+    /// <summary>The ranges on which all waiters were found to be, when they were last checked.</summary>
+    public RangeSet Served { get; set; } = RangeSet.All;
 
     public void Remove(Waiter waiter)
     {

@@ -41,6 +41,9 @@ internal sealed class Waiter(
     /// <summary>Takes its reply, once it has left the queues.</summary>
     public Action<ReadOnlySpan<byte>> Answer { get; set; } = null!;
 
+    /// <summary>Takes it out of the queues and has it admitted again, because its slot is moving.</summary>
+    public Action Evict { get; set; } = null!;
+
     /// <summary>Its places in the queues of its keys.</summary>
     public List<(KeyQueue Queue, LinkedListNode<Waiter> Node)> Places { get; } = [];
 

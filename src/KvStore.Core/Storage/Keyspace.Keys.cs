@@ -213,7 +213,8 @@ public sealed unsafe partial class Keyspace
     /// time <see cref="Everything"/> it includes expired keys that have not been collected.
     /// </summary>
     public ulong ScanKeys<TVisitor>(
-        ulong cursor, int budget, int database, long nowMs, ref TVisitor visitor, RangeSet skipped = default)
+        ulong cursor, int budget, int database, long nowMs, ref TVisitor visitor, RangeSet skipped = default,
+        RangeSet stops = default)
         where TVisitor : IKeyVisitor, allows ref struct
     {
         var buckets = Math.Max(Math.Max(budget, 1) * BucketsPerEntry, MinBucketsOfKeys);
@@ -230,6 +231,8 @@ public sealed unsafe partial class Keyspace
             budget -= shown;
             if (within == 0 && ++partition == Partitions)
                 return 0;
+            if (within == 0 && stops.Contains(partition))
+                break;
         }
         return (within << PartitionBits) | (uint)partition;
     }

@@ -22,9 +22,11 @@ public static class Slot
     /// <summary>
     /// The slot of an entry, from 0 to 16383: that of the client's key in its <see cref="StorageKey"/>.
     /// </summary>
-    public static int Of(ReadOnlySpan<byte> name)
+    public static int Of(ReadOnlySpan<byte> name) => OfKey(StorageKey.ClientKey(name));
+
+    /// <summary>The slot of a key as a client sends it.</summary>
+    public static int OfKey(ReadOnlySpan<byte> key)
     {
-        var key = StorageKey.ClientKey(name);
         var tagged = key;
         var open = key.IndexOf((byte)'{');
         if (open >= 0)

@@ -9,10 +9,16 @@ namespace KvStore.Node.Clients;
 /// store. A connection has one and uses it again, so a read costs no allocation. It has one owner at
 /// a time: the connection until it Tells it, the store until <see cref="OnExecuted"/>.
 /// </summary>
-public abstract class ClientBatch(RequestLimits limits) : INoSerializationVerificationNeeded
+public abstract class ClientBatch(CommandBatch commands) : INoSerializationVerificationNeeded
 {
+    /// <summary>Creates an empty batch.</summary>
+    protected ClientBatch(RequestLimits limits)
+        : this(new CommandBatch(limits))
+    {
+    }
+
     /// <summary>The commands, and the replies.</summary>
-    public CommandBatch Commands { get; } = new(limits);
+    public CommandBatch Commands { get; } = commands;
 
     /// <summary>The connection that they came from.</summary>
     public abstract ClientSession Session { get; }

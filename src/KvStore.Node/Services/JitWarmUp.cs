@@ -61,8 +61,8 @@ internal static class JitWarmUp
             Deliver(origin, peer);
             Deliver(peer, origin);
         }
-        var executor = new CommandExecutor(
-            StoreCommands.Table, views with { Databases = new ReplicaViews(origin).Databases }, settings.Limits);
+        views = views with { Databases = new ReplicaViews(origin).Databases, Replica = origin };
+        var executor = new CommandExecutor(StoreCommands.Table, views, settings.Limits);
         var dispatcher = new CommandDispatcher(executor);
         var parser = new RequestParser(settings.Limits, StoreCommands.Table);
         var batch = new CommandBatch(settings.Limits);

@@ -12,6 +12,9 @@ internal sealed class Departure(Replica replica)
 {
     private readonly List<IActorRef> _waiting = [];
 
+    /// <summary>Whether gateways of other groups may still send commands to this node.</summary>
+    public Func<bool> IsHosting { get; set; } = static () => false;
+
     /// <summary>Takes the question whether the peers have all; false for any other message.</summary>
     public bool Receive(object message, IActorRef sender)
     {
@@ -25,7 +28,8 @@ internal sealed class Departure(Replica replica)
     /// <summary>Answers once they have. Called with the store's timer, behind a flush.</summary>
     public void Observe()
     {
-        if (_waiting.Count == 0 || !replica.Status.Peers.All(HasAll) || !replica.Leadership.HasHandedOver)
+        if (_waiting.Count == 0 || !replica.Status.Peers.All(HasAll) || !replica.Leadership.HasHandedOver
+            || IsHosting())
             return;
         foreach (var asker in _waiting)
             asker.Tell(Done.Instance);

@@ -20,7 +20,7 @@ internal sealed class ReplyGate
     private readonly Queue<ClientBatch> _awaitingClock = new();
     private readonly List<ClientBatch> _suspended = [];
 
-    // Batches in a blocking command. There may be many, so they are not searched but woken.
+    // Batches that block or wait for another group. There may be many, so they are not searched but woken.
     private readonly Dictionary<ClientSession, ClientBatch> _blocked = [];
     private readonly Queue<ClientBatch> _woken = new();
 
@@ -139,7 +139,7 @@ internal sealed class ReplyGate
         if (status == BatchStatus.Suspended)
         {
             Hold(HoldReason.Suspension, batch);
-            if (batch.Session.Waiting is BlockedClient { IsOver: false })
+            if (batch.Session.Waiting is { IsWoken: true, IsOver: false })
                 _blocked.Add(batch.Session, batch);
             else
                 _suspended.Add(batch);

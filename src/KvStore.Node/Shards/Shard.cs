@@ -25,7 +25,6 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     private const string Ended = "ERR this node has stopped; the last request may or may not have been applied";
 
     private readonly Reminder _flush = new(store, Flush.Instance);
-    private readonly Departure _departure = new(replica);
     private ITimerScheduler _timers = null!;
     private bool _isFlushQueued;
 
@@ -39,6 +38,8 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         replica.Groups.Name == SlotMap.DefaultGroup ? Topic : $"{Topic}.{replica.Groups.Name}";
 
     public IStoreLog Log => log;
+
+    public Departure Departure { get; } = new(replica);
 
     public ReplyGate Gate { get; } = new();
 
@@ -91,7 +92,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
                 replica.Quorum.CheckBallots();
                 return true;
             default:
-                return log.Receive(message) || _departure.Receive(message, sender);
+                return log.Receive(message) || Departure.Receive(message, sender);
         }
     }
 
@@ -103,7 +104,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         replica.Tick();
         replica.Flush();
         log.Tick();
-        _departure.Observe();
+        Departure.Observe();
         operatorLog.Observe();
         operatorLog.Blocked(log.Refusal);
     }

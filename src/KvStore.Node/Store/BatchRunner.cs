@@ -1,8 +1,11 @@
 using KvStore.Commands.Dispatch;
 using KvStore.Commands.Forwarding;
+using KvStore.Commands.Hosting;
 using KvStore.Commands.Sharing;
 using KvStore.Commands.Slices;
 using KvStore.Commands.Waiting;
+using KvStore.Core.Replication.Messages;
+using KvStore.Engine;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
 using KvStore.Node.Shards;
@@ -23,6 +26,9 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
     private readonly ForwardedRunner _forwarded = new(shard, new ForwardedExecutor(dispatcher.Executor), links);
     private readonly BlockedClients _blocked = dispatcher.Executor.Blocked;
     private readonly RemovalRunner _removals = new(dispatcher.Executor);
+    private readonly GroupLinks _groups =
+        new(dispatcher, shard.Peers.Send, new Reminder(store, FlushLinks.Instance).TellAtEndOfRound);
+
     private ITimerScheduler _timers = null!;
     private bool _isSliceQueued;
 
@@ -32,10 +38,18 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
     private bool HasUnblocked => _gate.HasWoken || _forwarded.HasServed;
 
     /// <summary>Call it before the first batch.</summary>
-    public void Start(ITimerScheduler timers) => (_timers, _blocked.Woken) = (timers, _gate.Wake);
+    public void Start(ITimerScheduler timers)
+    {
+        (_timers, _blocked.Woken) = (timers, _gate.Wake);
+        shard.Departure.IsHosting = () => _groups.IsHosting;
+    }
 
     /// <summary>Does the periodic work.</summary>
-    public void Tick() => _blocked.Tick();
+    public void Tick()
+    {
+        _blocked.Tick();
+        _groups.Tick();
+    }
 
     /// <summary>Runs a batch that has arrived, and those of the blocking commands that it has served.</summary>
     public void Run(ClientBatch batch)
@@ -55,6 +69,8 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
             dispatcher.Executor.Tracking.Flush();
             while (_gate.TryAdmit(shard.AwaitsClockReservation, out var batch))
                 Execute(batch);
+            while (_groups.TryTake(out var guest))
+                Admit(GuestBatch.Of(guest));
             while (_gate.TryResume(out var resumed))
                 Admit(resumed);
             ServeBlocked();
@@ -79,6 +95,13 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
                 return true;
             case ClientLeft left:
                 _blocked.Check(left.Session);
+                return true;
+            case LinkMessage ofLink:
+                _groups.Receive(ofLink);
+                return true;
+            case FlushLinks:
+                _groups.Flush();
+                ActorEngine.SendDeferred();
                 return true;
             case BlockedDue:
                 _timerAtMs = long.MaxValue;

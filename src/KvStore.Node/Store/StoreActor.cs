@@ -105,6 +105,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case ServiceMessage:
                 _services.Receive(message);
                 break;
+            case LinkMessage:
+                _batches.Receive(message);
+                break;
             case SubscribeAck:
                 break;
             default:

@@ -28,7 +28,7 @@ public static class PeerCodec
     private static readonly FormatTable<PeerMessage> Formats =
         new([
             .. MutationFormats.All, .. StatusFormats.All, .. SyncSessionFormats.All, .. QuorumFormats.All,
-            .. LeaderFormats.All, .. ServiceFormats.All, .. GroupFormats.All,
+            .. LeaderFormats.All, .. ServiceFormats.All, .. GroupFormats.All, .. LinkFormats.All,
         ]);
 
     private static readonly string[] Manifests =

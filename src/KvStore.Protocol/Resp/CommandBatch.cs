@@ -61,6 +61,10 @@ public readonly struct RequestArguments
     /// <summary>How many there are.</summary>
     public int Count { get; }
 
+    internal byte[] Buffer => _buffer;
+
+    internal ReadOnlySpan<ArgumentRange> Ranges => _ranges.AsSpan(_first, Count);
+
     /// <summary>Those from one on: of a command that another one is given.</summary>
     public RequestArguments From(int index) => new(_ranges, _buffer, _first + index, Count - index);
 
@@ -167,6 +171,15 @@ public sealed class CommandBatch
             _arguments = new ArgumentRange[64];
         while (_rented is { Count: > 0 })
             ArrayPool<byte>.Shared.Return(_rented.Pop());
+    }
+
+    /// <summary>Adds a request that was not parsed here. Its bytes must stay as they are until the reset.</summary>
+    public void Add(CommandShape command, RequestArguments arguments)
+    {
+        var first = ArgumentTotal;
+        foreach (var range in arguments.Ranges)
+            AddArgument(range.Offset, range.Length);
+        AddCommand(command, arguments.Buffer, first, isText: false);
     }
 
     /// <summary>Takes over an array of the shared pool into which requests of this batch point.</summary>

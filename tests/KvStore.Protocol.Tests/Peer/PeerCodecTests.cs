@@ -148,6 +148,8 @@ public sealed class PeerCodecTests
         new SyncRequest(Vector),
         new SlotChunk(1, 2, 3, IsLast: true, default),
         new SlotChunkAck(1, 2),
+        new LinkSegment(new(new(1), new(2), 3, IsFromGateway: true), 4, 5, new byte[] { 6, 7 }),
+        new LinkReset(new(new(1), new(2), 3, IsFromGateway: false)),
     ];
 
     public static TheoryData<PeerMessage> Messages() =>

@@ -20,7 +20,17 @@ internal static class KeyspaceCommands
     {
         if (!TryMode(ref context))
             return;
-        context.Keyspace.FlushAll();
+        // The flush version would also cover the keys that are on their way to or from another group.
+        var groups = context.Replica.Groups;
+        if (groups.Map.Move is { } move && (move.From == groups.Name || move.To == groups.Name))
+        {
+            for (var database = 0; database < context.DatabaseCount; database++)
+                context.Database(database).Flush();
+        }
+        else
+        {
+            context.Keyspace.FlushAll();
+        }
         context.Reply.Ok();
     }
 

@@ -1,6 +1,8 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Patterns;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Slices;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -30,13 +32,17 @@ internal static class WalkCommands
         if (!ScanOptions.TryRead(ref context, 2, hasType: true, out var options))
             return;
         var mark = context.Reply.BeginDeferred();
-        if (Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count) is var (next, count))
-            context.Reply.EndDeferredScan(mark, next, count);
+        var (groups, self) = (context.Replica.Groups, context.Replica.Incarnation);
+        cursor = groups.IsActive ? CursorTag.Remove(cursor, self) : cursor;
+        var stops = RangeSet.All.Without(groups.Served);
+        if (Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops) is var (next, count))
+            context.Reply.EndDeferredScan(mark, groups.IsActive ? CursorTag.Add(next, self) : next, count);
     }
 
     /// <summary>
     /// Walks on from where the command was suspended, or from <paramref name="cursor"/>. Returns where the walk ended
-    /// and how many keys the reply has; null where the command is suspended.
+    /// and how many keys the reply has; null where the command is suspended. It ends early at a range in
+    /// <paramref name="stops"/>, where another group must go on.
     /// </summary>
     private static (ulong Next, int Count)? Walk(
         ref CommandContext context,
@@ -44,7 +50,8 @@ internal static class WalkCommands
         scoped ReadOnlySpan<byte> pattern,
         KeyType? type,
         ulong cursor,
-        long budget)
+        long budget,
+        RangeSet stops = default)
     {
         var start = (cursor, budget);
         var earlier = context.Session.Waiting as SlicedReply;
@@ -55,10 +62,11 @@ internal static class WalkCommands
         while (true)
         {
             var before = keys.Visited;
-            cursor = context.Keyspace.Scan(cursor, (int)Math.Min(budget, KeysPerStep), ref keys);
+            if (!stops.Contains(CursorTag.RangeOf(cursor)))
+                cursor = context.Keyspace.Scan(cursor, (int)Math.Min(budget, KeysPerStep), ref keys, stops);
             // Where nothing is found, a step costs as if there were.
             budget -= Math.Max(keys.Visited - before, KeysPerStep);
-            if (cursor == 0 || budget <= 0)
+            if (cursor == 0 || budget <= 0 || stops.Contains(CursorTag.RangeOf(cursor)))
             {
                 if (!keys.Restart())
                     return (cursor, keys.Count + (earlier?.Complete(ref context, mark) ?? 0));

@@ -69,6 +69,8 @@ internal static class EvalCommands
             context.Session,
             isReadOnly || script.Flags.HasFlag(ScriptFlags.NoWrites),
             script.Flags.HasFlag(ScriptFlags.AllowOom));
+        if (context.Replica.Groups.IsRouting)
+            scope.Slots = Placement.OfScript(context.Arguments);
         if (context.IsConfined)
             scope.Confine(keys == 0 ? null : context[FirstKey].ToArray());
         var call = new ScriptCall(context.Arguments, FirstKey, keys, caller);

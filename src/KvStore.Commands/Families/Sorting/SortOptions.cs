@@ -40,6 +40,12 @@ internal sealed class SortOptions
             if (!options.TryRead(ref context, i))
                 return null;
             var isGet = context.Is(i, "GET"u8);
+            if ((isGet || context.Is(i, "BY"u8)) && context.Replica.Groups.IsRouting
+                && !SortPattern.StaysInSlotOf(context[1], context[i + 1]))
+            {
+                context.Reply.Error("CROSSSLOT a pattern of SORT needs the hash tag of the sorted key before its '*'");
+                return null;
+            }
             if ((isGet || (context.Is(i, "BY"u8) && options.By.NamesKeys))
                 && !(mayReadAnyKey ??= MayReadAnyKey(ref context)))
             {

@@ -33,6 +33,17 @@ internal readonly struct SortPattern
 
     public bool NamesKeys => _star >= 0;
 
+    /// <summary>Whether every key that a pattern can name is in the slot of another key.</summary>
+    public static bool StaysInSlotOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> pattern)
+    {
+        var star = pattern.IndexOf((byte)'*');
+        if (star < 0)
+            return true;
+        var prefix = pattern[..star];
+        var open = prefix.IndexOf((byte)'{');
+        return open >= 0 && prefix[open..].IndexOf((byte)'}') > 1 && Slot.OfKey(prefix) == Slot.OfKey(key);
+    }
+
     /// <summary>Finds an element's value, valid until the next write. A key of another type has none.</summary>
     /// <param name="keyspace">The database to read.</param>
     /// <param name="element">The element.</param>

@@ -141,6 +141,9 @@ public sealed class Groups
     /// <summary>Asks a node for its slot map, when one of its replies has shown that it is newer.</summary>
     public void FetchMap(IncarnationId from) => _intake.Request(from);
 
+    /// <summary>Sends this replica's slot map to a node, when one of its replies has shown that it is behind.</summary>
+    public void OfferMap(IncarnationId to) => _post.Send(to, _users.Update);
+
     /// <summary>
     /// Asks the rebalancer for a plan. Repeat it until <see cref="RebalanceState.Number"/> has reached the number; the
     /// plan was taken if this replica is then its author.
@@ -254,7 +257,7 @@ public sealed class Groups
                 _users.OnCard(card);
                 break;
             case MapRequest request:
-                _post.Send(request.Replica, _users.Update);
+                OfferMap(request.Replica);
                 break;
             case MapUpdate update:
                 _intake.OnUpdate(update);

@@ -123,6 +123,15 @@ public sealed class Quorum
         && synced[_context.Identity.Incarnation].Number >= number
         && (forwarded is null || forwarded.Marks.All(mark => Includes(synced, mark)));
 
+    /// <summary>Counts the mutations of a position among a connection's writes, when it comes from another node.</summary>
+    public static void NoteAsWritten(VersionVector position, ForwardedWrites writes)
+    {
+        ArgumentNullException.ThrowIfNull(position);
+        ArgumentNullException.ThrowIfNull(writes);
+        foreach (var (origin, mark) in position.Marks)
+            writes.Note(origin, mark.Number);
+    }
+
     /// <summary>Returns a token for everything that a client of this node may have seen so far.</summary>
     public SessionToken Session() => _sessions.Current();
 

@@ -127,9 +127,11 @@ public sealed class ReplicaData
     /// <param name="budget">About how many keys to visit.</param>
     /// <param name="database">From 0 to 15.</param>
     /// <param name="visitor">Must not change the replica.</param>
-    public ulong ScanKeys<TVisitor>(ulong cursor, int budget, int database, ref TVisitor visitor)
+    /// <param name="stops">The call ends at the start of any of these ranges.</param>
+    public ulong ScanKeys<TVisitor>(
+        ulong cursor, int budget, int database, ref TVisitor visitor, RangeSet stops = default)
         where TVisitor : IKeyVisitor, allows ref struct =>
-        _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor, _contents.Hidden);
+        _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor, _contents.Hidden, stops);
 
     /// <summary>
     /// Walks over the entries that clients see, from cursor 0 until it returns 0. An entry that exists throughout is

@@ -72,6 +72,17 @@ public sealed record SlotMap
         return Groups[at];
     }
 
+    /// <summary>The group that owns all of these ranges; null if several share them.</summary>
+    public GroupSlots? OwnerOf(RangeSet ranges)
+    {
+        for (var at = 0; at < Groups.Count; at++)
+        {
+            if (ranges.Without(Groups[at].Owned).IsEmpty)
+                return Groups[at];
+        }
+        return null;
+    }
+
     /// <summary>This map with some entries added or replaced.</summary>
     public SlotMap With(params IEnumerable<GroupSlots> changed) => this with
     {

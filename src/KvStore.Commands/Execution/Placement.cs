@@ -1,0 +1,152 @@
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Facets;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution;
+
+/// <summary>How a command finds its data among groups.</summary>
+internal enum Reach : byte
+{
+    /// <summary>It uses no keys, and runs on the gateway.</summary>
+    None,
+
+    /// <summary>Its keys must be in one slot.</summary>
+    Keys,
+
+    /// <summary>It treats each key separately, so it can be split among groups.</summary>
+    EachKey,
+
+    /// <summary>A script, whose KEYS must be in one slot.</summary>
+    Script,
+
+    /// <summary>EXEC.</summary>
+    Transaction,
+
+    /// <summary>It covers all keys, and every group runs it on its own.</summary>
+    Database,
+
+    /// <summary>It covers all keys at once, so one group must own them.</summary>
+    Swap,
+
+    /// <summary>SCAN, whose cursor names a range.</summary>
+    Cursor,
+
+    /// <summary>KVDATA IMPORT, which takes a storage key.</summary>
+    Import,
+}
+
+/// <summary>
+/// Finds the slots of a command, and whether it may run on this node. Every path that runs a command asks in the same
+/// turn, if <see cref="Groups.IsActive"/>. Used on the store's turn.
+/// </summary>
+internal sealed class Placement(CommandTable table, Replica replica)
+{
+    private readonly Groups _groups = replica.Groups;
+    private readonly Reach[] _reaches = [.. table.WithSubcommands.Select(Classify)];
+    private long _epoch = -1;
+    private bool _isSplit;
+
+    /// <summary>True while the keys are on several groups, or are about to be.</summary>
+    public bool IsSplit
+    {
+        get
+        {
+            if (_epoch != _groups.Map.Epoch)
+                (_epoch, _isSplit) = (_groups.Map.Epoch, _groups.Map.IsSplit);
+            return _isSplit;
+        }
+    }
+
+    public Reach ReachOf(CommandSpec spec) => _reaches[spec.Ordinal];
+
+    /// <summary>The slots of a command that satisfies its arity.</summary>
+    public SlotScope Of(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
+    {
+        Reach.Keys => OfKeys(spec.KeysIn(arguments), arguments),
+        // A key without its value is a syntax error on any node.
+        Reach.EachKey when (arguments.Count - 1) % spec.Keys.Step == 0 => OfKeys(spec.KeysIn(arguments), arguments),
+        // While one group has all keys, a script need not declare them.
+        Reach.Script => IsSplit ? OfScript(arguments) : SlotScope.All,
+        Reach.Transaction => OfTransaction(session),
+        Reach.Database or Reach.Swap => SlotScope.All,
+        Reach.Cursor => new(RangeSet.Of(CursorTag.RangeOf(CursorOf(arguments))), SlotScope.Several),
+        Reach.Import when arguments.Count > 3 => SlotScope.Of(Slot.Of(arguments[2])),
+        _ => default,
+    };
+
+    /// <summary>Whether a command may run here now.</summary>
+    public bool RunsHere(CommandSpec spec, RequestArguments arguments, ClientSession session)
+    {
+        var reach = ReachOf(spec);
+        if (reach == Reach.Database && !session.ExpectedRanges.IsEmpty)
+            return session.ExpectedRanges == _groups.Served;
+        if (reach == Reach.None || !_groups.IsRouting)
+            return true;
+        var scope = Of(spec, arguments, session);
+        if (reach == Reach.Cursor && session.Guest is null && CursorOf(arguments) is var cursor
+            && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, replica.Incarnation))
+            return false;
+        return reach is Reach.EachKey or Reach.Cursor ? Serves(scope.Ranges) : MayUse(scope);
+    }
+
+    /// <summary>Whether an atomic command or transaction may use these slots here now.</summary>
+    public bool MayUse(SlotScope scope) =>
+        !_groups.IsRouting || (scope.Slot != SlotScope.Several && Serves(scope.Ranges));
+
+    /// <summary>Whether a command must be refused because it uses several slots at once.</summary>
+    public bool IsCrossSlot(CommandSpec spec, SlotScope scope) =>
+        scope.Slot == SlotScope.Several && IsSplit
+        && ReachOf(spec) is not (Reach.EachKey or Reach.Database or Reach.Cursor);
+
+    public bool Serves(RangeSet ranges) => ranges.Without(_groups.Served).IsEmpty;
+
+    /// <summary>Why a script that has declared these slots may not call a command; null if it may.</summary>
+    public string? RefusalInScript(CommandSpec spec, RequestArguments arguments, ScriptScope script) =>
+        !_groups.IsRouting || Of(spec, arguments, script.Session) is var scope && (scope.IsEmpty || scope == script.Slots)
+            ? null
+            : Errors.OtherSlotInScript;
+
+    public static SlotScope OfScript(RequestArguments arguments) =>
+        OfKeys(new(KeyPositions.NoKey, KeyPositions.Counted(arguments, index: 2), arguments.Count), arguments);
+
+    /// <summary>The cursor of SCAN; 0 if it is malformed, which the command reports.</summary>
+    public static ulong CursorOf(RequestArguments arguments) =>
+        CursorTag.TryParse(arguments[1], out var cursor) ? cursor : 0;
+
+    private SlotScope OfTransaction(ClientSession session)
+    {
+        // EXEC itself reports a transaction that is missing or aborted.
+        if (session.Transaction is not { IsAborted: false } transaction)
+            return default;
+        var scope = session.Watch?.RemoteSlots ?? default;
+        foreach (var name in session.Watch?.Keys ?? [])
+            scope = scope.With(SlotScope.Of(Slot.Of(name)));
+        foreach (ref readonly var command in transaction.Commands)
+            scope = scope.With(Of((CommandSpec)command.Command, transaction.ArgumentsOf(command), session));
+        return scope;
+    }
+
+    private static SlotScope OfKeys(CommandKeys keys, RequestArguments arguments)
+    {
+        var scope = default(SlotScope);
+        foreach (var i in keys)
+            scope = scope.With(SlotScope.Of(Slot.OfKey(arguments[i])));
+        return scope;
+    }
+
+    private static Reach Classify(CommandSpec spec) => spec.Name switch
+    {
+        "mget" or "mset" or "del" or "unlink" or "exists" or "touch" => Reach.EachKey,
+        "dbsize" or "keys" or "randomkey" or "flushdb" or "flushall" => Reach.Database,
+        "swapdb" => Reach.Swap,
+        "scan" => Reach.Cursor,
+        "exec" => Reach.Transaction,
+        "eval" or "eval_ro" or "evalsha" or "evalsha_ro" => Reach.Script,
+        "kvdata|import" => Reach.Import,
+        _ => spec.HasKeys && !spec.Has(CommandFlags.PubSub) ? Reach.Keys : Reach.None,
+    };
+}

@@ -1,0 +1,49 @@
+using KvStore.Core;
+using KvStore.Core.Slots;
+
+namespace KvStore.Commands.Sessions;
+
+/// <summary>
+/// The cursor of SCAN in a cluster with groups. Only the process that made it understands the position, so a tag names
+/// that process. Any other begins the range again. The cursor stays below 2^53, for clients that parse it as a double.
+/// <code>cursor = tag 17 bits, position 30 bits, range 6 bits</code>
+/// </summary>
+internal static class CursorTag
+{
+    private const int Shift = 36;
+    private const ulong Tags = (1 << 17) - 1;
+
+    public static int RangeOf(ulong cursor) => (int)(cursor % RangeSet.Ranges);
+
+    /// <summary>False at the start of a range, where any node can go on.</summary>
+    public static bool IsTagged(ulong cursor) => cursor >> Shift != 0;
+
+    public static bool IsFrom(ulong cursor, IncarnationId node) => cursor >> Shift == TagOf(node);
+
+    public static ulong Add(ulong cursor, IncarnationId node) =>
+        cursor < RangeSet.Ranges ? cursor : cursor | (TagOf(node) << Shift);
+
+    /// <summary>The cursor at which a node must go on.</summary>
+    public static ulong Remove(ulong cursor, IncarnationId node) =>
+        IsFrom(cursor, node) ? cursor & ((1UL << Shift) - 1) : (ulong)RangeOf(cursor);
+
+    /// <summary>
+    /// Reads a cursor as C's strtoul does, which Redis uses: nothing counts as 0, a sign is allowed, and -1 wraps
+    /// around.
+    /// </summary>
+    public static bool TryParse(ReadOnlySpan<byte> text, out ulong cursor)
+    {
+        cursor = 0;
+        if (text.IsEmpty)
+            return true;
+        var digits = text[0] is (byte)'-' or (byte)'+' ? text[1..] : text;
+        if (digits.IsEmpty || digits.ContainsAnyExceptInRange((byte)'0', (byte)'9')
+            || !ulong.TryParse(digits, out cursor))
+            return false;
+        if (text[0] == '-')
+            cursor = unchecked(0 - cursor);
+        return true;
+    }
+
+    private static ulong TagOf(IncarnationId node) => 1 + (node.Value % Tags);
+}

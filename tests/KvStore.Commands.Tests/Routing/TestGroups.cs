@@ -1,0 +1,106 @@
+using System.Text;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+using KvStore.Core.TestKit;
+using KvStore.Core.Tests.Sharding;
+
+namespace KvStore.Commands.Tests.Routing;
+
+/// <summary>
+/// Stores in several groups, in virtual time. The nodes are named <c>g1-1</c>, <c>g1-2</c>, <c>g2-1</c> and so on, and
+/// the first of each group leads it. Messages move only while the test waits for something.
+/// </summary>
+internal sealed class TestGroups : IDisposable
+{
+    private readonly Dictionary<Replica, TestHost> _hosts = [];
+
+    /// <param name="groups">The number of groups.</param>
+    /// <param name="replicas">The number of nodes in each.</param>
+    /// <param name="isBalanced">False to leave all slots with the first group.</param>
+    /// <param name="scripts">Creates the scripts of a node.</param>
+    public TestGroups(int groups = 2, int replicas = 2, bool isBalanced = true, Func<IScripts>? scripts = null)
+    {
+        Cluster = new(groups, replicas);
+        if (isBalanced)
+            Cluster.Rebalance();
+        foreach (var replica in Net.Replicas)
+            _hosts.Add(replica, new TestHost(replica, Net, scripts?.Invoke()));
+    }
+
+    public GroupCluster Cluster { get; }
+
+    public ReplicaCluster Net => Cluster.Net;
+
+    /// <summary>The messages that stay in flight while this returns true.</summary>
+    public Func<Replica, PeerMessage, bool> Delays { get; set; } = static (_, _) => false;
+
+    public IEnumerable<TestHost> Hosts => Net.Replicas.Select(replica => _hosts[replica]);
+
+    public TestHost this[string name] => _hosts[Cluster[name]];
+
+    /// <summary>Opens a connection at the default levels.</summary>
+    public TestClient Connect(string node) => new(this, this[node]);
+
+    /// <summary>Keys in distinct slots that a group owns now.</summary>
+    public string[] KeysOf(string group, int count) =>
+    [
+        .. Enumerable.Range(0, 10_000).Select(static n => $"k{n}")
+            .Where(key => Cluster.Map.OwnerOf(SlotOf(key)).Name == group).DistinctBy(SlotOf).Take(count),
+    ];
+
+    public string KeyOf(string group) => KeysOf(group, 1)[0];
+
+    /// <summary>Moves slots until the groups that are not drained have equal shares.</summary>
+    public void Rebalance(params string[] drained)
+    {
+        var number = Cluster.Map.Plan.Number;
+        Cluster.Plan(0, drained);
+        RunUntil(() => Cluster.Map.Plan.Number > number && Cluster.IsAtRest);
+    }
+
+    public void Run(long ms)
+    {
+        var endMs = Net.NowMs + ms;
+        RunUntil(() => Net.NowMs >= endMs);
+    }
+
+    /// <summary>Delivers one message at a time, and ticks when there is none, until a condition holds.</summary>
+    public void RunUntil(Func<bool> condition)
+    {
+        var endMs = Net.NowMs + 120_000;
+        for (var steps = 0; !condition(); steps++)
+        {
+            (Net.NowMs < endMs && steps < 2_000_000).ShouldBeTrue("the condition never holds");
+            if (!TryDeliver())
+                Tick();
+        }
+    }
+
+    public void Tick()
+    {
+        Net.Tick();
+        foreach (var host in Hosts)
+            host.Turn(host.Tick);
+    }
+
+    public void Dispose() => Cluster.Dispose();
+
+    private static int SlotOf(string key) => Slot.OfKey(Encoding.ASCII.GetBytes(key));
+
+    private bool TryDeliver()
+    {
+        for (var at = 0; at < Net.UnderWay.Count; at++)
+        {
+            var (_, to, message) = Net.UnderWay[at];
+            var host = Hosts.FirstOrDefault(h => h.Replica.Incarnation == to);
+            if (host is not null && Delays(host.Replica, message))
+                continue;
+            Net.UnderWay.RemoveAt(at);
+            host?.Turn(() => host.Receive(message));
+            return true;
+        }
+        return false;
+    }
+}
