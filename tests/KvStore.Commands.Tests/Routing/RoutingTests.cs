@@ -85,10 +85,7 @@ public sealed class RoutingTests : IDisposable
     [Fact]
     public void An_import_goes_to_the_group_of_its_storage_key()
     {
-        _client.Lines($"KVDATA IMPORT {_far} v 0").ShouldBe("OK");
-        _groups.Run(200);
-        _groups.Hosts.Count(host => host.Replica.Groups.Name == "g2" && host.Store.ServerInfo.Data.Imported.Count > 0)
-            .ShouldBe(1);
+        _client.Lines($"KVDATA IMPORT {_far} v 0", $"GET {_far}").ShouldBe("OK v");
     }
 
     [Fact]

@@ -23,6 +23,7 @@ internal sealed class TestHost
     public TestHost(Replica replica, ReplicaCluster net, IScripts? scripts)
     {
         (_net, Store) = (net, new TestStore(scripts: scripts, replica: replica));
+        Store.ServerInfo.Data.Target = replica;
         _forwarded = new(Store.Executor);
         Store.Executor.Blocked.Woken = session => _woken.Add(session);
         Links = new(
