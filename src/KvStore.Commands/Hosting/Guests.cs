@@ -39,12 +39,12 @@ internal sealed class Guests(CommandExecutor executor, LinkPost post)
             // Replies could not be sent before its card has come. The gateway repeats the segment.
             if (gateway != _replica.Incarnation && _replica.Groups.Find(gateway) is null)
                 return;
-            Open(message.Address.Reversed);
+            Open(message.Address.Reversed());
         }
-        if (_links.GetValueOrDefault(gateway) is not { } link || link.Link.Address != message.Address.Reversed)
+        if (_links.GetValueOrDefault(gateway) is not { } link || link.Link.Address != message.Address.Reversed())
         {
             if (message is LinkSegment)
-                post.Send(new LinkReset(message.Address.Reversed));
+                post.Send(new LinkReset(message.Address.Reversed()));
         }
         else if (!post.TryDeliver(message, link.Link, link.OnFrame))
         {

@@ -59,10 +59,10 @@ internal sealed class Hosts(Replica replica, LinkPost post)
     public void Receive(LinkMessage message)
     {
         if (_links.GetValueOrDefault(message.Address.From) is not { } host
-            || host.Link.Address != message.Address.Reversed)
+            || host.Link.Address != message.Address.Reversed())
         {
             if (message is LinkSegment)
-                post.Send(new LinkReset(message.Address.Reversed));
+                post.Send(new LinkReset(message.Address.Reversed()));
         }
         else if (!post.TryDeliver(message, host.Link, host.OnFrame))
         {

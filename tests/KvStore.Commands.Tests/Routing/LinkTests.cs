@@ -16,7 +16,7 @@ public sealed class LinkTests
         {
             var random = new Random(seed);
             List<LinkSegment> inFlight = [];
-            Link[] ends = [Open(Address, inFlight), Open(Address.Reversed, inFlight)];
+            Link[] ends = [Open(Address, inFlight), Open(Address.Reversed(), inFlight)];
             List<string>[] sent = [[], []], received = [[], []];
             for (var step = 0; step < 400 || !sent.Zip(received).All(p => p.First.Count == p.Second.Count); step++)
             {

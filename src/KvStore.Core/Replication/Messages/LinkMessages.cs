@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Messages;
 public readonly record struct LinkAddress(IncarnationId From, IncarnationId To, long Link, bool IsFromGateway)
 {
     /// <summary>The other direction.</summary>
-    public LinkAddress Reversed => new(To, From, Link, !IsFromGateway);
+    public LinkAddress Reversed() => new(To, From, Link, !IsFromGateway);
 }
 
 /// <summary>A message of a link. The replica does not take part.</summary>
