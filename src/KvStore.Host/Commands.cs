@@ -31,8 +31,10 @@ internal static class Commands
         var seeds = new Option<string[]>("--seed") { Description = "HOST:PORT of a node to join through; repeat for several.", HelpName = "HOST:PORT" };
         var set = SetOption();
         var child = new Option<bool>(StopSignal.ChildOption) { Hidden = true };
-        var command = new Command(
-            "node", "Runs one node in this process.") { config, name, group, gateway, remoting, web, seeds, set, child };
+        var command = new Command("node", "Runs one node in this process.")
+        {
+            config, name, group, gateway, remoting, web, seeds, set, child,
+        };
         command.SetAction((parsed, cancellation) => NodeProcess.RunAsync(
             new NodeArguments(
                 parsed.GetValue(config)?.ToString(),

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using KvStore.Core;
+using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
@@ -16,15 +17,25 @@ namespace KvStore.Host;
 /// <param name="signal">When it is read again.</param>
 internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadSignal signal)
 {
+    // The configuration with which a spare that was placed starts again.
+    private Config? _placed;
+
     /// <summary>Runs it to its end. The data folder and the ports are free when this returns or throws.</summary>
     /// <returns>The exit code, and what there is to say about it.</returns>
     public async Task<(string? Text, int ExitCode)> RunAsync(Task stopRequested)
+    {
+        var end = await RunNodeAsync(ConfigurationFactory.ParseString(settings), stopRequested);
+        return _placed is null || end.ExitCode != ExitCodes.Ok || stopRequested.IsCompleted
+            ? end
+            : await RunNodeAsync(_placed, stopRequested);
+    }
+
+    private async Task<(string? Text, int ExitCode)> RunNodeAsync(Config config, Task stopRequested)
     {
         ActorSystem? system = null;
         FileDisk? disk = null;
         try
         {
-            var config = ConfigurationFactory.ParseString(settings);
             var file = arguments.ConfigFile is { } path ? Path.GetFullPath(path) : null;
             var nodeSettings = SettingsOf(config) with { ConfigurationFile = file };
             var (webSettings, collector) = (WebSettings.From(config), MetricsExport.Collector(config));
@@ -33,12 +44,14 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
             var identity = NewIdentity();
             disk = nodeSettings.Durability is { } durability ? new FileDisk(durability.Folder) : null;
             var group = NodeGroup.Choose(nodeSettings, disk is null ? null : FolderIdentity.Find(disk.Folder));
-            if (disk is not null)
-                identity = identity with { ReplicaId = disk.Identify(identity.ReplicaId, group).Replica };
-            config = NodeGroup.WithRole(config, group);
-            var runtime = await ActorEngine.StartAsync(NodeArguments.SystemName, config, logsJson);
+            // A spare only locks its folder, which stays new until the node has a group.
+            var storage = group == SlotMap.SpareGroup ? null : disk;
+            if (storage is not null)
+                identity = identity with { ReplicaId = storage.Identify(identity.ReplicaId, group).Replica };
+            var runtime = await ActorEngine.StartAsync(
+                NodeArguments.SystemName, NodeGroup.WithRole(config, group), logsJson);
             system = runtime.System;
-            var node = new StoreNode(runtime, nodeSettings, identity, TimeProvider.System, disk);
+            var node = new StoreNode(runtime, nodeSettings, identity, TimeProvider.System, storage);
             var shutdown = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             node.ShutdownRequested = () => shutdown.TrySetResult();
             stopRequested = Task.WhenAny(stopRequested, shutdown.Task);
@@ -75,7 +88,8 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
         await using var web = webSettings is null || node.HasFailed
             ? null
             : await WebServer.TryStartAsync(webSettings, node.Endpoints, instruments, TimeProvider.System);
-        if (!node.HasFailed)
+        // The node that replaces a spare has its ports, and has seeds.
+        if (!node.HasFailed && _placed is null)
         {
             JoinItselfWithoutSeeds(node.Cluster, config);
             await Console.Out.WriteLineAsync(
@@ -84,10 +98,12 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
                     + (node.Endpoints.Encrypted is { } encrypted ? $" tls={encrypted}" : ""));
         }
         using (new ProgressBar(node.Endpoints))
-            await Task.WhenAny(stopRequested, node.System.WhenTerminated, node.Ended);
+            await Task.WhenAny(stopRequested, node.System.WhenTerminated, node.Ended, node.Placed);
         signal.Reload = null;
         await node.StopAsync();
         await node.System.WhenTerminated;
+        if (node.Placed.IsCompleted && !stopRequested.IsCompleted)
+            _placed = NodeGroup.AfterPlacement(config, await node.Placed, node, web?.EndPoint.Port);
     }
 
     private static NodeSettings SettingsOf(Config config) =>

@@ -105,6 +105,12 @@ public sealed class StoreNode
     /// </summary>
     public Task Ended => _ended.Task;
 
+    /// <summary>
+    /// For a spare, completes with the group that it should join. The owner then stops it, and starts a node with that
+    /// group's role in its place.
+    /// </summary>
+    public Task<string> Placed => Endpoints.Placed.Task;
+
     /// <summary>True once it was a member of a cluster.</summary>
     public bool HasJoined => _members.HasJoined;
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Core.Replication.Messages;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
 using KvStore.Node;
@@ -143,7 +144,8 @@ internal static class LocalCluster
         Console.Out.WriteLine();
         PbmPorts.Print(nodes);
         Console.Out.WriteLine("Ctrl-C stops them all.");
-        var hints = Shell.Current.Hints(nodes[0].Gateway.Port, nodes[^1].Gateway.Port, Installation.Current.FindKv());
+        var last = nodes.Last(node => watch.GroupOf(node) != SlotMap.SpareGroup);
+        var hints = Shell.Current.Hints(nodes[0].Gateway.Port, last.Gateway.Port, Installation.Current.FindKv());
         Console.Out.WriteLine("Try:  " + string.Join(Environment.NewLine + "      ", hints));
     }
 

@@ -56,7 +56,7 @@ internal sealed class LocalGroups(LocalArguments arguments, NodeSettings setting
         }
         return idle.Count == 0
             ? null
-            : $"this folder also has nodes of {string.Join(", ", idle)}, which are not started: keys there are unavailable";
+            : $"this folder has nodes of {string.Join(", ", idle)}, which are not started: their keys are unavailable";
     }
 
     private static string? StoredGroup(string folder)

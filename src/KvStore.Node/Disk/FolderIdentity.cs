@@ -37,7 +37,7 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
     public string Group { get; init; } = SlotMap.DefaultGroup;
 
     /// <summary>Reads a folder's identity, and changes nothing; null if the folder has never been used.</summary>
-    /// <exception cref="DataFolderException">It can't be read, is missing or damaged, or of a later version.</exception>
+    /// <exception cref="DataFolderException">It is unreadable, missing, damaged or of a later version.</exception>
     public static FolderIdentity? Find(string folder)
     {
         try

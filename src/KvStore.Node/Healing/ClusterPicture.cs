@@ -8,7 +8,8 @@ namespace KvStore.Node.Healing;
 /// <param name="Members">Its members, ordered; empty for a node that is in no cluster.</param>
 /// <param name="IsSettled">All members are Up and reachable, and each is one live registered replica: all of them see
 /// this same picture.</param>
-/// <param name="Replicas">The stores of its live registered replicas, ordered.</param>
+/// <param name="Replicas">The stores of its live registered replicas, or with groups of all its live nodes; ordered.
+/// </param>
 /// <param name="SinceMs">When the oldest process among those started, in Unix milliseconds by its own clock; decides
 /// who is older, and nothing else.</param>
 /// <param name="Sees">The identities of the other clusters of this database that its node has heard lately.</param>
@@ -16,6 +17,9 @@ internal sealed record ClusterPicture(
     IReadOnlyList<PicturedMember> Members, bool IsSettled, IReadOnlyList<ulong> Replicas, long SinceMs, IReadOnlyList<ulong> Sees)
 {
     private const ulong HashSeed = 0x9e3779b97f4a7c15;
+
+    /// <summary>The lineage of its slot map, by which different groups recognise each other; 0 without a map.</summary>
+    public ulong Lineage { get; init; }
 
     /// <summary>Equal for two pictures exactly if they show one cluster in one state, whichever node sees it.</summary>
     public ulong Id => ByteHash.Of(HealingCodec.EncodeState(this), HashSeed);

@@ -6,7 +6,7 @@ namespace KvStore.Node.Healing;
 /// The bytes of <see cref="HealingMessage"/>, little-endian:
 /// <code>
 /// message  := u8 version = 1 | u8 kind: 1 sighting, 2 answer, 3 move | body
-/// sighting := state | u16 count | (u64 cluster seen)*
+/// sighting := state | u16 count | (u64 cluster seen)* | [u64 lineage, if not 0]
 /// state    := members | u8 settled | u16 count | (u64 store)* | i64 since
 /// move     := members who | u16 count | (text address)*
 /// members  := u16 count | (text address | i32 uid)*
@@ -80,6 +80,8 @@ internal static class HealingCodec
         to.Byte(sighting.IsAnswer ? AnswerKind : SightingKind);
         WriteState(to, picture);
         WriteNumbers(to, picture.Sees);
+        if (picture.Lineage != 0)
+            to.UInt64(picture.Lineage);
         return picture.Members.Count <= MaxMembers
             && picture.Replicas.Count <= MaxMembers
             && picture.Sees.Count <= SplitWatch.MaxOthers;
@@ -125,7 +127,7 @@ internal static class HealingCodec
         from.Flag(),
         ReadNumbers(ref from, MaxMembers),
         from.Int64(),
-        ReadNumbers(ref from, SplitWatch.MaxOthers));
+        ReadNumbers(ref from, SplitWatch.MaxOthers)) { Lineage = from.IsEmpty ? 0 : from.UInt64() };
 
     private static PicturedMember[] ReadMembers(ref ByteReader from)
     {

@@ -3,6 +3,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine.Seam;
+using KvStore.Node.Replication;
 
 namespace KvStore.Node.Healing;
 
@@ -102,7 +103,7 @@ internal sealed class SplitHealing(
         foreach (var side in lesser.OrderBy(side => side == mine))
             Send(side, greatest);
         var moving = lesser.Sum(static side => side.Members.Count);
-        var warning = _watch.Others.Any(other => Registered(other.Picture).Count == 0) ? "; " + NotOfThisDatabase : "";
+        var warning = _watch.Others.Any(other => !IsRecognised(other.Picture)) ? "; " + NotOfThisDatabase : "";
         return AdministrationAnswer.Done(
             $"{moving} {(moving == 1 ? "node" : "nodes")} ({string.Join(", ", lesser.Select(Places))}) told to join the cluster of {greatest.Members.Count} ({Places(greatest)}){warning}");
     }
@@ -140,11 +141,12 @@ internal sealed class SplitHealing(
         PicturedMember[] members = [.. state.Members
             .Select(static m => new PicturedMember(m.Address.ToString(), m.UniqueAddress.Uid))
             .OrderBy(static m => m.Address, StringComparer.Ordinal).ThenBy(static m => m.Uid)];
-        ulong[] live = [
-            .. replica.Status.Replicas.Where(static r => r.State == ReplicaState.Live)
-                .Select(static r => r.ReplicaId.Value)
-                .Order(),
-        ];
+        // All nodes of a cluster must draw the same picture, and of other groups they know only the cards.
+        var hasGroups = state.Members.Any(static m => GroupRoles.GroupOf(m.Roles) != SlotMap.DefaultGroup);
+        var replicas = hasGroups
+            ? LiveNodes().Select(static n => n.ReplicaId)
+            : replica.Status.Replicas.Where(static r => r.State == ReplicaState.Live).Select(static r => r.ReplicaId);
+        ulong[] live = [.. replicas.Select(static id => id.Value).Order()];
         var isSettled = state.Unreachable.IsEmpty
             && members.Length == live.Length
             && state.Members.All(static m => m.Status == MemberStatus.Up);
@@ -152,8 +154,16 @@ internal sealed class SplitHealing(
             .Select(static p => p.StartedMs)
             .Append(replica.Status.StartedMs)
             .Min();
-        return new ClusterPicture(members, isSettled, live, since, _watch.Seen);
+        return new ClusterPicture(members, isSettled, live, hasGroups ? 0 : since, _watch.Seen)
+        {
+            Lineage = replica.Groups.Map.Lineage,
+        };
     }
+
+    private IEnumerable<NodeCard> LiveNodes() => replica.Groups.Nodes.Where(n => replica.Groups.IsAlive(n.Replica));
+
+    private bool IsRecognised(ClusterPicture theirs) =>
+        Registered(theirs).Count > 0 || (theirs.Lineage != 0 && theirs.Lineage == replica.Groups.Map.Lineage);
 
     private List<RegisteredReplica> Registered(ClusterPicture theirs) =>
         [
@@ -165,7 +175,7 @@ internal sealed class SplitHealing(
     {
         var theirs = sighting.Picture;
         var mine = Picture();
-        var isRecognised = Registered(theirs).Count > 0;
+        var isRecognised = IsRecognised(theirs);
         if (MayMoveAtOnce(mine, theirs, isRecognised))
             Send(mine, theirs);
         else if (mine.Members.Count > 0)
@@ -179,6 +189,7 @@ internal sealed class SplitHealing(
     // Nodes that wait for a majority serve nobody, so they need no proof that their side is the smaller one.
     private bool MayMoveAtOnce(ClusterPicture mine, ClusterPicture theirs, bool isRecognised) =>
         replica.Administration.AwaitedMajority is not null
+            && !(replica.Groups.IsActive && LiveNodes().Any(static n => n.Is(NodeTraits.Serving)))
             && mine.Members.Count > 0
             && theirs.Replicas.Count > mine.Replicas.Count
             && !theirs.Members.Any(mine.Members.Contains)
@@ -200,11 +211,12 @@ internal sealed class SplitHealing(
     }
 
     // No address is asked while all replicas are live: none can be elsewhere then. A forgotten one may be, and may have
-    // forgotten these.
+    // forgotten these. So may a whole other group.
     private void Probe(ClusterPicture mine)
     {
         var isNobodyMissing =
             replica.Administration.AwaitedMajority is null
+                && !replica.Groups.IsActive
                 && replica.Status.Replicas.All(static r => r.State == ReplicaState.Live);
         if (mine.Members.Count == 0 || isNobodyMissing)
             return;
@@ -270,14 +282,18 @@ internal sealed class SplitHealing(
         _isAnnounced = true;
         var theirs = _watch.Others[0].Picture;
         var known = Registered(theirs);
+        var theirData = known.Count == 0
+            ? "with other groups of this database"
+            : $"with the replicas {string.Join(", ", known.Select(static r => r.Name))}";
         var gateway = endpoints.Gateway?.ToString() ?? "a node's gateway";
         log.Warning(
             "{0} members at {1} are running outside this cluster of {2}, {3}",
             theirs.Members.Count,
             Places(theirs),
             mine.Members.Count,
-            known.Count == 0
+            !IsRecognised(theirs)
                 ? $"and none of their replicas is registered here: {NotOfThisDatabase}. To merge them anyway: kv cluster heal --at {gateway}"
-                : $"with the replicas {string.Join(", ", known.Select(static r => r.Name))}: the cluster has split in two. If they do not merge within a minute: kv cluster heal --at {gateway}");
+                : $"{theirData}: the cluster has split in two. "
+                    + $"If they do not merge within a minute: kv cluster heal --at {gateway}");
     }
 }

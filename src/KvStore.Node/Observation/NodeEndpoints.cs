@@ -65,6 +65,9 @@ public sealed class NodeEndpoints
     /// <summary>The remoting address, <c>host:port</c>.</summary>
     public string Remoting { get; internal set; } = "";
 
+    /// <summary>Completed by the store of a spare, with the group that it should join.</summary>
+    internal TaskCompletionSource<string> Placed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     /// <summary>Set by the node's owner, and called by the store for SHUTDOWN.</summary>
     internal Action? ShutdownRequested
     {

@@ -1,3 +1,5 @@
+using KvStore.Core.Replication.Facets;
+using KvStore.Node.Forming;
 using KvStore.Node.Healing;
 using KvStore.Node.Replication;
 using KvStore.Node.Reporting;
@@ -15,6 +17,9 @@ internal sealed class ClusterServices
     private readonly OperatorLog _log;
     private readonly IActorRef _store;
     private readonly ClusterSearch _search;
+    private readonly Groups _groups;
+    private readonly SpareService? _spare;
+    private readonly GroupDowning? _downing;
     private readonly long _startedAt;
 
     public ClusterServices(
@@ -26,6 +31,12 @@ internal sealed class ClusterServices
         Healing = new SplitHealing(
             () => link.Cluster, seeds, node.Runtime.Outside, shard.Replica, node.Endpoints, logger);
         _search = new ClusterSearch(() => link.Cluster, seeds, node.Endpoints, logger);
+        _groups = shard.Replica.Groups;
+        if (shard.Replica.Administration.Settings.Group is { IsSpare: true, ReplicationFactor: > 0 and var factor })
+            _spare = new SpareService(factor, _groups, shard.Peers, node.Endpoints.Placed, logger);
+        // Without the line, two sides that both survive would never find each other again.
+        if (node.Runtime.Outside.IsOpen)
+            _downing = GroupDowning.Create(node.Runtime.System.Settings.Config, logger);
         Administration = new ClusterAdministration(() => link.Cluster, Events, Healing, shard.Peers.NameOf);
     }
 
@@ -55,6 +66,9 @@ internal sealed class ClusterServices
     {
         Healing.Tick(ElapsedMs);
         _search.Tick(ElapsedMs);
+        _spare?.Tick(ElapsedMs);
+        if (_groups.IsActive)
+            _downing?.Tick(Link.Cluster, _groups.Map, ElapsedMs);
     }
 
     /// <summary>Handles a message from another cluster; false for any other.</summary>

@@ -53,6 +53,7 @@ internal sealed class StatusReporter(
             ClustersOutside = healing.ClustersOutside,
             Rival = replica.Administration.Rival,
             AwaitedMajority = replica.Administration.AwaitedMajority,
+            IsSpare = replica.Administration.Settings.Group.IsSpare,
         };
 
     private ClientFigures Clients()

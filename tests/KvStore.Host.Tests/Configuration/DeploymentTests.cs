@@ -16,6 +16,15 @@ public sealed partial class DeploymentTests
         NodeSettings.From(PodConfiguration()).Gateway!.Host.ShouldBe("0.0.0.0");
 
     [Fact]
+    public void A_pod_of_the_sharded_manifest_is_placed_in_a_group_that_gets_slots()
+    {
+        var settings = NodeSettings.From(PodConfiguration("kubernetes.sharded.yml"));
+        NodeGroup.Choose(settings, folder: null).ShouldBe("spare");
+        settings.Replica.Group.ReplicationFactor.ShouldBe(settings.Replica.LeastVoters);
+        settings.Replica.Group.RebalancesAutomatically.ShouldBeTrue();
+    }
+
+    [Fact]
     public void The_memory_limits_of_a_pod_leave_half_a_gigabyte_of_its_container_to_the_runtime()
     {
         var config = PodConfiguration();
@@ -48,9 +57,10 @@ public sealed partial class DeploymentTests
         refusal.Message.ShouldContain("set kv.cl");
     }
 
-    private static Config PodConfiguration()
+    private static Config PodConfiguration(params string[] patches)
     {
-        var manifest = File.ReadAllText(Path.Combine(Repository.Root, "ops", "kubernetes.yml"));
+        var manifest = string.Concat(patches.Prepend("kubernetes.yml")
+            .Select(static file => File.ReadAllText(Path.Combine(Repository.Root, "ops", file))));
         var environment = Variables().Matches(manifest).ToDictionary(
             static v => v.Groups["name"].Value,
             static v => v.Groups["value"] is { Success: true } value ? value.Value.Trim() : Secret);
@@ -61,6 +71,7 @@ public sealed partial class DeploymentTests
             environment[name] = value.Trim('"');
         }
         environment["KV__NODE__NAME"] = "kvstore-0";
+        environment["KV__ZONE"] = "eu-west-1a";
         environment.ShouldContainKey("KV__CLUSTER__SECRET");
 
         return ConfigurationFactory.ParseString(HostConfiguration.Load(ImageArguments(), environment));

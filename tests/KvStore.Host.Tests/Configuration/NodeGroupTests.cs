@@ -34,8 +34,10 @@ public sealed class NodeGroupTests
     [InlineData("g1", null)]
     [InlineData("g2", "g2")]
     [InlineData("g1", "g2", "kv.group=g1")]
-    [InlineData("a", null, "akka.cluster.roles=[kv-group-a]")]
-    public void The_settings_choose_the_group_or_else_the_folder(string chosen, string? stored, params string[] settings)
+    [InlineData("spare", null, "kv.replication-factor=3")]
+    [InlineData("g1", "g1", "kv.replication-factor=3")]
+    [InlineData("a", null, "kv.replication-factor=3", "akka.cluster.roles=[kv-group-a]")]
+    public void The_settings_choose_or_else_the_folder(string chosen, string? stored, params string[] settings)
     {
         var folder = stored is null ? null : new FolderIdentity(new(1), IsNew: false) { Group = stored };
         NodeGroup.Choose(Read(settings), folder).ShouldBe(chosen);

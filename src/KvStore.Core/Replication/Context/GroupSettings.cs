@@ -8,6 +8,9 @@ public sealed record GroupSettings
     /// <summary>Its group; <c>kv.group</c>.</summary>
     public string Name { get; init; } = SlotMap.DefaultGroup;
 
+    /// <summary>True if it waits to be placed in a group. It never loads, registers or serves.</summary>
+    public bool IsSpare => Name == SlotMap.SpareGroup;
+
     /// <summary>Its failure domain; <c>kv.zone</c>, empty for none.</summary>
     public string Zone { get; init; } = "";
 

@@ -42,6 +42,8 @@ internal sealed class Bootstrap(
     {
         registrar.HeedForgotten();
         AwaitedMajority = null;
+        if (context.Settings.Group.IsSpare)
+            return;
         if (!peers.IsSelfUp
             || lifecycle.IsRecovering
             || lifecycle.HasUnsavedContents

@@ -101,6 +101,9 @@ public enum NodeTraits
 
     /// <summary>In its slot map, a range has changed owner.</summary>
     HasMoved = 32,
+
+    /// <summary>It is reading its data folder, so its card may be incomplete.</summary>
+    Recovering = 64,
 }
 
 /// <summary>How far a node has come with its part of a move.</summary>

@@ -14,7 +14,7 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
     /// <summary>Milliseconds in which this replica was running. Its own pauses are not a peer's silence.</summary>
     public long RunningMs { get; private set; }
 
-    public bool HasOtherGroups => _foreign.Count > 0;
+    public bool HasOtherGroups => _foreign.Values.Any(static member => member.Group != SlotMap.SpareGroup);
 
     public IEnumerable<NodeCard> Others => _cards.Values.Select(static known => known.Card);
 
@@ -25,7 +25,7 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
     /// <summary>True for a while if there are other groups, and none of their nodes has been heard yet.</summary>
     public bool AwaitsOtherGroups =>
         HasOtherGroups
-        && !Others.Any(card => card.Group != context.Settings.Group.Name)
+        && !Others.Any(card => card.Group != context.Settings.Group.Name && card.Group != SlotMap.SpareGroup)
         && _foreign.Values.All(member => RunningMs - member.SinceMs < context.Settings.SilenceMs);
 
     public NodeCard? Find(IncarnationId node) => _cards.TryGetValue(node, out var known) ? known.Card : null;

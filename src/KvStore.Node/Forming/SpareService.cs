@@ -1,0 +1,39 @@
+using KvStore.Core.Replication.Facets;
+using KvStore.Node.Replication;
+using KvStore.Node.Shards;
+
+namespace KvStore.Node.Forming;
+
+/// <summary>Tells the owner of a spare when <see cref="SpareWatch"/> has placed it. Used on the store's turn.</summary>
+internal sealed class SpareService(
+    int factor, Groups groups, PeerDirectory peers, TaskCompletionSource<string> placed, ILoggingAdapter log)
+{
+    /// <summary>Nodes that are started together are placed in less, so only a spare that stays one says so.</summary>
+    private const long PatienceMs = 30_000;
+
+    private readonly SpareWatch _watch = new(factor);
+    private bool _hasReported;
+
+    public void Tick(long elapsedMs)
+    {
+        if (placed.Task.IsCompleted || peers.IsLeaving)
+            return;
+        var members = peers.Members.ToDictionary(
+            static m => PeerDirectory.Key(m.UniqueAddress),
+            static m => GroupRoles.GroupOf(m.Roles),
+            StringComparer.Ordinal);
+        var live = groups.Nodes.Where(node => groups.IsAlive(node.Replica)).ToList();
+        if (_watch.Observe(groups.Self, groups.Map, live, members, elapsedMs) is { } group)
+        {
+            log.Info("placed in group {0}: restarting as one of its nodes", group);
+            placed.TrySetResult(group);
+        }
+        else if (elapsedMs >= PatienceMs && !_hasReported)
+        {
+            _hasReported = true;
+            log.Info(
+                "this node is a spare: it waits for a group with fewer than {0} nodes, or for {0} spares to form one",
+                factor);
+        }
+    }
+}
