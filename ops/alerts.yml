@@ -12,7 +12,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down or cannot be scraped."
       - alert: KvStoreLoadingForLong
-        expr: kvstore_loading == 1
+        expr: kvstore_loading == 1 unless on (job, instance) kvstore_group_info{kv_group="spare"}
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -1,25 +1,30 @@
 namespace KvStore.MultiNode.Tests;
 
-/// <summary>A network split between whole groups stops none of them.</summary>
+/// <summary>A network split stops no group that has most of its nodes on one side.</summary>
 public sealed class GroupSplitSpecs : StoreSpec
 {
-    [Fact]
+    // Each digit is a node of that group. Most of g1 is on the left, and most of g2 on the right.
+    [Theory]
+    [InlineData("111", "22")]
+    [InlineData("112", "122")]
     [Trait("Category", "Slow")]
-    public async Task A_group_on_the_smaller_side_keeps_its_quorum_and_the_sides_merge_again()
+    public async Task Each_group_keeps_its_quorum_and_the_sides_merge_again(string leftGroups, string rightGroups)
     {
-        const string first = KeepMajority;
-        const string second = KeepMajority + "akka.cluster.roles = [kv-group-g2]\n";
-        var nodes = await StartStoresAsync([first, first, first, second, second], isDurable: true);
-        var (g1, g2) = (nodes[..3], nodes[3..]);
+        var groups = leftGroups + rightGroups;
+        var nodes = await StartStoresAsync(
+            [.. groups.Select(static g => $"{KeepMajority}akka.cluster.roles = [kv-group-g{g}]")], isDurable: true);
+        var (left, right) = (nodes[..leftGroups.Length], nodes[leftGroups.Length..]);
+        var g1 = left.Where((_, i) => leftGroups[i] == '1').ToList();
+        var g2 = right.Where((_, i) => rightGroups[i] == '2').ToList();
         await AwaitAssertAsync(async () =>
             (await nodes[0].Client.TalkAsync("KVSHARDS START\n")).ShouldNotStartWith("ERR"));
         foreach (var node in nodes)
             await AwaitInfoAsync(node, "group_settled:1");
 
         var memberships = nodes.Select(static node => node.MemberSystem).ToList();
-        Partition(g1, g2);
-        await AwaitClusterAsync(g1);
-        await AwaitClusterAsync(g2);
+        Partition(left, right);
+        await AwaitClusterAsync(left);
+        await AwaitClusterAsync(right);
         // Key b is in slot 3300, and key a in slot 15495.
         foreach (var node in g1)
             await WriteAtQuorumAsync(node, "b");
@@ -27,12 +32,13 @@ public sealed class GroupSplitSpecs : StoreSpec
             await WriteAtQuorumAsync(node, "a");
         nodes.Select(static node => node.MemberSystem).ShouldBe(memberships);
 
-        Heal(g1, g2);
+        Heal(left, right);
         await AwaitClusterAsync(nodes);
         await AwaitAssertAsync(async () => await WriteAtQuorumAsync(g2[0], "{a}2"));
         foreach (var node in nodes)
         {
-            (await node.Client.TalkAsync($"GET {(g1.Contains(node) ? "b" : "a")}\n")).ShouldBe("split\n");
+            await AwaitAssertAsync(async () =>
+                (await node.Client.TalkAsync("GET a\nGET b\n")).ShouldBe("split\nsplit\n"));
             await AwaitInfoAsync(node, "clusters_outside:0");
             (await node.Client.TalkAsync("INFO cluster\n")).ShouldMatch(@"other_database_nodes:\s");
         }

@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Waiting;
 using KvStore.Core.Replication;
-using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -1,6 +1,4 @@
 using System.Text;
-using KvStore.Commands.Access;
-using KvStore.Commands.Accounts;
 using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Removals;

@@ -5,7 +5,6 @@ using KvStore.Commands.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Facets;
-using KvStore.Core.Replication.Leading;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 
