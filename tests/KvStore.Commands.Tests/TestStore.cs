@@ -213,6 +213,8 @@ internal sealed class TestServerInfo : IServerInfo
 
     public bool Draining { get; set; }
 
+    public bool IsClusterMode { get; set; }
+
     public string? WriteRefusal { get; set; }
 
     public IUsersFile? UsersFile { get; set; }

@@ -59,9 +59,9 @@ digests() { for port in "${ports[@]}"; do redis-cli -p "$port" DEBUG DIGEST; don
 identical() { [ "$(digests | wc -l)" -eq 1 ] && ! digests | grep -q ERR; }
 converged() { await 60 identical && echo yes; }
 
-# reserve_ports: nine ports from $first. Servers restart on their old ports, so nothing else may take those meanwhile.
+# reserve_ports [COUNT]: nine ports from $first. Servers restart on their old ports, so nothing else may take those meanwhile.
 reserve_ports() {
-  /usr/bin/python3 tests/clients/reserve_ports.py 9 > "$work/ports" &
+  /usr/bin/python3 tests/clients/reserve_ports.py "${1:-9}" > "$work/ports" &
   reserver=$!
   if ! await 60 test -s "$work/ports"; then
     echo "FAIL  no ports were reserved"
@@ -71,17 +71,19 @@ reserve_ports() {
   first=$(cat "$work/ports")
 }
 
-# start_cluster: three nodes with default settings. Sets the arrays `ports` and `pids`.
+# start_cluster [NODES ARGUMENT...]: by default three nodes with default settings. Sets the arrays `ports` and `pids`.
 start_cluster() {
-  reserve_ports
-  src/KvStore.Host/bin/Release/net10.0/KvStore.Host local 3 --gateway-port "$first" --remoting-port $((first + 3)) \
-    --web-port $((first + 6)) --set kv.data-folder="$work/data" > "$work/local" 2>&1 &
+  local nodes=${1:-3}
+  reserve_ports $((3 * nodes))
+  src/KvStore.Host/bin/Release/net10.0/KvStore.Host local "$nodes" --gateway-port "$first" \
+    --remoting-port $((first + nodes)) --web-port $((first + 2 * nodes)) --set kv.data-folder="$work/data" "${@:2}" \
+    > "$work/local" 2>&1 &
   cluster=$!
   if ! await 60 grep -q '^Try:' "$work/local"; then
     cat "$work/local"
     failed=1
     finish
   fi
-  mapfile -t ports < <(awk '/^n[0-9]+ +[0-9]+ +127/ { split($3, a, ":"); print a[2] }' "$work/local")
+  mapfile -t ports < <(awk '/^n[0-9]+ +(g[0-9]+ +)?[0-9]+ +127/ { split($(NF - 2), a, ":"); print a[2] }' "$work/local")
   mapfile -t pids < <(awk '/^n[0-9]+ +[0-9]+ +127/ { print $2 }' "$work/local")
 }

@@ -49,7 +49,11 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         try
         {
             if (_replaces)
+            {
+                // In cluster mode FLUSHALL would cover one group. An older node refuses this, and has only one.
+                await connection.SendAsync("KVCLUSTER", "FORWARD");
                 await connection.AskAsync("FLUSHALL");
+            }
             await WriteAsync(connection, plan, nowMs);
         }
         catch (NoConnectionException error)

@@ -28,8 +28,13 @@ internal static class ReplyOutput
     public static int Print(Reply reply, IReadOnlyList<byte[]> command, CommandLine line, Terminal terminal)
     {
         var exitCode = Print(reply, line, terminal);
-        if (reply.IsError && !line.Json && TypingHints.For(reply.ToString(), command) is { } hint)
+        if (reply.IsError && !line.Json && HintFor(reply.ToString(), command) is { } hint)
             terminal.WriteError($"kv: {hint}");
         return exitCode;
     }
+
+    private static string? HintFor(string error, IReadOnlyList<byte[]> command) =>
+        error.Split(' ') is ["MOVED", _, var address]
+            ? $"the node is in cluster mode, and another group has this key: use --at {address}, or send KVCLUSTER FORWARD first"
+            : TypingHints.For(error, command);
 }

@@ -38,7 +38,7 @@ public sealed partial class CommandExecutor
         Blocked = new BlockedClients(views.Replica, views.Server, Waiters);
         Tracking = new ClientTracking(views);
         Pause = new ClientPause(views.Time);
-        Placement = new Placement(table, views.Replica);
+        Placement = new Placement(table, views.Replica, views.Server);
         Admission = new Admission(views, table.Types, limits, Pause, Removals, Placement, Counters);
         Settings = new SettingTable(
         [

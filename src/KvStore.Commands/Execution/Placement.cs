@@ -43,7 +43,7 @@ internal enum Reach : byte
 /// Finds the slots of a command, and whether it may run on this node. Every path that runs a command asks in the same
 /// turn, if <see cref="Groups.IsActive"/>. Used on the store's turn.
 /// </summary>
-internal sealed class Placement(CommandTable table, Replica replica)
+internal sealed class Placement(CommandTable table, Replica replica, IServerInfo server)
 {
     private readonly Groups _groups = replica.Groups;
     private readonly Reach[] _reaches = [.. table.WithSubcommands.Select(Classify)];
@@ -87,11 +87,18 @@ internal sealed class Placement(CommandTable table, Replica replica)
         if (reach == Reach.None || !_groups.IsRouting)
             return true;
         var scope = Of(spec, arguments, session);
+        // A client of Redis Cluster sends these to every group itself.
+        if (reach is Reach.Database or Reach.Cursor && IsClusterClient(session))
+            return Serves(scope.Ranges.Within(_groups.Owned));
         if (reach == Reach.Cursor && session.Guest is null && CursorOf(arguments) is var cursor
             && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, replica.Incarnation))
             return false;
         return reach is Reach.EachKey or Reach.Cursor ? Serves(scope.Ranges) : MayUse(scope);
     }
+
+    /// <summary>Whether a connection finds the groups itself, and gets MOVED instead of being forwarded.</summary>
+    public bool IsClusterClient(ClientSession session) =>
+        server.IsClusterMode && session is { WantsForwarding: false, Guest: null };
 
     /// <summary>Whether an atomic command or transaction may use these slots here now.</summary>
     public bool MayUse(SlotScope scope) =>

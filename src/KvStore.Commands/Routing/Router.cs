@@ -80,6 +80,8 @@ internal sealed class Router
             return Verdict.Refuse(spec.Name == "swapdb" ? Errors.NoSwapInGroups : Errors.CrossSlot, spec.Role);
         if (!scope.Ranges.Within(_groups.Map.Fenced).IsEmpty)
             return _waits.AwaitFence(ref context);
+        if (_placement.IsClusterClient(session) && Redirection.TryAnswer(scope, ref context))
+            return Verdict.Answered;
         var client = (RoutedClient)(session.Routes ??= new RoutedClient(session, _executor));
         var isDatabase = _placement.ReachOf(spec) == Reach.Database;
         if (!isDatabase && _groups.Map.OwnerOf(scope.Ranges) is { } owner)
@@ -120,7 +122,7 @@ internal sealed class Router
         return null;
     }
 
-    // The whole command belongs to one other group. This is the place to redirect a client instead.
+    // The whole command belongs to one other group.
     private Verdict SendTo(GroupSlots owner, RoutedClient client, CommandBatch batch, ref CommandContext context)
     {
         var (spec, session) = (context.Spec, context.Session);

@@ -44,6 +44,9 @@ public interface IServerInfo
     /// <summary>Asks the node's owner to stop it, and returns at once. Null if the owner does not allow that.</summary>
     Action? RequestShutdown => null;
 
+    /// <summary>Whether the node presents itself as a node of Redis Cluster; <c>kv.gateway.cluster-mode</c>.</summary>
+    bool IsClusterMode => false;
+
     /// <summary>The file of ACL SAVE and ACL LOAD; null for none.</summary>
     IUsersFile? UsersFile => null;
 

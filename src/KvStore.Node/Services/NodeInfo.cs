@@ -47,6 +47,8 @@ internal sealed class NodeInfo(
 
     public IUsersFile? UsersFile { get; } = settings.UsersFile is { } users ? new UsersFile(users) : null;
 
+    public bool IsClusterMode { get; } = settings.Gateway is { IsClusterMode: true };
+
     public string Version => ProductVersion;
 
     public string RunId => identity.RunId;

@@ -63,7 +63,8 @@ internal sealed class NodeServices : IDisposable
     public bool IsStopping => _node.Endpoints.IsStopping;
 
     /// <summary>Passes the gateway's address, which is known only once it is bound, to the replica's status.</summary>
-    public void AnnounceGateway() => _replica.Administration.Gateway = _node.Endpoints.Gateway?.ToString() ?? "";
+    public void AnnounceGateway() => _replica.Administration.Gateway =
+        _node.Endpoints.Gateway is { } bound ? _node.Settings.Gateway!.AddressOf(bound) : "";
 
     /// <summary>Handles a message for one of the services; false for any other.</summary>
     public bool Receive(object message) => Messages.Receive(message) || _links.Receive(message);

@@ -57,6 +57,7 @@ internal static class RuntimeSettings
     [
         new("port", () => (endpoints.Gateway?.Port ?? 0).ToString()),
         Setting.Fixed("tls-port", (settings.Gateway?.Tls?.Port ?? 0).ToString()),
+        Setting.Fixed("cluster-enabled", settings.Gateway is { IsClusterMode: true } ? "yes" : "no"),
         Setting.Fixed("protected-mode", settings.IsProtected ? "yes" : "no"),
         Setting.Fixed("bind", settings.Gateway?.Host ?? ""),
         Setting.Number(

@@ -1,3 +1,4 @@
+using System.Net;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 
@@ -29,6 +30,15 @@ public sealed record GatewaySettings
 
     /// <summary>The TCP port; 0 lets the system choose.</summary>
     public int Port { get; init; } = 6100;
+
+    /// <summary>The host that clients are told to connect to; empty for <see cref="Host"/>.</summary>
+    public string AdvertisedHost { get; init; } = "";
+
+    /// <summary>The port that clients are told to connect to; 0 for <see cref="Port"/>.</summary>
+    public int AdvertisedPort { get; init; }
+
+    /// <summary>Whether the node presents itself as a node of Redis Cluster, and answers MOVED.</summary>
+    public bool IsClusterMode { get; init; }
 
     /// <summary>TLS for clients; null without.</summary>
     public GatewayTls? Tls { get; init; }
@@ -89,4 +99,12 @@ public sealed record GatewaySettings
     /// </summary>
     public ConsistencyLevels Levels { get; init; } =
         new(ConsistencyLevel.One, ConsistencyLevel.One, Conditional: ConsistencyLevel.Leader);
+
+    /// <summary>The <c>host:port</c> at which clients reach a gateway that has bound this endpoint.</summary>
+    internal string AddressOf(IPEndPoint bound)
+    {
+        var host = AdvertisedHost.Length > 0 ? AdvertisedHost : bound.Address.ToString();
+        var port = AdvertisedPort > 0 ? AdvertisedPort : bound.Port;
+        return host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}";
+    }
 }

@@ -149,6 +149,13 @@ public sealed record NodeSettings
     {
         Host = Text(config, "kv.gateway.host"),
         Port = Number(config, "kv.gateway.port", 0, 65535),
+        AdvertisedHost = config.GetString("kv.gateway.advertised-host") is var host
+            && (host.Length == 0 || Uri.CheckHostName(host) != UriHostNameType.Unknown)
+                ? host.Trim('[', ']')
+                : throw new NodeSettingsException(
+                    $"kv.gateway.advertised-host is '{host}'; it must be a host name or an IP address, without a port."),
+        AdvertisedPort = Number(config, "kv.gateway.advertised-port", 0, 65535),
+        IsClusterMode = config.ReadSwitch("kv.gateway.cluster-mode"),
         Tls = GatewayTls.Read(config),
         MaxClients = Number(config, "kv.gateway.max-clients", 1, MostClients),
         IdleTimeout = config.ReadDuration("kv.gateway.idle-timeout"),

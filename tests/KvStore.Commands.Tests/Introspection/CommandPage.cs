@@ -9,7 +9,7 @@ internal static class CommandPage
     private const string Peers = "Not planned: nodes are peers and have their own replication protocol.";
     private const string NoModules = "Not planned: there are no modules.";
     private const string Internal = "Not planned: internal to Redis.";
-    private const string NoClusterMode = "Returns an error, as Redis does with cluster mode off.";
+    private const string NoClusterMode = "Has no effect, and returns an error unless `kv.gateway.cluster-mode` is on.";
     private const string NoLatencyMonitor = "There is no latency monitor.";
 
     private static readonly Dictionary<string, CommandSpec> Specs =
@@ -138,7 +138,7 @@ internal static class CommandPage
     private static string Status(string name) =>
         !Specs.ContainsKey(name) ? "no"
             : Stubs.ContainsKey(name) ? "stub"
-            // Every subcommand of CLUSTER except INFO refuses. Its own row says so, in place of a row for each.
+            // Most subcommands of CLUSTER refuse. Its own row says so, in place of a row for each.
             : name == "cluster" || SubcommandsOf(name).Any(static sub => Status(sub) != "yes") ? "partly"
             : "yes";
 

@@ -4,6 +4,7 @@ using System.Text;
 namespace KvStore.Node.Tests.Sharding;
 
 /// <summary>Messages, events, scripts and users cross the borders of groups.</summary>
+[Trait("Category", "Slow")]
 public sealed class ClusterWideTests : NodeSpec
 {
     private const string SecondGroup = "akka.cluster.roles = [kv-group-g2], kv.node.name = outside\n";

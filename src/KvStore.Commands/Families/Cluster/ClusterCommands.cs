@@ -5,15 +5,20 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Cluster;
 
-/// <summary>CLUSTER, as a server answers that has Redis's cluster mode off.</summary>
+/// <summary>
+/// CLUSTER. Without cluster mode it answers as a standalone Redis does, because clients such as StackExchange.Redis
+/// take any other reply to CLUSTER NODES for a cluster.
+/// </summary>
 internal static class ClusterCommands
 {
     public static void Info(ref CommandContext context)
     {
         var info = new InfoText();
-        info.Field("cluster_enabled", 0);
+        info.Field("cluster_enabled", context.Server.IsClusterMode ? 1 : 0);
         info.Field("cluster_state", context.Server.Loading ? "fail" : "ok");
         info.Field("cluster_known_nodes", context.Server.Members.Count);
+        if (context.Server.IsClusterMode)
+            TopologyCommands.AppendInfo(in context, info);
         // redis-py fails on a line with a second colon, so there colons become dashes. Before version 5 it speaks only
         // RESP2 and does not tell its name.
         var keepsColons = context.Reply.Format != ReplyFormat.Resp2
@@ -31,6 +36,22 @@ internal static class ClusterCommands
         context.Reply.Verbatim(Encoding.UTF8.GetBytes(info.ToString()));
     }
 
-    public static void NotHere(ref CommandContext context) =>
-        context.Reply.Error("ERR This instance has cluster support disabled"u8);
+    public static void Forward(ref CommandContext context)
+    {
+        context.Session.WantsForwarding = true;
+        context.Reply.Ok();
+    }
+
+    public static CommandMethod InClusterMode(CommandMethod method) => (ref context) =>
+    {
+        if (context.Server.IsClusterMode)
+            method(ref context);
+        else
+            NotHere(ref context);
+    };
+
+    public static void NotHere(ref CommandContext context) => context.Reply.Error(
+        context.Server.IsClusterMode
+            ? "ERR this subcommand is not supported; use 'kv cluster', 'kv shards' and 'kv rebalance'"u8
+            : "ERR This instance has cluster support disabled"u8);
 }

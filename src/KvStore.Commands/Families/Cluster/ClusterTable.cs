@@ -21,26 +21,62 @@ internal static class ClusterTable
             Summary = "A container for cluster commands",
             Since = "3.0.0",
             Complexity = "Depends on subcommand.",
-            Difference = "Behaves like Redis with cluster mode disabled, except for CLUSTER INFO.",
-            Subcommands = ClusterSubcommands(),
+            Difference = "Subcommands that are not listed here return an error. Use kv to change the cluster.",
+            Subcommands = [.. ClusterSubcommands(), .. TopologySubcommands()],
         },
-        Mode("readonly", Always | Fast),
-        Mode("readwrite", Always | Fast),
-        Mode("asking", Fast),
+        Mode("readonly", Always | Fast, "Allow reads from replicas, which every node of a group does anyway"),
+        Mode("readwrite", Always | Fast, "Undo READONLY"),
+        Mode("asking", Fast, "Follow an ASK redirection, which is never sent"),
         new(Group, "kvcluster", -2, Extension, NoKey, ContainerCommands.Container)
         {
             Summary = "A container for cluster membership commands",
             Since = "0.1.0",
-            Subcommands = KvClusterSubcommands(),
+            Subcommands = [.. ClientSubcommands(), .. KvClusterSubcommands()],
         },
     ];
 
-    private static CommandSpec Mode(string name, CommandFlags flags) =>
-        new(Group, name, 1, flags, NoKey, ClusterCommands.NotHere)
+    private static CommandSpec Mode(string name, CommandFlags flags, string summary) =>
+        new(Group, name, 1, flags, NoKey, ClusterCommands.InClusterMode(static (ref context) => context.Reply.Ok()))
         {
-            Summary = "Return an error, as Redis does with cluster mode disabled",
+            Summary = summary,
             Since = "3.0.0",
         };
+
+    private static CommandSpec[] TopologySubcommands() =>
+    [
+        Topology("countkeysinslot", 3, TopologyCommands.CountKeysInSlot, "Count the keys of a slot on this node"),
+        Topology("getkeysinslot", 4, TopologyCommands.GetKeysInSlot, "Return keys of a slot on this node"),
+        Topology("keyslot", 3, TopologyCommands.KeySlot, "Return the slot of a key"),
+        Topology("myid", 2, TopologyCommands.MyId, "Return the id of this node"),
+        Topology("nodes", 2, TopologyCommands.Nodes, "Return the nodes with their roles and slots"),
+        Topology("shards", 2, TopologyCommands.Shards, "Return the groups with their slots and nodes", "7.0.0"),
+        Topology("slots", 2, TopologyCommands.Slots, "Return the nodes for each run of slots"),
+    ];
+
+    private static CommandSpec Topology(
+        string name, int arity, CommandMethod method, string summary, string since = "3.0.0") =>
+        new(Group, "cluster|" + name, arity, Stale, NoKey, ClusterCommands.InClusterMode(method))
+        {
+            Summary = summary,
+            Since = since,
+            Difference = "Needs kv.gateway.cluster-mode.",
+        };
+
+    // KvStore.Client sends these for any user.
+    private static CommandSpec[] ClientSubcommands() =>
+    [
+        new(Group, "kvcluster|slots", 2, NoScript | Stale | Extension, NoKey, TopologyCommands.Slots)
+        {
+            Summary = "Return the reply of CLUSTER SLOTS, also without cluster mode",
+            Since = "0.1.0",
+        },
+        new(Group, "kvcluster|forward", 2, NoScript | NoMulti | NoAuth | Always | Extension, NoKey,
+            ClusterCommands.Forward)
+        {
+            Summary = "In cluster mode, forward this connection's commands to all groups instead of answering MOVED",
+            Since = "0.1.0",
+        },
+    ];
 
     private static CommandSpec[] ClusterSubcommands() =>
     [
@@ -50,33 +86,26 @@ internal static class ClusterTable
             Since = "3.0.0",
             Difference = "Lists the members; Redis returns an error. In RESP2 and for redis-py, address is host-port.",
         },
-        // Known to Redis, which answers with the same error when it stands alone.
+        // Known to Redis, which answers with the same error when its cluster mode is off.
         NotHere("addslots", -3, Changes, "3.0.0"),
         NotHere("addslotsrange", -4, Changes, "7.0.0"),
         NotHere("bumpepoch", 2, Changes, "3.0.0"),
         NotHere("count-failure-reports", 3, Admin | Stale, "3.0.0"),
-        NotHere("countkeysinslot", 3, Stale, "3.0.0"),
         NotHere("delslots", -3, Changes, "3.0.0"),
         NotHere("delslotsrange", -4, Changes, "7.0.0"),
         NotHere("failover", -2, Changes, "3.0.0"),
         NotHere("flushslots", 2, Changes, "3.0.0"),
         NotHere("forget", 3, Changes, "3.0.0"),
-        NotHere("getkeysinslot", 4, Stale, "3.0.0"),
         NotHere("help", 2, Always, "5.0.0"),
-        NotHere("keyslot", 3, Stale, "3.0.0"),
         NotHere("links", 2, Stale, "7.0.0"),
         NotHere("meet", -4, Changes, "3.0.0"),
-        NotHere("myid", 2, Stale, "3.0.0"),
-        NotHere("nodes", 2, Stale, "3.0.0"),
         NotHere("replicas", 3, Admin | Stale, "5.0.0"),
         NotHere("replicate", 3, Changes, "3.0.0"),
         NotHere("reset", -2, Admin | NoScript | Stale, "3.0.0"),
         NotHere("saveconfig", 2, Changes, "3.0.0"),
         NotHere("set-config-epoch", 3, Changes, "3.0.0"),
         NotHere("setslot", -4, Changes, "3.0.0"),
-        NotHere("shards", 2, Stale, "7.0.0"),
         NotHere("slaves", 3, Admin | Stale, "3.0.0"),
-        NotHere("slots", 2, Stale, "3.0.0"),
     ];
 
     private static CommandSpec NotHere(string name, int arity, CommandFlags flags, string since) =>

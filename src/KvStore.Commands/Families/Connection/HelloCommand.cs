@@ -68,7 +68,7 @@ internal static class HelloCommand
         reply.Field("version", ServerCommands.RedisVersion);
         reply.Field("proto", context.Session.RespVersion);
         reply.Field("id", context.Session.Id);
-        reply.Field("mode", "standalone");
+        reply.Field("mode", context.Server.IsClusterMode ? "cluster" : "standalone");
         reply.Field("role", "master");
         reply.Bulk("modules"u8);
         reply.Array(0);

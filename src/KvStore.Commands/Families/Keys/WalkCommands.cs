@@ -34,7 +34,8 @@ internal static class WalkCommands
         var mark = context.Reply.BeginDeferred();
         var (groups, self) = (context.Replica.Groups, context.Replica.Incarnation);
         cursor = groups.IsActive ? CursorTag.Remove(cursor, self) : cursor;
-        var stops = RangeSet.All.Without(groups.Served);
+        var covered = context.Executor.Placement.IsClusterClient(context.Session) ? groups.Owned : RangeSet.All;
+        var stops = covered.Without(groups.Served);
         if (Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops) is var (next, count))
             context.Reply.EndDeferredScan(mark, groups.IsActive ? CursorTag.Add(next, self) : next, count);
     }

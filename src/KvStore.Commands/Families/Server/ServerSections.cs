@@ -15,7 +15,7 @@ internal static class ServerSections
         var uptimeSeconds = (server.NowMicroseconds - (server.StartedAtMs * 1000)) / 1_000_000;
         info.Field("redis_version", ServerCommands.RedisVersion);
         info.Field("kvstore_version", server.Version);
-        info.Field("redis_mode", "standalone");
+        info.Field("redis_mode", server.IsClusterMode ? "cluster" : "standalone");
         info.Field("os", RuntimeInformation.OSDescription);
         info.Field("arch_bits", 64);
         info.Field("process_id", server.ProcessId);
@@ -85,7 +85,7 @@ internal static class ServerSections
 
     public static void Cluster(ref readonly CommandContext context, InfoText info)
     {
-        info.Field("cluster_enabled", 0);
+        info.Field("cluster_enabled", context.Server.IsClusterMode ? 1 : 0);
         info.Field("kvstore_members", context.Server.Members.Count);
         info.Field("kvstore_members_reachable", context.Server.Members.Count(static m => m.IsReachable));
         info.Field("group", context.Replica.Groups.Name);

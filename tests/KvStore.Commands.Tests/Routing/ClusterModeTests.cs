@@ -1,0 +1,85 @@
+namespace KvStore.Commands.Tests.Routing;
+
+/// <summary>Two groups of two nodes with <c>kv.gateway.cluster-mode</c> on. Key a is in g2, and key b in g1.</summary>
+public sealed class ClusterModeTests : IDisposable
+{
+    private readonly TestGroups _groups = new();
+    private readonly TestClient _client;
+
+    public ClusterModeTests()
+    {
+        var port = 7001;
+        foreach (var host in _groups.Hosts)
+        {
+            host.Store.ServerInfo.IsClusterMode = true;
+            host.Replica.Administration.Gateway = $"[::1]:{port++}";
+        }
+        _groups.Run(1_000);
+        _client = _groups.Connect("g1-2");
+    }
+
+    public void Dispose() => _groups.Dispose();
+
+    [Fact]
+    public void The_topology_lists_each_groups_leader_as_its_master()
+    {
+        var ids = _groups.Hosts.Select(static host => host.Store.Send("CLUSTER MYID\n").TrimEnd()).ToList();
+        var epoch = _groups.Cluster.Map.Epoch;
+        string Node(int index) => $"*4 $3 ::1 :{7001 + index} $40 {ids[index]} *0";
+
+        ids.Distinct().Count().ShouldBe(4);
+        _client.Resp("CLUSTER SLOTS")
+            .ShouldBe($"*2 *4 :0 :8191 {Node(0)} {Node(1)} *4 :8192 :16383 {Node(2)} {Node(3)}");
+        _client.Lines("CLUSTER NODES").ShouldStartWith(
+            $"{ids[0]} ::1:7001@0 master - 0 0 {epoch} connected 0-8191 "
+            + $"{ids[1]} ::1:7002@0 myself,slave {ids[0]} 0 0 {epoch} connected {ids[2]} ");
+        _client.Resp("CLUSTER SHARDS")
+            .ShouldStartWith($"*2 *4 $5 slots *2 :0 :8191 $5 nodes *2 *14 $2 id $40 {ids[0]} $4 port :7001 ");
+        _client.Lines("CLUSTER INFO").ShouldContain("cluster_enabled:1");
+    }
+
+    [Fact]
+    public void Another_groups_key_gets_MOVED_to_a_live_node_and_ends_a_transaction()
+    {
+        _client.Resp("SET b 1", "GET a", "BLPOP a 0").ShouldBe("+OK -MOVED 15495 ::1:7003 -MOVED 15495 ::1:7003");
+        _client.Resp("MULTI", "SET a 1", "EXEC", "GET b").ShouldBe("+OK +QUEUED -MOVED 15495 ::1:7003 $1 1");
+
+        _groups.Net.Crash(_groups["g2-1"].Replica);
+        _groups.Run(3_000);
+        _client.Resp("GET a").ShouldBe("-MOVED 15495 ::1:7004");
+    }
+
+    [Fact]
+    public void Commands_on_all_keys_cover_one_group_unless_the_connection_asks_for_forwarding()
+    {
+        var other = _groups.Connect("g2-1");
+        other.Lines("MSET a 1 b 2", "FLUSHDB", "SET a 3").ShouldBe("OK OK OK");
+        _groups.Run(200);
+
+        _client.Resp("DBSIZE", "KEYS *", "SCAN 0 COUNT 100000").ShouldBe(":1 *1 $1 b *2 $1 0 *1 $1 b");
+        other.Resp("SCAN 0 COUNT 100000").ShouldBe("*2 $1 0 *1 $1 a");
+        _client.Lines("KVCLUSTER FORWARD", "DBSIZE", "GET a").ShouldBe("OK 2 3");
+    }
+
+    [Fact]
+    public void The_keys_of_a_slot_are_counted_and_listed()
+    {
+        _client.Lines("SET b 1", "SADD {b}x 1 2", "SET other 1");
+
+        _client.Lines("CLUSTER KEYSLOT {b}x", "CLUSTER COUNTKEYSINSLOT 3300", "CLUSTER COUNTKEYSINSLOT 3301")
+            .ShouldBe("3300 2 0");
+        _client.Resp("CLUSTER GETKEYSINSLOT 3300 1").ShouldBeOneOf("*1 $1 b", "*1 $4 {b}x");
+        _client.Lines("CLUSTER COUNTKEYSINSLOT 16384", "CLUSTER GETKEYSINSLOT 0 -1", "READONLY")
+            .ShouldBe("ERR Invalid slot ERR Invalid slot or number of keys OK");
+    }
+
+    [Fact]
+    public void Without_cluster_mode_only_KVCLUSTER_tells_the_slots()
+    {
+        var slots = _client.Resp("CLUSTER SLOTS");
+        _groups["g1-2"].Store.ServerInfo.IsClusterMode = false;
+
+        _client.Resp("CLUSTER NODES").ShouldBe("-ERR This instance has cluster support disabled");
+        _client.Resp("KVCLUSTER SLOTS").ShouldBe(slots);
+    }
+}
