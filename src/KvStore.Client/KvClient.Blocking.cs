@@ -7,7 +7,11 @@ public sealed partial class KvClient
     /// Sends a blocking command. It is never sent again, because it may have taken an element. Cancellation closes the
     /// connection, which ends the wait at the node too.
     /// </summary>
-    internal async Task<T> BlockAsync<T>(KvValue[] command, Func<Reply, T> convert, CancellationToken cancellation)
+    internal Task<T> BlockAsync<T>(KvValue[] command, Func<Reply, T> convert, CancellationToken cancellation) =>
+        RouteAsync(command, client => BlockAsync(client, command, convert, cancellation));
+
+    private async Task<T> BlockAsync<T>(
+        KvClient client, KvValue[] command, Func<Reply, T> convert, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         var request = new Command<T>(command, convert, cancellation: CancellationToken.None);
@@ -15,8 +19,7 @@ public sealed partial class KvClient
         KvConnection? connection = null;
         try
         {
-            connection = SpareConnections.Take(Endpoint)
-                ?? await OpenConnectionAsync(cancellation).ConfigureAwait(false);
+            connection = await client.BorrowConnectionAsync(cancellation).ConfigureAwait(false);
             either.Token.ThrowIfCancellationRequested();
             using var closing = either.Token.UnsafeRegister(static c => ((KvConnection)c!).Dispose(), connection);
             if (!connection.TrySend(request))
@@ -31,8 +34,9 @@ public sealed partial class KvClient
         }
         finally
         {
+            client.HasWritten = true;
             if (connection is not null)
-                SpareConnections.Return(connection, needsReset: false);
+                client.SpareConnections.Return(connection, needsReset: false);
         }
     }
 }

@@ -10,7 +10,7 @@ public sealed partial class KvClient
     private volatile KvConnection? _connection;
 
     // How many there were. A cursor is of use on the connection that it came over only.
-    private volatile int _connections;
+    private int _connections;
 
     /// <inheritdoc/>
     void IFailOver.SendAgain(Request request) => Submit(request);
@@ -32,13 +32,20 @@ public sealed partial class KvClient
             else if (_connection is { } next && next.TrySend(request))
                 return;
             else if (_waiting.Count >= _options.MaxWaiting)
-                request.Fail(new KvConnectionException($"{_waiting.Count} commands are queued: await some first"));
+                request.Fail(TooManyQueued(_waiting.Count));
             else
                 Wait(request);
         }
     }
 
-    private protected override Task<T> SendAsync<T>(
+    internal static KvConnectionException TooManyQueued(int count) =>
+        new($"{count} commands are queued: await some first");
+
+    /// <summary>Has the walks that are in progress begin again, because their node may have changed.</summary>
+    internal void InvalidateCursors() => Interlocked.Increment(ref (_parent ?? this)._connections);
+
+    /// <summary>Sends a command over this client's own connection.</summary>
+    internal Task<T> SendHereAsync<T>(
         KvValue[] command, Func<Reply, T> convert, bool isRead, CancellationToken cancellation)
     {
         if (cancellation.IsCancellationRequested)
@@ -47,6 +54,18 @@ public sealed partial class KvClient
         Submit(request);
         return request.Task;
     }
+
+    private protected override Task<T> SendAsync<T>(
+        KvValue[] command, Func<Reply, T> convert, bool isRead, CancellationToken cancellation) =>
+        _router is null
+            ? SendHereAsync(command, convert, isRead, cancellation)
+            : SendRoutedAsync(command, convert, isRead, cancellation);
+
+    // Separate, so that only a routed command allocates the closure.
+    private Task<T> SendRoutedAsync<T>(
+        KvValue[] command, Func<Reply, T> convert, bool isRead, CancellationToken cancellation) =>
+        _router!.SendAsync(command, isRead, client => client.SendHereAsync(command, convert, isRead, cancellation))
+            .WaitAsync(cancellation);
 
     private void Wait(Request request)
     {
@@ -85,7 +104,7 @@ public sealed partial class KvClient
     {
         lock (_gate)
         {
-            _connections++;
+            InvalidateCursors();
             while (_waiting.TryPeek(out var request) && (request.IsCompleted || connection.TrySend(request)))
                 _waiting.Dequeue();
             _connection = connection;

@@ -57,7 +57,7 @@ public sealed partial class KvClient
     {
         KvValue[] match = pattern.IsNull ? [] : ["MATCH", pattern];
         KvValue cursor = "0";
-        var connections = _connections;
+        var connections = Volatile.Read(ref _connections);
         while (true)
         {
             var page = await Read([.. command, cursor, .. match, "COUNT", pageSize], Whole, cancellation)
@@ -65,11 +65,11 @@ public sealed partial class KvClient
             yield return page.Items[1].Items;
             cursor = page.Items[0].Value;
             // Another node knows nothing of this one's cursors, so the walk begins anew there.
-            if (connections != _connections)
+            if (connections != Volatile.Read(ref _connections))
                 cursor = "0";
             else if (cursor == "0")
                 yield break;
-            connections = _connections;
+            connections = Volatile.Read(ref _connections);
         }
     }
 }

@@ -37,6 +37,11 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     private readonly Subscriptions _subscriptions;
     private readonly ITimer _patience;
     private readonly Task _running;
+    private readonly KeyRouter? _router;
+    private readonly Task _discovery = Task.CompletedTask;
+
+    // The client that has created this one for a group.
+    private readonly KvClient? _parent;
 
     /// <summary>Creates a client of nodes that are separated by commas: <c>10.0.0.1:6100, 10.0.0.2:6100</c>.</summary>
     /// <exception cref="FormatException">That is no list of nodes.</exception>
@@ -47,32 +52,64 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
 
     /// <summary>Creates a client, which begins to connect. Commands wait until it has.</summary>
     public KvClient(KvClientOptions options)
+        : this(options, parent: null)
+    {
+    }
+
+    internal KvClient(KvClientOptions options, KvClient? parent)
     {
         ArgumentNullException.ThrowIfNull(options);
-        _options = options;
+        (_options, _parent) = (options, parent);
         _endpoints = new Endpoints(options);
         _subscriptions = new Subscriptions(options, _disposed.Token);
         var period = options.FailOverTimeout / 8;
         _patience = options.Time.CreateTimer(static client => ((KvClient)client!).GiveUp(), this, period, period);
         _running = RunAsync();
+        if (!options.DiscoversNodes)
+            return;
+        _router = new KeyRouter(this);
+        _discovery = new NodeDiscovery(this, _router).RunAsync(_disposed.Token);
     }
 
     /// <summary>Idle connections of transactions and blocking commands.</summary>
     internal SpareConnections SpareConnections { get; } = new();
 
-    /// <summary>The node that commands go to now; null while there is none.</summary>
-    public KvEndpoint? Endpoint => _connection?.Endpoint;
+    /// <summary>
+    /// The node that commands go to now, or with <see cref="KvClientOptions.DiscoversNodes"/> those without a key; null
+    /// while there is none.
+    /// </summary>
+    public KvEndpoint? Endpoint => Home._connection?.Endpoint;
+
+    /// <summary>Set for a write that the <see cref="KeyRouter"/> has not yet made visible on other nodes.</summary>
+    internal bool HasWritten
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
 
     internal KvClientOptions Options => _options;
 
     private protected override TimeProvider Time => _options.Time;
 
+    private KvClient Home => _router?.Routes.Home ?? this;
+
     /// <summary>Opens a connection to a node that serves, for commands that change their connection.</summary>
     /// <exception cref="KvConnectionException">None does in time.</exception>
-    public async Task<KvConnection> OpenConnectionAsync(CancellationToken cancellation = default)
+    public Task<KvConnection> OpenConnectionAsync(CancellationToken cancellation = default) =>
+        Home.OpenHereAsync(cancellation);
+
+    /// <summary>Takes an idle connection to the node of this client's own connection, or opens one.</summary>
+    internal async ValueTask<KvConnection> BorrowConnectionAsync(CancellationToken cancellation) =>
+        SpareConnections.Take(_connection?.Endpoint) ?? await OpenHereAsync(cancellation).ConfigureAwait(false);
+
+    /// <summary>Calls <paramref name="send"/> with the client of a command's group, which may be this one.</summary>
+    internal Task<T> RouteAsync<T>(KvValue[] command, Func<KvClient, Task<T>> send) =>
+        _router is null ? send(this) : _router.SendAsync(command, isRead: false, send);
+
+    private async Task<KvConnection> OpenHereAsync(CancellationToken cancellation)
     {
         // It begins with the node that this client uses, so that both see the same writes.
-        var endpoints = new Endpoints(_options, Endpoint);
+        var endpoints = new Endpoints(_options, _connection?.Endpoint);
         using var patience = new CancellationTokenSource(_options.FailOverTimeout, _options.Time);
         using var either =
             CancellationTokenSource.CreateLinkedTokenSource(patience.Token, _disposed.Token, cancellation);
@@ -108,6 +145,7 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     public async ValueTask DisposeAsync()
     {
         await _disposed.CancelAsync().ConfigureAwait(false);
+        await _discovery.ConfigureAwait(false);
         await _running.ConfigureAwait(false);
         await _subscriptions.Completion.ConfigureAwait(false);
         await _patience.DisposeAsync().ConfigureAwait(false);

@@ -11,6 +11,10 @@ public sealed class KvTransaction : KvCommands, IAsyncDisposable
     private KvConnection? _connection;
     private bool _isCommitted;
 
+    // The client that has lent the connection, and the first command with a key, which decides on the group.
+    private KvClient? _lender;
+    private KvValue[]? _keyed;
+
     internal KvTransaction(KvClient client) => _client = client;
 
     /// <summary>The node that watches: what is read there is what the transaction depends on.</summary>
@@ -29,9 +33,10 @@ public sealed class KvTransaction : KvCommands, IAsyncDisposable
     /// <inheritdoc cref="WatchAsync(KvValue[])"/>
     public async Task WatchAsync(KvValue[] keys, CancellationToken cancellation)
     {
-        _connection ??= _client.SpareConnections.Take(_client.Endpoint)
-            ?? await _client.OpenConnectionAsync(cancellation).ConfigureAwait(false);
-        await _connection.ExecuteAsync(["WATCH", .. keys], cancellation).ConfigureAwait(false);
+        KvValue[] watch = ["WATCH", .. keys];
+        _lender ??= await _client.RouteAsync(watch, Task.FromResult).ConfigureAwait(false);
+        _connection ??= await _lender.BorrowConnectionAsync(cancellation).ConfigureAwait(false);
+        await _connection.ExecuteAsync(watch, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Executes the commands; false where a watched key was changed, and nothing was executed.</summary>
@@ -41,12 +46,7 @@ public sealed class KvTransaction : KvCommands, IAsyncDisposable
     {
         ThrowIfCommitted();
         _isCommitted = true;
-        var transaction = new Transaction(_commands, _connection is null ? _client : null);
-        if (_connection is null)
-            _client.Submit(transaction);
-        else if (!_connection.TrySend(transaction))
-            transaction.Fail(new KvConnectionException($"lost {_connection.Endpoint} after WATCH"));
-        return transaction.Task;
+        return _connection is null ? CommitUnwatchedAsync() : CommitWatchedAsync(_connection);
     }
 
     /// <inheritdoc/>
@@ -73,7 +73,7 @@ public sealed class KvTransaction : KvCommands, IAsyncDisposable
         }
         _isCommitted = true;
         if (Interlocked.Exchange(ref _connection, null) is { } connection)
-            _client.SpareConnections.Return(connection);
+            _lender!.SpareConnections.Return(connection);
         return ValueTask.CompletedTask;
     }
 
@@ -83,7 +83,38 @@ public sealed class KvTransaction : KvCommands, IAsyncDisposable
         ThrowIfCommitted();
         var request = new Command<T>(command, convert, cancellation: cancellation);
         _commands.Add(request);
+        if (_keyed is null && CommandKeys.Of(command).First is > 0 and var first)
+            _keyed = ["WATCH", command[first]];
         return request.Task;
+    }
+
+    private async Task<bool> CommitUnwatchedAsync()
+    {
+        try
+        {
+            return await _client.RouteAsync(_keyed ?? ["EXEC"], client =>
+            {
+                var transaction = new Transaction(_commands, client);
+                client.Submit(transaction);
+                return transaction.Task;
+            }).ConfigureAwait(false);
+        }
+        catch (KvConnectionException)
+        {
+            // The router may have refused it before it was created.
+            _commands.ForEach(static command => command.Fail(new OperationCanceledException()));
+            throw;
+        }
+    }
+
+    private async Task<bool> CommitWatchedAsync(KvConnection connection)
+    {
+        var transaction = new Transaction(_commands, failOver: null);
+        if (!connection.TrySend(transaction))
+            transaction.Fail(new KvConnectionException($"lost {connection.Endpoint} after WATCH"));
+        var isExecuted = await transaction.Task.ConfigureAwait(false);
+        _lender!.HasWritten = true;
+        return isExecuted;
     }
 
     private void ThrowIfCommitted()

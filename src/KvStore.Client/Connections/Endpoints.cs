@@ -84,6 +84,7 @@ internal sealed class Endpoints
         {
             connection = await KvConnection.OpenAsync(endpoint, _options, onPush, cancellation).ConfigureAwait(false);
             await connection.CheckAsync(either.Token).ConfigureAwait(false);
+            await connection.AvoidRedirectsAsync(either.Token).ConfigureAwait(false);
             _problems[at] = null;
             return connection;
         }

@@ -6,10 +6,22 @@ namespace KvStore.Client;
 /// <summary>How a client reaches its nodes, and how patient it is.</summary>
 public sealed class KvClientOptions
 {
+    private IList<KvEndpoint> _endpoints = [];
+
     /// <summary>
     /// The nodes, of which the client talks to one at a time: the first that takes it, and the next when that is lost.
     /// </summary>
-    public IList<KvEndpoint> Endpoints { get; init; } = [];
+    public IList<KvEndpoint> Endpoints
+    {
+        get => _endpoints;
+        init => _endpoints = value;
+    }
+
+    /// <summary>
+    /// Whether the client asks <see cref="Endpoints"/> for the cluster's nodes, and sends each command straight to a
+    /// node of its key's group. It chooses one node of each group at random. Leave it off behind a load balancer.
+    /// </summary>
+    public bool DiscoversNodes { get; set; }
 
     /// <summary>The user, where nodes ask for one.</summary>
     public string? User { get; set; }
@@ -78,6 +90,14 @@ public sealed class KvClientOptions
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         return new KvClientOptions { Endpoints = [.. endpoints.Split(',').Select(KvEndpoint.Parse)] };
+    }
+
+    /// <summary>A copy for exactly these nodes.</summary>
+    internal KvClientOptions For(IList<KvEndpoint> nodes)
+    {
+        var copy = (KvClientOptions)MemberwiseClone();
+        (copy._endpoints, copy.DiscoversNodes) = (nodes, false);
+        return copy;
     }
 
     /// <summary>A copy with another consistency level.</summary>

@@ -114,6 +114,12 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
         await ping.ConfigureAwait(false);
     }
 
+    /// <summary>Has a node in cluster mode forward commands, since a redirected one would lose its order.</summary>
+    internal Task AvoidRedirectsAsync(CancellationToken cancellation) =>
+        _greeting[0].Answer?.Find("mode")?.ToString() == "cluster"
+            ? ExecuteAsync(["KVCLUSTER", "FORWARD"], cancellation)
+            : Task.CompletedTask;
+
     /// <summary>Takes a request; false when the connection takes none any more.</summary>
     internal bool TrySend(Request request)
     {

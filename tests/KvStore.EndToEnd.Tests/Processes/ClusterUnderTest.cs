@@ -34,10 +34,10 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     }
 
     /// <summary>Starts one more node, without data; it may still be loading.</summary>
-    public async Task<NodeUnderTest> AddAsync()
+    public async Task<NodeUnderTest> AddAsync(params string[] more)
     {
         var node = await NodeUnderTest.StartAsync(
-            $"n{_nodes.Count + 1}", seeds: [.. _nodes.Select(static n => n.Remoting)], more: _more);
+            $"n{_nodes.Count + 1}", seeds: [.. _nodes.Select(static n => n.Remoting)], more: [.. _more, .. more]);
         _nodes.Add(node);
         return node;
     }
