@@ -36,11 +36,12 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
         if (status.Field("rebalance").Number("slots-left") > 0)
             return await AttachAsync(connection, watch, status);
         // Only the cleanup of an earlier rebalance is left, which may have been cancelled.
-        if (status.Field("rebalance").Number("running") != 0)
+        var isCleaningUp = status.Field("rebalance").Number("running") != 0;
+        if (isCleaningUp)
             status = await watch.UntilEndAsync(0);
         var plan = await connection.AskAsync(["KVSHARDS", "PLAN", .. DrainWords]);
         if (plan.Number("changes") == 0)
-            return Finish(status, "nothing to do: the slots are spread evenly");
+            return Finish(status, isCleaningUp ? Done(status) : "nothing to do: the slots are spread evenly");
         if (!await ConfirmAsync(plan))
             return ExitCode.ErrorReply;
         string[] discard = line.Data.Flags.Contains("--discard-strays") ? ["DISCARDSTRAYS"] : [];
@@ -62,6 +63,8 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
 
     private static string Shares(Reply reply, string field) =>
         string.Join(", ", reply.Field("groups").Items.Select(group => $"{group.Text("name")} {group.Number(field)}"));
+
+    private static string Done(Reply status) => $"done; slots: {Shares(status, "slots")}";
 
     private static Reply? Group(Reply reply, string name) =>
         reply.Field("groups").Items.FirstOrDefault(group => group.Text("name") == name);
@@ -106,16 +109,15 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
 
     private int Conclude(Reply targets, Reply status)
     {
-        var slots = Shares(status, "slots");
         var isReached = targets.Field("groups").Items.All(
             group => group.Number("target-slots") == (Group(status, group.Text("name"))?.Number("slots") ?? 0));
         if (isReached)
-            return Finish(status, $"done; slots: {slots}");
+            return Finish(status, Done(status));
         if (line.Json)
             ReplyOutput.Print(status, line, terminal);
         var error = status.Field("rebalance").Text("error");
         var outcome = error.Length > 0 ? $"failed: {error}" : "was cancelled";
-        throw new FailedException($"the rebalance {outcome}; slots: {slots}");
+        throw new FailedException($"the rebalance {outcome}; slots: {Shares(status, "slots")}");
     }
 
     private int Finish(Reply status, string summary)

@@ -50,20 +50,21 @@ internal sealed class ShardsCommand(CommandLine line, Terminal terminal)
             $"{group.Number("keys")}",
             MemorySize.Human(group.Number("memory")) + (limit > 0 ? $" of {MemorySize.Human(limit)}" : ""),
             group.Text("leader") is { Length: > 0 } leader ? leader : "-",
-            Names(group.Field("nodes")),
+            Names(group.Field("nodes"), usualState: "ready"),
         ];
     }
 
-    private static string Names(Reply nodes) => nodes.Items.Count == 0 ? "-" : string.Join(", ", nodes.Items.Select(
-        static node => node.Text("name")
+    private static string Names(Reply nodes, string usualState) => string.Join(", ", nodes.Items.Select(
+        node => node.Text("name")
             + (node.Text("zone") is { Length: > 0 } zone ? $"@{zone}" : "")
-            + (node.Text("state") is not "ready" and var state ? $" ({state})" : "")));
+            + (node.Text("state") == usualState ? "" : $" ({node.Text("state")})")));
 
     private static IEnumerable<string> Notes(Reply status)
     {
         var rebalance = status.Field("rebalance");
+        // A spare is loading for as long as it waits.
         if (status.Field("spares").Items.Count > 0)
-            yield return $"spares: {Names(status.Field("spares"))}";
+            yield return $"spares: {Names(status.Field("spares"), usualState: "loading")}";
         if (rebalance.Number("running") != 0)
         {
             yield return $"rebalancing: {rebalance.Number("slots-left")} slots left"

@@ -51,6 +51,17 @@ public sealed class GroupVerbTests : IDisposable
     }
 
     [Fact]
+    public async Task A_user_who_may_not_list_groups_is_refused_only_if_there_are_several()
+    {
+        using var single = new FakeNode("single", new(99));
+        foreach (var port in (string[])[single.Port, _cluster["g1-1"].Port])
+            await _kv.RunAsync(port, "ACL", "SETUSER", "default", "-kvshards");
+        (await _kv.RunAsync("replicas", "--at", single.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+        (await _kv.RunAsync("replicas", "--at", _cluster["g1-1"].Port)).ShouldBe(ExitCode.ErrorReply);
+        _kv.Error.ShouldContain("NOPERM");
+    }
+
+    [Fact]
     public async Task A_verb_about_one_node_goes_to_its_group()
     {
         // It has moved from g2 to g1.

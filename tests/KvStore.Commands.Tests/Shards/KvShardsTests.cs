@@ -32,7 +32,7 @@ public sealed class KvShardsTests
         var status = cluster.Ask("g2-1", "KVSHARDS STATUS");
         status.ShouldContain("g1 | ready | 8192 slots [0-8191] | 48 keys");
         status.ShouldContain("g2 | ready | 8192 slots [8192-16383] | 52 keys");
-        status.ShouldEndWith("spare: spare-1 | ready | ");
+        status.ShouldEndWith("spare: spare-1 | loading | ");
         cluster["spare-1"].ServerInfo.Administered.ShouldBe([$"KVSHARDS START {plan[0]}"]);
     }
 
