@@ -25,6 +25,20 @@ public sealed class MoveGuardTests
     }
 
     [Fact]
+    public void A_first_group_without_its_disk_does_not_trust_the_card_of_one_node_that_has_no_map_either()
+    {
+        using var cluster = new GroupCluster(groups: 2, replicas: 1);
+        cluster.Rebalance();
+        var owner = cluster["g2-1"].Incarnation;
+        cluster.Crash(cluster["g1-1"]);
+        cluster.Net.Loses = (from, _, _) => from == owner;
+        cluster.Start("g3-1", "g3");
+        cluster.Start("g1-1", "g1");
+        cluster.Net.Run(1_500);
+        cluster.Serving(MovingKey()).ShouldBe([cluster["g2-1"]]);
+    }
+
+    [Fact]
     public void No_range_is_moved_from_a_group_that_has_started_again_without_its_data()
     {
         using var cluster = new GroupCluster(groups: 2, replicas: 1);

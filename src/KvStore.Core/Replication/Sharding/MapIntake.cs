@@ -35,7 +35,7 @@ internal sealed class MapIntake(
     public bool IsCurrent =>
         !peers.Serving().Any(p => p.MapEpoch > store.Map.Epoch)
         && (registrations.ReportOf(registrations.Donor)?.Status.MapEpoch ?? 0) <= store.Map.Epoch
-        && (store.Map.Epoch > 0 || !directory.AwaitsOtherGroups)
+        && (store.Map.Epoch > 0 || !directory.AwaitsCards)
         && users.IsCurrent
         && (Stranger is not null || !directory.Others.Any(card => directory.IsAlive(card.Replica) && IsNewer(card)));
 

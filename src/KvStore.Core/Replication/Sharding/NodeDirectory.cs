@@ -28,6 +28,11 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
         && !Others.Any(card => card.Group != context.Settings.Group.Name && card.Group != SlotMap.SpareGroup)
         && _foreign.Values.All(member => RunningMs - member.SinceMs < context.Settings.SilenceMs);
 
+    /// <summary>True for a while if a member of another group has not been heard yet.</summary>
+    public bool AwaitsCards => _foreign.Any(member => member.Value.Group != SlotMap.SpareGroup
+        && RunningMs - member.Value.SinceMs < context.Settings.SilenceMs
+        && !Others.Any(card => card.Member == member.Key));
+
     public NodeCard? Find(IncarnationId node) => _cards.TryGetValue(node, out var known) ? known.Card : null;
 
     /// <summary>Whether a node was heard recently. Akka's failure detector is too slow to route by.</summary>
