@@ -10,7 +10,11 @@ namespace KvStore.Node.Shards;
 /// </summary>
 internal sealed class Departure(Replica replica)
 {
+    /// <summary>Time for this node's card to tell the gateways of other groups to open no new link to it.</summary>
+    private const long NoticeMs = 500;
+
     private readonly List<IActorRef> _waiting = [];
+    private long? _askedMs;
 
     /// <summary>Whether gateways of other groups may still send commands to this node.</summary>
     public Func<bool> IsHosting { get; set; } = static () => false;
@@ -21,6 +25,7 @@ internal sealed class Departure(Replica replica)
         if (message is not AwaitPeers)
             return false;
         _waiting.Add(sender);
+        _askedMs ??= replica.ElapsedMs;
         Observe();
         return true;
     }
@@ -29,7 +34,7 @@ internal sealed class Departure(Replica replica)
     public void Observe()
     {
         if (_waiting.Count == 0 || !replica.Status.Peers.All(HasAll) || !replica.Leadership.HasHandedOver
-            || IsHosting())
+            || IsHosting() || (replica.Groups.IsActive && replica.ElapsedMs - _askedMs < NoticeMs))
             return;
         foreach (var asker in _waiting)
             asker.Tell(Done.Instance);
