@@ -6,5 +6,6 @@ root.Subcommands.Add(RunCommand.Create(TimeProvider.System, static () => Environ
 root.Subcommands.Add(ReplicasCommand.Create(TimeProvider.System));
 root.Subcommands.Add(ReplayCommand.Create());
 root.Subcommands.Add(ShrinkCommand.Create());
+root.Subcommands.Add(ScaleCommand.Create());
 root.Subcommands.Add(CheckCommand.Create());
 return await root.Parse(args).InvokeAsync();

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
@@ -15,10 +16,23 @@ internal abstract class Invariant(RunView view)
     public abstract string Name { get; }
 
     /// <summary>The run.</summary>
-    protected RunView View => view;
+    public RunView View => view;
 
     /// <summary>A mutation was accepted somewhere; called once for each.</summary>
     public virtual void OnAccepted(Written written)
+    {
+    }
+
+    /// <summary>
+    /// A mutation was accepted on a slot that its node did not serve, as the imports and deletions of a move are.
+    /// Invariants of the whole cluster get this instead of <see cref="OnAccepted"/>.
+    /// </summary>
+    public virtual void OnMoved(Written written, SlotMap map)
+    {
+    }
+
+    /// <summary>A process has adopted or restored a slot map. It is in the middle of its turn.</summary>
+    public virtual void OnMapChanged(Machine machine, SlotMap map)
     {
     }
 
@@ -80,4 +94,11 @@ internal abstract class Invariant(RunView view)
     /// <summary>Ends the run.</summary>
     [DoesNotReturn]
     protected void Fail(string message) => throw new InvariantViolationException(new Violation(Name, message));
+
+    /// <summary>Ends the run, unless the groups have forked (<see cref="Groups.ForkWatch"/>).</summary>
+    protected void FailUnlessForked(string message)
+    {
+        if (!view.Forks.Excuses(Name))
+            Fail(message);
+    }
 }

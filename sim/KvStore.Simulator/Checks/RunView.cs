@@ -1,3 +1,5 @@
+using KvStore.Core;
+using KvStore.Simulator.Checks.Groups;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Coverage;
@@ -7,7 +9,10 @@ using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Checks;
 
-/// <summary>What the invariants of a run look at.</summary>
+/// <summary>
+/// What the invariants of a run look at: the whole cluster, or one of its groups. A group has its own machines and
+/// keys, and shares the rest.
+/// </summary>
 internal sealed class RunView(
     RunPlan plan,
     SimulatedCluster cluster,
@@ -19,6 +24,25 @@ internal sealed class RunView(
     public RunPlan Plan => plan;
 
     public SimulatedCluster Cluster => cluster;
+
+    /// <summary>The group that it is limited to; null for none.</summary>
+    public string? Group { get; private init; }
+
+    /// <summary>A view of each group; only this one if there is a single group.</summary>
+    public IReadOnlyList<RunView> Groups => field ??= plan.Groups == 1 ? [this] :
+    [
+        .. cluster.Machines.Take(plan.Groups).Select(m => new RunView(plan, cluster, history, queue, random, coverage)
+        {
+            Group = m.Group, Ledger = Ledger, Values = Values, Elements = Elements, Origins = Origins,
+        }),
+    ];
+
+    public IEnumerable<Machine> Machines => cluster.Machines.Where(Includes);
+
+    public IEnumerable<Machine> Running => cluster.Running.Where(Includes);
+
+    /// <summary>Where each origin's mutations were accepted.</summary>
+    public Dictionary<IncarnationId, (Machine Machine, NodeProcess Process)> Origins { get; private init; } = [];
 
     public ClientHistory History => history;
 
@@ -33,7 +57,7 @@ internal sealed class RunView(
 
     public CoverageCounts Coverage => coverage;
 
-    /// <summary>All that was ever written, by key.</summary>
+    /// <summary>All that was ever written, by key. The view of several groups leaves out what moves wrote.</summary>
     public KeyHistories Keys { get; } = new();
 
     /// <summary>
@@ -42,11 +66,21 @@ internal sealed class RunView(
     public long LatestClockMs => cluster.Machines.Max(static m => m.Clock.LatestMs);
 
     /// <summary>Every mutation that was ever accepted.</summary>
-    public MutationLedger Ledger { get; } = new();
+    public MutationLedger Ledger { get; private init; } = new();
 
     /// <summary>Every value that was ever written.</summary>
-    public ValueLedger Values { get; } = new(history);
+    public ValueLedger Values { get; private init; } = new(history);
 
     /// <summary>Every unique element of a collection.</summary>
-    public ElementLedger Elements { get; } = new(history);
+    public ElementLedger Elements { get; private init; } = new(history);
+
+    /// <summary>Of the whole cluster's view.</summary>
+    public ForkWatch Forks => field ??= new(this);
+
+    public bool Includes(Machine machine) => Group is null || machine.Group == Group;
+
+    public RunView Of(string group) => Groups.First(view => (view.Group ?? group) == group);
+
+    /// <summary>The view of the group that accepted a mutation.</summary>
+    public RunView Of(Written written) => plan.Groups == 1 ? this : Of(Origins[written.Origin].Machine.Group);
 }

@@ -59,7 +59,8 @@ internal sealed class ClientOperation(
 
     private static bool MayHaveBeenApplied(string error) =>
         error.Contains("may or may not", StringComparison.Ordinal)
-        || error.Contains("may have been applied", StringComparison.Ordinal);
+        || error.Contains("may have been applied", StringComparison.Ordinal)
+        || error.Contains("applied in some groups", StringComparison.Ordinal);
 
     /// <inheritdoc/>
     public override string ToString() =>

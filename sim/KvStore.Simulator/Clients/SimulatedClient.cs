@@ -73,7 +73,7 @@ internal sealed class SimulatedClient(
         // At quorum neither transactions nor scripts are offered, and at linearizable those of one key.
         if (count == InTransaction && plan.Level == ConsistencyLevel.Linearizable)
             return new(RoundKind.Transaction, workload.DrawTransaction(number, _machine!.Clock.NowMs));
-        var commands = Draw(count).ToList();
+        var commands = count == InTransaction ? workload.InOneSlot(() => Draw(count).ToList()) : [.. Draw(count)];
         var isTransaction = count == InTransaction
             && plan.Level == ConsistencyLevel.One
             && commands.TrueForAll(TransactionReplies.MayHold);
@@ -85,7 +85,7 @@ internal sealed class SimulatedClient(
         var output = new ArrayBufferWriter<byte>();
         if (round.Kind == RoundKind.Script)
         {
-            RequestWriter.Write(output, [.. round.AsScript().Select(Encoding.UTF8.GetBytes)]);
+            RequestWriter.Write(output, [.. round.AsScript(declaresKey: plan.Tags > 0).Select(Encoding.UTF8.GetBytes)]);
             return output.WrittenMemory;
         }
         if (_transaction is not null)
@@ -104,7 +104,8 @@ internal sealed class SimulatedClient(
 
     private string[] Sent(ClientOperation operation) => plan.Level switch
     {
-        ConsistencyLevel.One => ScriptedCommand.Of(operation),
+        ConsistencyLevel.One when plan.Tags == 0 => ScriptedCommand.Of(operation),
+        ConsistencyLevel.One => ScriptedCommand.OfOneKey(operation),
         ConsistencyLevel.Linearizable when _transaction is null => ScriptedCommand.OfOneKey(operation),
         _ => operation.Arguments,
     };

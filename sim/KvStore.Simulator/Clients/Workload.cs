@@ -20,7 +20,9 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
     public Round DrawRound(int client, long nowMs)
     {
         (_ingredients.Client, _ingredients.NowMs) = (client, nowMs);
-        return plan.Collections ? Collections.DrawRound() : Leader.DrawRound(() => Draw(client, nowMs));
+        return plan.Collections
+            ? _ingredients.InOneSlot(Collections.DrawRound)
+            : Leader.DrawRound(() => Draw(client, nowMs));
     }
 
     /// <summary>
@@ -38,6 +40,9 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
         return drawn;
     }
 
+    /// <summary>Draws commands whose keys may stand in one transaction.</summary>
+    public T InOneSlot<T>(Func<T> draw) => _ingredients.InOneSlot(draw);
+
     /// <summary>The next command of a client.</summary>
     /// <param name="client">Which client.</param>
     /// <param name="nowMs">The time by the clock of the machine that it is sent to, in Unix milliseconds.</param>
@@ -45,7 +50,7 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
     {
         _ingredients.Client = client;
         _ingredients.NowMs = nowMs;
-        if (plan.FlushRarity > 0 && random.Next(plan.FlushRarity * 2) == 0)
+        if (plan.FlushRarity > 0 && !_ingredients.IsInOneSlot && random.Next(plan.FlushRarity * 2) == 0)
             return [random.Next(4) == 0 ? "FLUSHDB" : "FLUSHALL"];
         if (plan.Fields && random.Next(4) > 0)
             return FieldCommands.Draw(_ingredients, withConditions: plan.Level != ConsistencyLevel.Quorum);

@@ -15,6 +15,9 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
     /// <summary>The host, and the node's name.</summary>
     public string Name { get; } = $"n{index + 1}";
 
+    /// <summary>The name of its group.</summary>
+    public string Group { get; init; } = SlotMap.DefaultGroup;
+
     /// <summary>The wall clock.</summary>
     public MachineClock Clock => clock;
 

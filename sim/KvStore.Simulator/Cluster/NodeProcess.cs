@@ -25,6 +25,8 @@ internal sealed class NodeProcess
     private readonly ActorSystem _system;
     private readonly TimeProvider _time;
     private readonly StoreNode _node;
+    private readonly List<(IncarnationId Origin, long LastNumber, SlotMap Map)> _formerMaps = [];
+    private SlotMap _map = SlotMap.Initial;
     private StoreActor? _store;
     private ActorCell? _cell;
     private long _rebuilds;
@@ -93,6 +95,9 @@ internal sealed class NodeProcess
     /// <summary>Receives all mutations that this process publishes, before any peer does.</summary>
     public Action<Mutations>? Published { get; set; }
 
+    /// <summary>Receives each slot map that this process adopts or restores.</summary>
+    public Action<SlotMap>? MapChanged { get; init; }
+
     /// <summary>True once the data folder has been read; at once in memory.</summary>
     public bool HasRecovered => Replica is { Persistence.IsRecovering: false };
 
@@ -120,8 +125,27 @@ internal sealed class NodeProcess
         if (_store is not null)
             return;
         (_store, _cell) = NodeInspection.StoreOf(_system);
-        if (_store is not null && NodeInspection.LinkOf(_store) is var link)
-            link.Mediator = new PublishTap(link.Mediator, message => Published?.Invoke(message));
+        if (_store is null)
+            return;
+        var (link, replica) = (NodeInspection.LinkOf(_store), NodeInspection.ReplicaOf(_store));
+        link.Mediator = new PublishTap(link.Mediator, message => Published?.Invoke(message));
+        replica.Groups.MapChanged += (_, _) => OnMapChanged(replica);
+        OnMapChanged(replica);
+    }
+
+    /// <summary>The slot map that it had when it accepted one of its mutations.</summary>
+    public SlotMap MapAt(IncarnationId origin, long number)
+    {
+        var map = _map;
+        for (var i = _formerMaps.Count - 1; i >= 0; i--)
+        {
+            if (_formerMaps[i].Origin != origin)
+                continue;
+            if (_formerMaps[i].LastNumber < number)
+                break;
+            map = _formerMaps[i].Map;
+        }
+        return map;
     }
 
     /// <summary>True when it has accepted writes since the last call, or has begun to number them anew.</summary>
@@ -189,4 +213,13 @@ internal sealed class NodeProcess
 
     /// <summary>Frees the memory that the collector does not know of. The replica can't be read any more.</summary>
     public void Dispose() => Replica?.Dispose();
+
+    private void OnMapChanged(Replica replica)
+    {
+        if (ReferenceEquals(_map, replica.Groups.Map))
+            return;
+        _formerMaps.Add((replica.Incarnation, replica.Status.LastNumber, _map));
+        _map = replica.Groups.Map;
+        MapChanged?.Invoke(_map);
+    }
 }

@@ -1,8 +1,10 @@
 using System.Globalization;
 using KvStore.Actors.Remoting;
 using KvStore.Core;
+using KvStore.Core.Replication.Messages;
 using KvStore.Node;
 using KvStore.Node.Disk;
+using KvStore.Node.Replication;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Network;
 using KvStore.Simulator.Plans;
@@ -65,6 +67,9 @@ internal sealed class SimulatedCluster
     /// <summary>Called when a process has ended by itself: after it left, or since a part of it failed.</summary>
     public Action<Machine> EndedByItself { get; set; } = static _ => { };
 
+    /// <summary>Raised when a process has another slot map, in the middle of its turn.</summary>
+    public event Action<Machine, SlotMap>? MapChanged;
+
     /// <summary>Called with what a node logs.</summary>
     public Action<string> Logged { get; set; } = static _ => { };
 
@@ -72,14 +77,18 @@ internal sealed class SimulatedCluster
     public List<string> Warnings { get; } = [];
 
     /// <summary>A machine more, with nothing on it.</summary>
-    public Machine Add()
+    /// <param name="group">Its group; null for the next in turn.</param>
+    public Machine Add(string? group = null)
     {
         var index = _machines.Count;
         var disk = _plan.Durability is null
             ? null
             : new SimulatedDisk(
                 Streams.Disk(_plan.Seed, index), _plan.Disks, (delay, action) => _queue.After(delay, action));
-        var machine = new Machine(index, new MachineClock(_queue), disk);
+        var machine = new Machine(index, new MachineClock(_queue), disk)
+        {
+            Group = group ?? $"g{(index % _plan.Groups) + 1}",
+        };
         _machines.Add(machine);
         return machine;
     }
@@ -96,7 +105,8 @@ internal sealed class SimulatedCluster
         var hashSeed = (ulong)_streams.Identities.NextInt64();
         var lifetime = new Lifetime();
         var time = machine.Clock.For(lifetime);
-        var isFounder = asFounder || (machine.Index < _plan.Nodes && !HasOrAwaitsCluster());
+        var isFounder = asFounder
+            || (machine.Index < _plan.Nodes && machine.Group == SlotMap.DefaultGroup && !HasOrAwaitsCluster());
         var seeds = _machines.Where(other => other != machine && other.IsWanted).Select(AddressOf).ToList();
         if (isFounder)
             seeds.Insert(0, AddressOf(machine));
@@ -121,7 +131,11 @@ internal sealed class SimulatedCluster
             settings,
             identity,
             time,
-            disk) { IsFounder = isFounder };
+            disk)
+        {
+            IsFounder = isFounder,
+            MapChanged = map => OnMapChanged(machine, map),
+        };
         Started(machine);
     }
 
@@ -192,6 +206,18 @@ internal sealed class SimulatedCluster
 
     private static readonly Config s_reference = ConfigurationFactory.ParseString(NodeSettings.Reference);
 
+    private void OnMapChanged(Machine machine, SlotMap map)
+    {
+        if (!machine.IsRunning)
+            return;
+        if (_trace.IsRead)
+            _trace.Say(machine.Name, $"of {machine.Group} has {MapText.Of(map)}");
+        MapChanged?.Invoke(machine, map);
+    }
+
+    private static string RolesOf(Machine machine) =>
+        machine.Group == SlotMap.DefaultGroup ? "" : GroupRoles.Of(machine.Group);
+
     private bool HasOrAwaitsCluster() =>
         Running.Any(static m => m.Process!.IsFounder || m.Process.Membership.State.Members.Count > 0);
 
@@ -201,6 +227,7 @@ internal sealed class SimulatedCluster
           remote.dot-netty.tcp { hostname = "{{machine.Name}}", port = {{Port}} }
           cluster {
             app-version = "1.0.0"
+            roles = [{{RolesOf(machine)}}]
             seed-nodes = [{{string.Join(", ", seeds)}}]
             seed-node-timeout = 2s
             retry-unsuccessful-join-after = 2s

@@ -21,6 +21,9 @@ internal sealed class PlanOptions
         new("--leader") { Description = "Clients of all nodes at level leader, with transactions and scripts." };
     private readonly Option<bool> _collections =
         new("--collections") { Description = "As --leader, on lists, sets, sorted sets and streams, with blocking." };
+    private readonly Option<bool> _groups =
+        new("--groups") { Description = "Two or three groups, and an operator who keeps moving slots between them." };
+
     private readonly Option<bool> _calm =
         new("--calm") { Description = "No faults: sound networks, disks and clocks. No command may fail." };
 
@@ -38,12 +41,15 @@ internal sealed class PlanOptions
         command.Options.Add(_linearizable);
         command.Options.Add(_leader);
         command.Options.Add(_collections);
+        command.Options.Add(_groups);
     }
 
     /// <summary>The plan of a seed, with what was asked for.</summary>
     public RunPlan Draw(ParseResult parsed, long seed)
     {
         var plan = PlanGenerator.Draw(seed);
+        if (parsed.GetValue(_groups))
+            plan = GroupPlan.WithGroups(plan);
         if (parsed.GetValue(_nodes) is { } nodes)
             plan = plan with { Nodes = nodes, Skews = [
                 .. plan.Skews.Take(nodes), .. Enumerable.Repeat(TimeSpan.Zero, Math.Max(nodes - plan.Skews.Count, 0)),
@@ -62,7 +68,7 @@ internal sealed class PlanOptions
             plan = LeaderPlan.Of(plan);
         if (parsed.GetValue(_calm))
             plan = CalmPlan.Of(plan);
-        return plan;
+        return parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
     }
 
     /// <summary>What has to be said with a seed to have the same plan again.</summary>
@@ -74,7 +80,7 @@ internal sealed class PlanOptions
             if (parsed.GetValue(option) is { } value)
                 arguments.Add(string.Create(CultureInfo.InvariantCulture, $" {option.Name} {value}"));
         }
-        foreach (var option in (Option<bool>[])[_quorum, _linearizable, _leader, _collections, _calm])
+        foreach (var option in (Option<bool>[])[_groups, _quorum, _linearizable, _leader, _collections, _calm])
         {
             if (parsed.GetValue(option))
                 arguments.Add($" {option.Name}");

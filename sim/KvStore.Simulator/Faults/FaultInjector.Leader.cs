@@ -6,17 +6,19 @@ namespace KvStore.Simulator.Faults;
 /// <content>Faults and operations of runs at level leader.</content>
 internal sealed partial class FaultInjector
 {
-    private Machine? Leader =>
-        cluster.Running.FirstOrDefault(static m => m.Process!.Replica is { Leadership.IsLeading: true });
-
     // What an operator checks before stopping the next node.
     private bool IsHealthy => cluster.Machines.All(
         m => m is { IsRunning: true, Process: { IsStopping: false, Replica: { Ready: true } replica } }
-            && replica.Status.Peers.Count(static peer => peer.Ready) == cluster.Machines.Count - 1);
+            && replica.Status.Peers.Count(static peer => peer.Ready) == GroupOf(m).Count - 1);
+
+    private List<Machine> GroupOf(Machine machine) => [.. cluster.Machines.Where(m => m.Group == machine.Group)];
+
+    private Machine? LeaderOf(string group) => cluster.Running.FirstOrDefault(
+        m => m.Group == group && m.Process!.Replica is { Leadership.IsLeading: true });
 
     private bool InjectAtLeader(Fault fault, FaultKind kind)
     {
-        if (Leader is not { } leader)
+        if (LeaderOf(cluster.Machines[fault.Machine % cluster.Machines.Count].Group) is not { } leader)
             return false;
         if (trace.IsRead)
             trace.Say("FAULT", $"the leader is {leader}");

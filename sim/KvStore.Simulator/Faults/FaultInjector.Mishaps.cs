@@ -25,8 +25,8 @@ internal sealed partial class FaultInjector
             m => m != donor && m.Process!.Replica?.Status.Registry.Current.Any(e => e.Name == donor.Name) == true);
         if (!donor.IsRunning || !isKnown || cluster.Machines.Count >= MaxMachines)
             return false;
-        Machine[] majority = [.. cluster.Machines.Where(machine => machine != donor)];
-        var joiner = cluster.Add();
+        Machine[] majority = [.. GroupOf(donor).Where(machine => machine != donor)];
+        var joiner = cluster.Add(donor.Group);
         var minority = (1 << donor.Index) | (1 << joiner.Index);
         Divide(fault with { Kind = FaultKind.Halves, Value = minority }, donor, joiner);
         cluster.Kill(donor);

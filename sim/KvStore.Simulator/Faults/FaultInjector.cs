@@ -23,12 +23,15 @@ internal sealed partial class FaultInjector(
 
     private bool _isOver;
 
+    private Rebalances Rebalances => field ??= new(cluster, queue, Inject);
+
     /// <summary>Puts the schedule into the queue.</summary>
     public void Begin()
     {
         foreach (var fault in plan.Schedule)
             queue.After(fault.At, () => Inject(fault));
         cluster.EndedByItself = OnEnded;
+        cluster.MapChanged += Rebalances.OnMapChanged;
     }
 
     /// <summary>
@@ -59,6 +62,8 @@ internal sealed partial class FaultInjector(
             return;
         var machine = cluster.Machines[fault.Machine % cluster.Machines.Count];
         var other = cluster.Machines[fault.Other % cluster.Machines.Count];
+        if (fault.Kind is FaultKind.ChangeVoters or FaultKind.MoveLeader && GroupOf(machine) is var peers)
+            other = peers[fault.Other % peers.Count];
         trace.Note(TraceKind.Fault, (long)fault.Kind, machine.Index, other.Index);
         if (trace.IsRead)
             trace.Say("FAULT", FaultText.Of(fault, machine.Index, other.Index));
@@ -88,6 +93,9 @@ internal sealed partial class FaultInjector(
         FaultKind.WrongMembership => Misinform(fault, machine, other),
         FaultKind.FailOver => FailOver(fault),
         FaultKind.RollingRestart => RestartCleanly(fault, machine),
+        FaultKind.Rebalance or FaultKind.Drain or FaultKind.CancelRebalance =>
+            Rebalances.Request(fault, machine, other),
+        FaultKind.FailInMove => Rebalances.Await(fault),
         _ => Divide(fault, machine, other),
     };
 
@@ -110,7 +118,7 @@ internal sealed partial class FaultInjector(
             case FaultKind.Leave:
                 if (cluster.Network.IsCut)
                     coverage.Hit("a node left while the network was cut");
-                if (plan.Workload.UsesLeader)
+                if (plan.Forwards)
                     _ = machine.Process!.DrainAndLeaveAsync();
                 else
                     machine.Process!.Leave();

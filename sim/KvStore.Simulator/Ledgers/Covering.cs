@@ -30,6 +30,9 @@ internal static class Covering
     public static string KeyOf(string name) =>
         Encoding.Latin1.GetString(StorageKey.Parse(Encoding.Latin1.GetBytes(name)).Key);
 
+    /// <summary>The slot of an entry.</summary>
+    public static int SlotOf(string name) => Slot.Of(Encoding.Latin1.GetBytes(name));
+
     /// <summary>
     /// The version up to which a replica can't have an entry: its flush version, or that of an entry which covers it.
     /// </summary>

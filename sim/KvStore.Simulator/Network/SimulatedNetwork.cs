@@ -33,6 +33,9 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
     public IReadOnlyDictionary<string, long> StoreMessages() =>
         new Dictionary<string, long>(_storeMessages, StringComparer.Ordinal);
 
+    /// <summary>Called for each message with the sending host, its size, and whether it is the store's.</summary>
+    public Action<string, int, bool>? Sending { get; set; }
+
     /// <summary>True while any way is cut.</summary>
     public bool IsCut => _ways.Values.Any(static way => way.IsCut);
 
@@ -84,7 +87,9 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
             return WriteResult.BufferFull;
         }
         Counters.Sent++;
-        if (frame.SerializerId == StoreSerializerId || frame.Manifest == SelectionManifest)
+        var isOfStore = frame.SerializerId == StoreSerializerId || frame.Manifest == SelectionManifest;
+        Sending?.Invoke(from.Self.Address.Host!, frame.Payload.Length, isOfStore);
+        if (isOfStore)
             _storeMessages[frame.Manifest] = _storeMessages.GetValueOrDefault(frame.Manifest) + 1;
         if (random.NextDouble() < Faults.Loss)
         {

@@ -1,3 +1,6 @@
+using System.Text.Json.Serialization;
+using KvStore.Core.Replication.Messages;
+
 namespace KvStore.Simulator.Plans;
 
 /// <summary>What goes wrong, or is done to the cluster.</summary>
@@ -98,6 +101,18 @@ internal enum FaultKind
 
     /// <summary>If all nodes serve, the leader or another node stops cleanly and starts again.</summary>
     RollingRestart,
+
+    /// <summary>An operator spreads the slots over all groups. This and the following occur with groups.</summary>
+    Rebalance,
+
+    /// <summary>An operator drains one group.</summary>
+    Drain,
+
+    /// <summary>An operator cancels the rebalance.</summary>
+    CancelRebalance,
+
+    /// <summary>A node fails within milliseconds of the next time that a move enters some phase.</summary>
+    FailInMove,
 }
 
 /// <summary>One fault of a schedule.</summary>
@@ -116,6 +131,19 @@ internal readonly record struct Fault(TimeSpan At, FaultKind Kind, int Machine, 
     public TimeSpan LostTime => Kind == FaultKind.PowerCut && Value % 2 == 0
         ? Duration + TimeSpan.FromMilliseconds(Value % 2_000)
         : TimeSpan.Zero;
+
+    /// <summary>Of <see cref="FaultKind.FailInMove"/>: the phase that it waits for, and the failure.</summary>
+    [JsonIgnore]
+    public (MovePhase Phase, FaultKind Kind) InMove => (Phases[Value % 4], FailuresInMove[Value / 4 % 6]);
+
+    private static ReadOnlySpan<MovePhase> Phases =>
+        [MovePhase.Copying, MovePhase.Fenced, MovePhase.Fenced, MovePhase.Committed];
+
+    private static ReadOnlySpan<FaultKind> FailuresInMove =>
+    [
+        FaultKind.Kill, FaultKind.PowerCut, FaultKind.PowerCutOfAll, FaultKind.Isolate, FaultKind.Pause,
+        FaultKind.DiskStall,
+    ];
 
     /// <inheritdoc/>
     public override string ToString() =>

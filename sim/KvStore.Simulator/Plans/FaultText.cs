@@ -45,6 +45,10 @@ internal static class FaultText
             FaultKind.WrongMembership => $"misinform {a} about {b} for {time}",
             FaultKind.FailOver => $"{(fault.Value % 2 == 0 ? "kill" : "isolate")} the leader for {time}",
             FaultKind.RollingRestart => $"restart {(fault.Value % 2 == 0 ? "the leader" : a)} cleanly",
+            FaultKind.Rebalance => $"have {a} start a rebalance",
+            FaultKind.Drain => $"have {a} drain the group of {b}",
+            FaultKind.CancelRebalance => $"have {a} cancel the rebalance",
+            FaultKind.FailInMove => $"{fault.InMove.Kind} at the next phase {fault.InMove.Phase} of a move, for {time}",
             _ => $"{fault.Kind} {a} {b} for {time}, {fault.Value}",
         };
     }

@@ -28,7 +28,7 @@ internal sealed class PlanGenerator(long seed)
         // What a node evicts would look as if a client had deleted it.
         Replica = plan.Replica with
         {
-            LeastVoters = plan.Nodes,
+            LeastVoters = plan.GroupSize,
             QuorumTimeoutMs = (long)plan.Workload.Patience.TotalMilliseconds / 2,
             Eviction = EvictionPolicy.NoEviction,
         },

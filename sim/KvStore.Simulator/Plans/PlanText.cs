@@ -28,6 +28,11 @@ internal static class PlanText
         yield return ("seed", Invariant($"{plan.Seed}"));
         yield return ("nodes", Invariant(
             $"{plan.Nodes}, clocks ahead by {string.Join(' ', plan.Skews.Select(static s => Invariant($"{s.TotalMilliseconds}")))} ms, faults for {plan.Faulty.TotalSeconds:0.###} s, a split decided after {plan.StableAfter.TotalSeconds} s"));
+        if (plan.Groups > 1)
+        {
+            yield return ("groups", Invariant(
+                $"{plan.Groups} in turn, moves of {plan.Replica.Group.MoveBytes} bytes, {plan.Workload.Tags} tags"));
+        }
         yield return ("network", Network(plan.Links));
         yield return ("log", plan.Durability is { } log ? Log(log) : "none: all in memory");
         if (plan.Durability is not null)

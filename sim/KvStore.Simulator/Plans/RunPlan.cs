@@ -48,6 +48,17 @@ internal sealed record RunPlan
 
     /// <summary>True when there are no faults and the timeouts are the defaults: no command may fail.</summary>
     public bool IsCalm { get; init; }
+
+    /// <summary>The number of groups. Machines are dealt to them in turn.</summary>
+    public int Groups { get; init; } = 1;
+
+    /// <summary>The nodes of each group at the beginning.</summary>
+    [JsonIgnore]
+    public int GroupSize => Nodes / Groups;
+
+    /// <summary>True if commands may run on another node than their client's, for either reason.</summary>
+    [JsonIgnore]
+    public bool Forwards => Workload.UsesLeader || Groups > 1;
 }
 
 /// <summary>What clients do in a run.</summary>
@@ -83,6 +94,9 @@ internal sealed record WorkloadPlan
 
     /// <summary>True if clients use the other collections; with <see cref="Fields"/>, large ones.</summary>
     public bool Collections { get; init; }
+
+    /// <summary>The number of hash tags that keys are spread over; 0 if keys have none.</summary>
+    public int Tags { get; init; }
 
     /// <summary>True if only read-modify-write commands run at <see cref="Level"/>, and the rest at one.</summary>
     public bool HasDefaultLevels { get; init; }

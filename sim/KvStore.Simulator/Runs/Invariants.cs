@@ -1,10 +1,14 @@
+using KvStore.Core;
+using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Checks;
 using KvStore.Simulator.Checks.Answers;
 using KvStore.Simulator.Checks.Collections;
+using KvStore.Simulator.Checks.Groups;
 using KvStore.Simulator.Checks.Leading;
 using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Checks.Rest;
 using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Ledgers;
 
 namespace KvStore.Simulator.Runs;
 
@@ -22,57 +26,18 @@ internal sealed class Invariants
     {
         _view = view;
         _probe = new CoverageProbe(view);
-        _all =
-        [
-            new NodesRun(view),
-            new VersionIdentity(view),
-            new StampsGrow(view),
-            new DeletionsAreAskedFor(view),
-            new VectorHonesty(view),
-            new NoResurrection(view),
-            new Expiry(view),
-            new SyncedHonesty(view),
-            new SessionHonesty(view),
-            new LeftOnDisk(view, (what, machine, left) => Each(i => i.OnLeft(what, machine, left))),
-            new AcknowledgedWritesSurvive(view),
-            new DiscardedDataIsSetAside(view),
-            new TruthfulErrors(view),
-            new CalmClustersAnswer(view),
-            new NothingOutOfThinAir(view),
-            new OneNodeIsLinearizable(view),
-            new QuorumIsLinearizable(view),
-            new LeaderIsLinearizable(view),
-            new RequestsRunOnce(view),
-            new ClientsSeeTheirWrites(view),
-            new RepliesWaitForTheLog(view),
-            new FailoverIsQuick(view),
-            new ElementsAreDeliveredOnce(view),
-            new WaitersAreServed(view),
-            new DigestsTellTheTruth(view),
-            new NoDefects(view),
-            new Progress(view),
-            new OneLeader(view),
-            new OperationsSucceed(view),
-            new CollectionDrains(view),
-            new QuietAtRest(view),
-            new CollectionsAtRest(view),
-        ];
+        _all = All(view);
         if (another is not null)
             _all = [.. _all, another(view)];
-        view.Ledger.Accepted = written =>
-        {
-            view.Values.Add(written);
-            view.Keys.Add(written);
-            Each(i => i.OnAccepted(written));
-        };
+        view.Ledger.Accepted = OnAccepted;
         view.History.Returned = operation => Each(i => i.OnReturned(operation));
         view.Ledger.Contradicted = (known, other) => Each(i => i.OnContradicted(known, other));
         view.Cluster.Started = OnStarted;
         view.Cluster.Ending = OnEnding;
-        view.Cluster.Accepted = (machine, incarnation) =>
-            view.Ledger.TakeDown(machine.Process!.LastReplica!, incarnation);
-        view.Cluster.Recovered = machine => Each(i => i.OnRecovered(machine));
-        view.Cluster.RebuildBegun = machine => Each(i => i.OnRebuildBegun(machine));
+        view.Cluster.Accepted = TakeDown;
+        view.Cluster.Recovered = machine => Each(machine, i => i.OnRecovered(machine));
+        view.Cluster.RebuildBegun = machine => Each(machine, i => i.OnRebuildBegun(machine));
+        view.Cluster.MapChanged += (machine, map) => Each(machine, i => i.OnMapChanged(machine, map));
     }
 
     /// <summary>A second has passed.</summary>
@@ -85,7 +50,7 @@ internal sealed class Invariants
             _probe.Look(machine);
             if (!machine.Process!.HasRecovered)
                 continue;
-            Each(i => i.AtCheckpoint(machine));
+            Each(machine, i => i.AtCheckpoint(machine));
         }
     }
 
@@ -99,35 +64,119 @@ internal sealed class Invariants
     /// <summary>Takes what has been counted into the coverage.</summary>
     public void Count() => _probe.Count();
 
+    private Invariant[] All(RunView view) =>
+    [
+        new NodesRun(view),
+        new SlotsHaveOneOwner(view),
+        new MovesKeepKeys(view),
+        .. view.Groups.Select(static group => new VersionIdentity(group)),
+        .. view.Groups.Select(static group => new StampsGrow(group)),
+        new DeletionsAreAskedFor(view),
+        .. view.Groups.Select(static group => new VectorHonesty(group)),
+        .. view.Groups.Select(static group => new NoResurrection(group)),
+        new Expiry(view),
+        .. view.Groups.Select(static group => new SyncedHonesty(group)),
+        .. view.Groups.Select(static group => new SessionHonesty(group)),
+        new LeftOnDisk(view, (what, machine, left) => Each(machine, i => i.OnLeft(what, machine, left))),
+        .. view.Groups.Select(static group => new AcknowledgedWritesSurvive(group)),
+        new DiscardedDataIsSetAside(view),
+        new TruthfulErrors(view),
+        new CalmClustersAnswer(view),
+        new NothingOutOfThinAir(view),
+        new OneNodeIsLinearizable(view),
+        new QuorumIsLinearizable(view),
+        new LeaderIsLinearizable(view),
+        new RequestsRunOnce(view),
+        new ClientsSeeTheirWrites(view),
+        new RepliesWaitForTheLog(view),
+        new FailoverIsQuick(view),
+        new ElementsAreDeliveredOnce(view),
+        new WaitersAreServed(view),
+        .. view.Groups.Select(static group => new DigestsTellTheTruth(group)),
+        new NoDefects(view),
+        .. view.Groups.Select(static group => new Progress(group)),
+        .. view.Groups.Select(static group => new OneLeader(group)),
+        new RebalancesEnd(view),
+        new OperationsSucceed(view),
+        .. view.Groups.Select(static group => new CollectionDrains(group)),
+        new QuietAtRest(view),
+        new CollectionsAtRest(view),
+    ];
+
+    private void OnAccepted(Written written)
+    {
+        var group = _view.Of(written);
+        group.Keys.Add(written);
+        if (group == _view)
+        {
+            _view.Values.Add(written);
+            Each(i => i.OnAccepted(written));
+            return;
+        }
+        var (machine, process) = _view.Origins[written.Origin];
+        var map = process.MapAt(written.Origin, written.Number);
+        var isMoved = written.Kind != RecordKind.Flush
+            && !map[machine.Group].Owned.Without(map.Fenced).ContainsSlot(Covering.SlotOf(written.Key));
+        if (!isMoved)
+        {
+            _view.Values.Add(written);
+            _view.Keys.Add(written);
+        }
+        Each(machine, i =>
+        {
+            if (isMoved && i.View == _view)
+                i.OnMoved(written, map);
+            else
+                i.OnAccepted(written);
+        });
+    }
+
+    private void TakeDown(Machine machine, IncarnationId incarnation)
+    {
+        _view.Origins.TryAdd(incarnation, (machine, machine.Process!));
+        _view.Ledger.TakeDown(machine.Process!.LastReplica!, incarnation);
+    }
+
     private void OnStarted(Machine machine)
     {
-        machine.Process!.Published = _view.Ledger.Add;
-        Each(i => i.OnStarted(machine));
+        var process = machine.Process!;
+        process.Published = mutations =>
+        {
+            _view.Origins.TryAdd(mutations.Origin, (machine, process));
+            _view.Ledger.Add(mutations);
+        };
+        Each(machine, i => i.OnStarted(machine));
     }
 
     private void OnEnding(Machine machine)
     {
-        if (machine.Process!.Replica is not { } replica)
+        if (machine.Process!.Replica is null)
             return;
         // What the turn that it ends in the middle of has accepted.
         while (machine.Process.HasAccepted(out var incarnation))
-            _view.Ledger.TakeDown(replica, incarnation);
+            TakeDown(machine, incarnation);
         if (machine.Process.HasRecovered)
-            Each(i => i.OnEnding(machine));
+            Each(machine, i => i.OnEnding(machine));
         _probe.Look(machine);
     }
 
-    private void Each(Action<Invariant> look)
+    private void Each(Action<Invariant> look) => Each(machine: null, look);
+
+    // An invariant of one group hears only of that group's machines.
+    private void Each(Machine? machine, Action<Invariant> look)
     {
         try
         {
             foreach (var invariant in _all)
-                look(invariant);
+            {
+                if (machine is null || invariant.View.Includes(machine))
+                    look(invariant);
+            }
         }
         catch (InvariantViolationException violation)
         {
-            _found ??= violation;
-            throw;
+            // Whatever is found later may follow from the actor's failure.
+            throw new InvariantViolationException((_found ??= violation).Violation);
         }
     }
 }

@@ -18,6 +18,9 @@ internal sealed class Simulation
     /// <summary>Within this much simulated time after the last fault, everything that can agree has to.</summary>
     private static readonly TimeSpan SettleLimit = TimeSpan.FromMinutes(5);
 
+    /// <summary>Groups that have forked and not healed by then need an operator, and the run ends.</summary>
+    private static readonly TimeSpan ForkLimit = TimeSpan.FromSeconds(100);
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly RunPlan _plan;
@@ -122,6 +125,8 @@ internal sealed class Simulation
         var end = _queue.Now + SettleLimit + TimeSpan.FromMilliseconds(lead);
         while (_invariants.WhatIsUnsettled() is { } unsettled)
         {
+            if (_queue.Now >= end - SettleLimit + ForkLimit && _view.Forks.Excuses("progress"))
+                return;
             if (_queue.Now >= end)
                 throw new InvariantViolationException(
                     new Violation(

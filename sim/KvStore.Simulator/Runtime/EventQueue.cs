@@ -32,6 +32,9 @@ internal sealed class EventQueue
     /// <summary>Simulated time since the beginning.</summary>
     public TimeSpan Now { get; private set; }
 
+    /// <summary>The events that one simulated second may have; more for a larger cluster than seeds draw.</summary>
+    public long LimitASecond { get; init; } = MaxASecond;
+
     /// <summary>How many events have run.</summary>
     public long Executed { get; private set; }
 
@@ -84,8 +87,8 @@ internal sealed class EventQueue
         if (second != _second)
             (_second, _takenBefore) = (second, _taken);
         _taken++;
-        if (_taken - _takenBefore > MaxASecond)
-            throw Storm(MaxASecond, "within a second of simulated time");
+        if (_taken - _takenBefore > LimitASecond)
+            throw Storm(LimitASecond, "within a second of simulated time");
         if (_taken > MaxARun)
             throw Storm(MaxARun, "in one run");
     }

@@ -38,6 +38,12 @@ internal sealed class Streams(long seed)
     /// <summary>The levels and the additional faults of a run at level leader.</summary>
     public Random Leader { get; } = Of(seed, 10);
 
+    /// <summary>The sizes of the groups of a run.</summary>
+    public Random Groups { get; } = Of(seed, 11);
+
+    /// <summary>The rebalances of a run with groups, and the faults that target them.</summary>
+    public Random Moves { get; } = Of(seed, 12);
+
     /// <summary>Latencies of a disk, and what a crash leaves on it.</summary>
     public static Random Disk(long seed, int machine) => Of(seed, 100 + machine);
 

@@ -31,7 +31,8 @@ internal sealed record Simplification(string Name, Func<RunPlan, RunPlan?> Apply
             static plan => plan.Workload.Clients > 1
                 ? plan with { Workload = plan.Workload with { Clients = plan.Workload.Clients / 2 } }
                 : null),
-        new("nodes", static plan => plan.Nodes > MinNodes ? plan with { Nodes = plan.Nodes - 1 } : null),
+        new("nodes", static plan =>
+            plan.Nodes - plan.Groups >= MinNodes ? plan with { Nodes = plan.Nodes - plan.Groups } : null),
         new(
             "keys",
             static plan => plan.Workload.Keys > 1

@@ -30,6 +30,7 @@ internal abstract record MutantSearch
                     || Value(l, "Calm leader") is not null
                     || Value(l, "Collections") is not null
                     || Value(l, "Calm collections") is not null
+                    || Value(l, "Groups") is not null
                     || Value(l, "Replicas") is not null
                     || Value(l, "Story") is not null);
         if (stated.StartsWith(OutOfSight, StringComparison.Ordinal))
@@ -54,6 +55,8 @@ internal abstract record MutantSearch
             return new Clusters(Number(collections), "--collections");
         if (Value(stated, "Calm collections") is { } calmCollections)
             return new Clusters(Number(calmCollections), "--collections", "--calm");
+        if (Value(stated, "Groups")?.Split(' ') is [var seeds, .. var options])
+            return new Clusters(Number(seeds), ["--groups", .. options]);
         return Value(stated, "Replicas") is { } replicas
             ? new Replicas(Number(replicas))
             : new Clusters(Number(Value(stated, "Seeds")!));

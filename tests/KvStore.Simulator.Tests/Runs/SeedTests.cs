@@ -66,17 +66,35 @@ public sealed class SeedTests
         " --collections --calm");
 
     [Fact]
+    public void Slots_move_between_groups_under_faults() => Pass(
+        new SweepSettings(2, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
+        static seed => WithGroups(seed, static plan => plan),
+        " --groups");
+
+    /// <summary>In this seed, a gateway once sent a write to a node that had just stopped cleanly.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void No_command_fails_while_slots_move_and_nodes_restart() => Pass(
+        new SweepSettings(10, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
+        static seed => WithGroups(seed, static plan => CalmPlan.Of(LeaderPlan.Of(plan))),
+        " --groups --leader --calm");
+
+    [Fact]
     public void Every_kind_of_fault_is_drawn()
     {
         var drawn = Enumerable.Range(1, 200)
             .SelectMany(static seed => PlanGenerator.WithVoters(WithLeader(seed)).Schedule
-                .Concat(CalmPlan.Of(WithLeader(seed)).Schedule))
+                .Concat(CalmPlan.Of(WithLeader(seed)).Schedule)
+                .Concat(WithGroups(seed, static plan => plan).Schedule))
             .Select(static fault => fault.Kind)
             .ToHashSet();
         Enum.GetValues<FaultKind>().Where(kind => !drawn.Contains(kind)).ShouldBeEmpty();
     }
 
     private static RunPlan WithLeader(long seed) => LeaderPlan.Of(PlanGenerator.Draw(seed));
+
+    private static RunPlan WithGroups(long seed, Func<RunPlan, RunPlan> level) =>
+        GroupPlan.WithMoves(level(GroupPlan.WithGroups(PlanGenerator.Draw(seed))));
 
     private static void Pass(SweepSettings settings) => Pass(settings, PlanGenerator.Draw, "");
 

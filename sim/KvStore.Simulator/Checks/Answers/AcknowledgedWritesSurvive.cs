@@ -77,7 +77,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
                 Promise(pushed.Written);
         }
         // A forwarded command shows the leader's values, which its gateway may lack if they lie beyond a gap.
-        if (View.Plan.Workload.UsesLeader)
+        if (View.Plan.Forwards)
             return;
         if (!IsAlwaysSynced || !_accounts.TryGetValue(operation.Incarnation, out var account))
             return;
@@ -125,7 +125,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Cluster.Running.Where(static m => !m.IsDamaged))
+        foreach (var machine in View.Running.Where(static m => !m.IsDamaged))
         {
             View.Coverage.Hit("check promised keys looked for in the end", _holdings[machine].Promises.Count);
             Look(machine, machine.Process!.Replica!, $"{machine} lacks in the end");

@@ -12,7 +12,7 @@ namespace KvStore.Simulator.Checks.Answers;
 internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
 {
     private static readonly string[] Failures =
-        ["TIMEOUT", "NOQUORUM", "NOLEADER", "LOADING", "MISCONF", "SESSIONLOST"];
+        ["TIMEOUT", "NOQUORUM", "NOLEADER", "LOADING", "MISCONF", "SESSIONLOST", "CLUSTERDOWN", "TRYAGAIN", "MOVED"];
 
     private TimeSpan _formedAt = TimeSpan.MaxValue;
 
@@ -50,5 +50,6 @@ internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
     private bool HasFormed() =>
         View.Plan.Workload.UsesLeader || View.Cluster.Running.Count(
             m => m.Process!.Replica is { Quorum.IsVoting: true } replica
-                && replica.Status.Registry.Current.Count(static e => e.Votes) == View.Plan.Nodes) == View.Plan.Nodes;
+                && replica.Status.Registry.Current.Count(static e => e.Votes) == View.Plan.GroupSize)
+            == View.Plan.Nodes;
 }

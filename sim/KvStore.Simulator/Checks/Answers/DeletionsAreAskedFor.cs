@@ -31,7 +31,7 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
     {
         _machines[machine.Process!.Incarnation] = machine.Index;
         // A forwarded command runs on any machine, and may outlive its gateway.
-        _open[machine.Index] = View.Plan.Workload.UsesLeader ? _open.GetValueOrDefault(0) ?? [] : [];
+        _open[machine.Index] = View.Plan.Forwards ? _open.GetValueOrDefault(0) ?? [] : [];
     }
 
     public override void OnRebuildBegun(Machine machine) =>
@@ -43,7 +43,7 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
         // A leader that was cut off may still serve a waiter that has moved on to the next one.
         if (CollectionCommands.Blocks(operation.Arguments) && !View.Plan.IsCalm)
             return;
-        if (operation.Reply is not null && !(View.Plan.Workload.UsesLeader && operation.Outcome == Outcome.Unknown))
+        if (operation.Reply is not null && !(View.Plan.Forwards && operation.Outcome == Outcome.Unknown))
             _open[operation.Machine].Remove(operation);
     }
 
@@ -61,10 +61,11 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
     // A read that meets a write under way commits what it has found, which may be nothing.
     private bool CommitsReads => View.Plan.Workload.Level == ConsistencyLevel.Linearizable;
 
-    private static bool IsAskedFor(ClientOperation operation, string deleted)
+    private bool IsAskedFor(ClientOperation operation, string deleted)
     {
         // A script names the command that it calls in its text.
         return operation.Command.Equals("FLUSHDB", StringComparison.OrdinalIgnoreCase)
+            || (View.Plan.Groups > 1 && operation.Command == "FLUSHALL")
             || operation.Arguments.Any(argument => argument.Contains("FLUSHDB", StringComparison.OrdinalIgnoreCase))
             || operation.Arguments.Contains(Covering.KeyOf(deleted), StringComparer.Ordinal);
     }

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Clients;
@@ -26,12 +27,14 @@ internal sealed class Expiry(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written) => _values.Add(written);
 
+    public override void OnMoved(Written written, SlotMap map) => _values.Add(written);
+
     public override void OnReturned(ClientOperation operation)
     {
         var clockMs =
             View.Cluster.Machines[operation.Machine].Clock.EarliestMs(operation.Call, operation.MachineMsAtCall);
         // A forwarded command runs by the leader's clock, which the history does not record.
-        if (View.Plan is { Workload.UsesLeader: true, IsCalm: false })
+        if (View.Plan is { Forwards: true, IsCalm: false })
             return;
         foreach (var (key, value) in ReadValues.Of(operation))
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Simulator.Checks.Replicas;
@@ -37,9 +38,8 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        if (View.Cluster.Running.FirstOrDefault()?.Process?.Replica is not { } replica)
-            return;
-        foreach (var entry in DigestsTellTheTruth.Contents(replica))
+        var replicas = View.Groups.Select(static group => group.Running.FirstOrDefault()?.Process!.Replica);
+        foreach (var entry in replicas.OfType<Replica>().SelectMany(DigestsTellTheTruth.Contents))
         {
             if (entry.Value.Length > 0 && entry.Key != Covering.ExpiryOf(entry.Key))
                 Look(entry.Key, entry.Value, entry);

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using KvStore.Client;
+using KvStore.Protocol.Resp;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
@@ -62,7 +63,7 @@ internal sealed class CollectionsAtRest(RunView view) : Invariant(view)
             if (question[0] != "XPENDING" && ElementCalls.IsFollowed(question[1]))
                 present.UnionWith(expected[i].Items.Select(item => NumberOf(question, item)).OfType<long>());
         }
-        if (View.Ledger.Missed == 0 && LostElements.Find(View, first.Process!.Replica!, present) is { } lost)
+        if (View.Ledger.Missed == 0 && LostElements.Find(View, present) is { } lost)
             Fail(lost);
     }
 
@@ -92,15 +93,23 @@ internal sealed class CollectionsAtRest(RunView view) : Invariant(view)
 
     private void Ask(Machine machine)
     {
-        var requests = new ArrayBufferWriter<byte>();
-        foreach (var question in _questions!)
-            RequestWriter.Write(requests, [.. question.Select(Encoding.UTF8.GetBytes)]);
         var answers = _answers[machine] = [];
         var connection = new Connection(
-            View.Queue, machine.Process!, View.History.NextConnection(), machine.Clock.NowMs, static () => default)
+            View.Queue, machine.Process!, View.History.NextConnection(), machine.Clock.NowMs, static () => default);
+        connection.Replied = reply =>
         {
-            Replied = answers.Add,
+            answers.Add(reply);
+            if (answers.Count % RequestLimits.MaxCommandsPerBatch == 0 && answers.Count < _questions!.Count)
+                SendBatch();
         };
-        connection.Send(requests.WrittenMemory);
+        SendBatch();
+
+        void SendBatch()
+        {
+            var requests = new ArrayBufferWriter<byte>();
+            foreach (var question in _questions!.Skip(answers.Count).Take(RequestLimits.MaxCommandsPerBatch))
+                RequestWriter.Write(requests, [.. question.Select(Encoding.UTF8.GetBytes)]);
+            connection.Send(requests.WrittenMemory);
+        }
     }
 }

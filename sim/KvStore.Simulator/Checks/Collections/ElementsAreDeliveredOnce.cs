@@ -27,7 +27,7 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
         if (ElementLedger.PlacementOf(written, View.Now) is not { } placement)
             return;
         var pusher = CheckPushed(placement.Key, placement.Element, written);
-        if (placement.Key != CollectionCommands.Moved && View.Elements.Last.ContainsKey(placement.Element))
+        if (!CollectionCommands.IsMoved(placement.Key) && View.Elements.Last.ContainsKey(placement.Element))
             Fail($"a push ran twice: {pusher}");
         if (earlier is not null)
             Fail($"two elements have one name: {earlier.Written} and {written}");
@@ -60,7 +60,7 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
         var pusher = View.Elements.PusherOf(element);
         if (pusher is null || pusher.Outcome == Outcome.Failed)
             Fail($"{where} has an element that was never pushed, or was refused: {pusher}");
-        if (key != pusher.Arguments[1] && key != CollectionCommands.Moved)
+        if (key != pusher.Arguments[1] && !CollectionCommands.IsMoved(key))
             Fail($"{where} has an element of another key: {pusher}");
         return pusher;
     }

@@ -17,7 +17,7 @@ internal static class LostElements
     private static readonly TimeSpan Withdrawal = TimeSpan.FromSeconds(2);
 
     /// <summary>Describes the first element that is missing without a reason; null if there is none.</summary>
-    public static string? Find(RunView view, Replica replica, IReadOnlySet<long> present)
+    public static string? Find(RunView view, IReadOnlySet<long> present)
     {
         var popped = view.History.Operations
             .Where(static operation => operation.Command is not ("LMOVE" or "BLMOVE" or "XREADGROUP"))
@@ -32,7 +32,7 @@ internal static class LostElements
             .ToList();
         var missing = view.Elements.Last.Values
             .Where(last => !present.Contains(last.Element) && !popped.Contains(last.Element))
-            .Where(last => Covers(replica, last.Written));
+            .Where(last => Covers(view.Of(last.Written).Running.First().Process!.Replica!, last.Written));
         foreach (var last in missing.OrderBy(static last => last.RemovedAt))
         {
             if (takers.Find(taker => taker.MayHaveTaken(last, view.Plan.IsCalm)) is not { } found)

@@ -21,6 +21,7 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
     public override void OnReturned(ClientOperation operation)
     {
         if (!View.Plan.Workload.UsesLeader
+            || View.Plan.Groups > 1
             || CollectionCommands.Blocks(operation.Arguments)
             || (!_hasFailoversOnly && !WasCutOff(operation)))
             return;

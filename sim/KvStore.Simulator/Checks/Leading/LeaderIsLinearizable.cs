@@ -15,7 +15,7 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 {
     // The read that followed each client's last WATCH.
     private readonly Dictionary<int, ClientOperation> _watched = [];
-    private Written? _last;
+    private readonly Dictionary<RunView, Written> _last = [];
 
     public override string Name => "the leader is linearizable";
 
@@ -26,7 +26,8 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
     {
         if (!IsWanted)
             return;
-        if (_last is { } last && last.Origin != written.Origin)
+        var group = View.Of(written);
+        if (_last.TryGetValue(group, out var last) && last.Origin != written.Origin)
         {
             View.Coverage.Hit("check handovers");
             var status = View.Cluster.Running.Select(static m => m.Process!.Replica)
@@ -34,7 +35,7 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
             if (Math.Max(status.Vector()[last.Origin].Number, status.Collected[last.Origin].Number) < last.Number)
                 Fail($"a new leader accepted {written} without the old leader's {last}");
         }
-        _last = written;
+        _last[group] = written;
     }
 
     public override void OnReturned(ClientOperation operation)
@@ -53,7 +54,7 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
     {
         if (!IsWanted || View.Plan.Workload.Collections)
             return;
-        foreach (var (key, calls) in QuorumIsLinearizable.Split(View.History, TimeSpan.MaxValue, isConditional: true))
+        foreach (var (key, calls) in QuorumIsLinearizable.Split(View, TimeSpan.MaxValue, isConditional: true))
         {
             var segments = new KeySegments(
                 key, calls, MachineClock.Beginning.ToUnixTimeMilliseconds(), OneNodeIsLinearizable.EarlyMs(View.Plan));

@@ -7,7 +7,7 @@ internal sealed class OneLeader(RunView view) : Invariant(view)
 
     public override string? WhatIsUnsettled()
     {
-        var nodes = View.Cluster.Running.Select(static m => (m.Name, m.Process!.Replica!.Leadership)).ToList();
+        var nodes = View.Running.Select(static m => (m.Name, m.Process!.Replica!.Leadership)).ToList();
         if (nodes.FindAll(static n => n.Leadership.IsLeading) is [var leader]
             && nodes.TrueForAll(n => n.Leadership.LeaderName == leader.Name && n.Leadership.PendingCalls == 0))
             return null;

@@ -13,7 +13,7 @@ internal sealed class DigestsTellTheTruth(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        var replicas = View.Cluster.Running.Select(static m => (Machine: m, m.Process!.Replica!))
+        var replicas = View.Running.Select(static m => (Machine: m, m.Process!.Replica!))
             .Select(static m => (m.Machine, Digest: m.Item2.Data.Digest(), Contents: Contents(m.Item2)))
             .ToList();
         foreach (var other in replicas.Skip(1))

@@ -57,7 +57,7 @@ internal sealed class NoResurrection(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Cluster.Running)
+        foreach (var machine in View.Running)
             LookAtAll(machine);
     }
 

@@ -47,7 +47,7 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Cluster.Running.Where(static m => !m.IsDamaged))
+        foreach (var machine in View.Running.Where(static m => !m.IsDamaged))
             Look(machine.ToString(), machine, machine.Process!.Replica!);
     }
 

@@ -45,7 +45,7 @@ internal sealed class VersionIdentity(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Cluster.Running)
+        foreach (var machine in View.Running)
             LookAtAll(machine.ToString(), machine.Process!.Replica!);
     }
 

@@ -11,7 +11,7 @@ internal sealed class CollectionDrains(RunView view) : Invariant(view)
 
     public override string? WhatIsUnsettled()
     {
-        var replicas = View.Cluster.Running.Select(static m => (Machine: m, m.Process!.Replica!)).ToList();
+        var replicas = View.Running.Select(static m => (Machine: m, m.Process!.Replica!)).ToList();
         foreach (var (machine, replica) in replicas)
         {
             if (replica.Status.Replicas.FirstOrDefault(static r => r.State == ReplicaState.Away) is { } away)

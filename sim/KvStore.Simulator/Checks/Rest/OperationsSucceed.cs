@@ -43,6 +43,8 @@ internal sealed class OperationsSucceed(RunView view) : Invariant(view)
             if (probe.IsDone)
                 continue;
             open = $"{machine} has not carried out a write and a deletion: {string.Join(", ", probe.Replies)}";
+            if (View.Now - _began > Limit && View.Forks.Excuses(Name))
+                return null;
             if (View.Now - _began > Limit)
                 Fail($"{open}, within {Limit.TotalSeconds} s after everything had come to rest");
         }

@@ -14,7 +14,7 @@ internal sealed class Progress(RunView view) : Invariant(view)
 
     public override string? WhatIsUnsettled()
     {
-        foreach (var machine in View.Cluster.Machines.Where(static m => m.IsWanted))
+        foreach (var machine in View.Machines.Where(static m => m.IsWanted))
         {
             if (!machine.IsRunning)
                 return $"{machine} does not run";
@@ -23,7 +23,7 @@ internal sealed class Progress(RunView view) : Invariant(view)
             if (replica.Status.OriginsWithGaps > 0)
                 return $"{machine} has gaps: {Describe(View)}";
         }
-        var replicas = View.Cluster.Running.Select(static m => m.Process!.Replica!).ToList();
+        var replicas = View.Running.Select(static m => m.Process!.Replica!).ToList();
         if (replicas.Exists(r => r.Status.Peers.Count != replicas.Count - 1))
             return $"not everyone knows everyone: {Describe(View)}";
         if (replicas.Select(static r => r.Status.Vector().ToString()).Distinct(StringComparer.Ordinal).Count() > 1)
@@ -37,7 +37,7 @@ internal sealed class Progress(RunView view) : Invariant(view)
     public static string Describe(RunView view) =>
         string.Join(
             "; ",
-            view.Cluster.Running.Where(static m => m.Process!.Replica is not null)
+            view.Running.Where(static m => m.Process!.Replica is not null)
                 .Select(static m => Describe(m, m.Process!.Replica!)));
 
     private static IEnumerable<string> Differences(List<Replica> replicas) =>

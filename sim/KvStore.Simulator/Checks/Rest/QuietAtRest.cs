@@ -34,6 +34,9 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
         var settings = View.Plan.Replica;
         var durationMs = (long)traffic.Duration.TotalMilliseconds;
         var bound = Bound(nodes, durationMs, settings.StatusIntervalMs, settings.AntiEntropyIntervalMs);
+        // With groups, a node sends its card to all, and both ends of its link to any node send heartbeats.
+        if (View.Plan.Groups > 1)
+            bound += 2 * Bound(nodes, durationMs, settings.StatusIntervalMs, antiEntropyIntervalMs: 0);
         if (total <= bound)
             return;
         var kinds = traffic.Sent

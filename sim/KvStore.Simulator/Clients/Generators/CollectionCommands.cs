@@ -11,19 +11,23 @@ internal sealed class CollectionCommands(WorkloadPlan plan, Ingredients from)
     /// <summary>The prefix of the keys whose elements are not followed.</summary>
     public const string Mixed = "mixed:";
 
-    /// <summary>The destination of every move. Nothing moves on from it.</summary>
-    public const string Moved = "moved";
-
     /// <summary>The one consumer group of each stream.</summary>
     public const string Group = "group";
 
     /// <summary>The timeout of a command that waits until its client disconnects.</summary>
     private const string Forever = "0";
 
+    private const string MovedPrefix = "moved";
+
     /// <summary>Enough members for a deletion to drop the collection whole.</summary>
     private const int LargeCount = 1_100;
 
     private static readonly string[] Names = ["a", "b", "c", "d", "e", "f"];
+
+    private string Moved => from.Tagged(MovedPrefix);
+
+    /// <summary>Whether a key is a destination of moves. Nothing moves on from it.</summary>
+    public static bool IsMoved(string key) => key.StartsWith(MovedPrefix, StringComparison.Ordinal);
 
     /// <summary>Whether a command may wait for an element.</summary>
     public static bool Blocks(string[] command) =>
@@ -52,41 +56,41 @@ internal sealed class CollectionCommands(WorkloadPlan plan, Ingredients from)
     {
         < 20 => [Pick("LPUSH", "RPUSH"), Queue(), from.Value()],
         < 22 => ["RPUSH", Queue(), from.Value(), from.Value()],
-        < 24 => ["RPUSH", "inbox:" + Number(plan.Clients), from.Value()],
+        < 24 => ["RPUSH", Key("inbox:" + Number(plan.Clients)), from.Value()],
         < 36 => [Pick("LPOP", "RPOP"), Queue()],
         < 40 => ["LMOVE", Queue(), Moved, Pick("LEFT", "RIGHT"), Pick("LEFT", "RIGHT")],
         < 43 => ["LPOP", Moved, "2"],
-        < 47 => ["SADD", "pool", from.Value()],
-        < 51 => ["SPOP", "pool"],
-        < 56 => ["ZADD", "ranked", Number(10), from.Value()],
-        < 60 => [Pick("ZPOPMIN", "ZPOPMAX"), "ranked"],
+        < 47 => ["SADD", Key("pool"), from.Value()],
+        < 51 => ["SPOP", Key("pool")],
+        < 56 => ["ZADD", Key("ranked"), Number(10), from.Value()],
+        < 60 => [Pick("ZPOPMIN", "ZPOPMAX"), Key("ranked")],
         < 76 => OnStream(),
-        _ => OnMixed(Mixed + Number(Math.Min(plan.Keys, 8))),
+        _ => OnMixed(Key(Mixed + Number(Math.Min(plan.Keys, 8)))),
     };
 
     // Nobody blocks on queue:2, so under faults it has no excuse for a lost element that the others have.
     private string[] Blocking() => from.Below(20) switch
     {
-        < 6 => [Pick("BLPOP", "BRPOP"), Pick("queue:0", "queue:1"), Seconds()],
-        < 8 => ["BLPOP", "queue:0", "queue:1", Seconds()],
-        < 11 => ["BLMOVE", Pick("queue:0", "queue:1"), Moved, "LEFT", "RIGHT", Seconds()],
-        < 13 => ["BZPOPMIN", "ranked", Seconds()],
-        < 14 => ["BLPOP", "inbox:" + Ingredients.Text(from.Client), "4"],
-        < 15 => ["BLPOP", Mixed + "0", "0.1"],
-        < 16 => ["XREAD", "BLOCK", "200", "STREAMS", "stream:" + Number(2), "$"],
+        < 6 => [Pick("BLPOP", "BRPOP"), Key(Pick("queue:0", "queue:1")), Seconds()],
+        < 8 => ["BLPOP", Key("queue:0"), Key("queue:1"), Seconds()],
+        < 11 => ["BLMOVE", Key(Pick("queue:0", "queue:1")), Moved, "LEFT", "RIGHT", Seconds()],
+        < 13 => ["BZPOPMIN", Key("ranked"), Seconds()],
+        < 14 => ["BLPOP", Key("inbox:" + Ingredients.Text(from.Client)), "4"],
+        < 15 => ["BLPOP", Key(Mixed + "0"), "0.1"],
+        < 16 => ["XREAD", "BLOCK", "200", "STREAMS", Key("stream:" + Number(2)), "$"],
         _ => ["XREADGROUP", "BLOCK", "200", .. GroupRead()],
     };
 
     // The ids of stream:1 are a counter, so both sides of a partition choose the same ones.
     private string[] OnStream() => from.Below(16) switch
     {
-        < 3 => ["XADD", "stream:0", "*", "f", from.Value()],
-        < 6 => ["XADD", "stream:1", "1-*", "f", from.Value()],
-        < 8 => ["XGROUP", "CREATE", "stream:" + Number(2), Group, "0", "MKSTREAM"],
+        < 3 => ["XADD", Key("stream:0"), "*", "f", from.Value()],
+        < 6 => ["XADD", Key("stream:1"), "1-*", "f", from.Value()],
+        < 8 => ["XGROUP", "CREATE", Key("stream:" + Number(2)), Group, "0", "MKSTREAM"],
         < 12 => ["XREADGROUP", .. GroupRead()],
-        < 13 => ["XAUTOCLAIM", "stream:" + Number(2), Group, Consumer(), "500", "0", "COUNT", "2"],
-        < 15 => ["XACK", "stream:1", Group, "1-" + Number(40), "1-" + Number(200)],
-        _ => ["XTRIM", "stream:1", "MAXLEN", "10"],
+        < 13 => ["XAUTOCLAIM", Key("stream:" + Number(2)), Group, Consumer(), "500", "0", "COUNT", "2"],
+        < 15 => ["XACK", Key("stream:1"), Group, "1-" + Number(40), "1-" + Number(200)],
+        _ => ["XTRIM", Key("stream:1"), "MAXLEN", "10"],
     };
 
     private string[] OnMixed(string key) => from.Below(40) switch
@@ -112,11 +116,14 @@ internal sealed class CollectionCommands(WorkloadPlan plan, Ingredients from)
         _ => ["TYPE", key],
     };
 
-    private string[] GroupRead() => ["GROUP", Group, Consumer(), "COUNT", "2", "STREAMS", "stream:" + Number(2), ">"];
+    private string[] GroupRead() =>
+        ["GROUP", Group, Consumer(), "COUNT", "2", "STREAMS", Key("stream:" + Number(2)), ">"];
+
+    private string Key(string name) => from.Tagged(name);
 
     private string Consumer() => "c" + Ingredients.Text(from.Client);
 
-    private string Queue() => "queue:" + Number(3);
+    private string Queue() => Key("queue:" + Number(3));
 
     private string Seconds() => Pick("0.01", "0.1", "0.5", "1", Forever);
 

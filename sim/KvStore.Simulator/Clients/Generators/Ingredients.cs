@@ -13,6 +13,7 @@ internal sealed class Ingredients(WorkloadPlan plan, Random random)
     private const int MaxTimeToLiveMs = 5_000;
 
     private long _values;
+    private int? _tag;
 
     /// <summary>Who writes.</summary>
     public int Client { get; set; }
@@ -22,6 +23,9 @@ internal sealed class Ingredients(WorkloadPlan plan, Random random)
 
     /// <summary>True when commands that the model of a single key does not know are left out.</summary>
     public bool IsModelled => plan.OneNode;
+
+    /// <summary>True within <see cref="InOneSlot"/>, if the plan has tags.</summary>
+    public bool IsInOneSlot => _tag is not null;
 
     /// <summary>A number from 0 to below <paramref name="limit"/>.</summary>
     public int Below(int limit) => random.Next(limit);
@@ -64,5 +68,20 @@ internal sealed class Ingredients(WorkloadPlan plan, Random random)
     /// <summary>A number, as text.</summary>
     public static string Text(long value) => value.ToString(CultureInfo.InvariantCulture);
 
-    private string Named(string kind) => kind + Text(random.Next(plan.Keys));
+    /// <summary>A key with the hash tag of <see cref="InOneSlot"/>, or with any, if the plan has tags.</summary>
+    public string Tagged(string key) => plan.Tags == 0 ? key : $"{key}{{{Text(_tag ?? random.Next(plan.Tags))}}}";
+
+    /// <summary>Draws something whose keys all have one hash tag.</summary>
+    public T InOneSlot<T>(Func<T> draw)
+    {
+        if (plan.Tags == 0 || IsInOneSlot)
+            return draw();
+        _tag = random.Next(plan.Tags);
+        var drawn = draw();
+        _tag = null;
+        return drawn;
+    }
+
+    private string Named(string kind) =>
+        Tagged(kind + Text(random.Next(plan.Tags == 0 ? plan.Keys : Math.Max(plan.Keys / plan.Tags, 1))));
 }

@@ -28,8 +28,8 @@ internal sealed class LeaderCommands(Ingredients of)
     {
         < 9 => new(RoundKind.Pipeline, [command()]),
         < 12 => new(RoundKind.Pipeline, Several(command)),
-        12 => new(RoundKind.Transaction, Several(command)),
-        13 => new(RoundKind.Script, Several(command)),
+        12 => new(RoundKind.Transaction, of.InOneSlot(() => Several(command))),
+        13 => new(RoundKind.Script, of.InOneSlot(() => Several(command))),
         < 16 => Twins(Numbered(Twin)),
         < 18 => Watch(Numbered(Watched)),
         _ => SetAppendGet(Private + Ingredients.Text(++_privateKeys)),
@@ -51,7 +51,7 @@ internal sealed class LeaderCommands(Ingredients of)
         < 25 => ["GETDEL", of.AnyKey()],
         < 27 => ["DEL", of.AnyKey()],
         27 => ["MSET", of.Key(), of.Value(), of.TextKey(), of.Value()],
-        28 => ["MSETNX", of.Key(), of.Value(), of.TextKey(), of.Value()],
+        28 => of.InOneSlot<string[]>(() => ["MSETNX", of.Key(), of.Value(), of.TextKey(), of.Value()]),
         29 => ["MGET", of.Key(), of.AnyKey(), of.TextKey()],
         30 => ["STRLEN", of.TextKey()],
         31 => ["EXISTS", of.Key()],
@@ -80,5 +80,5 @@ internal sealed class LeaderCommands(Ingredients of)
     private Round SetAppendGet(string key) =>
         new(RoundKind.Pipeline, [["SET", key, of.Value()], ["APPEND", key, of.Value()], ["GET", key], ["DEL", key]]);
 
-    private string Numbered(string prefix) => prefix + Ingredients.Text(of.Below(Contended));
+    private string Numbered(string prefix) => of.Tagged(prefix + Ingredients.Text(of.Below(Contended)));
 }

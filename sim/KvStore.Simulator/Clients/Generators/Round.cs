@@ -35,10 +35,18 @@ internal sealed record Round(RoundKind Kind, IReadOnlyList<string[]> Commands, R
     /// <summary>When the client disconnects if it has no reply; null for the workload's patience.</summary>
     public TimeSpan? Patience { get; init; }
 
+    private string FirstKey => Commands[0] switch
+    {
+        ["XREADGROUP", .., var key, _] => key,
+        ["XGROUP", _, var key, ..] => key,
+        var command => command[1],
+    };
+
     /// <summary>The EVAL that runs all commands.</summary>
-    public string[] AsScript() =>
+    /// <param name="declaresKey">True to declare the first key, which routes the script to its group.</param>
+    public string[] AsScript(bool declaresKey) =>
     [
-        "EVAL", CallAll, "0",
+        "EVAL", CallAll, .. declaresKey ? ["1", FirstKey] : (string[])["0"],
         .. Commands.SelectMany(static c => c.Prepend(c.Length.ToString(CultureInfo.InvariantCulture))),
     ];
 }

@@ -1,0 +1,75 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Ledgers;
+
+namespace KvStore.Simulator.Checks.Groups;
+
+/// <summary>
+/// There is one map for each epoch, two groups never serve one slot, and only a move writes to a slot that its node
+/// does not serve.
+/// </summary>
+internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
+{
+    private readonly Dictionary<(ulong Lineage, long Epoch), string> _maps = [];
+
+    public override string Name => "slots have one owner";
+
+    public override void OnMapChanged(Machine machine, SlotMap map)
+    {
+        var text = MapText.Of(map);
+        if (_maps.TryAdd((map.Lineage, map.Epoch), text))
+            View.Coverage.Hit($"check maps with a move that is {map.Move?.Phase.ToString() ?? "over"}");
+        else if (_maps[(map.Lineage, map.Epoch)] is var known && known != text)
+            FailUnlessForked($"{machine} has {text}, and another node had {known}");
+        Look(machine);
+    }
+
+    public override void AtCheckpoint(Machine machine) => Look(machine);
+
+    public override void OnAccepted(Written written)
+    {
+        if (View.Plan.Groups == 1)
+            return;
+        var (machine, process) = View.Origins[written.Origin];
+        Look(machine);
+        if (written.Kind == RecordKind.Flush
+            && process.MapAt(written.Origin, written.Number).Move is { } move
+            && (move.From == machine.Group || move.To == machine.Group))
+            Fail($"{machine} has raised its flush version during {move}");
+    }
+
+    public override void OnMoved(Written written, SlotMap map)
+    {
+        var machine = View.Origins[written.Origin].Machine;
+        var isOfMove = map.Move is { } move
+            && move.Ranges.ContainsSlot(Covering.SlotOf(written.Key))
+            && (move.DroppedBy is null
+                ? move.Importer == written.Origin && IsCopy(written, View.Of(move.From))
+                : move.DroppedBy == machine.Group && written.Kind == RecordKind.Deleted);
+        if (!isOfMove)
+            Fail($"{machine} of {machine.Group} does not serve {written.Key} by {MapText.Of(map)}: {written}");
+        View.Coverage.Hit("check mutations of moves");
+    }
+
+    private bool IsCopy(Written written, RunView donor) =>
+        written.Kind == RecordKind.Deleted
+        || View.Ledger.Missed > 0
+        || donor.Keys.Find(written.Key)?.Writes.Any(w => w.ValueHash == written.ValueHash) == true;
+
+    private void Look(Machine machine)
+    {
+        if (View.Plan.Groups == 1 || !machine.IsRunning || machine.Process!.Replica is not { Ready: true } replica)
+            return;
+        View.Forks.Look(machine);
+        foreach (var other in View.Running.Where(m => m.Group != machine.Group))
+        {
+            if (other.Process!.Replica is { Ready: true } rival
+                && !rival.Groups.Served.Within(replica.Groups.Served).IsEmpty)
+            {
+                FailUnlessForked($"{machine} of {machine.Group} serves by {MapText.Of(replica.Groups.Map)}, "
+                    + $"and {other} of {other.Group} by {MapText.Of(rival.Groups.Map)}");
+            }
+        }
+    }
+}
