@@ -6,6 +6,7 @@ using KvStore.Commands.Waiting;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Leading;
 using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Dispatch;
 
@@ -23,7 +24,7 @@ internal sealed class BlockedCommands(CommandExecutor executor, MapWaits waits)
     }
 
     /// <summary>Answers the batch's current command; null if it must be admitted again, at another node.</summary>
-    public Verdict? Resume(BlockedClient client, ref CommandContext context)
+    public Verdict? Resume(BlockedClient client, CommandBatch batch, ref CommandContext context)
     {
         if (context.Session.IsListener)
             context.Session.MovePushesTo(context.Reply);
@@ -32,6 +33,9 @@ internal sealed class BlockedCommands(CommandExecutor executor, MapWaits waits)
             context.Suspend(client);
             return Verdict.Wait;
         }
+        if (client.Resolved is { } resolved)
+            context.Point(batch.Rewrite(batch.Next - 1, resolved));
+        client.Resolved = null;
         if (client.Reply is { } reply)
         {
             // The log may have failed on this very pop.

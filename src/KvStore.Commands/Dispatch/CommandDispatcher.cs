@@ -164,7 +164,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         var resumed = context.Session.Routes is not null && Router.Resume(batch, ref context) is { } routed ? routed
             : waiting is Removal removal ? RemovalRunner.Resume(removal, ref context)
             : context.Session.Forwarded is { } run ? Forwarder.Resume(run, ref context)
-            : waiting is BlockedClient client ? Blocked.Resume(client, ref context)
+            : waiting is BlockedClient client ? Blocked.Resume(client, batch, ref context)
             : null;
         var verdict = resumed ?? _admission.Decide(spec, ref context, in state);
         if (spec.Has(CommandFlags.Blocking))

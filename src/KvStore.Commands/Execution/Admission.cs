@@ -159,8 +159,10 @@ internal sealed class Admission(
     }
 
     private bool IsRouted(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        (session.Guest is { IsFull: true } && session.Waiting is null && session.Forwarded is null)
-        || !placement.RunsHere(spec, arguments, session);
+        !placement.RunsHere(spec, arguments, session)
+        || (session.Guest is { } guest
+            ? guest.IsFull && session.Waiting is null && session.Forwarded is null
+            : placement.NeedsGuests(spec, arguments, session));
 
     private bool WaitsForRemoval(CommandSpec spec, ref CommandContext context)
     {

@@ -108,6 +108,8 @@ internal static class Errors
         "CROSSSLOT the keys are on several groups, so a script can use only keys in the slot of its KEYS. "
         + "Give them the same hash tag, as in {user1}:name and {user1}:cart";
 
+    public const string InvalidToken = "ERR invalid session token; call SESSION without arguments to get one";
+
     public const string NoSwapInGroups = "ERR SWAPDB is not supported while the keys are on several groups";
 
     public const string SlotMoving = "TRYAGAIN the key's slot is moving to another group; not applied";

@@ -2,6 +2,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -37,6 +38,15 @@ internal enum Reach : byte
 
     /// <summary>KVDATA IMPORT, which takes a storage key.</summary>
     Import,
+
+    /// <summary>HSCAN, SSCAN and ZSCAN: one key, and a cursor.</summary>
+    MemberCursor,
+
+    /// <summary>WAIT and WAITAOF, which cover the groups that the connection has written to.</summary>
+    Wait,
+
+    /// <summary>SESSION, which covers the groups that the connection has used.</summary>
+    Session,
 }
 
 /// <summary>
@@ -47,7 +57,7 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
 {
     private readonly Groups _groups = replica.Groups;
     private readonly Reach[] _reaches = [.. table.WithSubcommands.Select(Classify)];
-    private long _epoch = -1;
+    private SlotMap? _map;
     private bool _isSplit;
 
     /// <summary>True while the keys are on several groups, or are about to be.</summary>
@@ -55,8 +65,8 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
     {
         get
         {
-            if (_epoch != _groups.Map.Epoch)
-                (_epoch, _isSplit) = (_groups.Map.Epoch, _groups.Map.IsSplit);
+            if (!ReferenceEquals(_map, _groups.Map))
+                (_map, _isSplit) = (_groups.Map, _groups.Map.IsSplit);
             return _isSplit;
         }
     }
@@ -66,14 +76,16 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
     /// <summary>The slots of a command that satisfies its arity.</summary>
     public SlotScope Of(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
     {
-        Reach.Keys => OfKeys(spec.KeysIn(arguments), arguments),
+        // WATCH inside MULTI is an error on the gateway.
+        Reach.Keys when spec.Has(CommandFlags.Watches) && session.Transaction is not null => default,
+        Reach.Keys or Reach.MemberCursor => OfKeys(spec.KeysIn(arguments), arguments),
         // A key without its value is a syntax error on any node.
         Reach.EachKey when (arguments.Count - 1) % spec.Keys.Step == 0 => OfKeys(spec.KeysIn(arguments), arguments),
         // While one group has all keys, a script need not declare them.
         Reach.Script => IsSplit ? OfScript(arguments) : SlotScope.All,
         Reach.Transaction => OfTransaction(session),
         Reach.Database or Reach.Swap => SlotScope.All,
-        Reach.Cursor => new(RangeSet.Of(CursorTag.RangeOf(CursorOf(arguments))), SlotScope.Several),
+        Reach.Cursor => new(RangeSet.Of(CursorTag.RangeOf(CursorOf(spec, arguments))), SlotScope.Several),
         Reach.Import when arguments.Count > 3 => SlotScope.Of(Slot.Of(arguments[2])),
         _ => default,
     };
@@ -90,15 +102,23 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
         // A client of Redis Cluster sends these to every group itself.
         if (reach is Reach.Database or Reach.Cursor && IsClusterClient(session))
             return Serves(scope.Ranges.Within(_groups.Owned));
-        if (reach == Reach.Cursor && session.Guest is null && CursorOf(arguments) is var cursor
-            && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, replica.Incarnation))
-            return false;
         return reach is Reach.EachKey or Reach.Cursor ? Serves(scope.Ranges) : MayUse(scope);
     }
 
     /// <summary>Whether a connection finds the groups itself, and gets MOVED instead of being forwarded.</summary>
     public bool IsClusterClient(ClientSession session) =>
         server.IsClusterMode && session is { WantsForwarding: false, Guest: null };
+
+    /// <summary>Whether a client's command needs other nodes, wherever its keys are.</summary>
+    public bool NeedsGuests(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
+    {
+        Reach.Cursor when IsClusterClient(session) => false,
+        Reach.Cursor or Reach.MemberCursor => CursorOf(spec, arguments) is var cursor
+            && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, replica.Incarnation),
+        Reach.Wait => session.Routes is { HasWritten: true },
+        Reach.Session => true,
+        _ => false,
+    };
 
     /// <summary>Whether an atomic command or transaction may use these slots here now.</summary>
     public bool MayUse(SlotScope scope) =>
@@ -112,17 +132,21 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
     public bool Serves(RangeSet ranges) => ranges.Without(_groups.Served).IsEmpty;
 
     /// <summary>Why a script that has declared these slots may not call a command; null if it may.</summary>
-    public string? RefusalInScript(CommandSpec spec, RequestArguments arguments, ScriptScope script) =>
-        !_groups.IsRouting || Of(spec, arguments, script.Session) is var scope && (scope.IsEmpty || scope == script.Slots)
-            ? null
-            : Errors.OtherSlotInScript;
+    public string? RefusalInScript(CommandSpec spec, RequestArguments arguments, ScriptScope script)
+    {
+        var scope = _groups.IsRouting ? Of(spec, arguments, script.Session) : default;
+        return scope.IsEmpty || scope == script.Slots ? null : Errors.OtherSlotInScript;
+    }
 
     public static SlotScope OfScript(RequestArguments arguments) =>
         OfKeys(new(KeyPositions.NoKey, KeyPositions.Counted(arguments, index: 2), arguments.Count), arguments);
 
-    /// <summary>The cursor of SCAN; 0 if it is malformed, which the command reports.</summary>
-    public static ulong CursorOf(RequestArguments arguments) =>
-        CursorTag.TryParse(arguments[1], out var cursor) ? cursor : 0;
+    /// <summary>The cursor of a scan; 0 if there is none, or it is malformed, which the command reports.</summary>
+    public ulong CursorOf(CommandSpec spec, RequestArguments arguments) =>
+        ReachOf(spec) is (Reach.Cursor or Reach.MemberCursor) and var reach
+        && CursorTag.TryParse(arguments[reach == Reach.Cursor ? 1 : 2], out var cursor)
+            ? cursor
+            : 0;
 
     private SlotScope OfTransaction(ClientSession session)
     {
@@ -151,6 +175,9 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
         "dbsize" or "keys" or "randomkey" or "flushdb" or "flushall" => Reach.Database,
         "swapdb" => Reach.Swap,
         "scan" => Reach.Cursor,
+        "hscan" or "sscan" or "zscan" => Reach.MemberCursor,
+        "wait" or "waitaof" => Reach.Wait,
+        "session" => Reach.Session,
         "exec" => Reach.Transaction,
         "eval" or "eval_ro" or "evalsha" or "evalsha_ro" => Reach.Script,
         "kvdata|import" => Reach.Import,

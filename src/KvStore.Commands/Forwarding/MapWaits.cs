@@ -59,8 +59,9 @@ internal sealed class MapWaits(CommandExecutor executor)
     {
         var wait = new MapWait(executor, context.Session);
         _waiting.Add(wait);
-        context.Suspend(
-            context.Spec.Has(CommandFlags.Blocking) ? executor.Blocked.WaitElsewhere(context.Session, wait.End) : wait);
+        wait.Suspension =
+            context.Spec.Has(CommandFlags.Blocking) ? executor.Blocked.WaitElsewhere(context.Session, wait.End) : wait;
+        context.Suspend(wait.Suspension);
         return Verdict.Wait;
     }
 
@@ -79,6 +80,9 @@ internal sealed class MapWaits(CommandExecutor executor)
 
     private sealed class MapWait(CommandExecutor executor, ClientSession session) : ISuspension
     {
+        /// <summary>This, or the blocking command that it is for.</summary>
+        public ISuspension Suspension { get; set; } = null!;
+
         public bool IsOver { get; private set; }
 
         public bool IsBlocked => false;
@@ -87,10 +91,11 @@ internal sealed class MapWaits(CommandExecutor executor)
 
         public void End()
         {
-            if (IsOver)
-                return;
+            // A batch that came back from sending its earlier replies may have gone on without waiting.
+            var isAwaited = !IsOver && session.Waiting == Suspension;
             IsOver = true;
-            executor.Blocked.Wake(session);
+            if (isAwaited)
+                executor.Blocked.Wake(session);
         }
     }
 }

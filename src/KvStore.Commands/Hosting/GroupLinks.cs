@@ -73,7 +73,7 @@ public sealed class GroupLinks
         _tickedMs += passedMs;
         if (!_replica.Groups.IsActive)
             return;
-        _router.Hosts.Tick(passedMs);
+        _router.Tick(passedMs);
         _guests.Tick(passedMs);
         _waits.WakeAll();
     }

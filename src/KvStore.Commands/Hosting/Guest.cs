@@ -106,6 +106,11 @@ public sealed class Guest
         RouteFormat.Begin(to, FrameKind.Reply, Id);
         to.Byte((byte)_outcome);
         to.Int64(_executor.Views.Replica.Groups.Map.Epoch);
+        // XREAD has resolved its $, and must miss no entry on its way to the next node.
+        var returnsCommand = Session.Guest!.HasStopped && Commands[0].Command is CommandSpec { Name: "xread" };
+        to.Flag(returnsCommand);
+        if (returnsCommand)
+            ForwardFormat.WriteCommand(to, Commands.ArgumentsOf(in Commands[0]), Session.Format);
         _replies.ForEach(reply => to.Rest(reply));
         to.Rest(Commands.Output.Written);
         if (Commands[0].Command is CommandSpec { Name: "watch" } && Commands.Output.Written is [(byte)'+', ..])
@@ -169,7 +174,8 @@ public sealed class Guest
     {
         var from = new ByteReader(bytes, "position of a guest");
         var position = from.Vector();
-        Quorum.NoteAsWritten(position, Session.ForwardedWrites);
+        var own = _executor.Views.Replica.Quorum.NoteAsWritten(position, Session.ForwardedWrites);
+        Session.KnownNumber = Math.Max(Session.KnownNumber, own);
         return position;
     }
 

@@ -30,6 +30,11 @@ internal abstract class Gather
     /// <summary>The parts that remain to be run under a map; none once the command is complete.</summary>
     public abstract List<Part> Split(SlotMap map, ref readonly CommandContext context);
 
+    /// <summary>Called before a part is sent to a guest.</summary>
+    public virtual void Prepare(Seat seat, ref readonly CommandContext context)
+    {
+    }
+
     /// <summary>Takes in the reply to a part, which is not an error.</summary>
     public abstract void Take(Seat seat, ReadOnlyMemory<byte> reply);
 

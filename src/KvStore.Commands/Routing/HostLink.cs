@@ -1,3 +1,4 @@
+using KvStore.Commands.Forwarding;
 using KvStore.Commands.Links;
 using KvStore.Core;
 using KvStore.Core.Binary;
@@ -89,7 +90,9 @@ internal sealed class HostLink(Link link, string group, LinkPost post)
                 OnReply(seat, ref from);
                 break;
             case FrameKind.Track when seat is not null:
-                seat.UnconfirmedOptions--;
+                if (--seat.UnconfirmedOptions == 0 && seat.HasMissedChanges)
+                    seat.Client.Invalidate(keys: null);
+                seat.HasMissedChanges &= seat.UnconfirmedOptions > 0;
                 break;
             case FrameKind.Invalidate when seat is not null:
                 var keys = new byte[from.Count(sizeof(int))][];
@@ -106,6 +109,8 @@ internal sealed class HostLink(Link link, string group, LinkPost post)
     {
         var outcome = (RunOutcome)from.Byte();
         seat.Epoch = from.Number();
+        if (from.Flag())
+            ForwardFormat.ReadCommand(ref from, seat.Rewritten = new());
         for (var replies = from.Rest(); !replies.IsEmpty;)
             seat.Replies.Add(RespValues.Take(ref replies));
         if (outcome > RunOutcome.Failed || (outcome == RunOutcome.Failed && seat.Replies.Count == 0))

@@ -17,7 +17,7 @@ internal static class Redirection
         var (groups, executor) = (context.Replica.Groups, context.Executor);
         // Clients of Redis Cluster route only by keys. An import comes from kv.
         var reach = executor.Placement.ReachOf(context.Spec);
-        if (reach is not (Reach.Keys or Reach.EachKey or Reach.Script or Reach.Transaction)
+        if (reach is not (Reach.Keys or Reach.MemberCursor or Reach.EachKey or Reach.Script or Reach.Transaction)
             || groups.Map.OwnerOf(scope.Ranges) is not { } owner
             || owner.Name == groups.Name)
             return false;

@@ -23,7 +23,7 @@ internal sealed class RequestWriter(LinkPost post)
     {
         var (session, to) = (context.Session, post.Frame);
         (_seat, _format, _commands) = (seat, context.Reply.Format, 0);
-        WriteTracking(seat);
+        WriteTracking(seat, isLate: true);
         RouteFormat.Begin(to, FrameKind.Run, seat.Id);
         to.Block(seat.Awaited.Span);
         ForwardFormat.WriteHeader(to, session, context.Spec.Role == TransactionRole.Executes, expected);
@@ -36,7 +36,7 @@ internal sealed class RequestWriter(LinkPost post)
         ForwardFormat.WriteCommand(post.Frame, arguments, _format);
         _commands++;
         if (spec.MayWrite)
-            _seat.Unrepeatable = _commands;
+            (_seat.Unrepeatable, _seat.HasWritten) = (_commands, true);
     }
 
     /// <summary>Adds the commands of a transaction, which has one reply.</summary>
@@ -54,13 +54,16 @@ internal sealed class RequestWriter(LinkPost post)
             if (RouteFormat.RunsOnGuest((CommandSpec)command.Command))
                 ForwardFormat.WriteCommand(post.Frame, transaction.ArgumentsOf(command), _format);
         }
-        _seat.Unrepeatable = transaction.MayWrite ? 1 : 0;
+        if (transaction.MayWrite)
+            (_seat.Unrepeatable, _seat.HasWritten) = (1, true);
     }
 
     public void End() => post.WriteFrame(_seat.Host.Link);
 
     /// <summary>Sends a guest the connection's options of CLIENT TRACKING, if they have changed.</summary>
-    public void WriteTracking(Seat seat)
+    /// <param name="seat">The guest.</param>
+    /// <param name="isLate">True if the connection may already rely on them.</param>
+    public void WriteTracking(Seat seat, bool isLate)
     {
         var (tracking, to) = (seat.Client.Session.Tracking, post.Frame);
         if (seat.TrackingVersion == (tracking?.Version ?? 0))
@@ -71,8 +74,10 @@ internal sealed class RequestWriter(LinkPost post)
         to.Flag(tracking is not null);
         to.Flag(tracking is { SkipsOwnWrites: true });
         to.Flag(tracking is { Mode: TrackingMode.Broadcast });
-        // The gateway reports the changes of its own group itself.
-        foreach (var prefix in seat.Host.IsLocal ? [] : tracking?.Prefixes ?? [])
+        // One guest reports the changes of each other group, and the gateway those of its own.
+        var prefixes = seat.Host.IsLocal || seat.IsForCursor ? [] : tracking?.Prefixes ?? [];
+        seat.HasMissedChanges |= isLate && prefixes.Count > 0;
+        foreach (var prefix in prefixes)
             to.Block(prefix);
         post.WriteFrame(seat.Host.Link);
     }

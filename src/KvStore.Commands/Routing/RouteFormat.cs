@@ -22,7 +22,10 @@ internal enum FrameKind : byte
     /// <summary>To a guest: the connection's options of CLIENT TRACKING. From it: they apply.</summary>
     Track,
 
-    /// <summary>To the gateway: a <see cref="RunOutcome"/>, the host's epoch in 8 bytes, and replies in RESP.</summary>
+    /// <summary>
+    /// To the gateway: a <see cref="RunOutcome"/>, the host's epoch in 8 bytes, a flag with the command to send instead,
+    /// and the replies in RESP.
+    /// </summary>
     Reply,
 
     /// <summary>To the gateway: the host's position, which covers the replies that follow.</summary>

@@ -31,6 +31,9 @@ internal sealed class RoutedClient(ClientSession session, CommandExecutor execut
     public bool HasReplies => Asked.Count > 0 || _replies.Count > 0 || Gather is not null;
 
     /// <inheritdoc/>
+    public bool HasWritten => Seats.Exists(static seat => seat.HasWritten);
+
+    /// <inheritdoc/>
     public bool IsOver => _inFlight == 0;
 
     /// <inheritdoc/>
@@ -38,6 +41,9 @@ internal sealed class RoutedClient(ClientSession session, CommandExecutor execut
 
     /// <inheritdoc/>
     public bool IsWoken => true;
+
+    public static RoutedClient Of(ClientSession session, CommandExecutor executor) =>
+        (RoutedClient)(session.Routes ??= new RoutedClient(session, executor));
 
     /// <inheritdoc/>
     public bool HasAnswered(int request) => _replies.ContainsKey(request);
@@ -50,7 +56,7 @@ internal sealed class RoutedClient(ClientSession session, CommandExecutor execut
     public Seat? SeatIn(string group, Hosts hosts)
     {
         var last = Find(group, isForCursor: false);
-        if (last is { IsClosed: false, Host.IsPreferred: true })
+        if (last is { IsClosed: false, Host.IsPreferred: true } or { Outcome: null })
             return last;
         return hosts.Choose(group) is { } host ? Replace(last, host, isForCursor: false) : null;
     }
@@ -63,7 +69,7 @@ internal sealed class RoutedClient(ClientSession session, CommandExecutor execut
     /// <summary>Begins a request to a guest.</summary>
     public void Ask(Seat seat)
     {
-        (seat.Outcome, seat.Unrepeatable) = (null, 0);
+        (seat.Outcome, seat.Unrepeatable, seat.Rewritten) = (null, 0, null);
         seat.Items.Clear();
         Asked.Add(seat);
         _inFlight++;
@@ -121,6 +127,7 @@ internal sealed class RoutedClient(ClientSession session, CommandExecutor execut
         foreach (var seat in Seats)
         {
             seat.Host.Close(seat);
+            seat.TrackingVersion = 0;
             if (seat.Outcome is null)
                 OnEnded(seat, RunOutcome.Lost);
         }
@@ -145,6 +152,7 @@ internal sealed class RoutedClient(ClientSession session, CommandExecutor execut
             last.Host.Close(last);
             OnGuestLost(last);
             seat.Awaited = last.Awaited.IsEmpty ? last.Host.Position : last.Awaited;
+            seat.HasWritten = last.HasWritten;
             Seats.Remove(last);
         }
         Seats.Add(seat);

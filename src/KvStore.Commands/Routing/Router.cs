@@ -32,6 +32,7 @@ internal sealed class Router
     private readonly PipelineSender _pipelines;
     private readonly Scatterer _scatterer;
     private readonly TransactionRelay _transactions;
+    private readonly RemoteTracking _tracking;
 
     public Router(CommandExecutor executor, MapWaits waits)
     {
@@ -42,6 +43,8 @@ internal sealed class Router
         _pipelines = new(executor, Hosts, _writer);
         _scatterer = new(executor, Hosts, _writer, waits);
         _transactions = new(executor);
+        _tracking = new(executor, Hosts, _writer);
+        executor.Tracking.Started = _tracking.OnStarted;
     }
 
     public LinkPost Post { get; }
@@ -59,6 +62,13 @@ internal sealed class Router
             return refusal;
         context.Session.Guest!.HasStopped = context.IsSuspended = true;
         return Verdict.Wait;
+    }
+
+    public void Tick(long passedMs)
+    {
+        Hosts.Tick(passedMs);
+        _scatterer.Tick();
+        _tracking.Tick();
     }
 
     /// <summary>Routes the batch's current command, which may not run here.</summary>
@@ -82,12 +92,18 @@ internal sealed class Router
             return _waits.AwaitFence(ref context);
         if (_placement.IsClusterClient(session) && Redirection.TryAnswer(scope, ref context))
             return Verdict.Answered;
-        var client = (RoutedClient)(session.Routes ??= new RoutedClient(session, _executor));
-        var isDatabase = _placement.ReachOf(spec) == Reach.Database;
-        if (!isDatabase && _groups.Map.OwnerOf(scope.Ranges) is { } owner)
-            return SendTo(owner, client, batch, ref context);
-        client.Gather = isDatabase ? new DatabaseGather(spec) : new KeyGather(spec, context.Count);
-        return _scatterer.Continue(client, ref context);
+        var (client, reach) = (RoutedClient.Of(session, _executor), _placement.ReachOf(spec));
+        if (reach == Reach.Session && context.Count > 1 && !SessionGather.IsValid(context[1], _groups.Map))
+            return Verdict.Refuse(Errors.InvalidToken);
+        var owner = _groups.Map.OwnerOf(scope.Ranges);
+        client.Gather = reach switch
+        {
+            Reach.Database => new DatabaseGather(spec),
+            Reach.Wait => new WaitGather(client),
+            Reach.Session => new SessionGather(client),
+            _ => owner is null ? new KeyGather(spec, context.Count) : null,
+        };
+        return client.Gather is null ? SendTo(owner!, client, batch, ref context) : _scatterer.Continue(client, ref context);
     }
 
     /// <summary>Answers the batch's current command from another group; null if it must be admitted.</summary>
@@ -110,6 +126,8 @@ internal sealed class Router
         client.ClearAsked();
         if (client.TryTake(batch.Next - 1, out var reply))
             return Relay(reply, client, ref context);
+        if (first?.Rewritten is { } arguments)
+            context.Point(batch.Rewrite(batch.Next - 1, arguments.Take(0, arguments.Count)));
         return first is null ? null : _waits.AfterBounce(first.Host.Node, first.Epoch, ref context);
     }
 
@@ -134,10 +152,10 @@ internal sealed class Router
             context.Reply.NullArray();
             return Verdict.Answered;
         }
-        var seat = _placement.ReachOf(spec) == Reach.Cursor
-            && Hosts.ChooseFor(Placement.CursorOf(context.Arguments), owner.Name) is { } maker
-                ? client.SeatAt(maker)
-                : client.SeatIn(owner.Name, Hosts);
+        var cursor = _placement.CursorOf(spec, context.Arguments);
+        var seat = CursorTag.IsTagged(cursor) && Hosts.ChooseFor(cursor, owner.Name) is { } maker
+            ? client.SeatAt(maker)
+            : client.SeatIn(owner.Name, Hosts);
         if (seat is null)
             return AwaitGroup(owner.Name, Hosts, _waits, ref context);
         if (isTransaction)

@@ -9,6 +9,18 @@ namespace KvStore.Commands.Routing;
 internal sealed class Scatterer(CommandExecutor executor, Hosts hosts, RequestWriter writer, MapWaits waits)
 {
     private readonly Groups _groups = executor.Views.Replica.Groups;
+    private readonly HashSet<RoutedClient> _blocked = [];
+
+    /// <summary>Tells the guests that wait for a client which has gone.</summary>
+    public void Tick()
+    {
+        foreach (var client in _blocked)
+        {
+            if (client.Session.Closing || client.Session.IsGone)
+                client.Cancel(client.Session.Closing ? Cancellation.Timeout : Cancellation.Withdrawn);
+        }
+        _blocked.RemoveWhere(static client => client.IsOver || !client.IsBlocked);
+    }
 
     /// <summary>Takes in the replies that have come, and answers the command or sends the parts that remain.</summary>
     public Verdict Continue(RoutedClient client, ref CommandContext context)
@@ -93,10 +105,13 @@ internal sealed class Scatterer(CommandExecutor executor, Hosts hosts, RequestWr
             client.Ask(seat!);
             seat!.Items.AddRange(part.Keys);
             seat.Ranges = part.Ranges;
+            gather.Prepare(seat, in context);
             writer.Begin(seat, in context, gather.ExpectsRanges ? part.Ranges : default);
             writer.Add(context.Spec, part.Arguments);
             writer.End();
         }
+        if (gather.MayBlock)
+            _blocked.Add(client);
         context.Suspend(client);
         return Verdict.Wait;
     }

@@ -1,4 +1,5 @@
 using KvStore.Core.Slots;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Routing;
 
@@ -14,7 +15,7 @@ internal sealed class Seat(RoutedClient client, HostLink host, long id)
 
     public long Id => id;
 
-    /// <summary>True for a guest that only continues a SCAN which another connection began on that node.</summary>
+    /// <summary>True for a guest that only continues a scan which another connection began on that node.</summary>
     public bool IsForCursor { get; init; }
 
     /// <summary>True once the guest has ended, so that the next request needs another.</summary>
@@ -28,6 +29,15 @@ internal sealed class Seat(RoutedClient client, HostLink host, long id)
 
     /// <summary>How many changes of those options the guest has yet to confirm.</summary>
     public int UnconfirmedOptions { get; set; }
+
+    /// <summary>True if BCAST was on before the guest began to track, until the connection has been told so.</summary>
+    public bool HasMissedChanges { get; set; }
+
+    /// <summary>True once the connection has sent a write to this guest, or to one that it has replaced.</summary>
+    public bool HasWritten { get; set; }
+
+    /// <summary>The arguments with which a command that was handed back must be sent again; null for its own.</summary>
+    public ArgumentList? Rewritten { get; set; }
 
     /// <summary>The requests of the batch that it runs, or the keys of its part of a command.</summary>
     public List<int> Items { get; } = [];

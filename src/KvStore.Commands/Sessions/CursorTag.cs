@@ -4,9 +4,13 @@ using KvStore.Core.Slots;
 namespace KvStore.Commands.Sessions;
 
 /// <summary>
-/// The cursor of SCAN in a cluster with groups. Only the process that made it understands the position, so a tag names
-/// that process. Any other begins the range again. The cursor stays below 2^53, for clients that parse it as a double.
-/// <code>cursor = tag 17 bits, position 30 bits, range 6 bits</code>
+/// The cursors of scans in a cluster with groups. Only the process that made one understands the position, so a tag
+/// names that process. Any other begins the range or the collection again. A cursor stays below 2^53, for clients that
+/// parse it as a double.
+/// <code>
+/// SCAN   tag 17 bits, position 30 bits, range 6 bits
+/// HSCAN  tag 17 bits, position 36 bits
+/// </code>
 /// </summary>
 internal static class CursorTag
 {
@@ -15,17 +19,16 @@ internal static class CursorTag
 
     public static int RangeOf(ulong cursor) => (int)(cursor % RangeSet.Ranges);
 
-    /// <summary>False at the start of a range, where any node can go on.</summary>
+    /// <summary>False at a start, where any node can go on.</summary>
     public static bool IsTagged(ulong cursor) => cursor >> Shift != 0;
 
     public static bool IsFrom(ulong cursor, IncarnationId node) => cursor >> Shift == TagOf(node);
 
-    public static ulong Add(ulong cursor, IncarnationId node) =>
-        cursor < RangeSet.Ranges ? cursor : cursor | (TagOf(node) << Shift);
+    public static ulong Add(ulong cursor, IncarnationId node) => cursor | (TagOf(node) << Shift);
 
-    /// <summary>The cursor at which a node must go on.</summary>
-    public static ulong Remove(ulong cursor, IncarnationId node) =>
-        IsFrom(cursor, node) ? cursor & ((1UL << Shift) - 1) : (ulong)RangeOf(cursor);
+    /// <summary>The cursor at which a node must go on: the same without its tag, or else the start.</summary>
+    public static ulong Remove(ulong cursor, IncarnationId node, ulong start) =>
+        IsFrom(cursor, node) ? cursor & ((1UL << Shift) - 1) : start;
 
     /// <summary>
     /// Reads a cursor as C's strtoul does, which Redis uses: nothing counts as 0, a sign is allowed, and -1 wraps

@@ -8,6 +8,9 @@ internal interface IRoutes
     /// <summary>True while other groups run commands of the batch, or their replies are not relayed yet.</summary>
     bool HasReplies { get; }
 
+    /// <summary>True once it has sent a write to a guest.</summary>
+    bool HasWritten { get; }
+
     /// <summary>Whether another group has already answered a request of the batch.</summary>
     bool HasAnswered(int request);
 

@@ -42,6 +42,13 @@ public sealed class ClientTracking : IKeyspaceObserver
     /// <summary>Called with true when the first client starts tracking, and with false when the last stops.</summary>
     internal Action<bool>? ActiveChanged { get; set; }
 
+    /// <summary>Called when a client has switched tracking on, or has changed its options.</summary>
+    internal Action<ClientSession>? Started { get; set; }
+
+    /// <summary>This node's own clients in BCAST mode.</summary>
+    internal IEnumerable<ClientSession> Broadcasting => _trackers.Values.Select(static tracker => tracker.Session)
+        .Where(static session => session is { Guest: null, Tracking.Mode: TrackingMode.Broadcast });
+
     /// <summary>Sends the pending invalidations. Called after each command and each other turn of the store.</summary>
     public void Flush()
     {

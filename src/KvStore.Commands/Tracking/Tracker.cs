@@ -8,6 +8,8 @@ internal sealed class Tracker(ClientSession session, ISubscriptions subscription
 {
     private ClientSession? _redirect;
 
+    public ClientSession Session => session;
+
     public TrackingState State { get; } = new();
 
     /// <summary>Sends its invalidations to another connection; null for its own.</summary>

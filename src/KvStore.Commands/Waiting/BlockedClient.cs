@@ -4,6 +4,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Leading;
 using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Waiting;
 
@@ -80,6 +81,9 @@ public sealed class BlockedClient : ISuspension, IBlockingCaller
     internal bool HasOutdatedRules =>
         (Call is not null || Withdraw is not null) && IsBlocked
         && !Session.User.MayDoAll && !ReferenceEquals(SentRules, Session.User.Rules);
+
+    /// <summary>The arguments with which XREAD has waited here, once it has left the queues unserved.</summary>
+    internal RequestArguments? Resolved { get; set; }
 
     /// <summary>Its reply, if it was served on this node.</summary>
     internal byte[]? Reply { get; set; }

@@ -153,6 +153,7 @@ public sealed class BlockedClients
         if (client.Waiter is { } waiter)
         {
             _queues.Remove(waiter);
+            client.Resolved = waiter.Command.MayWrite ? null : waiter.Arguments;
             Finish(client);
         }
         else if (client.Withdraw is { } withdraw)

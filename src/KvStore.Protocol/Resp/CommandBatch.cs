@@ -182,6 +182,16 @@ public sealed class CommandBatch
         AddCommand(command, arguments.Buffer, first, isText: false);
     }
 
+    /// <summary>Gives a request other arguments, as <see cref="Add(CommandShape, RequestArguments)"/> takes them.</summary>
+    public RequestArguments Rewrite(int index, RequestArguments arguments)
+    {
+        var (first, old) = (ArgumentTotal, _commands[index]);
+        foreach (var range in arguments.Ranges)
+            AddArgument(range.Offset, range.Length);
+        _commands[index] = new RequestCommand(old.Command, arguments.Buffer, first, arguments.Count, old.IsText);
+        return ArgumentsOf(in _commands[index]);
+    }
+
     /// <summary>Takes over an array of the shared pool into which requests of this batch point.</summary>
     internal void ReturnAtReset(byte[] rented) => (_rented ??= new()).Push(rented);
 

@@ -27,6 +27,7 @@ internal static class ClientTrackingCommands
         else
         {
             Start(ref context, options);
+            context.Executor.Tracking.Started?.Invoke(context.Session);
             context.Reply.Ok();
         }
     }

@@ -23,7 +23,7 @@ internal static class SessionCommand
         }
         if (SessionToken.Parse(context[1]) is not { } token)
         {
-            context.Reply.Error("ERR invalid session token; call SESSION without arguments to get one");
+            context.Reply.Error(Errors.InvalidToken);
             return;
         }
         var timeoutMs = DefaultTimeoutMs;

@@ -32,7 +32,7 @@ internal static class HashWalkCommands
         if (ScanCursor.TryRead(ref context, 2, out var cursor)
             && ScanOptions.TryRead(ref context, 3, hasType: false, out var options))
         {
-            new MemberScan(context.Keyspace.Hashes.Members(context[1]), cursor, options)
+            new MemberScan(context.Keyspace.Hashes.Members(context[1]), cursor, options, context.Replica)
                 .Write(context.Reply, WriteValue, minCount: MemberScan.SinglePageMembers);
         }
     }

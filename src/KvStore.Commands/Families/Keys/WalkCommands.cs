@@ -33,11 +33,13 @@ internal static class WalkCommands
             return;
         var mark = context.Reply.BeginDeferred();
         var (groups, self) = (context.Replica.Groups, context.Replica.Incarnation);
-        cursor = groups.IsActive ? CursorTag.Remove(cursor, self) : cursor;
+        cursor = groups.IsActive ? CursorTag.Remove(cursor, self, start: (ulong)CursorTag.RangeOf(cursor)) : cursor;
         var covered = context.Executor.Placement.IsClusterClient(context.Session) ? groups.Owned : RangeSet.All;
         var stops = covered.Without(groups.Served);
-        if (Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops) is var (next, count))
-            context.Reply.EndDeferredScan(mark, groups.IsActive ? CursorTag.Add(next, self) : next, count);
+        if (Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops) is not var (next, count))
+            return;
+        var isWithinRange = groups.IsActive && next >= RangeSet.Ranges;
+        context.Reply.EndDeferredScan(mark, isWithinRange ? CursorTag.Add(next, self) : next, count);
     }
 
     /// <summary>

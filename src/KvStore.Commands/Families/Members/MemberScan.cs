@@ -1,6 +1,8 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Keys;
 using KvStore.Commands.Patterns;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -10,7 +12,7 @@ namespace KvStore.Commands.Families.Members;
 internal delegate void MemberValueWriter(ReplyWriter reply, ref ReplyMeter meter, ReadOnlySpan<byte> value);
 
 /// <summary>One call of HSCAN, SSCAN or ZSCAN: <c>key cursor [MATCH pattern] [COUNT count]</c>.</summary>
-internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOptions options)
+internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOptions options, Replica replica)
 {
     /// <summary>A collection up to this size is one page whatever COUNT says, as a packed one is in Redis.</summary>
     public const int SinglePageMembers = 512;
@@ -35,7 +37,7 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
         }
         if (!ScanOptions.TryRead(ref context, 3, hasType: false, out var options))
             return false;
-        scan = new(members, cursor, options);
+        scan = new(members, cursor, options, context.Replica);
         return true;
     }
 
@@ -46,7 +48,9 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
     public void Write(ReplyWriter reply, MemberValueWriter? writeValue, int minCount = 1)
     {
         var wanted = Math.Max(_options.Count, members.Count <= SinglePageMembers ? SinglePageMembers : minCount);
-        var page = members.Page(cursor, wanted, out var next);
+        var isTagged = replica.Groups.IsActive;
+        var page = members.Page(
+            isTagged ? CursorTag.Remove(cursor, replica.Incarnation, start: 0) : cursor, wanted, out var next);
         var meter = default(ReplyMeter);
         int mark, matches;
         do
@@ -62,6 +66,8 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
             }
         }
         while (meter.Restart(reply));
+        if (next != 0 && isTagged)
+            next = CursorTag.Add(next, replica.Incarnation);
         reply.EndDeferredScan(mark, next, writeValue is null ? matches : 2 * matches);
     }
 }

@@ -16,7 +16,7 @@ internal static class WaitCommand
             return;
         var (replica, number, forwarded) = (context.Replica, NumberOf(in context), context.Session.ForwardedWrites);
         if (MayAnswer(ref context, timeoutMs, () => replica.Quorum.CountHolding(number, forwarded) >= peers))
-            context.Reply.Integer(replica.Quorum.CountHolding(number, forwarded));
+            context.Reply.Integer(Known(replica.Quorum.CountHolding(number, forwarded), in context));
     }
 
     /// <summary>
@@ -44,8 +44,8 @@ internal static class WaitCommand
         if (!MayAnswer(ref context, timeoutMs, () => OwnDisk() >= local && PeerDisks() >= peers))
             return;
         context.Reply.Array(2);
-        context.Reply.Integer(OwnDisk());
-        context.Reply.Integer(PeerDisks());
+        context.Reply.Integer(Known(OwnDisk(), in context));
+        context.Reply.Integer(Known(PeerDisks(), in context));
     }
 
     /// <summary>
@@ -66,6 +66,10 @@ internal static class WaitCommand
             context.Reply.Error(Errors.Unblocked);
         return !wait.HasFailed;
     }
+
+    // In a transaction, the other groups that the connection has written to cannot be asked.
+    private static int Known(int nodes, ref readonly CommandContext context) =>
+        context.Session.Routes is { HasWritten: true } ? 0 : nodes;
 
     // What is written while the command waits is none of its business.
     private static long NumberOf(ref readonly CommandContext context) =>

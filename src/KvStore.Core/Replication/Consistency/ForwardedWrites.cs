@@ -15,9 +15,14 @@ public sealed class ForwardedWrites
     /// <summary>Records an answered write.</summary>
     public void Note(IncarnationId leader, long number)
     {
-        if (_marks.Count > 0 && _marks[^1].Leader == leader)
-            _marks.RemoveAt(_marks.Count - 1);
-        else if (_marks.Count == MaxLeaders)
+        for (var at = _marks.Count - 1; at >= 0; at--)
+        {
+            if (_marks[at].Leader != leader)
+                continue;
+            number = Math.Max(number, _marks[at].Number);
+            _marks.RemoveAt(at);
+        }
+        if (_marks.Count == MaxLeaders)
             _marks.RemoveAt(0);
         _marks.Add((leader, number));
     }

@@ -123,13 +123,26 @@ public sealed class Quorum
         && synced[_context.Identity.Incarnation].Number >= number
         && (forwarded is null || forwarded.Marks.All(mark => Includes(synced, mark)));
 
-    /// <summary>Counts the mutations of a position among a connection's writes, when it comes from another node.</summary>
-    public static void NoteAsWritten(VersionVector position, ForwardedWrites writes)
+    /// <summary>The writes of a connection as a position, for <see cref="NoteAsWritten"/>.</summary>
+    public VersionVector PositionOf(long number, ForwardedWrites forwarded)
+    {
+        ArgumentNullException.ThrowIfNull(forwarded);
+        return new(forwarded.Marks.Append((Leader: _context.Identity.Incarnation, Number: number))
+            .GroupBy(static mark => mark.Leader, static mark => mark.Number)
+            .Select(static origin => KeyValuePair.Create(origin.Key, new OriginMark(origin.Max(), Clock: 0))));
+    }
+
+    /// <summary>Adds a position to a connection's writes, and returns its number for this replica's own.</summary>
+    public long NoteAsWritten(VersionVector position, ForwardedWrites forwarded)
     {
         ArgumentNullException.ThrowIfNull(position);
-        ArgumentNullException.ThrowIfNull(writes);
+        ArgumentNullException.ThrowIfNull(forwarded);
         foreach (var (origin, mark) in position.Marks)
-            writes.Note(origin, mark.Number);
+        {
+            if (origin != _context.Identity.Incarnation)
+                forwarded.Note(origin, mark.Number);
+        }
+        return position[_context.Identity.Incarnation].Number;
     }
 
     /// <summary>Returns a token for everything that a client of this node may have seen so far.</summary>

@@ -1,0 +1,98 @@
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Commands.Tests.Routing;
+
+/// <summary>Routing while messages are lost, and nodes stop or die.</summary>
+public sealed class FailureTests : RoutingSpec
+{
+    [Fact]
+    public void A_write_runs_once_although_messages_are_lost_and_repeated_after_the_link_has_ended()
+    {
+        List<PeerMessage> sent = [];
+        var host = HostOfClient();
+        Groups.Net.Loses = (_, to, message) =>
+        {
+            if (to == host.Replica.Incarnation && message is LinkSegment)
+                sent.Add(message);
+            return message is LinkSegment && sent.Count < 3 && to != host.Replica.Incarnation;
+        };
+        Client.Lines($"INCR {Far}").ShouldBe("1");
+        Groups.Net.Loses = static (_, _, message) => message is LinkSegment;
+        Groups.Run(11_000);
+        host.Links.IsHosting.ShouldBeFalse();
+        sent.ForEach(message => host.Turn(() => host.Receive(message)));
+        host.Links.IsHosting.ShouldBeFalse();
+        Groups.Connect("g2-1").Lines($"GET {Far}").ShouldBe("1");
+    }
+
+    [Fact]
+    public void After_a_lost_link_a_write_has_an_unknown_outcome_and_only_later_reads_are_sent_again()
+    {
+        Groups.Net.Kill(HostOfClient().Replica);
+        Client.Lines($"GET {Far}", $"SET {Far} 1", $"SET {Near} 1", $"GET {Far}")
+            .ShouldMatch(@"^(ERR TIMEOUT [^;]*; the command may have been applied ){2}OK \(nil\)$");
+    }
+
+    [Fact]
+    public void A_connection_reads_its_own_write_on_the_next_node_when_its_host_stops()
+    {
+        var host = HostOfClient();
+        Groups.Delays = static (_, message) => message is Mutations or BackfillRequest;
+        Client.Lines($"SET {Far} mine").ShouldBe("OK");
+        host.Store.ServerInfo.Stopping = true;
+        Client.Begin($"GET {Far}");
+        Groups.Run(300);
+        Groups.Delays = static (_, _) => false;
+        Client.AwaitLines().ShouldBe("mine");
+        host.Links.IsHosting.ShouldBeFalse();
+    }
+
+    [Fact]
+    public void A_blocking_command_keeps_its_deadline_when_its_host_stops()
+    {
+        var host = HostOfClient();
+        var startedMs = Groups.Net.NowMs;
+        Client.Begin($"BLPOP {Far} 3");
+        Groups.Run(2_000);
+        host.Store.ServerInfo.Stopping = true;
+        Client.AwaitLines().ShouldBe("(nil)");
+        (Groups.Net.NowMs - startedMs).ShouldBeInRange(3_000, 3_300);
+    }
+
+    [Fact]
+    public void A_watch_breaks_when_the_connection_goes_on_to_another_node()
+    {
+        Client.Lines($"WATCH {Far}");
+        HostOfClient().Store.ServerInfo.Stopping = true;
+        Client.Lines($"WATCH {{{Far}}}other", "MULTI", $"SET {Far} 1", "EXEC").ShouldBe("OK OK QUEUED (nil)");
+    }
+
+    [Fact]
+    public void Connections_are_spread_over_the_nodes_of_a_group()
+    {
+        for (var i = 0; i < 4; i++)
+            Groups.Connect("g1-1").Lines($"GET {Far}");
+        Groups.Hosts.Select(static host => host.Store.Executor.Counters.Misses).ShouldBe([0, 0, 2, 2]);
+    }
+
+    [Fact]
+    public void The_keys_of_a_group_that_is_down_get_an_error_and_the_others_go_on()
+    {
+        Groups.Cluster.Of("g2").ToList().ForEach(Groups.Net.Kill);
+        const string down = "ERR CLUSTERDOWN no node of group g2 is serving; not applied";
+        Client.Lines($"GET {Far}").ShouldBe(down);
+        var nowMs = Groups.Net.NowMs;
+        Client.Lines($"SET {Far} 1", $"MSET {Near} 1 {Far} 1", "DBSIZE", $"INCR {Near}")
+            .ShouldBe($"{down} {down} {down} 1");
+        Groups.Net.NowMs.ShouldBe(nowMs);
+    }
+
+    [Fact]
+    public void A_split_write_that_one_group_refuses_says_that_it_was_applied_in_part()
+    {
+        foreach (var host in Groups.Hosts.Skip(2))
+            host.Store.ServerInfo.WriteRefusal = "MISCONF the disk is full";
+        Client.Lines($"MSET {Near} 1 {Far} 1").ShouldMatch("^ERR TIMEOUT .* in some groups.*: MISCONF");
+        Groups.Connect("g2-2").Lines($"INCR {Near}").ShouldBe("2");
+    }
+}

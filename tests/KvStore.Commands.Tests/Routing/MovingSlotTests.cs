@@ -1,0 +1,152 @@
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Commands.Tests.Routing;
+
+/// <summary>Commands on slots that move from the second group to the first.</summary>
+public sealed class MovingSlotTests : RoutingSpec
+{
+    [Theory]
+    [InlineData("INCR {far}", "1")]
+    [InlineData("MULTI\nINCR {far}\nEXEC", "OK QUEUED 1")]
+    [InlineData("EVAL \"INCR $1\" 1 {far}", ":1")]
+    [InlineData("CONSISTENCY linearizable\nINCR {far}", "OK 1")]
+    public void A_command_that_is_overtaken_by_a_fence_runs_only_at_the_new_owner(string commands, string replies)
+    {
+        var client = Groups.Connect("g2-2");
+        Groups.Cluster.Plan(0, "g2");
+        Groups.RunUntil(() => Groups.Cluster.Map.Move is not null);
+        Groups.Delays = static (_, message) => message is ForwardRequests or QuorumRead;
+        client.Begin(commands.Replace("{far}", Far, StringComparison.Ordinal));
+        Groups.RunUntil(() => Groups["g2-1"].Replica.Groups.Owned.IsEmpty);
+        Groups.Delays = static (_, _) => false;
+        client.AwaitLines().ShouldBe(replies);
+        Groups.RunUntil(() => Groups.Cluster.IsAtRest);
+        Groups.Run(100);
+        Groups.Hosts.Select(host => ReplicaCluster.Get(host.Replica, Far)).ShouldBe(["1", "1", null, null]);
+    }
+
+    [Fact]
+    public void A_fence_that_lasts_too_long_gets_TRYAGAIN_and_other_keys_go_on()
+    {
+        RunUntilFenced();
+        Client.Lines($"SET {Far} 1", "DBSIZE", $"INCR {Near}").ShouldMatch("^(ERR TRYAGAIN .*not applied ){2}1$");
+    }
+
+    [Fact]
+    public void A_pipeline_waits_for_a_fence_and_goes_on_at_the_new_owner()
+    {
+        RunUntilFenced();
+        Client.Begin("PING", $"GET {Far}", $"BLPOP {Far} 0");
+        Groups.Delays = static (_, _) => false;
+        Groups.Run(1_000);
+        Groups.Connect("g2-1").Lines($"RPUSH {Far} job");
+        Client.AwaitLines().ShouldBe($"PONG (nil) {Far} job");
+    }
+
+    [Fact]
+    public void A_gateway_with_an_old_map_learns_the_new_one_from_the_node_that_hands_its_command_back()
+    {
+        Client.Lines($"MSET {Near} 1 {Far} 1");
+        var gateway = Groups["g1-2"].Replica;
+        Groups.Cluster.Plan(0, "g2");
+        Groups.RunUntil(() => Groups.Cluster.Map.Move is not null);
+        Groups.Net.Loses = (_, to, message) => to == gateway.Incarnation && message is MapUpdate or NodeCard;
+        Groups.RunUntil(() => Groups["g2-1"].Replica.Groups.Served.IsEmpty && Groups["g2-2"].Replica.Groups.Served.IsEmpty);
+        gateway.Groups.Map.Epoch.ShouldBeLessThan(Groups.Cluster.Map.Epoch);
+        Groups.Net.Loses = static (_, _, _) => false;
+        Client.Lines($"DEL {Near} {Far}", "DBSIZE").ShouldBe("2 0");
+    }
+
+    [Theory]
+    [InlineData("g1-2")]
+    [InlineData("g2-1")]
+    [InlineData("g2-2")]
+    public void Waiters_follow_their_key_to_the_new_owner(string gateway)
+    {
+        var popper = Groups.Connect(gateway).Begin($"BLPOP {Far} 0");
+        Groups.Rebalance("g2");
+        Groups.Run(200);
+        Client.Lines($"RPUSH {Far} job").ShouldBe("1");
+        popper.AwaitLines().ShouldBe($"{Far} job");
+    }
+
+    [Theory]
+    [InlineData("g1-2")]
+    [InlineData("g2-2")]
+    public void XREAD_misses_no_entry_that_is_added_before_it_waits_again(string gateway)
+    {
+        var reader = Groups.Connect(gateway).Begin($"XREAD BLOCK 0 STREAMS {Far} $");
+        Groups.Run(100);
+        Groups.Delays = static (_, message) => message is LinkSegment;
+        Groups.Rebalance("g2");
+        Groups.Connect("g1-1").Lines($"XADD {Far} 1-1 f v");
+        Groups.Run(100);
+        Groups.Delays = static (_, _) => false;
+        reader.AwaitLines().ShouldBe($"{Far} 1-1 f v");
+    }
+
+    [Theory]
+    [InlineData("g1-2")]
+    [InlineData("g2-2")]
+    public void A_watch_breaks_when_its_key_moves_even_if_it_comes_back(string gateway)
+    {
+        var client = Groups.Connect(gateway);
+        client.Lines($"WATCH {Far}");
+        Groups.Rebalance("g2");
+        Client.Lines($"SET {Far} 1", $"DEL {Far}");
+        Groups.Rebalance("g1");
+        client.Lines("MULTI", $"SET {Far} 2", "EXEC").ShouldBe("OK QUEUED (nil)");
+    }
+
+    [Fact]
+    public void A_removal_in_slices_stops_at_a_fence()
+    {
+        var client = Groups.Connect("g2-1");
+        client.Lines($"RPUSH {Far} {string.Join(' ', Enumerable.Range(0, 2_100))}");
+        Groups["g2-1"].Removes = false;
+        client.Begin($"LTRIM {Far} 0 0");
+        RunUntilFenced();
+        Groups["g2-1"].Removes = true;
+        client.AwaitLines().ShouldEndWith("its slot is moving to another group");
+    }
+
+    [Fact]
+    public void FLUSHALL_during_a_move_deletes_key_by_key()
+    {
+        Client.Lines($"MSET {Near} 1 {Far} 1");
+        Groups.Delays = static (_, message) => message is SlotChunkAck;
+        Groups.Cluster.Plan(0, "g2");
+        Groups.RunUntil(() => Groups.Hosts.All(static host => host.Replica.Groups.Map.Move is not null));
+        Client.Lines("FLUSHALL").ShouldBe("OK");
+        Groups.Delays = static (_, _) => false;
+        Groups.RunUntil(() => Groups.Cluster.IsAtRest);
+        Client.Lines("DBSIZE").ShouldBe("0");
+        Groups.Hosts.ShouldAllBe(static host => host.Replica.Data.FlushVersion.Clock == 0);
+    }
+
+    [Fact]
+    public void A_scan_misses_no_key_while_slots_move()
+    {
+        string[] keys = [.. Enumerable.Range(0, 400).Select(n => n < 200 ? $"{{{Far}}}{n}" : $"key{n}")];
+        Client.Lines($"MSET {string.Join(" 1 ", keys)} 1");
+        Groups.Run(100);
+        var hasMoved = false;
+        var found = ScanAll(cursor =>
+        {
+            var reply = Client.Lines($"SCAN {cursor} COUNT 20");
+            if (!hasMoved && (hasMoved = reply.Contains('{', StringComparison.Ordinal)))
+                Groups.Rebalance("g2");
+            return reply;
+        });
+        found.Distinct().Order().ShouldBe(keys.Order());
+    }
+
+    // The receiver never gets the last keys, so the fence stays.
+    private void RunUntilFenced()
+    {
+        Groups.Delays = static (_, message) => message is SlotChunk { IsLast: true };
+        Groups.Cluster.Plan(0, "g2");
+        Groups.RunUntil(() => Groups.Hosts.All(static host => !host.Replica.Groups.Map.Fenced.IsEmpty));
+    }
+}
