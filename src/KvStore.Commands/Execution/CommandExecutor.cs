@@ -121,7 +121,7 @@ public sealed partial class CommandExecutor
         session.Watch = null;
     }
 
-    /// <summary>Whether a watched key has changed, or was watched in another group. Expires keys that are due.</summary>
+    /// <summary>Whether a watched key has changed, or is in another group. Expires keys that are due.</summary>
     internal bool IsWatchBroken(ClientSession session)
     {
         if (session.Watch is not { IsBroken: false, RemoteNumber: 0 } watch)

@@ -5,7 +5,7 @@ namespace KvStore.Commands.Forwarding;
 /// <summary>Returns the reply to the next command of a transaction that another node has run.</summary>
 internal delegate ReadOnlySpan<byte> NextReply();
 
-/// <summary>Answers an EXEC that another node has run, and runs those of its commands that concern the gateway.</summary>
+/// <summary>Answers an EXEC that another node has run, and runs its commands that concern the gateway.</summary>
 internal sealed class TransactionRelay(CommandExecutor executor)
 {
     private readonly ForwardedReads _reads = new(executor.Tracking);

@@ -39,7 +39,7 @@ public sealed class GroupLinks
         _replica.Groups.MapChanged += (_, _) => OnMapChanged();
     }
 
-    /// <summary>True while other gateways have links to this node, so that its stop would fail their commands.</summary>
+    /// <summary>True while other gateways have links to this node, and would lose commands if it stopped.</summary>
     public bool IsHosting => _guests.HasLinks;
 
     /// <summary>Takes in a message of a link.</summary>

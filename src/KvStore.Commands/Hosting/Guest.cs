@@ -5,7 +5,6 @@ using KvStore.Commands.Routing;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Binary;
-using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 

@@ -29,6 +29,7 @@ internal sealed class GuestLink(Link link, Guests guests, CommandExecutor execut
 
     public bool IsLost => _isOverrun || post.IsLost(link);
 
+    /// <summary>Takes in a frame of the gateway.</summary>
     /// <exception cref="FormatException">The frame is malformed.</exception>
     public void OnFrame(ReadOnlyMemory<byte> frame)
     {

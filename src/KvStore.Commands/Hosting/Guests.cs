@@ -8,7 +8,7 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Hosting;
 
-/// <summary>A host's links from other gateways, and the guests that are ready to run. Used on the store's turn.</summary>
+/// <summary>A host's links from other gateways, and the guests that are ready to run.</summary>
 internal sealed class Guests(CommandExecutor executor, LinkPost post)
 {
     /// <summary>A guest waits this long for the writes of the connection's former node, which may be lost.</summary>

@@ -76,7 +76,7 @@ internal sealed class LinkPost(Replica replica)
         Send(new LinkReset(link.Address));
     }
 
-    /// <summary>Hands a message to its link. False if the link must end: it was reset, or a frame is malformed.</summary>
+    /// <summary>Hands a message to its link. False if the link must end, as reset or malformed.</summary>
     public bool TryDeliver(LinkMessage message, Link link, Action<ReadOnlyMemory<byte>> deliver)
     {
         if (message is not LinkSegment segment)

@@ -72,6 +72,7 @@ internal sealed class HostLink(Link link, string group, LinkPost post)
         _seats.Clear();
     }
 
+    /// <summary>Takes in a frame of the host.</summary>
     /// <exception cref="FormatException">The frame is malformed.</exception>
     public void OnFrame(ReadOnlyMemory<byte> frame)
     {

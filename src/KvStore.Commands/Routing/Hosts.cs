@@ -35,7 +35,8 @@ internal sealed class Hosts(Replica replica, LinkPost post)
         if (group == replica.Groups.Name)
             return LinkTo(replica.Incarnation, group);
         var candidates = Array.FindAll(
-            CandidatesOf(group), node => _links.GetValueOrDefault(node) is not ({ HasRefused: true } or { IsLeaving: true }));
+            CandidatesOf(group),
+            node => _links.GetValueOrDefault(node) is not ({ HasRefused: true } or { IsLeaving: true }));
         if (candidates.Length == 0)
         {
             _downSinceMs.TryAdd(group, NowMs);
@@ -54,7 +55,8 @@ internal sealed class Hosts(Replica replica, LinkPost post)
             : null;
 
     /// <summary>Whether a group has had no live node for so long that commands must not wait for it.</summary>
-    public bool IsDown(string group) => _downSinceMs.TryGetValue(group, out var sinceMs) && NowMs - sinceMs >= MaxDownMs;
+    public bool IsDown(string group) =>
+        _downSinceMs.TryGetValue(group, out var sinceMs) && NowMs - sinceMs >= MaxDownMs;
 
     public void Receive(LinkMessage message)
     {

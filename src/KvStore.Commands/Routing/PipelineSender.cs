@@ -7,8 +7,8 @@ namespace KvStore.Commands.Routing;
 
 /// <summary>
 /// Sends a command to its group together with the simple commands that follow it in the batch, one request for each
-/// group. The commands on one key keep their order, because one map assigns them all and a guest stops at the first that
-/// it does not run. Commands for this node's own group are left for the dispatcher.
+/// group. The commands on one key keep their order, because one map assigns them all and a guest stops at the first
+/// that it does not run. Commands for this node's own group are left for the dispatcher.
 /// </summary>
 internal sealed class PipelineSender(CommandExecutor executor, Hosts hosts, RequestWriter writer)
 {

@@ -23,8 +23,8 @@ internal enum FrameKind : byte
     Track,
 
     /// <summary>
-    /// To the gateway: a <see cref="RunOutcome"/>, the host's epoch in 8 bytes, a flag with the command to send instead,
-    /// and the replies in RESP.
+    /// To the gateway: a <see cref="RunOutcome"/>, the host's epoch in 8 bytes, a flag with the command to send
+    /// instead, and the replies in RESP.
     /// </summary>
     Reply,
 
@@ -97,7 +97,7 @@ internal static class RouteFormat
         to.Int64(number);
     }
 
-    /// <summary>Reads the options into a guest's session, and returns the numbers of the watch and the request.</summary>
+    /// <summary>Reads the options into a guest's session. Returns the numbers of the watch and request.</summary>
     public static (long Watch, long Number) ReadOptions(ref ByteReader from, ClientSession session)
     {
         session.Chosen = new ChosenLevels(Level(ref from), Level(ref from), Level(ref from));

@@ -52,7 +52,7 @@ internal sealed class RoutedClient(ClientSession session, CommandExecutor execut
 
     public bool TryTake(int request, out ReadOnlyMemory<byte> reply) => _replies.Remove(request, out reply);
 
-    /// <summary>Its guest in a group, which it keeps while that node is usable; null if the group has no node.</summary>
+    /// <summary>Its guest in a group, kept while that node is usable; null if the group has no node.</summary>
     public Seat? SeatIn(string group, Hosts hosts)
     {
         var last = Find(group, isForCursor: false);

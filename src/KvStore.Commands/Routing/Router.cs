@@ -103,7 +103,9 @@ internal sealed class Router
             Reach.Session => new SessionGather(client),
             _ => owner is null ? new KeyGather(spec, context.Count) : null,
         };
-        return client.Gather is null ? SendTo(owner!, client, batch, ref context) : _scatterer.Continue(client, ref context);
+        return client.Gather is null
+            ? SendTo(owner!, client, batch, ref context)
+            : _scatterer.Continue(client, ref context);
     }
 
     /// <summary>Answers the batch's current command from another group; null if it must be admitted.</summary>

@@ -30,8 +30,8 @@ internal sealed class Scatterer(CommandExecutor executor, Hosts hosts, RequestWr
         client.Gather = null;
         var bounced = Collect(client, gather, in context);
         var verdict = !gather.Error.IsEmpty ? Fail(gather, ref context)
-            : bounced is not null && waits.AfterBounce(bounced.Host.Node, bounced.Epoch, ref context) is { } after ? after
-            : Send(client, gather, ref context);
+            : bounced is null ? Send(client, gather, ref context)
+            : waits.AfterBounce(bounced.Host.Node, bounced.Epoch, ref context) ?? Send(client, gather, ref context);
         if (verdict.Kind == VerdictKind.Wait)
             client.Gather = gather;
         return verdict.Kind == VerdictKind.Refuse && gather.HasRun && context.Spec.Writes

@@ -256,7 +256,8 @@ public sealed class ClientSession
     /// </summary>
     internal void MovePushesTo(ReplyWriter reply)
     {
-        var hasRead = Waiting is { HasRead: true } || Forwarded is { IsBarrier: false } || Routes is { HasReplies: true };
+        var hasRead = Waiting is { HasRead: true } || Forwarded is { IsBarrier: false }
+            || Routes is { HasReplies: true };
         if (Tracking is null || !hasRead)
             Pushes?.MoveTo(reply);
     }

@@ -28,7 +28,7 @@ internal enum WaitEnd
 }
 
 /// <summary>
-/// A connection's blocking command, as its gateway sees it. It waits in this node's queues, in a call to the leader or in
+/// A connection's blocking command, as its gateway sees it. It waits in this node's queues, at the leader or in
 /// another group, and moves among them when the leader or the slot map changes. It is never polled:
 /// <see cref="BlockedClients.Woken"/> reports when its batch must run again.
 /// </summary>

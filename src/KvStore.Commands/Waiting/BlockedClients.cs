@@ -99,7 +99,7 @@ public sealed class BlockedClients
         return client;
     }
 
-    /// <summary>Has a command wait elsewhere until <see cref="Wake"/>. The node that runs it enforces its timeout.</summary>
+    /// <summary>Has a command wait elsewhere until <see cref="Wake"/>. Its host enforces its timeout.</summary>
     internal BlockedClient WaitElsewhere(ClientSession session, Action withdraw)
     {
         var client = Begin(session);

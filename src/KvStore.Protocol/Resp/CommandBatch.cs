@@ -182,7 +182,7 @@ public sealed class CommandBatch
         AddCommand(command, arguments.Buffer, first, isText: false);
     }
 
-    /// <summary>Gives a request other arguments, as <see cref="Add(CommandShape, RequestArguments)"/> takes them.</summary>
+    /// <summary>Gives a request other arguments, whose bytes must stay as they are until the reset.</summary>
     public RequestArguments Rewrite(int index, RequestArguments arguments)
     {
         var (first, old) = (ArgumentTotal, _commands[index]);

@@ -52,7 +52,7 @@ public sealed class MovingSlotTests : RoutingSpec
         Groups.Cluster.Plan(0, "g2");
         Groups.RunUntil(() => Groups.Cluster.Map.Move is not null);
         Groups.Net.Loses = (_, to, message) => to == gateway.Incarnation && message is MapUpdate or NodeCard;
-        Groups.RunUntil(() => Groups["g2-1"].Replica.Groups.Served.IsEmpty && Groups["g2-2"].Replica.Groups.Served.IsEmpty);
+        Groups.RunUntil(() => Groups.Cluster.Of("g2").All(static replica => replica.Groups.Served.IsEmpty));
         gateway.Groups.Map.Epoch.ShouldBeLessThan(Groups.Cluster.Map.Epoch);
         Groups.Net.Loses = static (_, _, _) => false;
         Client.Lines($"DEL {Near} {Far}", "DBSIZE").ShouldBe("2 0");

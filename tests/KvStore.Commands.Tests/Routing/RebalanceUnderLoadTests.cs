@@ -23,7 +23,7 @@ public sealed class RebalanceUnderLoadTests
         using var cluster = new TestGroups(groups, isBalanced: false);
         Worker[] workers =
         [
-            .. cluster.Hosts.Select(host => new Worker(new TestClient(cluster, host), random, $"{host.Replica.Incarnation}")),
+            .. cluster.Hosts.Select((host, n) => new Worker(new TestClient(cluster, host), random, $"w{n}-")),
         ];
         cluster.Net.Loses = (_, _, message) => message is LinkSegment or MapUpdate && random.Next(50) == 0;
         foreach (var drained in new string[][] { [], ["g2"], ["g1", "g3"] }.Take(plans))

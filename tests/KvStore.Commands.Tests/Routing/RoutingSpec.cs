@@ -5,7 +5,8 @@ namespace KvStore.Commands.Tests.Routing;
 /// <summary>Two groups of two nodes with half of the slots each, and a client of the first group's follower.</summary>
 public abstract class RoutingSpec : IDisposable
 {
-    private protected RoutingSpec() => (Client, Near, Far) = (Groups.Connect("g1-2"), Groups.KeyOf("g1"), Groups.KeyOf("g2"));
+    private protected RoutingSpec() =>
+        (Client, Near, Far) = (Groups.Connect("g1-2"), Groups.KeyOf("g1"), Groups.KeyOf("g2"));
 
     private protected TestGroups Groups { get; } = new();
 

@@ -11,7 +11,7 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Routing;
 
-/// <summary>A node of <see cref="TestGroups"/>: runs batches, guests and forwarded requests as the store does.</summary>
+/// <summary>A node of <see cref="TestGroups"/>: runs batches, guests and requests as the store does.</summary>
 internal sealed class TestHost
 {
     private readonly ReplicaCluster _net;

@@ -36,7 +36,8 @@ internal static class WalkCommands
         cursor = groups.IsActive ? CursorTag.Remove(cursor, self, start: (ulong)CursorTag.RangeOf(cursor)) : cursor;
         var covered = context.Executor.Placement.IsClusterClient(context.Session) ? groups.Owned : RangeSet.All;
         var stops = covered.Without(groups.Served);
-        if (Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops) is not var (next, count))
+        var walked = Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops);
+        if (walked is not var (next, count))
             return;
         var isWithinRange = groups.IsActive && next >= RangeSet.Ranges;
         context.Reply.EndDeferredScan(mark, isWithinRange ? CursorTag.Add(next, self) : next, count);
