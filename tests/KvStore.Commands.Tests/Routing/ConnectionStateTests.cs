@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Commands.Tests.Routing;
 
 /// <summary>WAIT, SESSION, tracking, cursors and monitoring across groups.</summary>
+[Trait("Category", "Slow")]
 public sealed class ConnectionStateTests : RoutingSpec
 {
     private const string InvalidatesAll = ">2 $10 invalidate _";

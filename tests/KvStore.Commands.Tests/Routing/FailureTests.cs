@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Commands.Tests.Routing;
 
 /// <summary>Routing while messages are lost, and nodes stop or die.</summary>
+[Trait("Category", "Slow")]
 public sealed class FailureTests : RoutingSpec
 {
     [Fact]

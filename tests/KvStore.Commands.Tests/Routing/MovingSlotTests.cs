@@ -4,6 +4,7 @@ using KvStore.Core.TestKit;
 namespace KvStore.Commands.Tests.Routing;
 
 /// <summary>Commands on slots that move from the second group to the first.</summary>
+[Trait("Category", "Slow")]
 public sealed class MovingSlotTests : RoutingSpec
 {
     [Theory]

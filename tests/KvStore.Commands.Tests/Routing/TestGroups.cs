@@ -16,6 +16,7 @@ internal sealed class TestGroups : IDisposable
 {
     private readonly Dictionary<Replica, TestHost> _hosts = [];
 
+    /// <summary>Starts the groups, and waits until they serve.</summary>
     /// <param name="groups">The number of groups.</param>
     /// <param name="replicas">The number of nodes in each.</param>
     /// <param name="isBalanced">False to leave all slots with the first group.</param>

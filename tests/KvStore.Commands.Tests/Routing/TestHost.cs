@@ -1,7 +1,6 @@
 using KvStore.Commands.Dispatch;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Hosting;
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Slices;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;

@@ -11,6 +11,9 @@ public sealed partial class ErrorPageTests
     [
         ("BUSYGROUP", "XGROUP CREATE found that the group exists.", Permanent),
         ("BUSYKEY", "RESTORE found that the key exists, and REPLACE was not given.", Permanent),
+        ("CLUSTERDOWN", "No node of the key's group is serving. The command did not run.", NotApplied + ", later"),
+        ("CROSSSLOT", "The keys are on several groups, and those of the command, transaction or script are not in "
+            + "one slot. See [hash tags](../guide/sharding.md#hash-tags).", Permanent),
         ("ERR", "Any other error: bad syntax or arguments, an unknown command, an exceeded limit, a command that the "
             + "consistency level does not support, or a failed script.",
             "Not in general; see [below](#errors-after-a-write)"),
@@ -39,8 +42,10 @@ public sealed partial class ErrorPageTests
         ("TIMEOUT", "At level `leader`: the leader failed or did not answer, so the command may or may not have run; "
             + "the connection stays open. At higher levels: the command ran, but too few voters acknowledged it in "
             + "time; a write may or may not survive, and the connection closes. "
+            + "With groups: the node that ran the command was lost, or a split write was applied in part. "
             + "From SESSION: this node has not yet received all that the token covers.",
             "**Only reads, SESSION and idempotent writes**"),
+        ("TRYAGAIN", "The key's slot has been moving for too long. The command did not run.", NotApplied + ", later"),
         ("UNBLOCKED", "CLIENT UNBLOCK with ERROR ended a waiting command, or the stream that XREADGROUP waited for "
             + "was deleted. Earlier writes are not undone.", NotApplied),
         ("WRONGPASS", "The user name or password is wrong, or the user is disabled.", Permanent),
