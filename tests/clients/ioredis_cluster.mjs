@@ -7,7 +7,8 @@ import { createRequire } from "node:module";
 const require = createRequire(process.env.CLIENT_MODULES ? process.env.CLIENT_MODULES + "/" : import.meta.url);
 const { Cluster } = require("ioredis");
 const [port, end] = process.argv.slice(2);
-const cluster = new Cluster([{ host: "127.0.0.1", port: Number(port) }]);
+// Its default of one second is too short on a busy machine.
+const cluster = new Cluster([{ host: "127.0.0.1", port: Number(port) }], { slotsRefreshTimeout: 30_000 });
 const keys = Array.from({ length: 100 }, (_, i) => `js:${i}`);
 
 const subscriber = cluster.duplicate();

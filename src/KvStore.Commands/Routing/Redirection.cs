@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Routing;
 

@@ -25,6 +25,8 @@ public sealed partial class ErrorPageTests
         ("MISCONF", "The node refuses writes: it cannot write its log, its clock or limits differ from its peers', "
             + "another node has its name or data folder, or it is not registered as a replica.",
             NotApplied + ", on another node"),
+        ("MOVED", "In [cluster mode](../guide/sharding.md#cluster-aware-clients), another group owns the slot. The "
+            + "message names the slot and a node.", NotApplied + ", on that node"),
         ("NOAUTH", "The connection has not authenticated.", NotApplied + ", after AUTH or HELLO"),
         ("NOGROUP", "The stream or its consumer group does not exist.", Permanent),
         ("NOLEADER", "At level `leader`, no leader was ready for the command in time. The command did not run.",
