@@ -70,6 +70,12 @@ internal sealed class WaiterRunner(CommandExecutor executor)
     private void Try(Waiter waiter, ReadOnlySpan<byte> key, KeyType type)
     {
         var spec = (CommandSpec)waiter.Command;
+        // The destination of a BLMOVE may have moved away without the key that it waits on.
+        if (!executor.Placement.RunsHere(spec, waiter.Arguments, waiter.Session))
+        {
+            waiter.Evict();
+            return;
+        }
         var readyBefore = _ready.Count;
         Reply.Begin(waiter.Format);
         var refusal = type != waiter.Type ? "UNBLOCKED the stream key no longer exists"

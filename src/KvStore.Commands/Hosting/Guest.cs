@@ -59,6 +59,12 @@ public sealed class Guest
     /// <summary>Takes the batch back from the store, once its replies may leave.</summary>
     public void OnExecuted(BatchStatus status)
     {
+        // No gateway sends a command that needs a connection's own thread, and a guest would never get past it.
+        if (Session.Waiting is IOutsideWork)
+        {
+            Commands.Abandon("ERR this command cannot be forwarded");
+            status = BatchStatus.Close;
+        }
         if (status != BatchStatus.OutputFull || Session.Closing)
         {
             var server = _executor.Views.Server;

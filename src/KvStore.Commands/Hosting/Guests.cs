@@ -14,6 +14,9 @@ internal sealed class Guests(CommandExecutor executor, LinkPost post)
     /// <summary>A guest waits this long for the writes of the connection's former node, which may be lost.</summary>
     private const long MaxCatchUpMs = 1_000;
 
+    /// <summary>It waits this much longer for the writes of nodes that are still alive.</summary>
+    private const long MaxLagMs = 4_000;
+
     /// <summary>Beyond this many, the gateways that are no longer members are forgotten.</summary>
     private const int MaxGateways = 4096;
 
@@ -106,7 +109,10 @@ internal sealed class Guests(CommandExecutor executor, LinkPost post)
 
     private bool QueueIfCaughtUp((Guest Guest, long UntilMs) waiting)
     {
-        if (waiting.UntilMs > _replica.ElapsedMs && !_replica.Leadership.Causality.Covers(waiting.Guest.Awaited!))
+        var (awaited, overdueMs) = (waiting.Guest.Awaited!, _replica.ElapsedMs - waiting.UntilMs);
+        if (overdueMs >= 0)
+            awaited = new(awaited.Where(mark => _replica.Groups.IsAlive(mark.Key)));
+        if (overdueMs < MaxLagMs && !_replica.Leadership.Causality.Covers(awaited))
             return false;
         _ready.Enqueue(waiting.Guest);
         return true;

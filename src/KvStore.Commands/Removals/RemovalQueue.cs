@@ -21,6 +21,8 @@ internal sealed class RemovalQueue
     /// <summary>The removal that <see cref="Take"/> returns next.</summary>
     public Removal Next => _turns.Peek();
 
+    public IEnumerable<byte[]> Keys => _byKey.Keys;
+
     public bool HasRoomFor(ReadOnlySpan<byte> key) => Count < MaxRemovals && Find(key) is null;
 
     public Removal? Find(ReadOnlySpan<byte> key) =>

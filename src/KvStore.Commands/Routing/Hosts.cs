@@ -109,13 +109,16 @@ internal sealed class Hosts(Replica replica, LinkPost post)
         return _links[node] = new HostLink(post.Open(address), group, post);
     }
 
+    // A node that has refused this cluster's map serves another database. A new one adopts the map within a moment.
+    private bool HasSameMap(NodeCard card) => card.Lineage == replica.Groups.Map.Lineage;
+
     // A node that refuses writes is used only if all do, so that reads go on.
     private IncarnationId[] CandidatesOf(string group)
     {
         if (_candidates.TryGetValue(group, out var known))
             return known;
         var serving = replica.Groups.Nodes
-            .Where(card => card.Group == group && card.Is(NodeTraits.Serving))
+            .Where(card => card.Group == group && card.Is(NodeTraits.Serving) && HasSameMap(card))
             .Where(card => replica.Groups.IsAlive(card.Replica) && !_avoidedUntilMs.ContainsKey(card.Replica))
             .ToList();
         if (serving.Exists(static card => card.Is(NodeTraits.Eligible)))

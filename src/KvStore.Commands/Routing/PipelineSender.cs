@@ -20,7 +20,8 @@ internal sealed class PipelineSender(CommandExecutor executor, Hosts hosts, Requ
     {
         var (client, session) = (first.Client, context.Session);
         // Replies that wait for their turn are a sign of a bounce or of large values, and must stay bounded.
-        var looksAhead = !client.HasReplies && IsSimple(context.Spec)
+        // CLIENT PAUSE does not hold a connection whose command has already waited.
+        var looksAhead = !client.HasReplies && session.Waiting is null && IsSimple(context.Spec)
             && session.Tracking is not { HasCachingFlag: true };
         client.Ask(first);
         first.Items.Add(batch.Next - 1);

@@ -26,6 +26,8 @@ public sealed class RemovalRunner
         ArgumentNullException.ThrowIfNull(executor);
         (_executor, _removals, _slice) = (executor, executor.Removals, AtomicWrites.Around(RemoveSlice));
         _unusedReply = new(new ReplyBuffer(executor.Limits.MaxReplyBytes));
+        var groups = executor.Views.Replica.Groups;
+        groups.HoldFenceWhile(() => HasWork && _removals.Keys.Any(k => groups.Map.Fenced.ContainsSlot(Slot.OfKey(k))));
     }
 
     /// <summary>True while a removal is in progress.</summary>
@@ -39,8 +41,8 @@ public sealed class RemovalRunner
         var server = _executor.Views.Server;
         if ((server.Loading ? Errors.Loading : server.WriteRefusal) is { } refusal)
             _removals.Take().End(Interrupted + refusal);
-        else if (!_executor.Views.Replica.Groups.Served.ContainsSlot(Slot.OfKey(_removals.Next.Command.Key)))
-            _removals.Take().End(Interrupted + "its slot is moving to another group");
+        else if (!_executor.Views.Replica.Groups.Owned.ContainsSlot(Slot.OfKey(_removals.Next.Command.Key)))
+            _removals.Take().End(Interrupted + "its slot has moved to another group");
         else if (_executor.Views.Replica.Data.MayWriteNow)
             Run(_removals.Take());
     }

@@ -101,18 +101,6 @@ public sealed class MovingSlotTests : RoutingSpec
     }
 
     [Fact]
-    public void A_removal_in_slices_stops_at_a_fence()
-    {
-        var client = Groups.Connect("g2-1");
-        client.Lines($"RPUSH {Far} {string.Join(' ', Enumerable.Range(0, 2_100))}");
-        Groups["g2-1"].Removes = false;
-        client.Begin($"LTRIM {Far} 0 0");
-        RunUntilFenced();
-        Groups["g2-1"].Removes = true;
-        client.AwaitLines().ShouldEndWith("its slot is moving to another group");
-    }
-
-    [Fact]
     public void FLUSHALL_during_a_move_deletes_key_by_key()
     {
         Client.Lines($"MSET {Near} 1 {Far} 1");

@@ -44,8 +44,17 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
     /// <summary>The view of the leadership that statuses report. Written by the election.</summary>
     public LeaderView Leader { get; set; }
 
-    /// <summary>The epoch of the slot map that is on disk, which statuses report.</summary>
-    public long MapEpoch { get; set; }
+    /// <summary>
+    /// The epoch of the slot map that statuses report: it is on disk, and no write ignores its fence.
+    /// </summary>
+    public long MapEpoch
+    {
+        get => IsWritingFenced() ? Math.Max(field - 1, 0) : field;
+        set;
+    }
+
+    /// <summary>True while a command that began before the fence still writes to the fenced ranges.</summary>
+    public Func<bool> IsWritingFenced { get; set; } = static () => false;
 
     /// <summary>False while the replica must wait for a newer slot map before it serves.</summary>
     public Func<bool> IsMapCurrent { get; set; } = static () => true;

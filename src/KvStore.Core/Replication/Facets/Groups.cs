@@ -138,6 +138,12 @@ public sealed class Groups
         Settle();
     }
 
+    /// <summary>
+    /// Delays this replica's acknowledgement of a fence while a condition holds. Meanwhile a command that began before
+    /// the fence may go on writing to the fenced ranges.
+    /// </summary>
+    public void HoldFenceWhile(Func<bool> isWriting) => _context.IsWritingFenced = isWriting;
+
     /// <summary>Asks a node for its slot map, when one of its replies has shown that it is newer.</summary>
     public void FetchMap(IncarnationId from) => _intake.Request(from);
 
