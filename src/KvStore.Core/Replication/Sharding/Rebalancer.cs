@@ -104,8 +104,14 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
             return Stop(isOrphaned ? map with { Move = null } : map, plan);
         }
         var planned = map.With(map.Groups.Select(static g => g with { Target = RangeSet.None }))
-            .With(request.Groups.Select(
-                g => g with { Owned = map[g.Name].Owned, Generation = GenerationOf(g, nodes) }));
+            .With(request.Groups.Select(g => g with
+            {
+                Owned = map[g.Name].Owned,
+                // Changing the throttle of a running plan does not confirm a group that has lost its data.
+                Generation = map.IsRebalancing && map[g.Name].Generation is > 0 and var known
+                    ? known
+                    : GenerationOf(g, nodes),
+            }));
         return planned.Groups.Count <= SlotMap.MaxGroups ? planned with { Plan = plan } : null;
     }
 
