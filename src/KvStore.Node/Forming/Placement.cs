@@ -19,6 +19,9 @@ internal sealed record Placement(
     IReadOnlyList<string> Members,
     IReadOnlyCollection<string> Seen)
 {
+    /// <summary>True if one node alone must not found a cluster, because it may only be cut off from its own.</summary>
+    public bool WaitsForMajority { get; init; }
+
     /// <summary>The spare that moves next, and where; null if all of them wait.</summary>
     public (NodeCard Spare, string Group)? Next()
     {
@@ -33,7 +36,7 @@ internal sealed record Placement(
         if (spares.Length == 0 || !groups.All(HasKnownSize) || (Map.Epoch == 0 && Cards.Any(static c => c.Epoch > 0)))
             return null;
         if (Seen.Count == 0 && Map.Epoch == 0)
-            return (spares[0], SlotMap.DefaultGroup);
+            return WaitsForMajority && spares.Length <= Factor / 2 ? null : (spares[0], SlotMap.DefaultGroup);
         foreach (var spare in spares)
         {
             // A node that has lost its folder is still registered, and takes its own place.

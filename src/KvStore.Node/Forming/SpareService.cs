@@ -6,12 +6,17 @@ namespace KvStore.Node.Forming;
 
 /// <summary>Tells the owner of a spare when <see cref="SpareWatch"/> has placed it. Used on the store's turn.</summary>
 internal sealed class SpareService(
-    int factor, Groups groups, PeerDirectory peers, TaskCompletionSource<string> placed, ILoggingAdapter log)
+    int factor,
+    bool waitsForMajority,
+    Groups groups,
+    PeerDirectory peers,
+    TaskCompletionSource<string> placed,
+    ILoggingAdapter log)
 {
     /// <summary>Nodes that are started together are placed in less, so only a spare that stays one says so.</summary>
     private const long PatienceMs = 30_000;
 
-    private readonly SpareWatch _watch = new(factor);
+    private readonly SpareWatch _watch = new(factor, waitsForMajority);
     private bool _hasReported;
 
     public void Tick(long elapsedMs)

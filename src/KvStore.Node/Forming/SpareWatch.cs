@@ -7,7 +7,8 @@ namespace KvStore.Node.Forming;
 /// until then its group looks one node short, so the others wait for it.
 /// </summary>
 /// <param name="factor">The number of nodes in a full group.</param>
-internal sealed class SpareWatch(int factor)
+/// <param name="waitsForMajority">As <see cref="Placement.WaitsForMajority"/>.</param>
+internal sealed class SpareWatch(int factor, bool waitsForMajority = false)
 {
     /// <summary>A new member first waits for spares that left before it came, and for nodes started with it.</summary>
     public const long NewcomerMs = 10_000;
@@ -51,7 +52,8 @@ internal sealed class SpareWatch(int factor)
         }
         if (nowMs - _joined.SinceMs < NewcomerMs || _heardMs.Values.Any(heardMs => heardMs < nowMs))
             return null;
-        var next = new Placement(factor, map, cards, [.. placed.Values], _seenGroups).Next();
+        var placement = new Placement(factor, map, cards, [.. placed.Values], _seenGroups);
+        var next = (placement with { WaitsForMajority = waitsForMajority }).Next();
         return next?.Spare.Replica == self.Replica ? next.Value.Group : null;
     }
 

@@ -32,8 +32,9 @@ internal sealed class ClusterServices
             () => link.Cluster, seeds, node.Runtime.Outside, shard.Replica, node.Endpoints, logger);
         _search = new ClusterSearch(() => link.Cluster, seeds, node.Endpoints, logger);
         _groups = shard.Replica.Groups;
-        if (shard.Replica.Administration.Settings.Group is { IsSpare: true, ReplicationFactor: > 0 and var factor })
-            _spare = new SpareService(factor, _groups, shard.Peers, node.Endpoints.Placed, logger);
+        var settings = shard.Replica.Administration.Settings;
+        if (settings.Group is { IsSpare: true, ReplicationFactor: > 0 and var factor })
+            _spare = new(factor, settings.WaitsForMajority, _groups, shard.Peers, node.Endpoints.Placed, logger);
         // Without the line, two sides that both survive would never find each other again.
         if (node.Runtime.Outside.IsOpen)
             _downing = GroupDowning.Create(node.Runtime.System.Settings.Config, logger);

@@ -55,6 +55,19 @@ public sealed class MoveGuardTests
     }
 
     [Fact]
+    public void A_card_names_a_missing_node_before_one_that_has_returned_on_a_new_disk()
+    {
+        using var cluster = new GroupCluster(groups: 2);
+        cluster.Crash(cluster["g2-2"]);
+        cluster.Crash(cluster["g2-3"]);
+        cluster.Net.Run(3_000);
+        var first = cluster["g2-1"].Groups.Self.Missing;
+        cluster.Start(first, "g2");
+        cluster.Net.Run(3_000);
+        cluster["g2-1"].Groups.Self.Missing.ShouldBe(first == "g2-2" ? "g2-3" : "g2-2");
+    }
+
+    [Fact]
     public void No_range_is_moved_to_a_group_whose_clock_is_far_ahead()
     {
         using var cluster = new GroupCluster(groups: 2, replicas: 1);

@@ -34,7 +34,7 @@ public sealed class UserExchangeTests : IDisposable
         _cluster.Net.Run(2_000);
         Put(second, "intruder", "on");
         _cluster.Net.Run(25_000);
-        (first.Ready, second.Ready).ShouldBe((false, false));
+        (first.Ready, second.Ready, first.Groups.AwaitsUsers).ShouldBe((false, false, true));
 
         // One node joins, while its peer still has the group's own users.
         _cluster.Net.Loses = (_, to, message) => message is MapUpdate && to == second.Incarnation;

@@ -17,6 +17,13 @@ public sealed class PlacementTests
         PlaceAll([.. Enumerable.Range(1, nodes).Select(static node => Of(node))]).ShouldBe(groups);
 
     [Fact]
+    public void A_spare_that_waits_for_a_majority_founds_no_cluster_alone()
+    {
+        Next(View(Of(4)) with { WaitsForMajority = true }).ShouldBeNull();
+        Next(View(Of(4), Of(5)) with { WaitsForMajority = true }).ShouldBe("n4 g1");
+    }
+
+    [Fact]
     public void A_group_gets_nodes_of_different_zones() =>
         PlaceAll([.. "aabbcc".Select(static (zone, i) => Of(i + 1, zone: $"{zone}"))]).ShouldBe("g1 g2 g1 g2 g1 g2");
 

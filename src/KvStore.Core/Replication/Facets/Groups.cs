@@ -104,6 +104,9 @@ public sealed class Groups
             ? stranger.Name
             : null;
 
+    /// <summary>True while this node has joined other groups, and has not been sent the cluster's users yet.</summary>
+    public bool AwaitsUsers => Map.Lineage == 0 && Name != SlotMap.DefaultGroup && _directory.HasOtherGroups;
+
     /// <summary>True if the next flush has a slice of a move to do, or a sync to report.</summary>
     public bool NeedsFlush => _hasSynced || _mover.HasWork;
 

@@ -28,8 +28,12 @@ internal sealed class GroupBarrier(
     /// <summary>True if a sync would answer a peer's request.</summary>
     public bool AwaitsSync => Requested is { } requested && origins.Vector().Covers(requested);
 
-    /// <summary>A registered replica that keeps the barriers from being passed; empty if there is none.</summary>
-    public string Missing => registrations.Registry.Current.FirstOrDefault(IsMissing)?.Name ?? "";
+    /// <summary>
+    /// A registered replica that keeps the barriers from being passed; empty if there is none. One whose node has come
+    /// back on a new disk is named last, because a spare takes the place of the one that is named.
+    /// </summary>
+    public string Missing => registrations.Registry.Current.Where(IsMissing)
+        .MinBy(missing => registrations.Registry.Current.Any(e => e.Name == missing.Name && !IsMissing(e)))?.Name ?? "";
 
     /// <summary>
     /// Whether every replica has the map of an epoch on disk, and this one has all that they wrote under older maps.
