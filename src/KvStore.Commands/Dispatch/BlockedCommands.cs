@@ -70,9 +70,6 @@ internal sealed class BlockedCommands(CommandExecutor executor, MapWaits waits)
     {
         switch (executor.Blocked.EndOf(client))
         {
-            // Run again, it would skip the entries that were added meanwhile.
-            case WaitEnd.None when client.IsBlocked && ReadsFromLastId(in context):
-            case WaitEnd.Gone when context.Session.Guest is not null && ReadsFromLastId(in context):
             case WaitEnd.Timeout:
                 context.Reply.NullArray();
                 return Verdict.Answered;
@@ -90,15 +87,5 @@ internal sealed class BlockedCommands(CommandExecutor executor, MapWaits waits)
                     ? Verdict.Refuse(Errors.NoLeader)
                     : null;
         }
-    }
-
-    private static bool ReadsFromLastId(ref readonly CommandContext context)
-    {
-        for (var i = 1; context.Spec.Name == "xread" && i < context.Count; i++)
-        {
-            if (context[i] is [(byte)'$'])
-                return true;
-        }
-        return false;
     }
 }

@@ -29,15 +29,6 @@ public sealed class InterruptedCommandTests : IDisposable
     }
 
     [Fact]
-    public void An_XREAD_from_the_last_id_ends_without_entries_when_its_slot_moves()
-    {
-        var reader = _groups.Connect("g1-2").Begin($"XREAD BLOCK 0 STREAMS {_moving} $");
-        _groups.Run(300);
-        _groups.Rebalance();
-        reader.AwaitLines().ShouldBe("(nil)");
-    }
-
-    [Fact]
     public void The_fence_waits_for_a_large_removal_that_has_begun()
     {
         var client = _groups.Connect("g1-1");
