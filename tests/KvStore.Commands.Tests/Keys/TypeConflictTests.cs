@@ -64,6 +64,8 @@ public sealed class TypeConflictTests : IDisposable
 
         Send(0, "SADD k 1");
         Send(1, "SADD k 2");
+        // Digests differ while one node has collected more of the expired members than the other.
+        _cluster.Run(3_000);
 
         Heal("SMEMBERS k").ShouldBe("1\n2");
     }
