@@ -14,14 +14,16 @@ internal sealed class ForkWatch(RunView view)
     private readonly Dictionary<string, ulong> _generations = [];
     private ulong _lineage;
     private string? _cause;
+    private bool _hasExcused;
 
-    /// <summary>Whether a violation is excused by a fork. It is counted if so.</summary>
+    /// <summary>Whether a violation is excused by a fork. The first of a run is counted.</summary>
     public bool Excuses(string invariant)
     {
         foreach (var machine in view.Running)
             Look(machine);
-        if (_cause is not null)
-            view.Coverage.Hit($"check '{invariant}' excused: {_cause}");
+        if (_cause is not null && !_hasExcused)
+            view.Coverage.Hit($"check runs in which a fork excused '{invariant}'");
+        _hasExcused = _cause is not null;
         return _cause is not null;
     }
 
