@@ -77,11 +77,24 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
     {
         if (NodeInspection.KeyspaceOf(sender).TryGet(key.Bytes, out var entry))
             _former[key.Text] = (entry.Version, map);
+        if (DependsOnClock(sender, key) || DependsOnClock(importer, key))
+            return;
         var (sent, imported) = (Shown(sender, key), Shown(importer, key));
         if (sent?.Contents != imported?.Contents)
             Fail($"{key.Text} was [{sent}] and is [{imported}] after {map.Move}");
         if (imported?.Version <= sent?.Version)
             Fail($"{key.Text} had the version {sent?.Version} and has {imported?.Version} after {map.Move}");
+    }
+
+    // A node with a slow clock still shows an expired collection, and that hides its successor of another type.
+    private bool DependsOnClock(Replica replica, KeyHistory key)
+    {
+        var keyspace = NodeInspection.KeyspaceOf(replica);
+        var name = StorageKey.Parse(key.Bytes);
+        if (!name.IsMember)
+            return false;
+        var owner = name.Owner.ToArray();
+        return keyspace.TypeOfCollection(owner, replica.NowMs) != keyspace.TypeOfCollection(owner, View.LatestClockMs);
     }
 
     // Null also for a value that has expired by any clock.
