@@ -4,7 +4,7 @@ using KvStore.Bench.Parts;
 using KvStore.Bench.Results;
 using KvStore.Bench.Servers;
 
-Part[] all = [.. Throughput.Parts, .. Lifecycle.Parts, .. Collections.Parts, Patterns.Part];
+Part[] all = [.. Throughput.Parts, .. Lifecycle.Parts, .. Collections.Parts, Patterns.Part, Sharding.Part];
 var names = new Argument<string[]>("PART")
 {
     Description = string.Join('\n', all.Select(static p => $"{p.Name}: {p.Title}")),
@@ -53,7 +53,9 @@ root.SetAction(async parsed =>
         if (measured.Count == 0)
             continue;
         figures.AddRange(measured);
-        var table = $"## {part.Title} (`{part.Name}`)\n\n{Report.Table(measured)}\n";
+        var tables = measured.GroupBy(static f => f.Unit, StringComparer.Ordinal)
+            .Select(static f => Report.Table([.. f]));
+        var table = $"## {part.Title} (`{part.Name}`)\n\n{string.Join('\n', tables)}\n";
         text.Append(table);
         Console.Write(table);
     }

@@ -78,7 +78,8 @@ internal sealed record LineLoad(string Kind, Func<int, string> Compose, int Repl
         return LoadResult.Of(latencies, clock.Elapsed);
     }
 
-    private static Socket Connect(int port)
+    /// <summary>Opens a connection on loopback.</summary>
+    public static Socket Connect(int port)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         socket.Connect("127.0.0.1", port);

@@ -36,30 +36,37 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
         {
             foreach (var contender in Installed(WithBase(contenders)))
                 servers.Add(await contender.StartAsync(Launcher));
-            var figures = new List<Figure>();
-            foreach (var (row, loadOf) in rows)
-            {
-                var samples = servers.ToDictionary(static s => s, static _ => new List<Sample>());
-                // The first round warms up.
-                for (var round = 0; round <= Rounds; round++)
-                {
-                    foreach (var server in servers)
-                    {
-                        Noise.Sample();
-                        var sample = await MeasureAsync(server, loadOf(server.Name));
-                        if (round > 0)
-                            samples[server].Add(sample);
-                    }
-                }
-                figures.AddRange(servers.Select(s => FigureOf(part, row, s.Name, samples[s])));
-            }
-            return figures;
+            return await CompareRunningAsync(part, servers, rows);
         }
         finally
         {
             foreach (var server in servers)
                 await server.DisposeAsync();
         }
+    }
+
+    /// <summary>As above, with servers that are already running.</summary>
+    public async Task<List<Figure>> CompareRunningAsync(
+        string part, IReadOnlyList<Server> servers, params (string Row, Func<string, ILoad> LoadOf)[] rows)
+    {
+        var figures = new List<Figure>();
+        foreach (var (row, loadOf) in rows)
+        {
+            var samples = servers.ToDictionary(static s => s, static _ => new List<Sample>());
+            // The first round warms up.
+            for (var round = 0; round <= Rounds; round++)
+            {
+                foreach (var server in servers)
+                {
+                    Noise.Sample();
+                    var sample = await MeasureAsync(server, loadOf(server.Name));
+                    if (round > 0)
+                        samples[server].Add(sample);
+                }
+            }
+            figures.AddRange(servers.Select(s => FigureOf(part, row, s.Name, samples[s])));
+        }
+        return figures;
     }
 
     /// <summary>Each KvStore behind its like of the <see cref="Base"/>.</summary>

@@ -113,7 +113,8 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
         return leader! with { Replicas = nodes };
     });
 
-    private static async Task<(Server Node, string Address)> StartNodeAsync(
+    /// <summary>Starts one KvStore node, and returns it with the address that other nodes join.</summary>
+    public static async Task<(Server Node, string Address)> StartNodeAsync(
         Launcher launcher, string program, string name, string[] settings, string? seed)
     {
         var node = launcher.NextName("kv");
@@ -138,7 +139,8 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
     private static int CountPeers(string info) =>
         info.Split("state=ready,reachable=yes", StringSplitOptions.None).Length - 1;
 
-    private static async Task<Server> StartRedisAsync(Launcher launcher, string name, string[] arguments)
+    /// <summary>Starts one Redis process.</summary>
+    public static async Task<Server> StartRedisAsync(Launcher launcher, string name, string[] arguments)
     {
         var port = launcher.ReservePort();
         var (process, _) = await launcher.StartAsync(

@@ -1,3 +1,4 @@
+using System.Globalization;
 using KvStore.Client;
 
 namespace KvStore.Bench.Servers;
@@ -16,6 +17,10 @@ internal static class Resp
     /// <summary>What INFO says.</summary>
     public static async Task<string> InfoAsync(int port, string section) =>
         (await CallAsync(port, "INFO", section)).Value.ToString() ?? "";
+
+    /// <summary>A numeric field of INFO.</summary>
+    public static async Task<long> NumberAsync(int port, string field) => long.Parse(
+        (await InfoAsync(port, "all")).Split($"\n{field}:")[1].Split('\r')[0], CultureInfo.InvariantCulture);
 
     /// <summary>Waits until the server answers.</summary>
     public static Task AwaitServingAsync(int port) => Launcher.AwaitAsync("the server answers PING", async () =>
