@@ -113,6 +113,8 @@ internal sealed class KeyRouter(KvClient seed)
 
     private async Task TryCopySessionAsync(KvClient from, KvClient to)
     {
+        // A write that waits for a fail-over would otherwise run after the commands that follow it.
+        await from.PendingWrites!.WaitAsync().ConfigureAwait(false);
         using var patience = new CancellationTokenSource(SessionTimeout, seed.Options.Time);
         try
         {

@@ -52,6 +52,8 @@ public sealed partial class KvClient
             return Task.FromCanceled<T>(cancellation);
         var request = new Command<T>(command, convert, this, isRead, cancellation);
         Submit(request);
+        if (!isRead)
+            PendingWrites?.Add(request.Task);
         return request.Task;
     }
 

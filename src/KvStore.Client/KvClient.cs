@@ -60,6 +60,7 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     {
         ArgumentNullException.ThrowIfNull(options);
         (_options, _parent) = (options, parent);
+        PendingWrites = options.DiscoversNodes || parent is not null ? new() : null;
         _endpoints = new Endpoints(options);
         _subscriptions = new Subscriptions(options, _disposed.Token);
         var period = options.FailOverTimeout / 8;
@@ -86,6 +87,12 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
     }
+
+    /// <summary>The writes that the <see cref="KeyRouter"/> must not overtake; null without a router.</summary>
+    internal PendingWrites? PendingWrites { get; }
+
+    /// <summary>The address at which this client's own connection has reached its node; null without one.</summary>
+    internal string? Address => _connection?.Address;
 
     internal KvClientOptions Options => _options;
 

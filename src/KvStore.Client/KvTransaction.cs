@@ -96,6 +96,7 @@ public sealed class KvTransaction : KvCommands, IAsyncDisposable
             {
                 var transaction = new Transaction(_commands, client);
                 client.Submit(transaction);
+                client.PendingWrites?.Add(transaction.Task);
                 return transaction.Task;
             }).ConfigureAwait(false);
         }

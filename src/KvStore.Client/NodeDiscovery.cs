@@ -2,7 +2,8 @@ namespace KvStore.Client;
 
 /// <summary>
 /// Asks the cluster for its groups, and keeps a client for each. Every such client begins at a random node of its
-/// group, which spreads the clients of an application. Slots whose nodes cannot be reached stay with the seed.
+/// group, which spreads the clients of an application. Slots whose nodes cannot be reached at their
+/// advertised addresses stay with the seed.
 /// </summary>
 /// <param name="seed">The client of the configured endpoints.</param>
 /// <param name="router">Gets the routes.</param>
@@ -39,8 +40,8 @@ internal sealed class NodeDiscovery(KvClient seed, KeyRouter router)
             await client.DisposeAsync().ConfigureAwait(false);
     }
 
-    // Each run of slots is: first, last, then host and port of each node.
-    private static List<(int First, int Count, KvEndpoint[] Nodes)> ReadRuns(Reply reply) =>
+    // Each run of slots is: first, last, then host, port and id of each node.
+    private static List<(int First, int Count, AdvertisedNode[] Nodes)> ReadRuns(Reply reply) =>
     [
         .. reply.Items.Select(run => (KvCommands.Item(run, 0).Integer, KvCommands.Item(run, 1).Integer) switch
         {
@@ -50,12 +51,13 @@ internal sealed class NodeDiscovery(KvClient seed, KeyRouter router)
         }),
     ];
 
-    private static KvEndpoint ReadNode(Reply node) =>
-        new(KvCommands.Item(node, 0).ToString(), (int)KvCommands.Item(node, 1).Integer);
+    private static AdvertisedNode ReadNode(Reply node) => new(
+        new(KvCommands.Item(node, 0).ToString(), (int)KvCommands.Item(node, 1).Integer),
+        KvCommands.Item(node, 2).ToString());
 
-    private static bool Serves(KvClient client, KvEndpoint[] nodes) => client.Endpoint is { } node
-        ? nodes.Contains(node)
-        : client.Options.Endpoints.ToHashSet().SetEquals(nodes);
+    private static bool Serves(KvClient client, AdvertisedNode[] nodes) => client.Endpoint is { } endpoint
+        ? client.Options.Advertised.Intersect(nodes).Any(node => node.Endpoint == endpoint)
+        : client.Options.Advertised.ToHashSet().SetEquals(nodes);
 
     /// <summary>Updates the routes, and returns the time until the next update.</summary>
     private async Task<TimeSpan> RefreshAsync(CancellationToken stop)
@@ -64,10 +66,12 @@ internal sealed class NodeDiscovery(KvClient seed, KeyRouter router)
         {
             using var patience = new CancellationTokenSource(_options.ConnectTimeout, _options.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, stop);
-            var asked = router.Routes.All.FirstOrDefault(client => client != seed && client.Endpoint is not null);
-            var runs = await (asked ?? seed).SendHereAsync(["KVCLUSTER", "SLOTS"], ReadRuns, isRead: true, either.Token)
+            var asked = router.Routes.All.FirstOrDefault(client => client != seed && client.Endpoint is not null)
+                ?? seed;
+            var runs = await asked.SendHereAsync(["KVCLUSTER", "SLOTS"], ReadRuns, isRead: true, either.Token)
                 .ConfigureAwait(false);
-            if (await router.SwitchAsync(await RoutesOfAsync(runs, stop).ConfigureAwait(false)).ConfigureAwait(false))
+            var routes = await RoutesOfAsync(runs, asked.Address, stop).ConfigureAwait(false);
+            if (await router.SwitchAsync(routes).ConfigureAwait(false))
                 seed.InvalidateCursors();
             await CloseUnusedAsync().ConfigureAwait(false);
             return Interval;
@@ -79,11 +83,14 @@ internal sealed class NodeDiscovery(KvClient seed, KeyRouter router)
     }
 
     private async Task<SlotRoutes> RoutesOfAsync(
-        List<(int First, int Count, KvEndpoint[] Nodes)> runs, CancellationToken stop)
+        List<(int First, int Count, AdvertisedNode[] Nodes)> runs, string? askedAddress, CancellationToken stop)
     {
         // The runs of one group have the same master.
         var groups = runs.GroupBy(static run => run.Nodes[0]).ToList();
-        var clients = groups.ConvertAll(group => FindOrOpen(group.First().Nodes));
+        var clients = groups.ConvertAll(group =>
+            Array.FindAll(group.First().Nodes, node => node.IsUsable(askedAddress)) is [_, ..] nodes
+                ? FindOrOpen(nodes)
+                : seed);
         var used = await Task.WhenAll(clients.Select(client => OrSeedAsync(client, stop))).ConfigureAwait(false);
         var bySlot = Enumerable.Repeat(seed, KeySlot.Count).ToArray();
         foreach (var (group, client) in groups.Zip(used))
@@ -98,7 +105,7 @@ internal sealed class NodeDiscovery(KvClient seed, KeyRouter router)
         return new SlotRoutes(bySlot, home);
     }
 
-    private KvClient FindOrOpen(KvEndpoint[] nodes)
+    private KvClient FindOrOpen(AdvertisedNode[] nodes)
     {
         var client = router.Routes.All.Concat(_clients.Keys).FirstOrDefault(c => c != seed && Serves(c, nodes));
         if (client is null)
@@ -113,7 +120,7 @@ internal sealed class NodeDiscovery(KvClient seed, KeyRouter router)
 
     private async Task<KvClient> OrSeedAsync(KvClient client, CancellationToken stop)
     {
-        if (client.Endpoint is not null)
+        if (client == seed || client.Endpoint is not null)
             return client;
         using var patience = new CancellationTokenSource(_options.ConnectTimeout, _options.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, stop);

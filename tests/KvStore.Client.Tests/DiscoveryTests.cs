@@ -105,14 +105,76 @@ public sealed class DiscoveryTests : IDisposable
         TakeLog().ShouldBe(["seed: KVCLUSTER FORWARD", "seed: SET b 1"]);
     }
 
-    private static string Run(int first, int last, FakeNode node) =>
-        $"*3\r\n:{first}\r\n:{last}\r\n*2\r\n$9\r\n127.0.0.1\r\n:{node.Endpoint.Port}\r\n";
+    [Fact]
+    public async Task Slots_stay_with_the_seed_if_another_node_answers_at_their_address()
+    {
+        var time = new VirtualTime();
+        _upper.Answer = static _ => "+stranger\r\n";
+        await using var client = Client(time);
+        await Eventually.Holds(() =>
+        {
+            if (_upper.Received.Count > 0)
+                time.Advance(TimeSpan.FromMilliseconds(250));
+            return client.Endpoint == _lower.Endpoint;
+        });
 
-    // A node's session token is its name.
+        await client.SetAsync(High, 1);
+
+        TakeLog().ShouldContain("seed: SET a 1");
+        _upper.Received.ShouldAllBe(static request => request == "KVCLUSTER MYID");
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", "192.0.2.1:6100", false)]
+    [InlineData("localhost", "192.0.2.1:6100", false)]
+    [InlineData("::1", "[2001:db8::1]:6100", false)]
+    [InlineData("127.0.0.1", "[::1]:6100", true)]
+    [InlineData("192.0.2.2", "192.0.2.1:6100", true)]
+    public void A_loopback_address_is_usable_only_from_a_node_on_loopback(string host, string asked, bool isUsable) =>
+        new AdvertisedNode(new(host), "id").IsUsable(asked).ShouldBe(isUsable);
+
+    [Fact]
+    public async Task A_command_on_several_groups_does_not_overtake_an_unanswered_write()
+    {
+        var time = new VirtualTime();
+        await using var client = await DiscoverAsync(time);
+        var (other, key) = client.Endpoint == _lower.Endpoint ? (_upper, High) : (_lower, Low);
+        var answer = other.Answer;
+        other.Answer = static _ => "";
+
+        var set = client.SetAsync(key, 1);
+        var deleted = client.ExecuteAsync("DEL", Low, High);
+        await Eventually.Holds(() => other.Received.Contains($"SET {key} 1"));
+        await Eventually.Holds(() =>
+        {
+            var hasRun = TakeLog().Exists(static line => line.EndsWith("DEL b a", StringComparison.Ordinal));
+            if (hasRun)
+                set.IsCompleted.ShouldBeTrue();
+            if (set.IsCompleted)
+                other.Answer = answer;
+            time.Advance(TimeSpan.FromMilliseconds(250));
+            return hasRun;
+        });
+
+        await Should.ThrowAsync<KvReplyLostException>(set);
+        await Eventually.Holds(() =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(50));
+            return deleted.IsCompleted;
+        });
+    }
+
+    private string Run(int first, int last, FakeNode node) =>
+        $"*3\r\n:{first}\r\n:{last}\r\n*3\r\n+127.0.0.1\r\n:{node.Endpoint.Port}\r\n"
+        + (node == _lower ? "+lower\r\n" : "+upper\r\n");
+
+    // A node's id and session token are its name.
     private FakeNode Start(string name) => new(request =>
     {
         if (request == "KVCLUSTER SLOTS")
             return _slots;
+        if (request == "KVCLUSTER MYID")
+            return $"+{name}\r\n";
         lock (_log)
             _log.Add($"{name}: {request}");
         return request == "SESSION" ? $"+{name}\r\n" : "+OK\r\n";

@@ -84,6 +84,7 @@ internal sealed class Endpoints
         {
             connection = await KvConnection.OpenAsync(endpoint, _options, onPush, cancellation).ConfigureAwait(false);
             await connection.CheckAsync(either.Token).ConfigureAwait(false);
+            await CheckIdentityAsync(connection, either.Token).ConfigureAwait(false);
             await connection.AvoidRedirectsAsync(either.Token).ConfigureAwait(false);
             _problems[at] = null;
             return connection;
@@ -99,6 +100,18 @@ internal sealed class Endpoints
                 _ => error.Message,
             };
             return null;
+        }
+    }
+
+    private async Task CheckIdentityAsync(KvConnection connection, CancellationToken cancellation)
+    {
+        if (_options.Advertised.FirstOrDefault(node => node.Endpoint == connection.Endpoint) is not { } expected)
+            return;
+        var id = await connection.ExecuteAsync(["KVCLUSTER", "MYID"], cancellation).ConfigureAwait(false);
+        if (id.ToString() != expected.Id)
+        {
+            throw new KvConnectionException(
+                $"{expected.Endpoint} is not the node that advertises it: check kv.gateway.advertised-host");
         }
     }
 

@@ -84,6 +84,9 @@ public sealed class KvClientOptions
     /// <summary>The clock that times are taken from.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
+    /// <summary>The discovered nodes behind <see cref="Endpoints"/>; empty if those are configured.</summary>
+    internal IReadOnlyList<AdvertisedNode> Advertised { get; private set; } = [];
+
     /// <summary>Reads endpoints that are separated by commas.</summary>
     /// <exception cref="FormatException">One of them is none.</exception>
     public static KvClientOptions Parse(string endpoints)
@@ -93,10 +96,11 @@ public sealed class KvClientOptions
     }
 
     /// <summary>A copy for exactly these nodes.</summary>
-    internal KvClientOptions For(IList<KvEndpoint> nodes)
+    internal KvClientOptions For(IReadOnlyList<AdvertisedNode> nodes)
     {
         var copy = (KvClientOptions)MemberwiseClone();
-        (copy._endpoints, copy.DiscoversNodes) = (nodes, false);
+        copy._endpoints = [.. nodes.Select(static node => node.Endpoint)];
+        (copy.Advertised, copy.DiscoversNodes) = (nodes, false);
         return copy;
     }
 
