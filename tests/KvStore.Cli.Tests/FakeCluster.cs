@@ -5,6 +5,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Cli.Tests;
 
@@ -29,14 +30,14 @@ internal sealed class FakeCluster : IDisposable
 
     public FakeNode this[string name] => _nodes[name];
 
-    public void Start(string name, long memoryLimitBytes = 0)
+    public void Start(string name, long memoryLimitBytes = 0, RequestLimits? limits = null)
     {
         Net.Told = told => told with
         {
             Group = told.Group with { Name = name.Split('-')[0] },
             MemoryLimitBytes = memoryLimitBytes,
         };
-        var node = _nodes[name] = new FakeNode(name, Net.Start(name), this);
+        var node = _nodes[name] = new FakeNode(name, Net.Start(name), this, limits);
         node.Replica.Administration.Gateway = node.Gateway;
         Pass(2_000);
     }

@@ -9,6 +9,7 @@ internal sealed class KvRun
 {
     private readonly MemoryStream _output = new();
     private readonly MemoryStream _error = new();
+    private readonly Clock _clock = new();
 
     public string Output => Encoding.UTF8.GetString(_output.ToArray());
 
@@ -20,6 +21,9 @@ internal sealed class KvRun
     /// <summary>What a person types at the prompt; null where no person is there.</summary>
     public string? Typed { get; set; }
 
+    /// <summary>Advances the clock, which otherwise moves only by the pauses.</summary>
+    public void Pass(TimeSpan time) => _clock.Ticks += time.Ticks;
+
     public Task<int> RunAsync(params string[] words)
     {
         _output.SetLength(0);
@@ -27,12 +31,23 @@ internal sealed class KvRun
         return KvCommand.RunAsync(words, new Terminal(Stream.Null, _output, _error)
         {
             Prompt = Typed is { } typed ? _ => new TypedLine(typed) : null,
-            Pause = _ =>
+            Time = _clock,
+            Pause = pause =>
             {
+                Pass(pause);
                 OnPause();
                 return Task.CompletedTask;
             },
         });
+    }
+
+    private sealed class Clock : TimeProvider
+    {
+        public long Ticks { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Ticks;
     }
 
     private sealed class TypedLine(string typed) : ILineSource

@@ -45,7 +45,9 @@ internal sealed class RangeExport(CommandLine line, Terminal terminal, NodeConne
     private async Task<long> WriteRangeAsync(BackupWriter file, int range, Action<long> report)
     {
         var start = file.Mark();
-        for (var waited = TimeSpan.Zero; ; waited += RetryInterval)
+        // From the first failure, because copying a large range may itself take longer than the timeout.
+        long? failedAt = null;
+        while (true)
         {
             var owner = _layout.OwnerOf(range);
             try
@@ -54,7 +56,8 @@ internal sealed class RangeExport(CommandLine line, Terminal terminal, NodeConne
             }
             catch (Exception error) when (MayPass(error))
             {
-                if (waited >= line.Timeout)
+                failedAt ??= terminal.Time.GetTimestamp();
+                if (terminal.Time.GetElapsedTime(failedAt.Value) >= line.Timeout)
                     throw new NoConnectionException($"no backup was made: slots {RangeSet.Of(range)}: {error.Message}");
             }
             file.Rewind(start);

@@ -76,6 +76,12 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             await CheckNodeAsync(asked, plan, nowMs);
             return;
         }
+        if (_replaces && layout.IsRebalancing)
+        {
+            throw new FailedException(
+                "nothing was changed: a rebalance is running; wait for it, or stop it with kv rebalance --cancel");
+        }
+        var gateway = new RestoreTarget(await asked.AskAsync("KVDATA", "IMPORT", "CHECK"), RangeSet.None, Group: null);
         var keys = 0L;
         var targets = new List<RestoreTarget>();
         foreach (var group in layout.Groups.Where(static g => !g.Ranges.IsEmpty))
@@ -85,7 +91,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             targets.Add(new(await connection.AskAsync("KVDATA", "IMPORT", "CHECK"), group.Ranges, group.Name));
         }
         CheckMode(keys);
-        Warn(plan.Warning, plan.CheckLimits(targets, nowMs, writesAll: !_onlyNewer));
+        Warn(plan.Warning, plan.CheckLimits(targets, nowMs, writesAll: !_onlyNewer, gateway));
     }
 
     private void CheckMode(long keys)

@@ -77,8 +77,10 @@ internal sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Enc
     /// <param name="targets">The groups, which together own every range.</param>
     /// <param name="nowMs">The node's time.</param>
     /// <param name="writesAll">Whether every entry will be written, so that all of them must fit in memory.</param>
+    /// <param name="gateway">The node that every entry passes through, if there are several groups.</param>
     /// <exception cref="FailedException">A node would refuse an entry.</exception>
-    public string? CheckLimits(IReadOnlyList<RestoreTarget> targets, long nowMs, bool writesAll)
+    public string? CheckLimits(
+        IReadOnlyList<RestoreTarget> targets, long nowMs, bool writesAll, RestoreTarget? gateway = null)
     {
         RestoreTarget[] owners =
             [.. Enumerable.Range(0, RangeSet.Ranges).Select(range => targets.First(t => t.Ranges.Contains(range)))];
@@ -90,7 +92,9 @@ internal sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Enc
                 continue;
             var name = BackupKeys.StorageKeyOf(record.Key, Encoding, ref buffer);
             var owner = owners[Slot.Of(name) / RangeSet.SlotsPerRange];
-            if (owner.Add(name, record.Value.Length, record.ExpiresAtMs != 0) is { } refusal)
+            var refusal = gateway?.RefusalOf(name, record.Value.Length)
+                ?? owner.Add(name, record.Value.Length, record.ExpiresAtMs != 0);
+            if (refusal is not null)
                 throw new FailedException($"nothing was changed: the node would refuse {Shown(name)}: {refusal}");
         }
         var full = targets.Where(target => writesAll && target.Excess is not null).ToList();

@@ -33,10 +33,14 @@ internal sealed record RestoreTarget(Reply Node, RangeSet Ranges, string? Group)
             + $"and kv.limits.memory is {limit}"
         : null;
 
+    /// <summary>The error with which the node would refuse an entry for its size, or null.</summary>
+    public string? RefusalOf(ReadOnlySpan<byte> name, int valueLength) =>
+        KvImportCommand.RefusalOf(name, valueLength, _limits);
+
     /// <summary>Counts an entry. Returns the error with which the node would refuse it, or null.</summary>
     public string? Add(ReadOnlySpan<byte> name, int valueLength, bool hasExpiry)
     {
-        if (KvImportCommand.RefusalOf(name, valueLength, _limits) is { } refusal)
+        if (RefusalOf(name, valueLength) is { } refusal)
             return refusal;
         _bytesBeforeLast = _memory.Bytes;
         _memory.Add(name, valueLength, hasExpiry);

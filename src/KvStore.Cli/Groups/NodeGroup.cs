@@ -11,15 +11,16 @@ namespace KvStore.Cli.Groups;
 internal sealed record NodeGroup(string Name, RangeSet Ranges, string Leader, IReadOnlyList<GroupNode> Nodes)
 {
     /// <summary>Reads a group. The node that was asked is reached as it just was, perhaps through a tunnel.</summary>
-    public static NodeGroup Read(Reply fields, string askedName, Endpoint asked) => new(
+    public static NodeGroup Read(Reply fields, string askedId, Endpoint asked, string askedAddress) => new(
         fields.Text("name"),
         ParseRanges(fields.Text("ranges")),
         fields.Text("leader"),
         [
             .. from node in fields.Field("nodes").Items
-               let isAsked = node.Text("name") == askedName
+               let isAsked = node.Text("id") == askedId
                let gateway = isAsked ? asked.ToString() : GroupNode.GatewayOf(node)
-               select new GroupNode(node.Text("name"), node.Text("state"), gateway, isAsked),
+               select new GroupNode(
+                   node.Text("name"), node.Text("id"), node.Text("state"), gateway, isAsked, askedAddress),
         ]);
 
     /// <summary>Connects to a node, preferably a ready one: the one that was asked, or else the leader.</summary>
@@ -33,8 +34,7 @@ internal sealed record NodeGroup(string Name, RangeSet Ranges, string Leader, IR
         {
             try
             {
-                var endpoint = Endpoint.Take([node.Gateway], out _) with { Access = line.Access };
-                return await NodeConnection.OpenAsync(endpoint, line.Timeout);
+                return await node.ConnectAsync(line.Access, line.Timeout);
             }
             catch (NoConnectionException error)
             {
@@ -57,20 +57,5 @@ internal sealed record NodeGroup(string Name, RangeSet Ranges, string Leader, IR
                 ranges = ranges.With(RangeSet.OfSlot(slot));
         }
         return ranges;
-    }
-}
-
-/// <summary>A node of a group. Its gateway is empty if that is not known.</summary>
-internal sealed record GroupNode(string Name, string State, string Gateway, bool IsAsked)
-{
-    /// <summary>A member's gateway. If it listens on every interface, the host is that of its peer port.</summary>
-    public static string GatewayOf(Reply member)
-    {
-        var gateway = member.Text("gateway");
-        var address = member.Text("address");
-        var port = gateway.LastIndexOf(':');
-        return port > 0 && gateway[..port] is "0.0.0.0" or "[::]"
-            ? address[..address.LastIndexOf(':')] + gateway[port..]
-            : gateway;
     }
 }

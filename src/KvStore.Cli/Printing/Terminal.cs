@@ -26,6 +26,9 @@ internal sealed class Terminal(Stream input, Stream output, Stream error)
     /// <summary>How long it takes until the next look at something that changes; a test does not wait.</summary>
     public Func<TimeSpan, Task> Pause { get; init; } = Task.Delay;
 
+    /// <summary>Measures how long something has been retried.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Runs an action before Ctrl-C ends the process, until the result is disposed.</summary>
     public Func<Action, IDisposable?> OnInterrupt { get; init; } = static _ => null;
 

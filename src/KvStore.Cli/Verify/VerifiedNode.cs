@@ -1,12 +1,14 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
 using KvStore.Client;
 
 namespace KvStore.Cli.Verify;
 
 /// <summary>One node whose data is compared: what it says of itself, and how to ask it.</summary>
-internal sealed class VerifiedNode(string name, string endpoint, AccessOptions access) : IDisposable
+internal sealed class VerifiedNode(string name, string endpoint, AccessOptions access, GroupNode? listed = null)
+    : IDisposable
 {
     private NodeConnection? _connection;
 
@@ -29,8 +31,8 @@ internal sealed class VerifiedNode(string name, string endpoint, AccessOptions a
         {
             if (Endpoint.Length == 0)
                 throw new NoConnectionException("its client address is unknown");
-            _connection ??= await NodeConnection.OpenAsync(
-                Arguments.Endpoint.Take([Endpoint], out _) with { Access = access }, timeout);
+            _connection ??= await (listed?.ConnectAsync(access, timeout) ?? NodeConnection.OpenAsync(
+                Arguments.Endpoint.Take([Endpoint], out _) with { Access = access }, timeout));
             Digest = await _connection.AskAsync("KVDATA", "DIGEST");
             Name = Digest.Text("name");
             Problem = Digest.Number("ready") != 0 ? null : "it is loading";

@@ -32,7 +32,7 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
 
     private Task<int> VerifyClusterAsync(CommandLine asked) => new GroupRunner(asked, terminal).OnEachAsync(
         async (connection, group, output) => await VerifyAsync(
-            group?.Nodes.Select(node => new VerifiedNode(node.Name, node.Gateway, line.Access)).ToList()
+            group?.Nodes.Select(node => new VerifiedNode(node.Name, node.Gateway, line.Access, node)).ToList()
                 ?? await AskedAsync(connection, asked.Endpoint!),
             output));
 

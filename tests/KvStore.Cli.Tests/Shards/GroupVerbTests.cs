@@ -1,8 +1,10 @@
 using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Cli.Tests.Shards;
 
@@ -87,8 +89,8 @@ public sealed class GroupVerbTests : IDisposable
         var (first, pages) = (_cluster["g1-1"].Replica, 0);
         _cluster["g2-1"].OnBatch = () =>
         {
-            // The handshake, 31 small ranges, and the first page of the last.
-            if (++pages != 34)
+            // The handshake, the check of its id, 31 small ranges, and the first page of the last.
+            if (++pages != 35)
                 return;
             GroupSlots[] targets = [new("g1", default, RangeSet.All), new("g2", default, RangeSet.None)];
             _cluster.Net.Turn(first, replica => replica.Groups.RequestPlan(2, targets, 0));
@@ -132,6 +134,105 @@ public sealed class GroupVerbTests : IDisposable
         (await _kv.RunAsync([.. restore, "--merge"])).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldMatch(@"nothing was changed: the backup needs [89]\d{5} bytes of memory in group g2");
     }
+
+    [Fact]
+    public async Task A_node_of_another_cluster_at_an_advertised_address_is_not_used()
+    {
+        await SplitAsync(100);
+        using var stranger = new FakeNode("g1-1", new(99));
+        _cluster["g1-1"].Replica.Administration.Gateway = stranger.Gateway;
+        _cluster.Pass(600);
+        var problem = $"g1-1 is expected at {stranger.Gateway}, but another node answers: set kv.gateway.advertised-";
+
+        (await RunAsync($"backup {_folder} --timeout 1")).ShouldBe(ExitCode.NoConnection);
+        _kv.Error.ShouldContain(problem);
+        _folder.EnumerateFiles().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Verify_does_not_take_one_node_for_another()
+    {
+        await SplitAsync(0);
+        _cluster["g2-2"].Replica.Administration.Gateway = _cluster["g2-1"].Gateway;
+        _cluster.Pass(600);
+
+        (await RunAsync("verify")).ShouldBe(ExitCode.ErrorReply);
+        _kv.Output.ShouldContain("g2-2 is expected at");
+    }
+
+    [Fact]
+    public async Task A_loopback_address_from_another_machine_is_not_dialed()
+    {
+        var node = new GroupNode("n4", "id", "ready", _cluster["g2-1"].Gateway, IsAsked: false, "192.0.2.1:6100");
+
+        var error = await Should.ThrowAsync<NoConnectionException>(node.ConnectAsync(new(), TimeSpan.FromSeconds(30)));
+
+        error.Message.ShouldContain("set kv.gateway.advertised-host");
+        _cluster["g2-1"].ConnectionsReceived.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task The_timeout_of_a_backup_includes_the_time_of_failed_attempts()
+    {
+        await SplitAsync(0);
+        _cluster.Kill("g1-1");
+        var attempts = 0;
+        _kv.OnPause = () =>
+        {
+            attempts++;
+            _kv.Pass(TimeSpan.FromSeconds(3));
+        };
+
+        (await RunAsync($"backup {_folder} --timeout 5")).ShouldBe(ExitCode.NoConnection);
+
+        attempts.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task A_spare_beside_one_group_changes_neither_output_nor_permissions()
+    {
+        using var single = new FakeCluster("g1-1", "spare-1");
+        var port = single["g1-1"].Port;
+        single["g1-1"].Nodes = [.. single["g1-1"].Nodes, single["spare-1"].Nodes[0] with { Group = "spare" }];
+
+        (await _kv.RunAsync("verify", "--at", port)).ShouldBe(ExitCode.Ok, _kv.Output);
+        _kv.Output.ShouldNotContain("spare");
+        (await _kv.RunAsync("cluster", "leader", "--at", port)).ShouldBe(ExitCode.Ok, _kv.Error);
+        _kv.Output.ShouldBe("g1-1\n");
+        await _kv.RunAsync(port, "ACL", "SETUSER", "default", "-kvshards");
+        (await _kv.RunAsync("backup", $"{_folder}", "--at", port)).ShouldBe(ExitCode.Ok, _kv.Error);
+    }
+
+    [Fact]
+    public async Task Restore_checks_the_limits_of_the_asked_node_although_it_owns_no_slots()
+    {
+        _cluster.Fill(1, new string('v', 10_000));
+        (await RunAsync($"backup {_folder}")).ShouldBe(ExitCode.Ok, _kv.Error);
+        _cluster.Start("g3-1", limits: RequestLimits.Default with { MaxValueBytes = 5_000 });
+
+        (await ReplaceAsync("g3-1")).ShouldBe(ExitCode.ErrorReply);
+
+        _kv.Error.ShouldStartWith("kv: nothing was changed: the node would refuse k0");
+    }
+
+    [Fact]
+    public async Task Restore_does_not_replace_during_a_rebalance()
+    {
+        _cluster.Fill(1);
+        (await RunAsync($"backup {_folder}")).ShouldBe(ExitCode.Ok, _kv.Error);
+        // The move waits for this node.
+        _cluster.Kill("g2-2");
+        GroupSlots[] targets = [new("g1", default, RangeSet.None), new("g2", default, RangeSet.All)];
+        _cluster.Net.Turn(_cluster["g1-1"].Replica, replica => replica.Groups.RequestPlan(1, targets, 0));
+        _cluster.Pass(600);
+
+        (await ReplaceAsync("g1-1")).ShouldBe(ExitCode.ErrorReply);
+
+        _kv.Error.ShouldStartWith("kv: nothing was changed: a rebalance is running");
+    }
+
+    private Task<int> ReplaceAsync(string node) =>
+        _kv.RunAsync("restore", $"{_folder}", "--replace", "--at", _cluster[node].Port);
 
     private static string UpperKey => Enumerable.Range(0, 1_000).Select(static n => $"u{n}")
         .First(static key => RangeSet.Of(63).ContainsSlot(Slot.Of(System.Text.Encoding.UTF8.GetBytes(key))));

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Administration;
@@ -22,7 +23,8 @@ internal static class KvDataCommands
 {
     public static void Nodes(ref CommandContext context)
     {
-        var nodes = context.Data.Nodes;
+        // A spare has no data that kv verify could compare.
+        var nodes = context.Data.Nodes.Where(static node => node.Group != SlotMap.SpareGroup).ToList();
         var reply = context.Reply;
         reply.Array(nodes.Count);
         foreach (var node in nodes)

@@ -69,8 +69,10 @@ internal static class KvDigestCommands
             return;
         }
         var shards = ShardStatus.Of(context.Replica);
-        reply.Map(shards.HasSeveralGroups ? 9 : 8);
-        if (shards.HasSeveralGroups)
+        // Spares do not count: they store nothing.
+        var isOneOfSeveral = shards.Groups.Count > 1;
+        reply.Map(isOneOfSeveral ? 9 : 8);
+        if (isOneOfSeveral)
             reply.Field("group", shards.Group);
         reply.Field("name", context.Server.NodeName);
         reply.Field("gateway", context.Data.Gateway);

@@ -9,8 +9,8 @@ namespace KvStore.Commands.Families.Shards;
 /// </summary>
 internal static class KvShardsCommands
 {
-    public static void Status(ref CommandContext context) =>
-        ShardReplies.WriteStatus(ShardStatus.Of(context.Replica), context.Server.NodeName, context.Reply);
+    public static void Status(ref CommandContext context) => ShardReplies.WriteStatus(
+        ShardStatus.Of(context.Replica), context.Server.NodeName, context.Replica.Groups.Self.ReplicaId, context.Reply);
 
     /// <summary><c>PLAN [DRAIN group …]</c>.</summary>
     public static void Plan(ref CommandContext context)

@@ -1,6 +1,8 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Settings;
 using KvStore.Commands.Shards;
+using KvStore.Commands.Views;
+using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
@@ -10,11 +12,11 @@ namespace KvStore.Commands.Families.Shards;
 /// <summary>
 /// The replies of KVSHARDS. Ranges are text such as <c>0-255,8192-16383</c>, and a text that does not apply is empty.
 /// <code>
-/// STATUS    = map: node, group, epoch, first-group, groups (array of group), spares (array of node), rebalance,
-///             stranger
+/// STATUS    = map: node, id, group, epoch, first-group, groups (array of group), spares (array of node),
+///             rebalance, stranger
 /// group     = map: name, state, slots, ranges, target-slots, target-ranges, keys, memory, memory-limit, leader,
 ///             nodes (array of node)
-/// node      = map: name, state, zone, address, gateway
+/// node      = map: name, id, state, zone, address, gateway
 /// rebalance = map: running (boolean), number, throttle, slots-left, move (or null), waiting-for, error
 /// move      = map: from, to, slots, ranges, phase, keys, total-keys
 /// PLAN      = map: id, changes (boolean), moves (array of map: from, to, slots, ranges, keys, bytes),
@@ -24,15 +26,16 @@ namespace KvStore.Commands.Families.Shards;
 /// </summary>
 internal static class ShardReplies
 {
-    public static void WriteStatus(ShardStatus status, string node, ReplyWriter reply)
+    public static void WriteStatus(ShardStatus status, string node, ReplicaId id, ReplyWriter reply)
     {
         if (reply.Format == ReplyFormat.Text)
         {
             WriteLines([.. StatusLines(status)], reply);
             return;
         }
-        reply.Map(8);
+        reply.Map(9);
         reply.Field("node", node);
+        reply.Field("id", ClusterTopology.IdOf(id));
         reply.Field("group", status.Group);
         reply.Field("epoch", status.Map.Epoch);
         reply.Field("first-group", status.Map.FirstGroup);
@@ -101,8 +104,9 @@ internal static class ShardReplies
         reply.Array(nodes.Count);
         foreach (var node in nodes)
         {
-            reply.Map(5);
+            reply.Map(6);
             reply.Field("name", node.Card.Name);
+            reply.Field("id", ClusterTopology.IdOf(node.Card.ReplicaId));
             reply.Field("state", node.State);
             reply.Field("zone", node.Card.Zone);
             reply.Field("address", node.Address);
