@@ -5,7 +5,6 @@ using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Notifications;
-using KvStore.Commands.Removals;
 using KvStore.Commands.Replicas;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
@@ -157,16 +156,18 @@ internal sealed class TestStore : IDisposable
     {
         var output = new StringBuilder();
         BatchStatus status;
+        bool hasRemoved;
         do
         {
             status = Dispatcher.Run(_batch, Session);
             output.Append(Encoding.Latin1.GetString(_batch.Output.Written));
             _batch.Output.Clear();
             (Session.Waiting as IOutsideWork)?.Run();
-            while (Session.Waiting is Removal { IsOver: false })
+            hasRemoved = Removals.HasWork && Session.Waiting is not null;
+            while (hasRemoved && Removals.HasWork)
                 Removals.RunSlice();
         }
-        while (status == BatchStatus.OutputFull || Session.Waiting is Removal);
+        while (status == BatchStatus.OutputFull || hasRemoved);
         IsClosed = status == BatchStatus.Close;
         IsSuspended = status == BatchStatus.Suspended;
         if (!IsSuspended)

@@ -3,7 +3,6 @@ using KvStore.Commands.Dispatch;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Slices;
 using KvStore.Commands.Views;
-using KvStore.Commands.Waiting;
 using KvStore.Core.Replication.Context;
 using KvStore.Node.Clients;
 

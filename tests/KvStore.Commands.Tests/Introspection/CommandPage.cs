@@ -40,7 +40,8 @@ internal static class CommandPage
     private static readonly Dictionary<string, string> WhyNot = new(StringComparer.Ordinal)
     {
         ["failover"] = Peers,
-        ["migrate"] = "Not planned: `kv rebalance` moves slots. `kv backup` and `kv restore` move keys between clusters.",
+        ["migrate"] =
+            "Not planned: `kv rebalance` moves slots. `kv backup` and `kv restore` move keys between clusters.",
         ["module|load"] = NoModules,
         ["module|loadex"] = NoModules,
         ["module|unload"] = NoModules,

@@ -1,4 +1,3 @@
-using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
