@@ -71,11 +71,11 @@ public sealed class SeedTests
         static seed => WithGroups(seed, static plan => plan),
         " --groups");
 
-    /// <summary>In this seed, a gateway once sent a write to a node that had just stopped cleanly.</summary>
+    /// <summary>This seed fails if a node stops before the gateways of other groups have had notice.</summary>
     [Fact]
     [Trait("Category", "Slow")]
     public void No_command_fails_while_slots_move_and_nodes_restart() => Pass(
-        new SweepSettings(10, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
+        new SweepSettings(28, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
         static seed => WithGroups(seed, static plan => CalmPlan.Of(LeaderPlan.Of(plan))),
         " --groups --leader --calm");
 
