@@ -20,7 +20,7 @@ public sealed class ResizeTests(ITestOutputHelper output)
         await using var client = new KvClient(cluster.ClientOptions());
         await using var load = new ModelLoad("plain", ModelLoad.Through(client));
         await cluster.AddGroupAsync();
-        await cluster.RunKvAsync("rebalance", "--yes");
+        await cluster.RunKvAsync("rebalance", "--yes", "--throttle", "1000");
         await load.FinishAsync();
 
         await cluster["n2"].KillAsync();
