@@ -1,5 +1,4 @@
 using KvStore.Core;
-using KvStore.Simulator.Checks.Groups;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Coverage;

@@ -2,7 +2,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Cluster;
 
-namespace KvStore.Simulator.Checks.Groups;
+namespace KvStore.Simulator.Checks;
 
 /// <summary>
 /// Notices when the faults have gone beyond what the slot map can survive: a group that was in use is founded again, a
