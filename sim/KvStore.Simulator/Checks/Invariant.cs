@@ -95,7 +95,7 @@ internal abstract class Invariant(RunView view)
     [DoesNotReturn]
     protected void Fail(string message) => throw new InvariantViolationException(new Violation(Name, message));
 
-    /// <summary>Ends the run, unless the groups have forked (<see cref="Groups.ForkWatch"/>).</summary>
+    /// <summary>Ends the run, unless the groups have forked (<see cref="ForkWatch"/>).</summary>
     protected void FailUnlessForked(string message)
     {
         if (!view.Forks.Excuses(Name))
