@@ -94,7 +94,7 @@ public sealed class ListStorageTests
         var batch = new CommandBatch(store.Limits);
         var least = long.MaxValue;
         // Tables and buffers grow now and then, so not every run allocates nothing.
-        for (var run = 0; run < 5; run++)
+        for (var run = 0; run < 20; run++)
         {
             parser.Parse(requests, batch).ShouldBe(requests.Length);
             var before = GC.GetAllocatedBytesForCurrentThread();
