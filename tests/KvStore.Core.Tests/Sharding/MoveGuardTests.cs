@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
 using static KvStore.Core.Tests.Sharding.GroupCluster;
@@ -36,6 +37,17 @@ public sealed class MoveGuardTests
         cluster.Start("g1-1", "g1");
         cluster.Net.Run(1_500);
         cluster.Serving(MovingKey()).ShouldBe([cluster["g2-1"]]);
+    }
+
+    [Fact]
+    public void A_cluster_with_keys_ignores_the_map_of_another_cluster()
+    {
+        using var cluster = new GroupCluster(groups: 1, replicas: 1);
+        cluster.Set("k", "v");
+        var map = SlotMap.Initial.With(new("g1", default, default), new("g2", RangeSet.All, RangeSet.All));
+        var foreign = new MapUpdate(new(99), map with { Lineage = 99, Epoch = 7 }) { Users = UserRegistry.Empty };
+        cluster.Net.Turn(cluster["g1-1"], r => r.Receive(foreign));
+        cluster.Serving("k").ShouldBe([cluster["g1-1"]]);
     }
 
     [Fact]

@@ -88,11 +88,11 @@ internal sealed class MapIntake(
         store.Adopt(map);
     }
 
-    // This replica has served slots. Either the map says that another group had them from the start, or it would
-    // replace users that were created here, and neither this replica nor its peers have made it.
+    // A map that neither this replica nor its peers have made would hide the keys and replace the users that it has.
     private bool WouldLoseData(SlotMap map) => !store.Owned.IsEmpty && lifecycle.IsComplete
-        && ((contents.Keyspace.Count > 0 && map.Founder != context.Settings.Group.Name)
-            || (users.HasUsers && !users.HasFounded(map) && !IsOfPeers(map)));
+        && (contents.Keyspace.Count > 0 || users.HasUsers)
+        && !users.HasFounded(map)
+        && !IsOfPeers(map);
 
     private bool IsOfPeers(SlotMap map) => peers.Serving().Any(p => directory.Find(p.Replica)?.Lineage == map.Lineage);
 
