@@ -106,6 +106,16 @@ public sealed class DiscoveryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_in_cluster_mode_that_refuses_to_forward_is_still_used()
+    {
+        _seed.Hello = "%1\r\n$4\r\nmode\r\n$7\r\ncluster\r\n";
+        _seed.Answer = static command => command == "KVCLUSTER FORWARD" ? "-ERR unknown command\r\n" : "$1\r\nv\r\n";
+        await using var client = new KvClient(_seed.Endpoint.ToString());
+
+        ((string?)await client.GetAsync(Low)).ShouldBe("v");
+    }
+
+    [Fact]
     public async Task Slots_stay_with_the_seed_if_another_node_answers_at_their_address()
     {
         var time = new VirtualTime();

@@ -115,10 +115,19 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
     }
 
     /// <summary>Has a node in cluster mode forward commands, since a redirected one would lose its order.</summary>
-    internal Task AvoidRedirectsAsync(CancellationToken cancellation) =>
-        _greeting[0].Answer?.Find("mode")?.ToString() == "cluster"
-            ? ExecuteAsync(["KVCLUSTER", "FORWARD"], cancellation)
-            : Task.CompletedTask;
+    internal async Task AvoidRedirectsAsync(CancellationToken cancellation)
+    {
+        if (_greeting[0].Answer?.Find("mode")?.ToString() != "cluster")
+            return;
+        try
+        {
+            await ExecuteAsync(["KVCLUSTER", "FORWARD"], cancellation).ConfigureAwait(false);
+        }
+        catch (KvErrorException)
+        {
+            // A node of Redis Cluster, or a user without the permission, still gets answers for the node's own slots.
+        }
+    }
 
     /// <summary>Takes a request; false when the connection takes none any more.</summary>
     internal bool TrySend(Request request)
