@@ -128,9 +128,10 @@ internal readonly record struct Fault(TimeSpan At, FaultKind Kind, int Machine, 
     /// By how much it sets a machine's clock back: one without power may stand still. What was not synced is then
     /// stamped a second time but for the clock reservation.
     /// </summary>
-    public TimeSpan LostTime => Kind == FaultKind.PowerCut && Value % 2 == 0
-        ? Duration + TimeSpan.FromMilliseconds(Value % 2_000)
-        : TimeSpan.Zero;
+    public TimeSpan LostTime =>
+        (Kind == FaultKind.FailInMove ? InMove.Kind : Kind) == FaultKind.PowerCut && Value % 2 == 0
+            ? Duration + TimeSpan.FromMilliseconds(Value % 2_000)
+            : TimeSpan.Zero;
 
     /// <summary>Of <see cref="FaultKind.FailInMove"/>: the phase that it waits for, and the failure.</summary>
     [JsonIgnore]

@@ -63,8 +63,9 @@ internal sealed class CollectionsAtRest(RunView view) : Invariant(view)
             if (question[0] != "XPENDING" && ElementCalls.IsFollowed(question[1]))
                 present.UnionWith(expected[i].Items.Select(item => NumberOf(question, item)).OfType<long>());
         }
+        // The group that accepted an element still covers it after the group that it moved to has lost its data.
         if (View.Ledger.Missed == 0 && LostElements.Find(View, present) is { } lost)
-            Fail(lost);
+            FailUnlessForked(lost);
     }
 
     private static string[][] About(string key) =>
