@@ -48,7 +48,8 @@ internal sealed class Admission(
         if (session.Transaction is { } transaction && spec.Role == TransactionRole.Queued)
             return DecideOnQueueing(spec, context.Arguments, session, transaction, in state);
         // This node's memory and disk do not matter to a command that another group runs.
-        var isRouted = _groups.IsActive && IsRouted(spec, context.Arguments, session);
+        var isRouted = (_groups.IsActive || spec.Has(CommandFlags.NamesNode))
+            && IsRouted(spec, context.Arguments, session);
         if ((isRouted ? state.ClosedTo(spec) : RefusalByNode(spec, in state)) is { } refusal)
             return Verdict.Refuse(refusal);
         if (pause.Holds(spec, session))

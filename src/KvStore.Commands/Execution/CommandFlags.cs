@@ -91,4 +91,10 @@ public enum CommandFlags
 
     /// <summary>Runs on the leader by default, even where it is a blind write, as SADD is.</summary>
     Leader = 1 << 24,
+
+    /// <summary>Reads this node's own replica, at any consistency level and whichever group owns the key.</summary>
+    OwnReplica = 1 << 25,
+
+    /// <summary>KVCLUSTER ON. Runs on the node that its third argument names.</summary>
+    NamesNode = 1 << 26,
 }

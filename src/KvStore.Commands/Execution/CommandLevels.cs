@@ -13,7 +13,7 @@ internal static class CommandLevels
     public static ConsistencyLevel Of(CommandSpec spec, RequestArguments arguments, ConsistencyLevels levels) =>
         spec.ExecutesOthers ? levels.Strongest
             : spec.Writes ? OfWrite(spec, arguments, levels)
-            : spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin) ? levels.Read
+            : spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin | CommandFlags.OwnReplica) ? levels.Read
             : spec.Has(CommandFlags.Watches) && levels.Read == ConsistencyLevel.Leader ? ConsistencyLevel.Leader
             : ConsistencyLevel.One;
 

@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
@@ -47,6 +48,9 @@ internal enum Reach : byte
 
     /// <summary>SESSION, which covers the groups that the connection has used.</summary>
     Session,
+
+    /// <summary>KVCLUSTER ON, which names its node.</summary>
+    Node,
 }
 
 /// <summary>
@@ -96,7 +100,7 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
         var reach = ReachOf(spec);
         if (reach == Reach.Database && !session.ExpectedRanges.IsEmpty)
             return session.ExpectedRanges == _groups.Served;
-        if (reach == Reach.None || !_groups.IsRouting)
+        if (reach is Reach.None or Reach.Node || !_groups.IsRouting)
             return true;
         var scope = Of(spec, arguments, session);
         // A client of Redis Cluster sends these to every group itself.
@@ -117,8 +121,13 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
             && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, replica.Incarnation),
         Reach.Wait => session.Routes is { HasWritten: true },
         Reach.Session => true,
+        Reach.Node => !NamesThisNode(arguments),
         _ => false,
     };
+
+    /// <summary>Whether KVCLUSTER ON names this node.</summary>
+    public bool NamesThisNode(RequestArguments arguments) =>
+        Encoding.UTF8.GetString(arguments[2]) == replica.Administration.Settings.Name;
 
     /// <summary>Whether an atomic command or transaction may use these slots here now.</summary>
     public bool MayUse(SlotScope scope) =>
@@ -180,7 +189,8 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
         "session" => Reach.Session,
         "exec" => Reach.Transaction,
         "eval" or "eval_ro" or "evalsha" or "evalsha_ro" => Reach.Script,
+        "kvcluster|on" => Reach.Node,
         "kvdata|import" => Reach.Import,
-        _ => spec.HasKeys && !spec.Has(CommandFlags.PubSub) ? Reach.Keys : Reach.None,
+        _ => spec.HasKeys && !spec.Has(CommandFlags.PubSub | CommandFlags.OwnReplica) ? Reach.Keys : Reach.None,
     };
 }

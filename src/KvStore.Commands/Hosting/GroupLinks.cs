@@ -71,7 +71,7 @@ public sealed class GroupLinks
     {
         var passedMs = _replica.Groups.RunningMs - _tickedMs;
         _tickedMs += passedMs;
-        if (!_replica.Groups.IsActive)
+        if (!_replica.Groups.IsActive && !_router.Hosts.HasLinks && !_guests.HasLinks)
             return;
         _router.Tick(passedMs);
         _guests.Tick(passedMs);

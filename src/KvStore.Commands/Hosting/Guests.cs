@@ -39,8 +39,8 @@ internal sealed class Guests(CommandExecutor executor, LinkPost post)
         var (gateway, id) = (message.Address.From, message.Address.Link);
         if (id > _lastLinks.GetValueOrDefault(gateway))
         {
-            // Replies could not be sent before its card has come. The gateway repeats the segment.
-            if (gateway != _replica.Incarnation && _replica.Groups.Find(gateway) is null)
+            // Replies could not be sent before its card or status has come. The gateway repeats the segment.
+            if (_replica.Groups.Find(gateway) is null && !_replica.Groups.IsAlive(gateway))
                 return;
             Open(message.Address.Reversed());
         }
@@ -59,7 +59,8 @@ internal sealed class Guests(CommandExecutor executor, LinkPost post)
     public void Begin(Guest guest)
     {
         var server = executor.Views.Server;
-        if (server.Loading || server.Stopping)
+        // An operator needs KVCLUSTER ON most for a node that does not serve.
+        if ((server.Loading || server.Stopping) && guest.Commands[0].Command is not CommandSpec { Name: "kvcluster" })
             guest.Finish(RunOutcome.Closed);
         else if (guest.Awaited is null)
             _ready.Enqueue(guest);

@@ -29,6 +29,9 @@ internal sealed class Hosts(Replica replica, LinkPost post)
 
     private long NowMs => replica.Groups.RunningMs;
 
+    /// <summary>True while this gateway has a link to any node.</summary>
+    public bool HasLinks => _links.Count > 0;
+
     /// <summary>The link to the next node of a group in turn; null if it has no live node.</summary>
     public HostLink? Choose(string group)
     {
@@ -53,6 +56,15 @@ internal sealed class Hosts(Replica replica, LinkPost post)
         && maker != IncarnationId.None && LinkTo(maker, group) is { IsPreferred: true } link
             ? link
             : null;
+
+    /// <summary>The link to a node, which is opened if there is none.</summary>
+    public HostLink LinkTo(IncarnationId node, string group)
+    {
+        if (_links.TryGetValue(node, out var host))
+            return host;
+        var address = new LinkAddress(replica.Incarnation, node, ++_lastLink, IsFromGateway: true);
+        return _links[node] = new HostLink(post.Open(address), group, post);
+    }
 
     /// <summary>Whether a group has had no live node for so long that commands must not wait for it.</summary>
     public bool IsDown(string group) =>
@@ -83,7 +95,8 @@ internal sealed class Hosts(Replica replica, LinkPost post)
             else if (host.HasRefused)
                 _avoidedUntilMs[host.Node] = NowMs + RefusedMs;
             host.HasRefused = false;
-            if (isLost || (host.IsLeaving && host.IsIdle))
+            // With one group, links serve only KVCLUSTER ON, which is too rare to keep them.
+            if (isLost || ((host.IsLeaving || !replica.Groups.IsActive) && host.IsIdle))
                 End(host);
         }
         foreach (var (node, _) in _avoidedUntilMs.Where(avoided => avoided.Value <= NowMs).ToList())
@@ -99,14 +112,6 @@ internal sealed class Hosts(Replica replica, LinkPost post)
     {
         _links.Remove(host.Node);
         host.End();
-    }
-
-    private HostLink LinkTo(IncarnationId node, string group)
-    {
-        if (_links.TryGetValue(node, out var host))
-            return host;
-        var address = new LinkAddress(replica.Incarnation, node, ++_lastLink, IsFromGateway: true);
-        return _links[node] = new HostLink(post.Open(address), group, post);
     }
 
     // A node that has refused this cluster's map serves another database. A new one adopts the map within a moment.

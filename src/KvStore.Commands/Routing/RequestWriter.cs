@@ -66,7 +66,7 @@ internal sealed class RequestWriter(LinkPost post)
     public void WriteTracking(Seat seat, bool isLate)
     {
         var (tracking, to) = (seat.Client.Session.Tracking, post.Frame);
-        if (seat.TrackingVersion == (tracking?.Version ?? 0))
+        if (seat.TrackingVersion == (tracking?.Version ?? 0) || seat.IsForOneCall)
             return;
         seat.TrackingVersion = tracking?.Version ?? 0;
         seat.UnconfirmedOptions++;

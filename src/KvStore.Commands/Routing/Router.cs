@@ -33,6 +33,7 @@ internal sealed class Router
     private readonly Scatterer _scatterer;
     private readonly TransactionRelay _transactions;
     private readonly RemoteTracking _tracking;
+    private readonly NodeCalls _nodeCalls;
 
     public Router(CommandExecutor executor, MapWaits waits)
     {
@@ -44,6 +45,7 @@ internal sealed class Router
         _scatterer = new(executor, Hosts, _writer, waits);
         _transactions = new(executor);
         _tracking = new(executor, Hosts, _writer);
+        _nodeCalls = new(executor, Hosts, _writer);
         executor.Tracking.Started = _tracking.OnStarted;
     }
 
@@ -66,6 +68,7 @@ internal sealed class Router
 
     public void Tick(long passedMs)
     {
+        _nodeCalls.Tick();
         Hosts.Tick(passedMs);
         _scatterer.Tick();
         _tracking.Tick();
@@ -79,6 +82,8 @@ internal sealed class Router
             return HandBack(ref context);
         if (LeaveRun(session) is { } refusal)
             return refusal;
+        if (spec.Has(CommandFlags.NamesNode))
+            return _nodeCalls.Start(ref context);
         // The other group must have a script that this pipeline has loaded before it gets the EVALSHA.
         if (session.Announcement is { IsOver: false } announcement)
         {
@@ -123,6 +128,8 @@ internal sealed class Router
             session.Waiting = null;
         if (client.Gather is not null)
             return _scatterer.Continue(client, ref context);
+        if (client.Asked is [{ IsForOneCall: true } called])
+            return _nodeCalls.Finish(called, ref context);
         var first = client.Asked.Count > 0 ? client.Asked[0] : null;
         client.Asked.ForEach(StoreReplies);
         client.ClearAsked();

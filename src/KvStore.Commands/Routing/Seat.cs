@@ -18,6 +18,9 @@ internal sealed class Seat(RoutedClient client, HostLink host, long id)
     /// <summary>True for a guest that only continues a scan which another connection began on that node.</summary>
     public bool IsForCursor { get; init; }
 
+    /// <summary>True for a guest that runs one KVCLUSTER ON, and then ends.</summary>
+    public bool IsForOneCall { get; set; }
+
     /// <summary>True once the guest has ended, so that the next request needs another.</summary>
     public bool IsClosed { get; set; }
 

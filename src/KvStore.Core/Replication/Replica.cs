@@ -93,7 +93,7 @@ public sealed class Replica : IDisposable
         var watermark = new Watermark(_context);
         _contents = new(_context, log, watermark);
         _origins = new(_context, _lifecycle, durability, registrations);
-        var conflicts = new ConflictDetector(_context, _lifecycle, _contents.Keyspace);
+        var conflicts = new ConflictDetector(_context, _lifecycle, _contents.Keyspace, _contents.Displaced);
         _backfills = new(_context, _lifecycle, _peers, _origins);
         _stream = new(
             _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, conflicts, _backfills);

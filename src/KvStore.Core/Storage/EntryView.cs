@@ -58,6 +58,39 @@ public readonly ref struct EntryView
     public bool IsLive(long nowMs) => Kind == EntryKind.Value && (ExpiresAtMs == 0 || ExpiresAtMs > nowMs);
 }
 
+/// <summary>
+/// The start of the last entry that a write overwrote without knowing of it. One buffer is reused, because most such
+/// entries are never asked for.
+/// </summary>
+public sealed class DisplacedEntry
+{
+    /// <summary>Enough to recognise a value, and at most 8 MiB in a conflict journal of the default size.</summary>
+    public const int MaxValueBytes = 256;
+
+    private readonly byte[] _start = new byte[MaxValueBytes];
+
+    /// <summary>The version that the next write knows of. An entry at or below it is not kept.</summary>
+    public VersionStamp Known { get; set; }
+
+    /// <summary>The version of the entry.</summary>
+    public VersionStamp Version { get; private set; }
+
+    /// <summary>The kind of the entry.</summary>
+    public EntryKind Kind { get; private set; }
+
+    /// <summary>The length of its whole value.</summary>
+    public int Length { get; private set; }
+
+    /// <summary>The first bytes of its value.</summary>
+    public ReadOnlySpan<byte> Start => _start.AsSpan(0, Math.Min(Length, MaxValueBytes));
+
+    internal void Keep(in EntryView entry)
+    {
+        (Version, Kind, Length) = (entry.Version, entry.Kind, entry.Value.Length);
+        entry.Value[..Start.Length].CopyTo(_start);
+    }
+}
+
 /// <summary>Receives entries from a walk over the keyspace. It must not change the keyspace meanwhile.</summary>
 public interface IEntryVisitor
 {

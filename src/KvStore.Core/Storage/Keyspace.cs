@@ -158,8 +158,10 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// <param name="previous">The version that the key had; <see cref="VersionStamp.None"/> for none.</param>
     /// <param name="stored">The entry as the keyspace has it now, where the outcome is
     /// <see cref="ApplyOutcome.Applied"/>.</param>
+    /// <param name="displaced">Is shown the older entry before it is overwritten.</param>
     public ApplyOutcome Apply(
-        ReadOnlySpan<byte> key, in EntryView entry, out VersionStamp previous, out EntryView stored)
+        ReadOnlySpan<byte> key, in EntryView entry, out VersionStamp previous, out EntryView stored,
+        DisplacedEntry? displaced = null)
     {
         previous = VersionStamp.None;
         stored = default;
@@ -188,6 +190,8 @@ public sealed unsafe partial class Keyspace : IDisposable
             return ApplyOutcome.Superseded;
         if (previous < entry.Version)
         {
+            if (displaced is not null && previous > displaced.Known)
+                displaced.Keep(Record.View(record, _incarnationIds));
             record = partition.Replace(record, hash, slot, entry);
             stored = Settle(partition, record, key, entry.Version, isSeen, ref previous);
             return ApplyOutcome.Applied;

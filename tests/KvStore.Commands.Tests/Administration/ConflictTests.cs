@@ -29,8 +29,32 @@ public sealed class ConflictTests
         Lose("k", 1);
         _store.Resp("HELLO", "3");
         _store.Resp("conflicts").ShouldBe(
-            "*1\r\n%10\r\n$3\r\nkey\r\n$1\r\nk\r\n$5\r\nfield\r\n_\r\n$8\r\ndatabase\r\n:0\r\n$3\r\ncut\r\n#f\r\n$6\r\nwinner\r\n$5\r\nother\r\n$14\r\nwinner-version\r\n$20\r\n1795000000000.100@ab\r\n"
-            + "$5\r\nloser\r\n$4\r\nnode\r\n$13\r\nloser-version\r\n$17\r\n1795000000000.1@7\r\n$5\r\nat-ms\r\n:1795000000000\r\n$8\r\npossible\r\n#f\r\n");
+            "*1\r\n%16\r\n$3\r\nkey\r\n$1\r\nk\r\n$5\r\nfield\r\n_\r\n$8\r\ndatabase\r\n:0\r\n$3\r\ncut\r\n#f\r\n$6\r\nwinner\r\n$5\r\nother\r\n$14\r\nwinner-version\r\n$20\r\n1795000000000.100@ab\r\n"
+            + "$5\r\nloser\r\n$4\r\nnode\r\n$13\r\nloser-version\r\n$17\r\n1795000000000.1@7\r\n$5\r\nat-ms\r\n:1795000000000\r\n$8\r\npossible\r\n#f\r\n"
+            + "$11\r\nwinner-kind\r\n$5\r\nvalue\r\n$12\r\nwinner-value\r\n$6\r\ntheirs\r\n$12\r\nwinner-bytes\r\n:6\r\n"
+            + "$10\r\nloser-kind\r\n$5\r\nvalue\r\n$11\r\nloser-value\r\n$4\r\nmine\r\n$11\r\nloser-bytes\r\n:4\r\n");
+    }
+
+    [Fact]
+    public void A_long_value_is_cut_between_characters()
+    {
+        Lose("k", 1, mine: new string('€', 100));
+        _store.Resp("CONFLICTS").ShouldMatch(@"(?s)loser-value\r\n\$255\r\n.*loser-bytes\r\n:300\r\n$");
+    }
+
+    [Fact]
+    public void A_user_sees_only_keys_and_values_that_they_may_read()
+    {
+        Lose("a1", 1);
+        Lose("b1", 2);
+        _store.Send("ACL SETUSER ann on nopass +conflicts +get %R~a* %W~b*\nACL SETUSER bob on nopass +conflicts ~*\n");
+        _store.Send("AUTH ann x\n");
+        _store.Resp("CONFLICTS", "1").ShouldMatch(@"(?s)^\*1\r\n.*a1.*theirs.*mine");
+        _store.Send("CONFLICTS\n").ShouldNotContain("b1");
+        _store.Send("AUTH bob x\n");
+        var reply = _store.Resp("CONFLICTS");
+        reply.ShouldMatch("(?s)b1.*hidden.*a1.*hidden");
+        reply.ShouldNotMatch("theirs|mine");
     }
 
     [Fact]
@@ -42,11 +66,11 @@ public sealed class ConflictTests
     }
 
     /// <summary>A client writes here, and then comes what another node accepted without having seen that.</summary>
-    private void Lose(string key, long number)
+    private void Lose(string key, long number, string mine = "mine")
     {
         _store.Replica.MemberUp(_store.Replica.Member);
         _store.Replica.Tick();
-        _store.Replica.Data.Set(Encoding.UTF8.GetBytes(key), "mine"u8);
+        _store.Replica.Data.Set(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(mine));
         _store.Replica.MemberUp("other#1");
         var other = new RegisteredReplica(
             new(0xab),

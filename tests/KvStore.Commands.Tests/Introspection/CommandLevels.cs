@@ -9,7 +9,7 @@ internal static class CommandLevels
 
     /// <summary>False for a command that runs the same way at every level.</summary>
     public static bool ApplyTo(CommandSpec spec) =>
-        spec.MayWrite || (spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin));
+        spec.MayWrite || (spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin | CommandFlags.OwnReplica));
 
     public static IReadOnlyList<string> Of(CommandSpec spec) =>
         !ApplyTo(spec) ? All

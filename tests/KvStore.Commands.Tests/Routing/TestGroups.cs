@@ -41,6 +41,19 @@ internal sealed class TestGroups : IDisposable
 
     public TestHost this[string name] => _hosts[Cluster[name]];
 
+    /// <summary>Starts a cluster that has only the default group, and so sends no cards.</summary>
+    public static TestGroups OfDefaultGroup(params string[] names)
+    {
+        var groups = new TestGroups(groups: 0, isBalanced: false);
+        foreach (var name in names)
+        {
+            var replica = groups.Cluster.Start(name, SlotMap.DefaultGroup);
+            groups.Net.Run(1_500);
+            groups._hosts.Add(replica, new TestHost(replica, groups.Net, scripts: null));
+        }
+        return groups;
+    }
+
     /// <summary>Opens a connection at the default levels.</summary>
     public TestClient Connect(string node) => new(this, this[node]);
 

@@ -25,6 +25,8 @@ public sealed class ConflictTests
             replica.Status.NameOf(conflict.Winner.Incarnation).ShouldBe("n2");
             replica.Status.NameOf(conflict.Loser.Incarnation).ShouldBe("n1");
             (conflict.IsPossible, conflict.AtMs).ShouldBe((false, cluster.NowMs));
+            conflict.Values.Winner.Start.ShouldBe("kept"u8.ToArray());
+            conflict.Values.Loser.Start.ShouldBe("lost"u8.ToArray());
         }
     }
 

@@ -37,6 +37,14 @@ internal static class AdministrationTable
             Since = "0.1.0",
             Complexity = "O(1), and O(N) for the keys of a partition",
         },
+        new(Group, "kvdata|version", 3, ReadOnly | OwnReplica | NoScript | NoMulti | Extension, new(2, 2, 1),
+            KvVersionCommand.Version)
+        {
+            Syntax = "key",
+            Summary = "Return the version and a digest of a key in this node's own replica",
+            Since = "0.1.0",
+            Complexity = "O(N) where N is the size of the value, up to a limit",
+        },
         new(Group, "kvdata|nodes", 2, ForOperators, NoKey, KvDataCommands.Nodes)
         {
             Summary = "Return every member and its addresses",

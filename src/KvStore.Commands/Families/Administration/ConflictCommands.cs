@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Families.SortedSets;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
@@ -12,12 +14,14 @@ namespace KvStore.Commands.Families.Administration;
 /// CONFLICTS: what last writer wins has thrown away, as this node has seen it, newest first.
 /// <code>
 /// CONFLICTS [n] = array of map: key, field (the name of a member, or null), database, cut (boolean), winner,
-///                 winner-version, loser, loser-version, at-ms, possible (boolean), and type for a member
+///                 winner-version, loser, loser-version, at-ms, possible (boolean), and type for a member;
+///                 then winner-kind, winner-value, winner-bytes, and the same three of the loser
+/// kind          = "value", "deleted", "unknown" or "hidden"; value and bytes are null unless it is "value"
 /// text          = a line each: time, "conflict" or "possible", winner, "over", loser, key
 /// version       = Unix milliseconds "." counter "@" incarnation id
 /// </code>
 /// A winner or loser is the name of the node that accepted it, or its incarnation id where no replica is registered
-/// with that any more.
+/// with that any more. A user gets only the conflicts on keys that they may read.
 /// </summary>
 internal static class ConflictCommands
 {
@@ -38,7 +42,10 @@ internal static class ConflictCommands
             context.Reply.Error("ERR value is out of range, must be positive"u8);
             return;
         }
-        var conflicts = context.Replica.Status.Conflicts.Last((int)Math.Min(count, int.MaxValue));
+        var user = context.Session.User;
+        var conflicts = context.Replica.Status.Conflicts.Last(int.MaxValue)
+            .Where(conflict => ConflictAccess.MaySeeKey(user, conflict)).Take((int)Math.Min(count, int.MaxValue))
+            .ToList();
         context.Reply.Array(conflicts.Count);
         foreach (var conflict in conflicts)
         {
@@ -54,11 +61,12 @@ internal static class ConflictCommands
         var reply = context.Reply;
         var entry = StorageKey.Parse(conflict.Key.Span);
         var hasType = entry.Collection.IsCollection();
-        reply.Map(hasType ? 11 : 10);
+        var isShown = ConflictAccess.MaySeeContents(in context, entry);
+        reply.Map(hasType ? 17 : 16);
         reply.Bulk("key"u8);
         reply.Bulk(entry.Key);
         reply.Bulk("field"u8);
-        if (entry.IsMember)
+        if (entry.IsMember && isShown)
             reply.Bulk(entry.Member);
         else
             reply.Null();
@@ -70,6 +78,34 @@ internal static class ConflictCommands
         reply.Field("possible", conflict.IsPossible);
         if (hasType)
             reply.Field("type", Encoding.ASCII.GetString(context.Table.Types.NameOf(entry.Collection)));
+        WriteValue(reply, "winner", isShown ? conflict.Values.Winner : null, entry.Collection);
+        WriteValue(reply, "loser", isShown ? conflict.Values.Loser : null, entry.Collection);
+    }
+
+    private static void WriteValue(ReplyWriter reply, string side, ConflictValue? value, KeyType collection)
+    {
+        reply.Field(side + "-kind", value switch
+        {
+            null => "hidden",
+            { Start: not null } => "value",
+            { IsDeletion: true } => "deleted",
+            _ => "unknown",
+        });
+        reply.Bulk(side + "-value");
+        if (value is not { Start: { } start, Length: var length })
+        {
+            reply.Null();
+            reply.Bulk(side + "-bytes");
+            reply.Null();
+            return;
+        }
+        if (collection == KeyType.SortedSet)
+        {
+            start = Encoding.ASCII.GetBytes(Score.Read(start).ToString("R", CultureInfo.InvariantCulture));
+            length = start.Length;
+        }
+        reply.Bulk(start);
+        reply.Field(side + "-bytes", length);
     }
 
     private static void WriteVersion(ref readonly CommandContext context, string field, VersionStamp version)
@@ -85,7 +121,9 @@ internal static class ConflictCommands
         var kind = conflict.IsPossible ? "possible" : "conflict";
         var line = Encoding.UTF8.GetBytes(
             $"{DateTimeOffset.FromUnixTimeMilliseconds(conflict.AtMs):yyyy-MM-ddTHH:mm:ss.fffZ} {kind} {winner} over {loser} ");
-        context.Reply.Simple(
-            [.. line, .. Encoding.UTF8.GetBytes(EntryText.Of(conflict.Key.Span)), .. conflict.IsCut ? "..."u8 : ""u8]);
+        var entry = StorageKey.Parse(conflict.Key.Span);
+        var name = EntryText.Of(
+            ConflictAccess.MaySeeContents(in context, entry) ? conflict.Key.Span : entry.Owner.ToArray());
+        context.Reply.Simple([.. line, .. Encoding.UTF8.GetBytes(name), .. conflict.IsCut ? "..."u8 : ""u8]);
     }
 }

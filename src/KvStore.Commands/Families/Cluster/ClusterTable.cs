@@ -168,6 +168,13 @@ internal static class ClusterTable
             Summary = "Return recent membership events, or those after a given event number",
             Since = "0.1.0",
         },
+        new(Group, "kvcluster|on", -4, ForOperators | NoMulti | NamesNode, NoKey, OnNodeCommand.On)
+        {
+            Syntax = "node command [arg [arg ...]]",
+            Summary = "Run a command that is about one node on the named node, and return its reply",
+            Since = "0.1.0",
+            Complexity = "Depends on the command.",
+        },
         ContainerCommands.HelpOf(Group, "kvcluster", "0.1.0", ForOperators),
     ];
 }

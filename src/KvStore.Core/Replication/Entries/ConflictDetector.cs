@@ -12,7 +12,8 @@ namespace KvStore.Core.Replication.Entries;
 /// process, this process had not seen when it replaced something older. What loses to the write of a third is judged
 /// there. A lost expiry entry is no lost value, and is not recorded.
 /// </summary>
-internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecycle, Keyspace keyspace)
+internal sealed class ConflictDetector(
+    ReplicaContext context, Lifecycle lifecycle, Keyspace keyspace, DisplacedEntry displaced)
 {
     private readonly OwnWrites _ownWrites = new();
 
@@ -31,7 +32,7 @@ internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecyc
         if (previous <= record.Replaced || StorageKey.NamesExpiry(record.Key))
             return;
         context.Counters.Conflicts++;
-        Journal.Add(record.Key, record.Version, previous, context.NowMs, isPossible: false);
+        AddOverwrite(record, previous, isPossible: false);
     }
 
     /// <summary>A mutation has lost to what is here.</summary>
@@ -47,7 +48,11 @@ internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecyc
         if (!_ownWrites.TryGetReplaced(KeyHash(record.Key), winner, out var replaced) || replaced >= record.Version)
             return;
         context.Counters.Conflicts++;
-        Journal.Add(record.Key, winner, record.Version, context.NowMs, isPossible: false);
+        var kept = keyspace.TryGet(record.Key, out var entry) && entry.Version == winner
+            ? ConflictValue.Of(entry)
+            : default;
+        var lost = ConflictValue.Of(record.Entry);
+        Journal.Add(record.Key, winner, record.Version, context.NowMs, isPossible: false, (kept, lost));
     }
 
     /// <summary>An entry that came without what it replaced has taken the place of a write of this process.</summary>
@@ -61,7 +66,15 @@ internal sealed class ConflictDetector(ReplicaContext context, Lifecycle lifecyc
             || StorageKey.NamesExpiry(record.Key))
             return;
         context.Counters.PossibleConflicts++;
-        Journal.Add(record.Key, record.Version, previous, context.NowMs, isPossible: true);
+        AddOverwrite(record, previous, isPossible: true);
+    }
+
+    // The loser is not the displaced entry if the write has removed the members of a collection.
+    private void AddOverwrite(in EntryRecord record, VersionStamp previous, bool isPossible)
+    {
+        var kept = ConflictValue.Of(record.Entry);
+        var lost = displaced.Version == previous ? ConflictValue.Of(displaced) : default;
+        Journal.Add(record.Key, record.Version, previous, context.NowMs, isPossible, (kept, lost));
     }
 
     // The members of the losing type stay hidden until the key is deleted. The journal names the key.

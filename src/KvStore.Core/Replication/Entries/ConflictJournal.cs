@@ -10,7 +10,11 @@ namespace KvStore.Core.Replication.Entries;
 /// <param name="AtMs">When it came to light here, in Unix milliseconds.</param>
 /// <param name="IsPossible">The overwrite was seen, but not whether its author knew what it replaced.</param>
 public sealed record Conflict(
-    ReadOnlyMemory<byte> Key, bool IsCut, VersionStamp Winner, VersionStamp Loser, long AtMs, bool IsPossible);
+    ReadOnlyMemory<byte> Key, bool IsCut, VersionStamp Winner, VersionStamp Loser, long AtMs, bool IsPossible)
+{
+    /// <summary>The values of the two writes.</summary>
+    public (ConflictValue Winner, ConflictValue Loser) Values { get; init; }
+}
 
 /// <summary>
 /// What last writer wins has thrown away: the last conflicts, bounded in number and in bytes of keys. A ring; the
@@ -33,12 +37,15 @@ public sealed class ConflictJournal(int maxCount)
     public int KeyBytes { get; private set; }
 
     /// <summary>Adds one.</summary>
-    public void Add(ReadOnlySpan<byte> key, VersionStamp winner, VersionStamp loser, long atMs, bool isPossible)
+    public void Add(
+        ReadOnlySpan<byte> key, VersionStamp winner, VersionStamp loser, long atMs, bool isPossible,
+        (ConflictValue Winner, ConflictValue Loser) values = default)
     {
         if (maxCount <= 0)
             return;
         var kept = key.Length <= MaxKeyBytes ? key : key[..MaxKeyBytes];
-        _conflicts.Enqueue(new Conflict(kept.ToArray(), kept.Length < key.Length, winner, loser, atMs, isPossible));
+        _conflicts.Enqueue(
+            new(kept.ToArray(), kept.Length < key.Length, winner, loser, atMs, isPossible) { Values = values });
         KeyBytes += kept.Length;
         while (_conflicts.Count > maxCount || KeyBytes > MaxTotalKeyBytes)
             KeyBytes -= _conflicts.Dequeue().Key.Length;

@@ -38,6 +38,9 @@ internal sealed class Contents : IDisposable
 
     public Expiry Expiry { get; }
 
+    /// <summary>The last entry that <see cref="Apply"/> overwrote with one whose author had not seen it.</summary>
+    public DisplacedEntry Displaced { get; } = new();
+
     /// <summary>The ranges that this replica's group does not own. Clients' counts and scans leave them out.</summary>
     public RangeSet Hidden { get; set; }
 
@@ -129,7 +132,8 @@ internal sealed class Contents : IDisposable
             RaiseFlushVersion(record.Version);
             return raised;
         }
-        var outcome = Keyspace.Apply(record.Key, record.Entry, out previous, out _);
+        Displaced.Known = record.Replaced;
+        var outcome = Keyspace.Apply(record.Key, record.Entry, out previous, out _, Displaced);
         Changes?.Add(record.Key);
         if (outcome == ApplyOutcome.Diverged)
             _context.Counters.Diverged++;

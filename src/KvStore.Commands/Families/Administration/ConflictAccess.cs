@@ -1,0 +1,39 @@
+using KvStore.Commands.Access;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Patterns;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Administration;
+
+/// <summary>Decides how much of a conflict a user may see. CONFLICTS names no keys, so admission cannot.</summary>
+internal static class ConflictAccess
+{
+    /// <summary>Whether the user has a read pattern for the key. Only <c>*</c> surely matches a cut key.</summary>
+    public static bool MaySeeKey(User user, Conflict conflict) =>
+        user.MayDoAll || user.Rules.Selectors.Prepend(user.Rules).SelectMany(static rules => rules.Keys).Any(
+            keys => keys.Reads && (conflict.IsCut
+                ? keys.Pattern is [(byte)'*']
+                : GlobPattern.IsMatch(keys.Pattern, StorageKey.Parse(conflict.Key.Span).Key)));
+
+    /// <summary>Whether the user could read the member's name and the value with an ordinary command.</summary>
+    public static bool MaySeeContents(ref readonly CommandContext context, StorageKey entry)
+    {
+        if (context.Session.User.MayDoAll)
+            return true;
+        var name = entry.Collection switch
+        {
+            KeyType.Hash => "hget"u8,
+            KeyType.Set => "smembers"u8,
+            KeyType.SortedSet => "zrange"u8,
+            KeyType.List => "lrange"u8,
+            KeyType.Stream => "xrange"u8,
+            _ => "get"u8,
+        };
+        var arguments = new ArgumentList();
+        arguments.Add(name);
+        arguments.Add(entry.Key);
+        return context.Users.FindRefusal(context.Table.Find(name)!, arguments.Take(0, 2), context.Session.User) is null;
+    }
+}
