@@ -217,7 +217,7 @@ public sealed class ClientSession
     internal Bounces Bounces { get; set; }
 
     /// <summary>Set by <c>KVCLUSTER FORWARD</c>: cluster mode does not apply to its commands. RESET keeps it.</summary>
-    internal bool WantsForwarding { get; set; }
+    public bool WantsForwarding { get; set; }
 
     /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
     internal bool IsCaughtUp { get; set; }

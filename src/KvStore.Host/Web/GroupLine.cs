@@ -14,7 +14,11 @@ internal sealed record GroupLine(
     string Name, string State, int Slots, int TargetSlots, long Keys, long Bytes, string? Leader)
 {
     /// <summary>The lines of all groups; none if the cluster has only one.</summary>
-    public static IReadOnlyList<GroupLine> Of(ShardStatus? shards) => shards is not { HasSeveralGroups: true } ? [] :
+    public static IReadOnlyList<GroupLine> Of(ShardStatus? shards) =>
+        shards is { HasSeveralGroups: true } ? All(shards) : [];
+
+    /// <summary>The lines of all groups.</summary>
+    public static IReadOnlyList<GroupLine> All(ShardStatus shards) =>
     [
         .. shards.Groups.Select(group => new GroupLine(
             group.Name, shards.StateOf(group), group.SlotCount, group.TargetSlotCount, group.Keys, group.MemoryBytes,

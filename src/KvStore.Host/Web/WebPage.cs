@@ -1,45 +1,52 @@
-using System.Security.Cryptography;
-using System.Text;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Host.Web;
 
-/// <summary>The page: one file, in the program. A browser runs its script and its style, and nothing else.</summary>
+/// <summary>One file of the console, embedded from the folder <c>Page</c>.</summary>
 internal sealed class WebPage
 {
-    private readonly byte[] _html;
-    private readonly string _policy;
+    // Only these files run. Trusted Types make the browser refuse to parse a string as HTML, so data stays text.
+    private const string Policy =
+        "default-src 'none'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
+        + "frame-ancestors 'none'; script-src 'self'; style-src 'self'; require-trusted-types-for 'script'";
 
-    internal WebPage(string source)
+    private const string Prefix = "page/";
+
+    private readonly string _resource;
+    private readonly string _contentType;
+
+    private WebPage(string path, string resource)
     {
-        // A browser turns CRLF into LF before it hashes, and a checkout on Windows may have CRLF.
-        var html = source.ReplaceLineEndings("\n");
-        _html = Encoding.UTF8.GetBytes(html);
-        _policy = "default-src 'none'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
-            + $"frame-ancestors 'none'; script-src {Hash(html, "script")}; style-src {Hash(html, "style")}";
+        (Path, _resource) = (path, resource);
+        _contentType = System.IO.Path.GetExtension(resource) switch
+        {
+            ".html" => "text/html; charset=utf-8",
+            ".css" => "text/css; charset=utf-8",
+            ".js" => "text/javascript; charset=utf-8",
+            ".json" => "application/json",
+            _ => "text/plain; charset=utf-8",
+        };
     }
 
-    public static WebPage Instance { get; } = new(ReadSource());
+    /// <summary>The page, its scripts and styles, and the API's description.</summary>
+    public static IReadOnlyList<WebPage> Files { get; } =
+    [
+        new("/", Prefix + "index.html"),
+        new("/api/v1/openapi.json", "openapi.json"),
+        .. from resource in typeof(WebPage).Assembly.GetManifestResourceNames()
+           where resource.StartsWith(Prefix, StringComparison.Ordinal) && resource != Prefix + "index.html"
+           select new WebPage("/" + resource.Replace('\\', '/'), resource),
+    ];
 
-    public Task WriteAsync(HttpResponse response)
-    {
-        response.ContentType = "text/html; charset=utf-8";
-        response.Headers.ContentSecurityPolicy = _policy;
-        return response.Body.WriteAsync(_html).AsTask();
-    }
+    /// <summary>The route.</summary>
+    public string Path { get; }
 
-    private static string ReadSource()
+    public async Task WriteAsync(HttpResponse response)
     {
-        using var stream = typeof(WebPage).Assembly.GetManifestResourceStream("page.html")!;
-        using var reader = new StreamReader(stream);
-        return reader.ReadToEnd();
-    }
-
-    // A browser runs what stands between the tags only where its hash is named.
-    private static string Hash(string html, string tag)
-    {
-        var start = html.IndexOf($"<{tag}>", StringComparison.Ordinal) + tag.Length + 2;
-        var content = html[start..html.IndexOf($"</{tag}>", StringComparison.Ordinal)];
-        return $"'sha256-{Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(content)))}'";
+        await using var content = typeof(WebPage).Assembly.GetManifestResourceStream(_resource)!;
+        response.ContentType = _contentType;
+        response.ContentLength = content.Length;
+        response.Headers.ContentSecurityPolicy = Policy;
+        await content.CopyToAsync(response.Body, response.HttpContext.RequestAborted);
     }
 }

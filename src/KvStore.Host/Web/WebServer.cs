@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using KvStore.Host.Web.Access;
+using KvStore.Host.Web.Api;
 using KvStore.Node;
 using KvStore.Node.Observation;
 using Microsoft.AspNetCore.Builder;
@@ -12,13 +14,16 @@ using Microsoft.Extensions.Hosting;
 namespace KvStore.Host.Web;
 
 /// <summary>
-/// The node's web port: its page, what the page shows as JSON, metrics, and health checks. It only tells, and knows
-/// what the store said last, so that nothing that is asked here can disturb the store.
+/// The node's web port: the console and its API, metrics, and health checks. Only the API sends commands to the store;
+/// the other routes read its last status, and so answer while it is busy.
 /// </summary>
 internal sealed class WebServer : IAsyncDisposable
 {
     /// <summary>A few people, a monitoring and a load balancer; it keeps a mistake from taking all handles.</summary>
     internal const int MaxConnections = 100;
+
+    /// <summary>Room for a percent-encoded key of 64 KiB.</summary>
+    private const int MaxRequestLineBytes = 200 * 1024;
 
     /// <summary>How long a connection may wait before a request, and how long its headers may take.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
@@ -28,6 +33,7 @@ internal sealed class WebServer : IAsyncDisposable
     private readonly WebApplication _application;
     private readonly WebConnections _connections = new(MaxConnections);
     private readonly NodeMetrics _metrics;
+    private readonly History _history;
     private readonly WebSettings _settings;
     private readonly NodeEndpoints _node;
     private readonly TimeProvider _time;
@@ -38,6 +44,7 @@ internal sealed class WebServer : IAsyncDisposable
         _node = node;
         _time = time;
         _metrics = new NodeMetrics(instruments);
+        _history = new History(() => node.Status, time);
         // Nothing comes from the environment or from files beside the program: kv.web says all.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(options =>
@@ -46,14 +53,27 @@ internal sealed class WebServer : IAsyncDisposable
             options.Limits.KeepAliveTimeout = IdleTimeout;
             options.Limits.RequestHeadersTimeout = IdleTimeout;
             options.Limits.MaxRequestBodySize = 0;
-            options.Listen(
-                settings.EndPoint, port => port.Use(next => connection => _connections.ServeAsync(connection, next)));
+            options.Limits.MaxRequestLineSize = MaxRequestLineBytes;
+            options.Listen(settings.EndPoint, port =>
+            {
+                port.Use(next => connection => _connections.ServeAsync(connection, next));
+                if (node.Local is { Tls: not null } gateway)
+                    port.AlsoSpeakTls(gateway.HandshakeOptions, IdleTimeout, time);
+            });
         });
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         _application = builder.Build();
         _application.Use(GuardAsync);
-        Map("/", static context => WebPage.Instance.WriteAsync(context.Response));
+        foreach (var file in WebPage.Files)
+            Map(file.Path, context => file.WriteAsync(context.Response));
+        var api = new ApiRouter(_application, new ApiAccess(settings.Api, node, time));
+        SessionRoutes.MapTo(api);
+        KeyRoutes.MapTo(api);
+        CommandRoutes.MapTo(api);
+        api.MapGet("/overview", WriteOverviewAsync);
+        api.MapGet("/history", request => request.WriteAsync(_history.Since(request.Number("since", 0))));
+        Routes = api.Routes;
         Map("/status.json", WriteStatusAsync);
         Map("/metrics", context => WriteAsync(context, _metrics.Collect(), PrometheusText.ContentType));
         Map("/health/live", context => WriteHealthAsync(
@@ -64,6 +84,9 @@ internal sealed class WebServer : IAsyncDisposable
 
     /// <summary>Where it listens.</summary>
     public IPEndPoint EndPoint { get; private set; } = new(IPAddress.None, 0);
+
+    /// <summary>The routes of the API, as <c>METHOD path</c>.</summary>
+    public IReadOnlyList<string> Routes { get; }
 
     private TimeSpan Silence =>
         _node.Status is { } status ? _time.GetElapsedTime(status.Timestamp) : TimeSpan.Zero;
@@ -98,6 +121,7 @@ internal sealed class WebServer : IAsyncDisposable
         await _application.StopAsync(patience.Token);
         await _application.DisposeAsync();
         _metrics.Dispose();
+        _history.Dispose();
     }
 
     private static Task WriteHealthAsync(HttpContext context, string well, IReadOnlyList<string> reasons)
@@ -122,6 +146,11 @@ internal sealed class WebServer : IAsyncDisposable
         var model = PageModel.Of(status, Silence, _time.GetUtcNow().ToUnixTimeMilliseconds());
         return WriteAsync(context, JsonSerializer.Serialize(model, JsonSerializerOptions.Web), "application/json");
     }
+
+    private Task WriteOverviewAsync(ApiRequest request) => request.WriteAsync(Overview.Of(
+        _node.Status ?? throw new ApiException("LOADING", "the node is starting"),
+        Silence,
+        _time.GetUtcNow().ToUnixTimeMilliseconds()));
 
     private void Map(string path, RequestDelegate answer) =>
         _application.MapMethods(path, [HttpMethods.Get, HttpMethods.Head], answer);

@@ -1,4 +1,5 @@
 using System.Net;
+using KvStore.Host.Web.Access;
 using KvStore.Node;
 
 namespace KvStore.Host.Web;
@@ -8,6 +9,9 @@ namespace KvStore.Host.Web;
 /// <param name="Hosts">The names, beside addresses and <c>localhost</c>, by which a browser may ask for it.</param>
 internal sealed record WebSettings(IPEndPoint EndPoint, IReadOnlyList<string> Hosts)
 {
+    /// <summary>Who may use the console and its API.</summary>
+    public ApiMode Api { get; init; }
+
     /// <summary>Reads the settings; null when they turn it off.</summary>
     /// <exception cref="NodeSettingsException">A value is out of its range; the message names the setting.</exception>
     public static WebSettings? From(Config config)
@@ -22,7 +26,17 @@ internal sealed record WebSettings(IPEndPoint EndPoint, IReadOnlyList<string> Ho
             : IPAddress.TryParse(host, out var given) ? given
             : throw new NodeSettingsException(
                 $"kv.web.host is '{host}'; it must be an IP address (0.0.0.0 for all) or localhost.");
-        return new WebSettings(new IPEndPoint(address, port), [.. config.GetStringList("kv.web.hosts")]);
+        return new WebSettings(new IPEndPoint(address, port), [.. config.GetStringList("kv.web.hosts")])
+        {
+            Api = config.GetString("kv.web.api") switch
+            {
+                "protected" => ApiMode.Protected,
+                "open" => ApiMode.Open,
+                "off" or "false" => ApiMode.Off,
+                var other => throw new NodeSettingsException(
+                    $"kv.web.api is '{other}'; it may be protected, open or off."),
+            },
+        };
     }
 
     /// <summary>

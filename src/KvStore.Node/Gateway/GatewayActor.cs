@@ -90,6 +90,7 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
                 Answer();
                 break;
             case GatewayBound bound:
+                _endpoints.Local = _server.Local;
                 _endpoints.Gateway = bound.EndPoint;
                 _endpoints.Encrypted = bound.Encrypted;
                 _log.Info("gateway listens on {0}", bound.EndPoint);

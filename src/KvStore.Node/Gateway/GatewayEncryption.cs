@@ -55,7 +55,8 @@ internal static class GatewayEncryption
         return names is [var only] ? only : null;
     }
 
-    private static SslServerAuthenticationOptions Options(GatewayTls tls)
+    /// <summary>The options of one handshake, with the current certificate.</summary>
+    public static SslServerAuthenticationOptions Options(GatewayTls tls)
     {
         var certificates = tls.Certificates.Current;
         return new SslServerAuthenticationOptions

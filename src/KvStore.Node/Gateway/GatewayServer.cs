@@ -70,6 +70,9 @@ internal sealed class GatewayServer
         _server = new KestrelServer(Options.Create(options), NewTransport(), NullLoggerFactory.Instance);
     }
 
+    /// <summary>Serves connections from within this process.</summary>
+    public LocalGateway Local => new(_settings.Tls, _clients, ServeAsync);
+
     /// <summary>Binds; the answer says which ports that were.</summary>
     /// <exception cref="IOException">The port is taken.</exception>
     public async Task<GatewayBound> StartAsync()
@@ -215,6 +218,7 @@ internal sealed class GatewayServer
             CertificateName = _settings.Tls is { NamesUsers: true } ? GatewayEncryption.CommonName(transport) : null,
             Pushes = new ConnectionPushes(transport, _settings.SubscriberBytes),
             DefaultLevels = _settings.Levels,
+            WantsForwarding = transport is LocalGateway.ServerEnd,
         };
         var connection = new ClientConnection(transport, session, _limits, _store, _clients, _time);
         _clients.Add(session);

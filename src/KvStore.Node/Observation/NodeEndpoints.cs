@@ -10,6 +10,7 @@ public sealed class NodeEndpoints
 {
     private IPEndPoint? _gateway;
     private IPEndPoint? _encrypted;
+    private ILocalGateway? _local;
     private double _recovered = -1;
     private NodeStatus? _status;
     private bool _isStopping;
@@ -28,6 +29,13 @@ public sealed class NodeEndpoints
     {
         get => Volatile.Read(ref _encrypted);
         internal set => Volatile.Write(ref _encrypted, value);
+    }
+
+    /// <summary>The gateway for callers in this process; null until it is bound, and where there is none.</summary>
+    public ILocalGateway? Local
+    {
+        get => Volatile.Read(ref _local);
+        internal set => Volatile.Write(ref _local, value);
     }
 
     /// <summary>

@@ -1,10 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography;
 using KvStore.Host.Web;
 using KvStore.Node;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Host.Tests.Web;
 
@@ -55,18 +53,6 @@ public sealed class WebServerTests
         all.Select(static connection => connection.IsAborted).ShouldBe([false, false, true, false]);
         end.SetResult();
         await Task.WhenAll(first, third, fourth);
-    }
-
-    [Theory]
-    [InlineData("\n")]
-    [InlineData("\r\n")]
-    public async Task The_policy_has_the_hashes_that_a_browser_computes_whatever_the_line_ends(string lineEnd)
-    {
-        var response = new DefaultHttpContext().Response;
-        await new WebPage($"<style>a{lineEnd}b</style><script>c{lineEnd}d</script>").WriteAsync(response);
-        var policy = response.Headers.ContentSecurityPolicy.ToString();
-        policy.ShouldContain($"style-src 'sha256-{Convert.ToBase64String(SHA256.HashData("a\nb"u8))}'");
-        policy.ShouldContain($"script-src 'sha256-{Convert.ToBase64String(SHA256.HashData("c\nd"u8))}'");
     }
 
     private sealed class Connection : DefaultConnectionContext

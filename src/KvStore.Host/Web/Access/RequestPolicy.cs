@@ -1,0 +1,87 @@
+using System.Net;
+using KvStore.Node;
+using Microsoft.AspNetCore.Http;
+
+namespace KvStore.Host.Web.Access;
+
+/// <summary>The values of <c>kv.web.api</c>.</summary>
+internal enum ApiMode
+{
+    /// <summary>Other machines may use the API only where they could log in at the gateway.</summary>
+    Protected,
+
+    /// <summary>Everyone who reaches the port may use it.</summary>
+    Open,
+
+    /// <summary>Nobody may use it.</summary>
+    Off,
+}
+
+/// <summary>
+/// Decides from where the API may be used, before any login. The web port is often open wider than the gateway, for
+/// scrapers and probes, so it must not become a weaker way to the data.
+/// </summary>
+/// <param name="Mode"><c>kv.web.api</c>.</param>
+/// <param name="GatewayAddress">The address that the gateway listens on.</param>
+/// <param name="NeedsLogin">Whether the gateway needs a login.</param>
+/// <param name="IsTlsOnly">Whether the gateway has no port without TLS.</param>
+/// <param name="Certificates">Whether the gateway asks for client certificates.</param>
+internal sealed record RequestPolicy(
+    ApiMode Mode, IPAddress GatewayAddress, bool NeedsLogin, bool IsTlsOnly, ClientCertificates Certificates)
+{
+    private static readonly string[] ProxyHeaders = ["Forwarded", "X-Forwarded-For", "X-Real-IP", "Via"];
+
+    /// <exception cref="ApiException">The request is refused.</exception>
+    public void Check(HttpContext context)
+    {
+        var request = context.Request;
+        if (Mode == ApiMode.Off)
+            throw new ApiException("FORBIDDEN", "the console and its API are turned off by kv.web.api");
+        if (IsFromAnotherSite(request))
+            throw new ApiException("FORBIDDEN", "requests from the pages of other sites are refused");
+        if (IsTlsOnly && !request.IsHttps)
+            throw new ApiException("HTTPSREQUIRED", $"the gateway requires TLS; use https://{request.Host}/");
+        if (Mode == ApiMode.Open || IsLocal(context))
+            return;
+        if (!IsGatewayAt(context.Connection.LocalIpAddress))
+        {
+            throw new ApiException("FORBIDDEN", $"the gateway listens only on {GatewayAddress}, so the console is "
+                + "not served at this address; set kv.web.api = open to allow it");
+        }
+        if (!NeedsLogin && !(IsTlsOnly && Certificates == ClientCertificates.Required))
+        {
+            throw new ApiException("FORBIDDEN", "the gateway has no password, so the console is served only on the "
+                + "node's own machine; set kv.clients.password, or kv.web.api = open");
+        }
+    }
+
+    // Browsers send Sec-Fetch-Site only to secure origins and localhost. Elsewhere, every request that can write or
+    // whose answer can be read has an Origin. Another port of the same host is another site here.
+    private static bool IsFromAnotherSite(HttpRequest request) =>
+        request.Headers["Sec-Fetch-Site"].ToString() is not ("" or "same-origin" or "none")
+        || (request.Headers.Origin.ToString() is { Length: > 0 } origin
+            && !origin.Equals($"http://{request.Host.Value}", StringComparison.OrdinalIgnoreCase)
+            && !origin.Equals($"https://{request.Host.Value}", StringComparison.OrdinalIgnoreCase));
+
+    // A reverse proxy on this machine connects from loopback for clients that are elsewhere.
+    private static bool IsLocal(HttpContext context)
+    {
+        var host = context.Request.Host.Host;
+        return context.Connection.RemoteIpAddress is { } remote
+            && IPAddress.IsLoopback(Unmapped(remote))
+            && !ProxyHeaders.Any(context.Request.Headers.ContainsKey)
+            && (host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+                || (IPAddress.TryParse(host.Trim('[', ']'), out var named) && IsThisMachine(named)));
+    }
+
+    private static bool IsThisMachine(IPAddress address) =>
+        IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+
+    private static IPAddress Unmapped(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+
+    private bool IsGatewayAt(IPAddress? local) =>
+        local is not null
+        && (GatewayAddress.Equals(IPAddress.IPv6Any)
+            || GatewayAddress.Equals(Unmapped(local))
+            || (GatewayAddress.Equals(IPAddress.Any) && Unmapped(local).AddressFamily == GatewayAddress.AddressFamily));
+}

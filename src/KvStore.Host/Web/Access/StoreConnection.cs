@@ -1,0 +1,82 @@
+using KvStore.Client;
+using KvStore.Node.Observation;
+
+namespace KvStore.Host.Web.Access;
+
+/// <summary>One request's connection to the gateway. One caller may use it at a time.</summary>
+/// <param name="pipe">The connection.</param>
+/// <param name="time">The clock.</param>
+/// <param name="aborted">Cancelled when the HTTP client has gone.</param>
+internal sealed class StoreConnection(ILocalConnection pipe, TimeProvider time, CancellationToken aborted)
+    : IAsyncDisposable
+{
+    /// <summary>Bounds the replies to one pipeline together, because they are kept in memory.</summary>
+    public const int MaxReplyBytes = 32 << 20;
+
+    /// <summary>Bounds the wait for each reply, so that a blocking command cannot keep a request open.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    private readonly ReplyReader _reader = new(MaxReplyBytes);
+
+    /// <summary>Runs one command.</summary>
+    /// <exception cref="ApiException">The reply is an error, or none came.</exception>
+    public async Task<Reply> AskAsync(params KvValue[] command) =>
+        ApiException.ThrowIfError((await SendAsync([command]))[0]);
+
+    /// <summary>Runs a pipeline, and returns its replies, errors included.</summary>
+    /// <exception cref="ApiException">The replies are too large, or did not come.</exception>
+    public async Task<IReadOnlyList<Reply>> SendAsync(IReadOnlyList<KvValue[]> commands)
+    {
+        foreach (var command in commands)
+            RequestWriter.Write(pipe.Output, command);
+        await pipe.Output.FlushAsync(aborted);
+        using var deadline = new CancellationTokenSource(Timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, aborted);
+        var replies = new List<Reply>(commands.Count);
+        try
+        {
+            for (var received = 0L; replies.Count < commands.Count;)
+            {
+                if (!_reader.TryRead(out var reply))
+                {
+                    received += await ReceiveAsync(replies, either.Token);
+                    if (received > MaxReplyBytes)
+                        throw TooLarge();
+                }
+                else if (reply.Kind != ReplyKind.Push)
+                {
+                    replies.Add(reply);
+                    deadline.CancelAfter(Timeout);
+                }
+            }
+            return replies;
+        }
+        catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
+        {
+            throw new ApiException("TIMEOUT", $"no reply within {Timeout.TotalSeconds} s; the outcome is unknown");
+        }
+        catch (ReplyFormatException)
+        {
+            throw TooLarge();
+        }
+    }
+
+    public ValueTask DisposeAsync() => pipe.DisposeAsync();
+
+    private static ApiException TooLarge() => new(
+        "TOOLARGE",
+        $"the command ran, but its reply exceeds {MaxReplyBytes >> 20} MiB or nests too deeply; ask for less, or use kv");
+
+    private async Task<long> ReceiveAsync(List<Reply> replies, CancellationToken cancellation)
+    {
+        var read = await pipe.Input.ReadAsync(cancellation);
+        var length = read.Buffer.Length;
+        foreach (var segment in read.Buffer)
+            _reader.Append(segment.Span);
+        pipe.Input.AdvanceTo(read.Buffer.End);
+        if (!read.IsCanceled && (length > 0 || !read.IsCompleted))
+            return length;
+        var reason = replies is [.., { IsError: true } last] ? last.ToString() : "the outcome is unknown";
+        throw new ApiException("UNAVAILABLE", $"the node closed the connection: {reason}");
+    }
+}

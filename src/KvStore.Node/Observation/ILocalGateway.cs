@@ -1,0 +1,32 @@
+using System.IO.Pipelines;
+using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+
+namespace KvStore.Node.Observation;
+
+/// <summary>The gateway, for a server in the same process that runs commands for its own clients. Thread-safe.</summary>
+public interface ILocalGateway
+{
+    /// <summary>True while a client without a certificate has to log in.</summary>
+    bool NeedsLogin { get; }
+
+    /// <summary>The gateway's TLS settings; null without TLS.</summary>
+    GatewayTls? Tls { get; }
+
+    /// <summary>The options of a TLS handshake at the gateway, with its current certificate.</summary>
+    /// <exception cref="InvalidOperationException">The gateway has no TLS.</exception>
+    SslServerAuthenticationOptions HandshakeOptions();
+
+    /// <summary>
+    /// Opens an in-memory connection that is served like any other: it speaks RESP, has to log in, and counts towards
+    /// the limits. Its commands are forwarded to other groups, also in cluster mode.
+    /// </summary>
+    /// <param name="remote">The client's address, for <c>CLIENT LIST</c> and the logs.</param>
+    /// <param name="local">The address that the client connected to.</param>
+    /// <param name="certificate">The client's certificate, verified with <see cref="HandshakeOptions"/>.</param>
+    ILocalConnection Connect(EndPoint? remote, EndPoint? local, X509Certificate2? certificate);
+}
+
+/// <summary>The client's end of an in-memory connection. Writes never wait, so the caller must bound them.</summary>
+public interface ILocalConnection : IDuplexPipe, IAsyncDisposable;
