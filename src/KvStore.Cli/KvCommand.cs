@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text;
+using KvStore.Backup;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Backup;
 using KvStore.Cli.Certificates;
@@ -46,7 +47,7 @@ internal static class KvCommand
                 ? await RunOneAsync(line, terminal)
                 : await new Session(line, terminal).RunAsync();
         }
-        catch (NoConnectionException error)
+        catch (Exception error) when (error is NoConnectionException or InvalidReplyException)
         {
             terminal.WriteError($"kv: {error.Message}");
             return ExitCode.NoConnection;
@@ -60,7 +61,8 @@ internal static class KvCommand
         {
             return ReplyOutput.Print(error.Reply, line, terminal);
         }
-        catch (Exception error) when (error is FailedException or IOException or UnauthorizedAccessException)
+        catch (Exception error)
+            when (error is FailedException or BackupException or IOException or UnauthorizedAccessException)
         {
             terminal.WriteError($"kv: {error.Message}");
             return ExitCode.ErrorReply;

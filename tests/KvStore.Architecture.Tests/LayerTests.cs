@@ -29,7 +29,8 @@ public sealed class LayerTests
         ["KvStore.Host"] = ["KvStore.Client", "KvStore.Engine", "KvStore.Node", "KvStore.Hocon"],
         ["KvStore.Simulator"] =
             ["KvStore.Engine.Embedded", "KvStore.Client", "KvStore.Core.TestKit", "KvStore.Node.Simulated"],
-        ["KvStore.Cli"] = ["KvStore.Client", "KvStore.Commands", "KvStore.Protocol"],
+        ["KvStore.Backup"] = ["KvStore.Client", "KvStore.Commands"],
+        ["KvStore.Cli"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Commands", "KvStore.Protocol"],
     };
 
     public static TheoryData<string> Projects() => [.. Project.All.Select(static project => project.Name)];

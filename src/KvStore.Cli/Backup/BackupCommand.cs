@@ -1,3 +1,4 @@
+using KvStore.Backup;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
@@ -44,7 +45,7 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             var records = hasPlainKeys ? BackupKeys.FromPlain(page.Records.Span)
                 : isOld ? BackupKeys.FromHashesOnly(page.Records.Span)
                 : page.Records;
-            (page with { Records = records }).WriteTo(file, keys);
+            file.Write(page with { Records = records }, keys);
             progress.Show($"{keys.Count} keys");
             if (page.Next == "0")
                 return Complete(file, keys.Count, progress);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using KvStore.Backup;
 using KvStore.Cli.Errors;
 using KvStore.Core.Backup;
 
@@ -45,6 +46,13 @@ internal sealed class BackupWriter : IDisposable
     {
         _encoder.AddBlock(records, count);
         Drain();
+    }
+
+    /// <summary>Writes a page, and counts its keys.</summary>
+    public void Write(ExportPage page, KeyCounter keys)
+    {
+        Write(page.Records.Span, page.Count);
+        page.AddTo(keys);
     }
 
     /// <summary>The current end, for <see cref="Rewind"/>.</summary>

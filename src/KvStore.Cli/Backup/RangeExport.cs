@@ -1,9 +1,9 @@
+using KvStore.Backup;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
-using KvStore.Core.Backup;
 using KvStore.Core.Slots;
 
 namespace KvStore.Cli.Backup;
@@ -39,7 +39,7 @@ internal sealed class RangeExport(CommandLine line, Terminal terminal, NodeConne
             connection.Dispose();
     }
 
-    private static bool MayPass(Exception error) => error is NoConnectionException
+    private static bool MayPass(Exception error) => error is NoConnectionException or InvalidReplyException
         || (error is RefusedException && error.Message.Split(' ')[0] is "TRYAGAIN" or "LOADING");
 
     private async Task<long> WriteRangeAsync(BackupWriter file, int range, Action<long> report)
@@ -76,9 +76,8 @@ internal sealed class RangeExport(CommandLine line, Terminal terminal, NodeConne
         var cursor = "0";
         do
         {
-            var page = ExportPage.Read(await connection.AskAsync(
-                "KVDATA", "EXPORT", cursor, "FORMAT", $"{BackupFormat.Version}", "RANGE", $"{range}"));
-            page.WriteTo(file, keys);
+            var page = ExportPage.Read(await connection.AskAsync(ExportPage.CommandFor(range, cursor)));
+            file.Write(page, keys);
             report(keys.Count);
             cursor = page.Next;
         }

@@ -1,11 +1,9 @@
-using System.Text;
+using KvStore.Backup;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
-using KvStore.Client;
-using KvStore.Core.Backup;
 using KvStore.Core.Slots;
 
 namespace KvStore.Cli.Backup;
@@ -17,23 +15,9 @@ namespace KvStore.Cli.Backup;
 /// </summary>
 internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
 {
-    /// <summary>
-    /// Commands sent at once: enough to hide the round trip, with replies that fit into the buffers of a connection.
-    /// </summary>
-    private const int CommandsAtOnce = 512;
-
-    /// <summary>Bytes sent at once, give or take a value.</summary>
-    private const int BytesAtOnce = 256 * 1024;
-
     private readonly Progress _progress = new(terminal);
-    private readonly List<(byte[] Key, Task<Reply> Reply)> _sent = [];
     private readonly bool _replaces = line.Data!.Flags.Contains("--replace");
     private readonly bool _onlyNewer = line.Data.Flags.Contains("--newer");
-    private readonly KeyCounter _restored = new();
-    private readonly KeyCounter _skipped = new();
-    private readonly KeyCounter _expired = new();
-    private byte[] _name = [];
-    private int _sentBytes;
 
     private string HowToResume => "run it again with " + (_onlyNewer ? "--newer" : _replaces ? "--replace" : "--merge");
 
@@ -42,10 +26,14 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
     {
         using var shown = _progress;
         using var file = new BackupReader(line.Data!.Words[0]);
-        var plan = RestorePlan.Verify(file, line.Data.Flags, _progress);
+        bool? hasPlainKeys = line.Data.Flags.Contains("--plain-keys") ? true
+            : line.Data.Flags.Contains("--encoded-keys") ? false
+            : null;
+        var plan = RestorePlan.Verify(file, hasPlainKeys, keys => _progress.Show($"checking the file: {keys} keys"));
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var nowMs = await NodeClock.AskAsync(connection);
         await CheckClusterAsync(connection, plan, nowMs);
+        var restorer = new Restorer(plan, nowMs, _onlyNewer);
         try
         {
             if (_replaces)
@@ -54,19 +42,17 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
                 await connection.SendAsync("KVCLUSTER", "FORWARD");
                 await connection.AskAsync("FLUSHALL");
             }
-            await WriteAsync(connection, plan, nowMs);
+            await WriteAsync(connection, restorer, plan.Keys);
         }
         catch (NoConnectionException error)
         {
             throw new NoConnectionException(
-                $"{error.Message}; {_restored.Count} of {plan.Keys} keys were restored: {HowToResume}");
+                $"{error.Message}; {restorer.Restored} of {plan.Keys} keys were restored: {HowToResume}");
         }
         _progress.Clear();
-        terminal.WriteLine(Summary());
+        terminal.WriteLine(Summary(restorer));
         return ExitCode.Ok;
     }
-
-    private static byte[] Ascii(string text) => Encoding.ASCII.GetBytes(text);
 
     // Each group has its own keys, limits and disks. The writes then go through the node that was asked.
     private async Task CheckClusterAsync(NodeConnection asked, RestorePlan plan, long nowMs)
@@ -132,71 +118,32 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             terminal.WriteError($"kv: warning: {text}");
     }
 
-    private async Task WriteAsync(NodeConnection connection, RestorePlan plan, long nowMs)
+    private async Task WriteAsync(NodeConnection connection, Restorer restorer, long keys)
     {
-        plan.File.Rewind();
-        while (NextCommand(plan, nowMs) is { } command)
+        while (restorer.NextPipeline() is { Count: > 0 } commands)
         {
-            _sent.Add((command[2], connection.SendAsync(command)));
-            _sentBytes += command.Sum(static word => word.Length);
-            if (_sent.Count < CommandsAtOnce && _sentBytes < BytesAtOnce)
-                continue;
-            await CompleteAsync();
-            // With --newer, a collection can be partly restored and partly skipped.
-            var done = Math.Min(_restored.Count + _skipped.Count + _expired.Count, plan.Keys);
-            _progress.Show($"{done} of {plan.Keys} keys");
-        }
-        await CompleteAsync();
-    }
-
-    // Null at the end of the file.
-    private byte[][]? NextCommand(RestorePlan plan, long nowMs)
-    {
-        while (plan.File.TryRead(out var record))
-        {
-            var name = BackupKeys.StorageKeyOf(record.Key, plan.Encoding, ref _name).ToArray();
-            if (RestorePlan.HasExpired(record, nowMs))
+            foreach (var sent in commands.Select(command => connection.SendAsync(command)).ToList())
             {
-                _expired.Add(name);
-                continue;
+                try
+                {
+                    restorer.Take(await sent);
+                }
+                catch (BackupException error)
+                {
+                    throw new FailedException($"{error.Message}; when that is resolved, {HowToResume}");
+                }
             }
-            byte[][] command =
-                [Ascii("KVDATA"), Ascii("IMPORT"), name, record.Value.ToArray(), Ascii($"{record.ExpiresAtMs}")];
-            var (clock, incarnation) = record.Version;
-            return _onlyNewer
-                ? [.. command, Ascii("NEWER"), Ascii($"{clock}"), Ascii($"{incarnation.Value}")]
-                : command;
+            _progress.Show($"{restorer.Done} of {keys} keys");
         }
-        return null;
     }
 
-    private async Task CompleteAsync()
+    private string Summary(Restorer restorer)
     {
-        foreach (var (key, sent) in _sent)
-        {
-            var reply = await sent;
-            if (reply.IsError)
-            {
-                throw new FailedException(
-                    $"the node refused the key {RestorePlan.Shown(key)} after {_restored.Count} were restored: {reply}; "
-                    + $"when that is resolved, {HowToResume}");
-            }
-            if (_onlyNewer && reply.Integer == 0)
-                _skipped.Add(key);
-            else
-                _restored.Add(key);
-        }
-        _sent.Clear();
-        _sentBytes = 0;
-    }
-
-    private string Summary()
-    {
-        var skipped = _onlyNewer ? $",\"skipped\":{_skipped.Count}" : "";
+        var skipped = _onlyNewer ? $",\"skipped\":{restorer.Skipped}" : "";
         if (line.Json)
-            return $$"""{"restored":{{_restored.Count}},"expired":{{_expired.Count}}{{skipped}}}""";
-        return $"{_restored.Count} {(_restored.Count == 1 ? "key" : "keys")} restored"
-            + (_onlyNewer ? $", {_skipped.Count} skipped (the database has the same or a later version)" : "")
-            + (_expired.Count > 0 ? $", {_expired.Count} had expired" : "");
+            return $$"""{"restored":{{restorer.Restored}},"expired":{{restorer.Expired}}{{skipped}}}""";
+        return $"{restorer.Restored} {(restorer.Restored == 1 ? "key" : "keys")} restored"
+            + (_onlyNewer ? $", {restorer.Skipped} skipped (the database has the same or a later version)" : "")
+            + (restorer.Expired > 0 ? $", {restorer.Expired} had expired" : "");
     }
 }

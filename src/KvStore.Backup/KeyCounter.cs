@@ -1,19 +1,21 @@
 using KvStore.Core.Storage;
 
-namespace KvStore.Cli.Backup;
+namespace KvStore.Backup;
 
 /// <summary>
 /// Counts the keys among the entries of a backup, in which each member of a collection is an entry. A backup is ordered
 /// by partition, so only the collections of one partition are remembered.
 /// </summary>
-internal sealed class KeyCounter
+public sealed class KeyCounter
 {
     private readonly HashSet<ulong> _collections = [];
     private byte[] _name = [];
     private int _partition;
 
+    /// <summary>The keys so far.</summary>
     public long Count { get; private set; }
 
+    /// <summary>Counts the next entry.</summary>
     public void Add(ReadOnlySpan<byte> storageKey)
     {
         var name = StorageKey.Parse(storageKey);

@@ -1,18 +1,16 @@
-using KvStore.Cli.Errors;
-using KvStore.Cli.Printing;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Text;
 
-namespace KvStore.Cli.Backup;
+namespace KvStore.Backup;
 
-/// <summary>The checks that <c>kv restore</c> makes before it changes anything, and what they found.</summary>
+/// <summary>The checks that a restore makes before it changes anything, and what they found.</summary>
 /// <param name="File">The backup.</param>
 /// <param name="Keys">The number of its keys.</param>
 /// <param name="Encoding">How its names are read.</param>
-internal sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encoding)
+public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encoding)
 {
     private const int MaxShownCharacters = 80;
     private const int KeysPerUpdate = 4096;
@@ -35,9 +33,14 @@ internal sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Enc
         record.ExpiresAtMs != 0 && record.ExpiresAtMs <= nowMs;
 
     /// <summary>Verifies the whole file, and finds the encoding of its keys.</summary>
-    /// <exception cref="FailedException">It is damaged, or the encoding is not the one given.</exception>
-    public static RestorePlan Verify(BackupReader file, IReadOnlySet<string> flags, Progress progress)
+    /// <param name="file">The backup.</param>
+    /// <param name="hasPlainKeys">The user's word on the encoding; null for none.</param>
+    /// <param name="report">Is told the number of keys so far, now and then.</param>
+    /// <exception cref="BackupException">It is damaged, or the encoding is not the one given.</exception>
+    public static RestorePlan Verify(BackupReader file, bool? hasPlainKeys, Action<long> report)
     {
+        ArgumentNullException.ThrowIfNull(file);
+        ArgumentNullException.ThrowIfNull(report);
         var version = file.Rewind();
         var keys = new BackupKeys(version);
         var entries = 0L;
@@ -46,20 +49,18 @@ internal sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Enc
         while (file.TryRead(out var record))
         {
             if (record.Kind != RecordKind.Value)
-                throw new FailedException($"{file.FileName} has a record that is not a value ({record.Kind})");
+                throw new BackupException($"{file.FileName} has a record that is not a value ({record.Kind})");
             keys.Add(record.Key);
             counter.Add(record.Key);
             hasLaterTypes |= BackupFormat.VersionNeededBy(record.Key) > BackupFormat.HashesOnlyVersion;
             if (++entries % KeysPerUpdate == 0)
-                progress.Show($"checking the file: {counter.Count} keys");
+                report(counter.Count);
         }
-        KeyEncoding? given = flags.Contains("--plain-keys") ? KeyEncoding.Plain
-            : flags.Contains("--encoded-keys") ? keys.Encoded
-            : null;
+        KeyEncoding? given = hasPlainKeys switch { true => KeyEncoding.Plain, false => keys.Encoded, null => null };
         var encoding = keys.Encoding ?? given ?? keys.Encoded;
         if (given is not null && given != encoding && (!keys.IsIrrelevant || version > BackupFormat.OldestVersion))
         {
-            throw new FailedException(
+            throw new BackupException(
                 $"{file.FileName} has {(encoding == KeyEncoding.Plain ? "plain" : "encoded")} keys: leave out "
                 + (given == KeyEncoding.Plain ? "--plain-keys" : "--encoded-keys"));
         }
@@ -78,7 +79,7 @@ internal sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Enc
     /// <param name="nowMs">The node's time.</param>
     /// <param name="writesAll">Whether every entry will be written, so that all of them must fit in memory.</param>
     /// <param name="gateway">The node that every entry passes through, if there are several groups.</param>
-    /// <exception cref="FailedException">A node would refuse an entry.</exception>
+    /// <exception cref="BackupException">A node would refuse an entry.</exception>
     public string? CheckLimits(
         IReadOnlyList<RestoreTarget> targets, long nowMs, bool writesAll, RestoreTarget? gateway = null)
     {
@@ -95,11 +96,11 @@ internal sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Enc
             var refusal = gateway?.RefusalOf(name, record.Value.Length)
                 ?? owner.Add(name, record.Value.Length, record.ExpiresAtMs != 0);
             if (refusal is not null)
-                throw new FailedException($"nothing was changed: the node would refuse {Shown(name)}: {refusal}");
+                throw new BackupException($"nothing was changed: the node would refuse {Shown(name)}: {refusal}");
         }
         var full = targets.Where(target => writesAll && target.Excess is not null).ToList();
         if (full.Find(static target => !target.Evicts) is { } refusing)
-            throw new FailedException($"nothing was changed: {refusing.Excess}");
+            throw new BackupException($"nothing was changed: {refusing.Excess}");
         return full.Count > 0 ? $"{full[0].Excess}: the node will evict some of the keys" : null;
     }
 }

@@ -1,34 +1,34 @@
-using KvStore.Cli.Connections;
 using KvStore.Client;
 using KvStore.Commands.Families.Administration;
 using KvStore.Core.Backup;
 using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
 
-namespace KvStore.Cli.Backup;
+namespace KvStore.Backup;
 
 /// <summary>The limits of a group, and the memory that its share of a backup needs.</summary>
 /// <param name="Node">The answer of one of its nodes to <c>KVDATA IMPORT CHECK</c>.</param>
 /// <param name="Ranges">The ranges that it owns.</param>
 /// <param name="Group">Its name; null if it is the only group.</param>
-internal sealed record RestoreTarget(Reply Node, RangeSet Ranges, string? Group)
+public sealed record RestoreTarget(Reply Node, RangeSet Ranges, string? Group)
 {
     private readonly MemoryEstimate _memory = new();
 
     private readonly RequestLimits _limits = RequestLimits.Default with
     {
-        MaxKeyBytes = (int)Node.Number("key-limit"),
-        MaxValueBytes = (int)Node.Number("value-limit"),
-        MaxRequestBytes = (int)Node.Number("request-limit"),
+        MaxKeyBytes = (int)NumberOf(Node, "key-limit"),
+        MaxValueBytes = (int)NumberOf(Node, "value-limit"),
+        MaxRequestBytes = (int)NumberOf(Node, "request-limit"),
     };
 
     // A node checks its memory before a write, so the last entry may exceed the limit.
     private long _bytesBeforeLast;
 
-    public bool Evicts => Node.Number("evicts") != 0;
+    /// <summary>Whether the group evicts keys at its memory limit, instead of refusing writes.</summary>
+    public bool Evicts => NumberOf(Node, "evicts") != 0;
 
     /// <summary>Says that the entries do not fit in memory; null if they do.</summary>
-    public string? Excess => Node.Number("memory-limit") is > 0 and var limit && _bytesBeforeLast > limit
+    public string? Excess => NumberOf(Node, "memory-limit") is > 0 and var limit && _bytesBeforeLast > limit
         ? $"the backup needs {_memory.Bytes} bytes of memory{(Group is null ? "" : $" in group {Group}")}, "
             + $"and kv.limits.memory is {limit}"
         : null;
@@ -46,4 +46,7 @@ internal sealed record RestoreTarget(Reply Node, RangeSet Ranges, string? Group)
         _memory.Add(name, valueLength, hasExpiry);
         return null;
     }
+
+    private static long NumberOf(Reply map, string name) => map.Find(name)?.Integer ?? throw new InvalidReplyException(
+        $"the node's answer has no field '{name}': is it a KvStore node of this version?");
 }

@@ -1,22 +1,21 @@
-using KvStore.Cli.Errors;
 using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 
-namespace KvStore.Cli.Backup;
+namespace KvStore.Backup;
 
 /// <summary>
 /// Reads a backup file record by record, as often as needed. It stays open, so that every pass reads the same file.
 /// Damage ends with an error that names the file and the place.
 /// </summary>
-internal sealed class BackupReader : IDisposable
+public sealed class BackupReader : IDisposable
 {
     private readonly FileStream _file;
     private BackupDecoder? _decoder;
     private ReadOnlyMemory<byte> _records;
 
     /// <summary>Opens a backup file, or the backup in a folder.</summary>
-    /// <exception cref="FailedException">There is none.</exception>
+    /// <exception cref="BackupException">There is none.</exception>
     public BackupReader(string path)
     {
         var isFile = File.Exists(path)
@@ -24,7 +23,7 @@ internal sealed class BackupReader : IDisposable
         FileName = isFile ? path : Path.Combine(path, BackupFormat.FileName);
         if (!File.Exists(FileName))
         {
-            throw new FailedException(
+            throw new BackupException(
                 isFile ? $"there is no file {path}" : $"there is no {BackupFormat.FileName} in {path}");
         }
         _file = new FileStream(FileName, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 1 << 16);
@@ -34,7 +33,7 @@ internal sealed class BackupReader : IDisposable
     public string FileName { get; }
 
     /// <summary>Starts a pass at the first record, and returns the file's format number.</summary>
-    /// <exception cref="FailedException">It is not a backup, or has an unknown format.</exception>
+    /// <exception cref="BackupException">It is not a backup, or has an unknown format.</exception>
     public uint Rewind()
     {
         _records = default;
@@ -50,7 +49,7 @@ internal sealed class BackupReader : IDisposable
     }
 
     /// <summary>Reads the next record, which is valid until the next call; false at the verified end.</summary>
-    /// <exception cref="FailedException">The file is damaged or cut short.</exception>
+    /// <exception cref="BackupException">The file is damaged or cut short.</exception>
     public bool TryRead(out EntryRecord record)
     {
         record = default;
@@ -78,5 +77,5 @@ internal sealed class BackupReader : IDisposable
         _file.ReadExactly(destination);
     }
 
-    private FailedException Unreadable(FormatException error) => new($"{FileName} {error.Message}");
+    private BackupException Unreadable(FormatException error) => new($"{FileName} {error.Message}");
 }
