@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
@@ -121,13 +122,13 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
             && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, replica.Incarnation),
         Reach.Wait => session.Routes is { HasWritten: true },
         Reach.Session => true,
-        Reach.Node => !NamesThisNode(arguments),
+        Reach.Node => !Names(arguments, replica.Administration.Settings.Name, replica.Incarnation),
         _ => false,
     };
 
-    /// <summary>Whether KVCLUSTER ON names this node.</summary>
-    public bool NamesThisNode(RequestArguments arguments) =>
-        Encoding.UTF8.GetString(arguments[2]) == replica.Administration.Settings.Name;
+    /// <summary>Whether KVCLUSTER ON names a node. An incarnation pins one process, as a cursor needs.</summary>
+    public static bool Names(RequestArguments arguments, string name, IncarnationId incarnation) =>
+        Encoding.UTF8.GetString(arguments[2]) is var given && (given == name || given == $"{incarnation:x16}");
 
     /// <summary>Whether an atomic command or transaction may use these slots here now.</summary>
     public bool MayUse(SlotScope scope) =>

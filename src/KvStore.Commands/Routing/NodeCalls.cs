@@ -1,4 +1,3 @@
-using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Facets;
 
@@ -22,9 +21,9 @@ internal sealed class NodeCalls(CommandExecutor executor, Hosts hosts, RequestWr
         // Its users may not be the cluster's yet.
         if (context.Server.Loading)
             return Verdict.Refuse(Errors.Loading);
-        var name = Encoding.UTF8.GetString(context[2]);
+        var arguments = context.Arguments;
         // A killed process may still be a member beside its successor.
-        var named = _groups.Nodes.Where(card => card.Name == name).ToList();
+        var named = _groups.Nodes.Where(card => Placement.Names(arguments, card.Name, card.Replica)).ToList();
         if (named.Find(card => _groups.IsAlive(card.Replica)) is not { } node)
         {
             return Verdict.Refuse(named.Count == 0

@@ -31,6 +31,7 @@ public sealed class OnNodeTests
         client.Lines($"SCARD {far}", $"KVCLUSTER ON g2-2 KVDATA VERSION {far}", $"SCARD {far}")
             .ShouldMatch("^2 type set .* writer g2-1 expires -1 members 2 digest [0-9a-f]{16} group g2 +2$");
         client.Lines("KVCLUSTER ON g2-2 KVCLUSTER LEADER", "KVCLUSTER ON g1-1 KVCLUSTER LEADER").ShouldBe("g2-1 g1-1");
+        client.Lines($"KVCLUSTER ON {groups["g2-2"].Replica.Incarnation:x16} KVCLUSTER LEADER").ShouldBe("g2-1");
     }
 
     [Fact]
