@@ -4,7 +4,9 @@ namespace KvStore.Commands.Rdb;
 /// Reads bytes from the front. One that is asked for more than there is has failed, and gives nothing from then on:
 /// what is read is looked at once, at the end.
 /// </summary>
-internal ref struct ByteCursor(ReadOnlySpan<byte> bytes)
+/// <param name="bytes">The bytes, or the first of them.</param>
+/// <param name="source">Supplies further bytes. With one, a span is valid only until the next read.</param>
+internal ref struct ByteCursor(ReadOnlySpan<byte> bytes, IByteSource? source = null)
 {
     private ReadOnlySpan<byte> _rest = bytes;
 
@@ -17,6 +19,7 @@ internal ref struct ByteCursor(ReadOnlySpan<byte> bytes)
     /// <summary>The bytes are not what they should be.</summary>
     public void Fail()
     {
+        source?.OnMalformed(_rest.Length);
         HasFailed = true;
         _rest = [];
     }
@@ -26,12 +29,25 @@ internal ref struct ByteCursor(ReadOnlySpan<byte> bytes)
     {
         if (length > (ulong)_rest.Length)
         {
-            Fail();
-            return [];
+            if (source is null)
+            {
+                Fail();
+                return [];
+            }
+            _rest = source.Refill(_rest.Length, length);
         }
         var taken = _rest[..(int)length];
         _rest = _rest[(int)length..];
         return taken;
+    }
+
+    /// <summary>Moves past bytes without loading them all at once.</summary>
+    public void Skip(ulong length)
+    {
+        if (source is not null && length > (ulong)_rest.Length)
+            _rest = source.Skip(_rest.Length, length);
+        else
+            Take(length);
     }
 
     /// <summary>The next byte; 0 where there is none.</summary>

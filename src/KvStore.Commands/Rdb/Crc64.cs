@@ -11,38 +11,35 @@ internal static class Crc64
     private const ulong Polynomial = 0x95AC_9329_AC4B_C9B5;
     private const int Slices = 8;
 
-    private static readonly ulong[][] Tables = BuildTables();
+    private static readonly ulong[] Tables = BuildTables();
 
-    /// <summary>The checksum of <paramref name="bytes"/>.</summary>
-    public static ulong Of(ReadOnlySpan<byte> bytes)
+    /// <summary>The checksum of <paramref name="bytes"/>, continuing from that of the bytes before them.</summary>
+    public static ulong Of(ReadOnlySpan<byte> bytes, ulong crc = 0)
     {
-        var crc = 0UL;
+        var t = Tables.AsSpan(0, Slices * 256);
         for (; bytes.Length >= Slices; bytes = bytes[Slices..])
         {
             var word = crc ^ BinaryPrimitives.ReadUInt64LittleEndian(bytes);
-            crc = 0;
-            for (var i = 0; i < Slices; i++, word >>= 8)
-                crc ^= Tables[Slices - 1 - i][(byte)word];
+            crc = t[0x700 + (byte)word] ^ t[0x600 + (byte)(word >> 8)]
+                ^ t[0x500 + (byte)(word >> 16)] ^ t[0x400 + (byte)(word >> 24)]
+                ^ t[0x300 + (byte)(word >> 32)] ^ t[0x200 + (byte)(word >> 40)]
+                ^ t[0x100 + (byte)(word >> 48)] ^ t[(byte)(word >> 56)];
         }
         foreach (var next in bytes)
-            crc = Tables[0][(byte)(crc ^ next)] ^ (crc >> 8);
+            crc = t[(byte)(crc ^ next)] ^ (crc >> 8);
         return crc;
     }
 
-    // Table n has what a byte comes to with n zero bytes behind it.
-    private static ulong[][] BuildTables()
+    // Table n, at n * 256, has the checksum of each byte followed by n zero bytes.
+    private static ulong[] BuildTables()
     {
-        var tables = new ulong[Slices][];
-        for (var slice = 0; slice < Slices; slice++)
+        var tables = new ulong[Slices * 256];
+        for (var i = 0; i < tables.Length; i++)
         {
-            tables[slice] = new ulong[256];
-            for (var i = 0; i < 256; i++)
-            {
-                var crc = slice == 0 ? (ulong)i : tables[slice - 1][i];
-                for (var bit = 0; bit < 8; bit++)
-                    crc = (crc >> 1) ^ ((crc & 1) * Polynomial);
-                tables[slice][i] = crc;
-            }
+            var crc = i < 256 ? (ulong)i : tables[i - 256];
+            for (var bit = 0; bit < 8; bit++)
+                crc = (crc >> 1) ^ ((crc & 1) * Polynomial);
+            tables[i] = crc;
         }
         return tables;
     }

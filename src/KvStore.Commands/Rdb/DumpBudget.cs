@@ -26,11 +26,14 @@ internal sealed class DumpBudget
         MaxBytes = Math.Max((long)BytesPerPayloadByte * payloadBytes, (long)BytesPerValueByte * maxLength);
     }
 
+    /// <summary>Creates a budget without a total, for a reader that does not keep what it has read.</summary>
+    public DumpBudget(int maxLength) => (MaxLength, MaxBytes) = (maxLength, long.MaxValue);
+
     public int MaxLength { get; }
 
     public long MaxBytes { get; }
 
-    /// <summary>Whether a string or member was longer than <see cref="MaxLength"/>.</summary>
+    /// <summary>Whether a string or member was longer than <see cref="MaxLength"/>, and so left out.</summary>
     public bool IsTooLong { get; private set; }
 
     public bool IsExceeded => _spent > MaxBytes;

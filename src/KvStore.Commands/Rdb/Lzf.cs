@@ -11,6 +11,13 @@ namespace KvStore.Commands.Rdb;
 /// </summary>
 internal static class Lzf
 {
+    /// <summary>The greatest expansion: a copy of 3 bytes yields 264.</summary>
+    private const int MaxRatio = 88;
+
+    /// <summary>Whether a text can have this compressed length. Check it before allocating either.</summary>
+    public static bool IsPlausible(ulong compressedLength, int textLength) =>
+        compressedLength <= 2UL * (ulong)textLength && (ulong)textLength <= compressedLength * MaxRatio;
+
     /// <summary>Expands all of <paramref name="compressed"/>; false when it does not fill the text exactly.</summary>
     public static bool TryExpand(ReadOnlySpan<byte> compressed, Span<byte> text)
     {

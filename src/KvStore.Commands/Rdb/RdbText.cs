@@ -70,7 +70,7 @@ internal static class RdbText
         return length;
     }
 
-    /// <summary>Reads a string.</summary>
+    /// <summary>Reads a string. One that is too long for the budget is skipped, and read as empty.</summary>
     /// <param name="input">Where it begins.</param>
     /// <param name="budget">Pays for an element and for expanded bytes. If it refuses, the input fails.</param>
     public static ReadOnlySpan<byte> Read(scoped ref ByteCursor input, DumpBudget budget)
@@ -79,7 +79,7 @@ internal static class RdbText
             input.Fail();
         var length = ReadLength(ref input, out var isCode);
         if (!isCode)
-            return input.Take(length);
+            return length > (ulong)budget.MaxLength ? Skip(ref input, length, length, budget) : input.Take(length);
         if (length < 3)
             return Print(input.LittleEndian(1 << (int)length));
         if (length > 3)
@@ -89,8 +89,12 @@ internal static class RdbText
         }
         var compressedLength = ReadLength(ref input);
         var textLength = ReadLength(ref input);
+        if (textLength > (ulong)budget.MaxLength)
+            return Skip(ref input, compressedLength, textLength, budget);
+        if (!Lzf.IsPlausible(compressedLength, (int)textLength))
+            input.Fail();
         var compressed = input.Take(compressedLength);
-        if (input.HasFailed || !budget.Allows(textLength) || !budget.TrySpend((long)textLength))
+        if (input.HasFailed || !budget.TrySpend((long)textLength))
         {
             input.Fail();
             return [];
@@ -101,11 +105,34 @@ internal static class RdbText
         return text;
     }
 
+    /// <summary>Reads a string that packs several elements, such as a listpack, and returns those.</summary>
+    /// <param name="input">Where it begins. It fails if the string is malformed.</param>
+    /// <param name="budget">Pays for the string and the elements.</param>
+    /// <param name="unpack">Returns null if the string is malformed.</param>
+    public static List<byte[]> ReadPacked(
+        scoped ref ByteCursor input, DumpBudget budget, Func<ReadOnlySpan<byte>, DumpBudget, List<byte[]>?> unpack)
+    {
+        var elements = unpack(Read(ref input, budget), budget);
+        if (elements is null && !budget.IsTooLong)
+            input.Fail();
+        return elements ?? [];
+    }
+
     /// <summary>An integer as the string that it stands for.</summary>
     public static byte[] Print(long number)
     {
         Span<byte> digits = stackalloc byte[AsciiInteger.MaxLength];
         return digits[..AsciiInteger.Write(digits, number)].ToArray();
+    }
+
+    private static ReadOnlySpan<byte> Skip(
+        scoped ref ByteCursor input, ulong storedLength, ulong textLength, DumpBudget budget)
+    {
+        input.Skip(storedLength);
+        // A length beyond the end of the input is damage, not a long string.
+        if (!input.HasFailed)
+            budget.Allows(textLength);
+        return [];
     }
 
     private static ulong ReadLength(scoped ref ByteCursor input, out bool isCode)

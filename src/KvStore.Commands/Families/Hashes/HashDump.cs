@@ -20,6 +20,14 @@ internal static class HashDump
     // value and expiry (0 for none).
     private const byte ListpackWithExpiry = 25;
 
+    // Written only while a field has an expiry:
+    //   22, Valkey 9                  count, { field, value, time (8 bytes) }
+    //   24, Redis 7.4                 time (8 bytes), count, { time as a length, field, value }
+    //   22 and 23, Redis 7.4 RC       24 and 25 without the first time
+    private const byte Expiring = 22;
+    private const byte EarlyListpackWithExpiry = 23;
+    private const byte ExpiringWithMinimum = 24;
+
     private const string FieldsExpire = "the hash has fields with their own expiry, which is not supported; "
         + "remove it with HPERSIST before DUMP";
 
@@ -40,43 +48,62 @@ internal static class HashDump
         reply.Bulk(DumpPayload.Seal(output));
     }
 
+    public static bool CanRead(DumpFormat format) => format.Type is Plain or Ziplist or Listpack or Expiring
+        || (!format.IsValkey && format.Type is EarlyListpackWithExpiry or ExpiringWithMinimum or ListpackWithExpiry);
+
     public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {
-        List<byte[]> parts;
+        if (!CanRead(format))
+            return null;
+        var fields = new List<(byte[] Name, byte[] Value)>();
+        return TryRead(format, ref input, budget, (name, value) => fields.Add((name.ToArray(), value.ToArray())))
+            ? new(fields)
+            : new([], FieldsExpire);
+    }
+
+    /// <summary>Reads a hash field by field. If any field has an expiry, it passes none and returns false.</summary>
+    public static bool TryRead(
+        DumpFormat format,
+        ref ByteCursor input,
+        DumpBudget budget,
+        Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> onField)
+    {
+        if (format.Type is ExpiringWithMinimum or ListpackWithExpiry)
+            input.Take(sizeof(long));
         switch (format.Type)
         {
             case Plain:
-                parts = [];
-                for (var left = 2 * RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
-                    parts.Add(RdbText.Read(ref input, budget).ToArray());
-                return Pair(parts, partsPerField: 2, ref input);
-            case Listpack:
-                parts = PackedList.ReadListpack(RdbText.Read(ref input, budget), budget) ?? [];
-                return Pair(parts, partsPerField: 2, ref input);
-            case Ziplist:
-                parts = PackedList.ReadZiplist(RdbText.Read(ref input, budget), budget) ?? [];
-                return Pair(parts, partsPerField: 2, ref input);
-            case ListpackWithExpiry when !format.IsValkey:
-                input.Take(sizeof(long));
-                parts = PackedList.ReadListpack(RdbText.Read(ref input, budget), budget) ?? [];
-                return parts.Chunk(3).Any(static triple => triple is [_, _, not [(byte)'0']])
-                    ? new([], FieldsExpire)
-                    : Pair(parts, partsPerField: 3, ref input);
-            // The other encodings with an expiry for each field.
-            case 22:
-            case 23 or 24 when !format.IsValkey:
-                return new([], FieldsExpire);
-            default:
-                return null;
+                for (var left = RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
+                    onField(RdbText.Read(ref input, budget).ToArray(), RdbText.Read(ref input, budget));
+                return true;
+            case Expiring or ExpiringWithMinimum:
+                SkipExpiring(format, ref input, budget);
+                return false;
         }
+        var parts = RdbText.ReadPacked(
+            ref input, budget, format.Type == Ziplist ? PackedList.ReadZiplist : PackedList.ReadListpack);
+        var step = format.Type is Ziplist or Listpack ? 2 : 3;
+        if (format.Type == EarlyListpackWithExpiry
+            || (step == 3 && parts.Chunk(3).Any(static triple => triple is [_, _, not [(byte)'0']])))
+            return false;
+        if (parts.Count % step != 0)
+            input.Fail();
+        for (var i = 0; i + step <= parts.Count; i += step)
+            onField(parts[i], parts[i + 1]);
+        return true;
     }
 
-    private static DumpedMembers Pair(List<byte[]> parts, int partsPerField, ref ByteCursor input)
+    private static void SkipExpiring(DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {
-        if (parts.Count % partsPerField != 0)
-            input.Fail();
-        var fields = parts.Chunk(partsPerField).Where(field => field.Length == partsPerField);
-        return new([.. fields.Select(static field => (field[0], field[1]))]);
+        for (var left = RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
+        {
+            if (!format.IsValkey)
+                RdbText.ReadLength(ref input);
+            RdbText.Read(ref input, budget);
+            RdbText.Read(ref input, budget);
+            if (format.IsValkey)
+                input.Take(sizeof(long));
+        }
     }
 
     private struct DumpSize : IEntryVisitor

@@ -38,32 +38,49 @@ internal static class ListDump
         reply.Bulk(DumpPayload.Seal(output));
     }
 
+    public static bool CanRead(DumpFormat format) => format.Type is Plain or Ziplist or Ziplists or Quicklist;
+
     /// <summary>Names the members by their index. They get positions when they are stored.</summary>
     public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {
-        if (format.Type is not (Plain or Ziplist or Ziplists or Quicklist))
+        if (!CanRead(format))
             return null;
         var members = new List<(byte[] Name, byte[] Value)>();
+        Read(format, ref input, budget, element =>
+        {
+            if (!budget.Allows((ulong)element.Length + ListPosition.MaxBytes))
+                return;
+            var name = new byte[sizeof(int)];
+            BinaryPrimitives.WriteInt32BigEndian(name, members.Count);
+            members.Add((name, element.ToArray()));
+        });
+        return new(members);
+    }
+
+    /// <summary>Reads a list element by element.</summary>
+    public static void Read(
+        DumpFormat format, ref ByteCursor input, DumpBudget budget, Action<ReadOnlySpan<byte>> onElement)
+    {
+        var isZiplist = format.Type is Ziplist or Ziplists;
         var nodes = format.Type == Ziplist ? 1 : RdbText.ReadLength(ref input);
         for (; nodes > 0 && !input.HasFailed; nodes--)
         {
             var container = format.Type == Quicklist ? RdbText.ReadLength(ref input) : ElementNode;
-            var node = RdbText.Read(ref input, budget);
-            var elements = format.Type is Ziplist or Ziplists ? PackedList.ReadZiplist(node, budget)
-                : container == ListpackNode ? PackedList.ReadListpack(node, budget)
-                : container == ElementNode ? [node.ToArray()]
-                : null;
-            if (elements is null)
-                input.Fail();
-            foreach (var element in elements ?? [])
+            if (isZiplist || container == ListpackNode)
             {
-                if (!budget.Allows((ulong)element.Length + ListPosition.MaxBytes))
-                    input.Fail();
-                var name = new byte[sizeof(int)];
-                BinaryPrimitives.WriteInt32BigEndian(name, members.Count);
-                members.Add((name, element));
+                var elements = RdbText.ReadPacked(
+                    ref input, budget, isZiplist ? PackedList.ReadZiplist : PackedList.ReadListpack);
+                foreach (var element in elements)
+                    onElement(element);
+            }
+            else if (container == ElementNode)
+            {
+                onElement(RdbText.Read(ref input, budget));
+            }
+            else
+            {
+                input.Fail();
             }
         }
-        return new(members);
     }
 }

@@ -56,26 +56,29 @@ internal sealed class SetType : CollectionType
 
     public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {
-        List<byte[]>? names;
-        switch (format.Type)
+        if (!CanRead(format))
+            return null;
+        var members = new DumpedMembers([]);
+        Read(format, ref input, budget, name => members.All.Add(MemberOf(name.ToArray())));
+        return members;
+    }
+
+    public static bool CanRead(DumpFormat format) => format.Type is Plain or Intset or Listpack;
+
+    /// <summary>Reads a dumped set member by member.</summary>
+    public static void Read(
+        DumpFormat format, ref ByteCursor input, DumpBudget budget, Action<ReadOnlySpan<byte>> onMember)
+    {
+        if (format.Type == Plain)
         {
-            case Plain:
-                names = [];
-                for (var left = RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
-                    names.Add(RdbText.Read(ref input, budget).ToArray());
-                break;
-            case Intset:
-                names = IntegerSet.Read(RdbText.Read(ref input, budget), budget);
-                break;
-            case Listpack:
-                names = PackedList.ReadListpack(RdbText.Read(ref input, budget), budget);
-                break;
-            default:
-                return null;
+            for (var left = RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
+                onMember(RdbText.Read(ref input, budget));
+            return;
         }
-        if (names is null)
-            input.Fail();
-        return new(names?.ConvertAll(MemberOf) ?? []);
+        var names = RdbText.ReadPacked(
+            ref input, budget, format.Type == Intset ? IntegerSet.Read : PackedList.ReadListpack);
+        foreach (var name in names)
+            onMember(name);
     }
 
     private static (string, CommandEvents) Stores(string command) =>

@@ -40,40 +40,46 @@ internal static class SortedSetDump
         reply.Bulk(DumpPayload.Seal(output));
     }
 
+    public static bool CanRead(DumpFormat format) => format.Type is TextScores or BinaryScores or Ziplist or Listpack;
+
     public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {
+        if (!CanRead(format))
+            return null;
         var members = new DumpedMembers([]);
-        switch (format.Type)
+        Read(format, ref input, budget, (name, score) => members.All.Add((name.ToArray(), Score.ToArray(score))));
+        return members;
+    }
+
+    /// <summary>Reads a sorted set member by member.</summary>
+    public static void Read(
+        DumpFormat format, ref ByteCursor input, DumpBudget budget, Action<ReadOnlySpan<byte>, double> onMember)
+    {
+        if (format.Type is Ziplist or Listpack)
         {
-            case TextScores or BinaryScores:
-                for (var left = RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
-                {
-                    var name = RdbText.Read(ref input, budget).ToArray();
-                    var score = format.Type == TextScores
-                        ? ReadTextScore(ref input)
-                        : BitConverter.Int64BitsToDouble(input.LittleEndian(sizeof(double)));
-                    Add(members, name, score, ref input);
-                }
-                return members;
-            case Ziplist or Listpack:
-                var packed = RdbText.Read(ref input, budget);
-                var parts = format.Type == Ziplist
-                    ? PackedList.ReadZiplist(packed, budget)
-                    : PackedList.ReadListpack(packed, budget);
-                foreach (var pair in (parts ?? []).Chunk(2))
-                    Add(members, pair[0], pair.Length == 2 ? Parse(pair[1]) : double.NaN, ref input);
-                return members;
-            default:
-                return null;
+            var parts = RdbText.ReadPacked(
+                ref input, budget, format.Type == Ziplist ? PackedList.ReadZiplist : PackedList.ReadListpack);
+            foreach (var pair in parts.Chunk(2))
+                Pass(pair[0], pair.Length == 2 ? Parse(pair[1]) : double.NaN, ref input, onMember);
+            return;
+        }
+        for (var left = RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
+        {
+            var name = RdbText.Read(ref input, budget).ToArray();
+            var score = format.Type == TextScores
+                ? ReadTextScore(ref input)
+                : BitConverter.Int64BitsToDouble(input.LittleEndian(sizeof(double)));
+            Pass(name, score, ref input, onMember);
         }
     }
 
-    private static void Add(DumpedMembers members, byte[] name, double score, ref ByteCursor input)
+    private static void Pass(
+        byte[] name, double score, ref ByteCursor input, Action<ReadOnlySpan<byte>, double> onMember)
     {
         if (double.IsNaN(score))
             input.Fail();
         else
-            members.All.Add((name, Score.ToArray(score)));
+            onMember(name, score);
     }
 
     private static double ReadTextScore(ref ByteCursor input) => input.Byte() switch

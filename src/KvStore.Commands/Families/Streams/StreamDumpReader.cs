@@ -1,13 +1,11 @@
-using System.Buffers.Binary;
 using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Rdb;
-using KvStore.Commands.Types;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Streams;
 
 /// <summary>
-/// Reads the RDB encodings of a stream for RESTORE. A number in brackets is the first type that has the part.
+/// Reads the RDB encodings of a stream. A number in brackets is the first type that has the part.
 /// <code>
 /// stream   = count, { node }, length, last id, [19: first id, greatest deleted id, entries added],
 ///            count, { group }, [26: producers]
@@ -36,46 +34,45 @@ internal ref struct StreamDumpReader
 
     private readonly byte _type;
     private readonly DumpBudget _budget;
-    private readonly List<(byte[] Name, byte[] Value)> _members = [];
-    private readonly List<(StreamId Id, List<byte[]> Parts)> _entries = [];
+    private readonly IStreamVisitor _visitor;
     private ByteCursor _input;
-    private string? _unsupported;
+    private long _length;
+    private StreamId _firstId;
+    private StreamId _topId;
 
-    private StreamDumpReader(byte type, ByteCursor input, DumpBudget budget)
+    private StreamDumpReader(byte type, ByteCursor input, DumpBudget budget, IStreamVisitor visitor)
     {
-        (_type, _budget) = (type, budget);
+        (_type, _budget, _visitor) = (type, budget, visitor);
         _input = input;
     }
 
-    public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, DumpBudget budget)
+    public static bool CanRead(DumpFormat format) => format.Type is Original or WithCounters or WithActiveTime
+        || (!format.IsValkey && format.Type is WithProducers or WithReleased);
+
+    /// <summary>Reads a stream. It keeps one node, or the pending entries of one group, in memory at a time.</summary>
+    public static void Read(DumpFormat format, ref ByteCursor input, DumpBudget budget, IStreamVisitor visitor)
     {
-        if (format.Type is not (Original or WithCounters or WithActiveTime)
-            && (format.IsValkey || format.Type is not (WithProducers or WithReleased)))
-            return null;
-        var reader = new StreamDumpReader(format.Type, input, budget);
+        var reader = new StreamDumpReader(format.Type, input, budget, visitor);
         reader.ReadStream();
         input = reader._input;
-        return new(reader._members, reader._unsupported);
     }
 
     private void ReadStream()
     {
         for (var left = Number(); HasMore(left); left--)
             ReadNode();
-        Require(Number() == (ulong)_entries.Count);
-        var state = new StreamState(Id(), StreamId.Zero, _entries.Count);
+        Require(Number() == (ulong)_length || _budget.IsTooLong);
+        var state = new StreamState(Id(), StreamId.Zero, _length);
         if (_type >= WithCounters)
         {
             Id();
             state = new(state.LastId, Id(), (long)Number());
         }
-        Require(_entries.Count == 0 || _entries[^1].Id <= state.LastId);
-        var value = new byte[StreamState.Size];
-        state.Write(value);
-        Add(StreamNames.State, value);
-        for (var i = 0; i < _entries.Count && !_input.HasFailed; i++)
-            AddEntry(i, unchecked(state.EntriesAdded - _entries.Count + i + 1));
-        var progress = new ReadProgress(state, _entries.Count == 0 ? StreamId.Zero : _entries[0].Id, _entries.Count);
+        Require(_topId <= state.LastId);
+        if (_input.HasFailed)
+            return;
+        _visitor.State(state);
+        var progress = new ReadProgress(state, _firstId, (int)Math.Min(_length, int.MaxValue));
         for (var left = Number(); HasMore(left); left--)
             ReadGroup(progress);
         if (_type >= WithProducers)
@@ -87,8 +84,10 @@ internal ref struct StreamDumpReader
         var name = Text();
         Require(name.Length == StreamId.Size);
         var first = StreamId.Read(name);
-        var elements = new Queue<byte[]>(PackedList.ReadListpack(Text(), _budget) ?? []);
-        var expected = _entries.Count + Integer(elements);
+        var elements = new Queue<byte[]>(RdbText.ReadPacked(ref _input, _budget, PackedList.ReadListpack));
+        if (_budget.IsTooLong)
+            return;
+        var expected = _length + Integer(elements);
         Integer(elements);
         var shared = Take(elements, Integer(elements));
         Require(Integer(elements) == 0);
@@ -104,67 +103,44 @@ internal ref struct StreamDumpReader
             if ((flags & DeletedFlag) != 0)
                 continue;
             // Equal ids are accepted: a partition can leave them in a stream of this store.
-            Require(_entries.Count == 0 || _entries[^1].Id <= id);
-            _entries.Add((id, parts));
+            Require(_topId <= id);
+            _topId = id;
+            if (_length++ == 0)
+                _firstId = id;
+            _visitor.Entry(id, parts);
         }
-        Require(_entries.Count == expected);
-    }
-
-    private void AddEntry(int index, long number)
-    {
-        var (id, parts) = _entries[index];
-        var size = StreamEntry.SizeOf(number) + parts.Sum(static part => (long)StreamEntry.SizeOf(part));
-        Require(_budget.Allows((ulong)size));
-        if (_input.HasFailed)
-            return;
-        var value = new byte[size];
-        var rest = value.AsSpan();
-        StreamEntry.Append(ref rest, number);
-        foreach (var part in parts)
-            StreamEntry.Append(ref rest, part);
-        Span<byte> name = stackalloc byte[StreamNames.EntrySize];
-        StreamNames.WriteEntry(name, id, new UInt128((ulong)index, 0));
-        Add(name, value);
+        Require(_length == expected);
     }
 
     private void ReadGroup(ReadProgress progress)
     {
-        var group = new GroupKey(Name(), generation: 0);
+        var name = Text().ToArray();
         var last = Id();
-        var position = new GroupPosition(last, _type >= WithCounters ? (long)Number() : progress.CountUpTo(last));
-        var definition = new byte[ConsumerGroup.DefinitionSize];
-        ConsumerGroup.WriteDefinition(definition, group.Generation, position);
-        Add(StreamNames.Group(group.Name), definition);
+        _visitor.Group(name, new(last, _type >= WithCounters ? (long)Number() : progress.CountUpTo(last)));
         var unowned = new Dictionary<StreamId, Delivery>();
         for (var left = Number(); HasMore(left); left--)
             Require(unowned.TryAdd(RawId(), new Delivery(Time(), (long)Number())));
         for (var left = Number(); HasMore(left); left--)
         {
-            var consumer = Name();
-            var seen = new byte[sizeof(long)];
-            BinaryPrimitives.WriteInt64BigEndian(seen, Time());
-            Add(StreamNames.Consumer(group, consumer), seen);
+            var consumer = Text().ToArray();
+            _visitor.Consumer(consumer, Time());
             if (_type >= WithActiveTime)
                 Time();
-            ReadOwned(group, consumer, unowned);
+            ReadOwned(consumer, unowned);
         }
         // Redis lists released entries under an empty name too. Any consumer can claim them.
         if (_type >= WithReleased)
-            ReadOwned(group, [], unowned);
+            ReadOwned([], unowned);
         Require(unowned.Count == 0);
     }
 
-    private void ReadOwned(
-        scoped GroupKey group, scoped ReadOnlySpan<byte> consumer, Dictionary<StreamId, Delivery> unowned)
+    private void ReadOwned(byte[] consumer, Dictionary<StreamId, Delivery> unowned)
     {
         for (var left = Number(); HasMore(left); left--)
         {
             var id = RawId();
             Require(unowned.Remove(id, out var delivery));
-            var value = new byte[Delivery.Size];
-            delivery.Write(value);
-            Add(StreamNames.Pending(group, id, consumer), value);
-            Add(StreamNames.PendingByConsumer(group, consumer, id), value);
+            _visitor.Pending(id, consumer, delivery);
         }
     }
 
@@ -184,13 +160,6 @@ internal ref struct StreamDumpReader
         }
         Number();
         Number();
-    }
-
-    private void Add(scoped ReadOnlySpan<byte> name, byte[] value)
-    {
-        // Each entry repeats its node's shared fields, and each pending entry its group's and consumer's names.
-        Require(_budget.TrySpend(name.Length + value.Length));
-        _members.Add((name.ToArray(), value));
     }
 
     private List<byte[]> Take(Queue<byte[]> elements, long count)
@@ -221,19 +190,25 @@ internal ref struct StreamDumpReader
 
     private ReadOnlySpan<byte> Text() => RdbText.Read(ref _input, _budget);
 
-    private ReadOnlySpan<byte> Name()
-    {
-        var name = Text();
-        if (name.Length <= StreamNames.MaxNameBytes)
-            return name;
-        _unsupported = $"the name of a group or consumer exceeds {StreamNames.MaxNameBytes} bytes";
-        _input.Fail();
-        return [];
-    }
-
     private StreamId Id() => new(Number(), Number());
 
     private StreamId RawId() => StreamId.Read(_input.Take(StreamId.Size));
 
     private long Time() => _input.LittleEndian(sizeof(long));
+}
+
+/// <summary>Receives the parts of a dumped stream: <c>{ Entry } State { Group { Consumer | Pending } }</c>.</summary>
+internal interface IStreamVisitor
+{
+    /// <summary>An entry, with its names and values in turn.</summary>
+    void Entry(StreamId id, List<byte[]> parts);
+
+    void State(StreamState state);
+
+    void Group(byte[] name, GroupPosition position);
+
+    void Consumer(byte[] name, long seenAtMs);
+
+    /// <summary>A pending entry of the last group. The consumer's name is empty if XNACK released the entry.</summary>
+    void Pending(StreamId id, byte[] consumer, Delivery delivery);
 }

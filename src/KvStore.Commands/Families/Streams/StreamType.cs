@@ -50,7 +50,7 @@ internal sealed class StreamType : CollectionType
         StreamDumpWriter.Write(new StoredStream(collections, key), reply);
 
     public override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget) =>
-        StreamDumpReader.Read(format, ref input, budget);
+        RestoredStream.Read(format, ref input, budget);
 
     private static KeyEvent EventOf(string command) => new(KeyspaceEventClasses.Streams, command.Replace('|', '-'));
 }

@@ -29,8 +29,8 @@ internal readonly ref struct DumpedValue
         if (Type == KeyType.None)
             Unsupported = Describe(format.Type);
         var fits = Members.TrueForAll(member => budget.Allows((ulong)member.Name.Length + (ulong)member.Value.Length));
-        IsValid = !input.HasFailed && input.Remaining == 0 && fits && !budget.IsExceeded && Unsupported is null
-            && (Type == KeyType.String || (Members.Count > 0 && AreDistinct(Members)));
+        IsValid = !input.HasFailed && input.Remaining == 0 && fits && !budget.IsTooLong && !budget.IsExceeded
+            && Unsupported is null && (Type == KeyType.String || (Members.Count > 0 && AreDistinct(Members)));
     }
 
     /// <summary>Its type; <see cref="KeyType.None"/> for one that this store does not have.</summary>
