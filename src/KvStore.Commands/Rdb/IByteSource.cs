@@ -9,7 +9,7 @@ internal interface IByteSource
     /// <summary>Returns at least <paramref name="length"/> bytes, starting with the unread ones.</summary>
     ReadOnlySpan<byte> Refill(int unread, ulong length);
 
-    /// <summary>Discards <paramref name="length"/> bytes, starting with the unread ones, and returns the next.</summary>
+    /// <summary>Discards <paramref name="length"/> bytes, the unread ones first, and returns the next.</summary>
     ReadOnlySpan<byte> Skip(int unread, ulong length);
 
     /// <summary>Reports that the bytes just read are not valid.</summary>

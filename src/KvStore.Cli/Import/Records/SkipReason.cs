@@ -15,6 +15,9 @@ internal static class SkipReason
     public const string ValueTooLong = "value longer than kv.limits.value";
     public const string NoDatabase = "database not available on the target";
 
+    /// <summary>Not a key. Modules save such a record even if they were never used.</summary>
+    public const string ModuleState = "internal state of a module";
+
     /// <summary>Whether skipping a key for this reason is normal, so that the import still succeeds.</summary>
-    public static bool IsExpected(string reason) => reason is Exists or Expired or Empty or Deleted;
+    public static bool IsExpected(string reason) => reason is Exists or Expired or Empty or Deleted or ModuleState;
 }

@@ -1,0 +1,33 @@
+using KvStore.Cli.Import.Records;
+using KvStore.Commands.Rdb;
+
+namespace KvStore.Cli.Import.Redis;
+
+/// <summary>A snapshot of Redis or Valkey, in a seekable file that the caller closes.</summary>
+internal sealed class RdbFileSource(Stream file) : IImportSource
+{
+    private RdbInput? _input;
+
+    public bool CanReadTwice => true;
+
+    public long Position => _input?.Start ?? 0;
+
+    public long Total { get; } = file.Length;
+
+    public Task ReadAsync(IRecordSink sink)
+    {
+        Span<byte> header = stackalloc byte[RdbHeader.Size];
+        file.Position = 0;
+        var version = RdbHeader.Parse(header[..file.ReadAtLeast(header, header.Length, throwOnEndOfStream: false)]);
+        file.Position = 0;
+        _input = new RdbInput(file);
+        var cursor = new ByteCursor([], _input);
+        cursor.Take(RdbHeader.Size);
+        new RdbRecordReader(_input, version, sink).ReadToEnd(ref cursor, Total);
+        return Task.CompletedTask;
+    }
+
+    public void Dispose()
+    {
+    }
+}

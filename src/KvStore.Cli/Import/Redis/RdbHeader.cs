@@ -1,0 +1,53 @@
+using System.Globalization;
+using KvStore.Cli.Import.Records;
+
+namespace KvStore.Cli.Import.Redis;
+
+/// <summary>The start of an RDB file: <c>"REDIS" 4*DIGIT | "VALKEY" 3*DIGIT</c>, the format's version.</summary>
+internal static class RdbHeader
+{
+    public const int Size = 9;
+
+    /// <summary>The advice for a file that cannot be read here although its server can.</summary>
+    public const string UseServer = "load it into a server and import from redis://HOST:PORT";
+
+    public const string AppendOnlyFile = "this is part of an append-only file (AOF), not a complete snapshot; "
+        + "import the RDB file that SAVE writes, or from redis://HOST:PORT";
+
+    // Redis 2.6 (the first with a checksum) to 8.10, and Valkey 9.0 to 9.2. Valkey 7 and 8 write Redis's version 11.
+    private const int OldestRedis = 5;
+    private const int NewestRedis = 15;
+    private const int OldestValkey = 80;
+    private const int NewestValkey = 81;
+
+    /// <summary>Returns the version.</summary>
+    /// <exception cref="DamagedInputException">It is another kind of file, or an unsupported version.</exception>
+    public static int Parse(ReadOnlySpan<byte> start)
+    {
+        var isValkey = start.StartsWith("VALKEY"u8);
+        var digitsAt = isValkey ? "VALKEY".Length : "REDIS".Length;
+        if (start.Length < Size
+            || !(isValkey || start.StartsWith("REDIS"u8))
+            || !int.TryParse(start[digitsAt..Size], NumberStyles.None, CultureInfo.InvariantCulture, out var version))
+            throw DamagedInputException.AtByte(0, Describe(start));
+        var (oldest, newest) = isValkey ? (OldestValkey, NewestValkey) : (OldestRedis, NewestRedis);
+        if (version >= oldest && version <= newest)
+            return version;
+        var age = version > newest ? "newer" : "older";
+        throw DamagedInputException.AtByte(
+            digitsAt,
+            $"RDB version {version} is {age} than the versions that kv reads, {oldest} to {newest}; {UseServer}");
+    }
+
+    /// <summary>Whether a file starts with a command or a timestamp, as an AOF without an RDB preamble does.</summary>
+    public static bool IsAppendOnlyFile(ReadOnlySpan<byte> start) =>
+        start.StartsWith("*2\r\n$"u8) || start.StartsWith("#TS:"u8);
+
+    private static string Describe(ReadOnlySpan<byte> start) => start switch
+    {
+        [] => "the file is empty",
+        [0x1F, 0x8B, ..] => "the file is compressed with gzip; decompress it first",
+        _ when IsAppendOnlyFile(start) => AppendOnlyFile,
+        _ => "this is not an RDB file: it does not start with REDIS or VALKEY and a version",
+    };
+}

@@ -1,0 +1,98 @@
+using KvStore.Cli.Import.Records;
+using KvStore.Commands.Families.Hashes;
+using KvStore.Commands.Families.Lists;
+using KvStore.Commands.Families.Sets;
+using KvStore.Commands.Families.SortedSets;
+using KvStore.Commands.Families.Streams;
+using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Commands.Rdb;
+
+namespace KvStore.Cli.Import.Redis;
+
+/// <summary>Passes a value of an RDB file or a DUMP payload to a sink, using the readers of RESTORE.</summary>
+internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
+{
+    /// <summary>A packed list is one string, which may have other elements besides the longest allowed.</summary>
+    private const int PackingBytes = 1024 * 1024;
+
+    /// <summary>Redis's own limit for a string.</summary>
+    private const int MaxStringBytes = 512 * 1024 * 1024;
+
+    private readonly int _maxLength = Math.Min(sink.MaxValueBytes, MaxStringBytes) + PackingBytes;
+    private DumpBudget? _budget;
+
+    /// <summary>Whether the format is that of a type which this store has.</summary>
+    public static bool CanRead(DumpFormat format) =>
+        format.Type == DumpPayload.StringType || KindOf(format) is not null;
+
+    /// <summary>A budget in which no string has been too long yet.</summary>
+    public DumpBudget NextBudget() => _budget is { IsTooLong: false } ? _budget : _budget = new(_maxLength);
+
+    /// <summary>Reads a value for which <see cref="CanRead"/> is true.</summary>
+    public void Read(scoped RecordKey key, DumpFormat format, ref ByteCursor input)
+    {
+        var budget = NextBudget();
+        if (format.Type == DumpPayload.StringType)
+        {
+            var value = RdbText.Read(ref input, budget);
+            if (budget.IsTooLong)
+                sink.Skip(key, SkipReason.ValueTooLong);
+            else
+                sink.String(key, value);
+            return;
+        }
+        var kind = KindOf(format)!.Value;
+        sink.Begin(key, kind);
+        if (!TryReadMembers(kind, format, ref input, budget))
+            sink.Abandon(RedisSkipReason.FieldsExpire);
+        else if (budget.IsTooLong)
+            sink.Abandon(SkipReason.ValueTooLong);
+        else
+            sink.End();
+    }
+
+    void IStreamVisitor.Entry(StreamId id, List<byte[]> parts) => sink.Entry(IdOf(id), parts);
+
+    void IStreamVisitor.State(StreamState state) =>
+        sink.Counters(IdOf(state.LastId), state.EntriesAdded, IdOf(state.MaxDeletedId));
+
+    void IStreamVisitor.Group(byte[] name, GroupPosition position) =>
+        sink.Group(name, IdOf(position.LastDelivered), position.EntriesRead);
+
+    void IStreamVisitor.Consumer(byte[] name, long seenAtMs) => sink.Consumer(name, seenAtMs);
+
+    void IStreamVisitor.Pending(StreamId id, byte[] consumer, Delivery delivery) =>
+        sink.Pending(IdOf(id), consumer, delivery.AtMs, delivery.Count);
+
+    private static EntryId IdOf(StreamId id) => new(id.Ms, id.Sequence);
+
+    private static CollectionKind? KindOf(DumpFormat format) =>
+        HashDump.CanRead(format) ? CollectionKind.Hash
+        : ListDump.CanRead(format) ? CollectionKind.List
+        : SetType.CanRead(format) ? CollectionKind.Set
+        : SortedSetDump.CanRead(format) ? CollectionKind.SortedSet
+        : StreamDumpReader.CanRead(format) ? CollectionKind.Stream
+        : null;
+
+    private bool TryReadMembers(CollectionKind kind, DumpFormat format, ref ByteCursor input, DumpBudget budget)
+    {
+        switch (kind)
+        {
+            case CollectionKind.Hash:
+                return HashDump.TryRead(format, ref input, budget, sink.Field);
+            case CollectionKind.List:
+                ListDump.Read(format, ref input, budget, sink.Item);
+                break;
+            case CollectionKind.Set:
+                SetType.Read(format, ref input, budget, sink.Item);
+                break;
+            case CollectionKind.SortedSet:
+                SortedSetDump.Read(format, ref input, budget, sink.Scored);
+                break;
+            default:
+                StreamDumpReader.Read(format, ref input, budget, this);
+                break;
+        }
+        return true;
+    }
+}
