@@ -1,0 +1,58 @@
+// The overview: warnings, figures, groups and nodes, the slot map, and plots.
+import { cluster } from "../lib/cluster.js";
+import { button, empty, h, panel, table, update } from "../lib/dom.js";
+import { latency, size, whole } from "../lib/format.js";
+import { operations } from "../operations/catalog.js";
+import { plots } from "./plots.js";
+import { groupCards, slotMap } from "./topology.js";
+
+const links = new Map([["keys", ["#keys", "Browse keys"]], ["clients", ["#activity?tab=clients", "Show clients"]]]);
+
+export function overviewView(_, signal) {
+  const warnings = h("ul", { class: "panel warnings", "aria-label": "Warnings", "aria-live": "polite" });
+  const figures = h("dl", { class: "figures" });
+  const [topology, busiest] = [h("div"), h("div")];
+  cluster.watch(() => {
+    const { status } = cluster;
+    update(warnings, [...status.unready.map(text => ({ text })), ...cluster.warnings].map(warning));
+    update(figures, figuresOf(status));
+    update(topology, groupCards(), slotMap());
+    update(busiest, busiestCommands(status));
+  }, signal);
+  return h("div", { class: "stack" },
+    warnings,
+    figures,
+    panel("Cluster", topology),
+    !cluster.refusal && plots(signal),
+    panel("Busiest commands on this node", busiest));
+}
+
+function warning({ text, action, target }) {
+  const [link, operation] = [links.get(action), operations.get(action)];
+  return h("li", {},
+    h("span", {}, text),
+    link && h("a", { href: link[0] }, link[1]),
+    operation && button(operation.label(target), () => operation.start(target)));
+}
+
+function figuresOf({ commandsPerSecond, processed, data, clients, conflicts, group, groups }) {
+  const figure = (title, value, note) =>
+    h("div", { class: "panel" }, h("dt", {}, title), h("dd", { class: "value" }, value), h("dd", { class: "soft" }, note));
+  return [
+    figure("Commands/s", whole(commandsPerSecond), `${whole(processed)} since the start`),
+    figure(groups.length > 0 ? `Keys of ${group}` : "Keys", whole(data.keys), `${whole(data.expiring)} with an expiry`),
+    figure("Data memory", size(data.bytes), data.limitBytes ? `of at most ${size(data.limitBytes)}` : "no limit is set"),
+    figure("Clients", whole(clients.connected), `of at most ${whole(clients.limit)}`),
+    figure("Conflicts", whole(conflicts), "writes lost to concurrent ones"),
+  ];
+}
+
+function busiestCommands({ busiest }) {
+  const rows = busiest.map(line => [
+    line.name.replace("|", " ").toUpperCase(),
+    whole(line.calls),
+    latency(line.meanMicroseconds),
+    latency(line.slowMicroseconds),
+  ]);
+  return rows.length > 0 ? table("Commands", ["Command", "#Calls", "#Mean", "#p99"], rows) : empty("None yet.");
+}
