@@ -6,6 +6,8 @@ using KvStore.Cli.Backup;
 using KvStore.Cli.Certificates;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Export;
+using KvStore.Cli.Import;
 using KvStore.Cli.Printing;
 using KvStore.Cli.Sessions;
 using KvStore.Cli.Shards;
@@ -78,6 +80,8 @@ internal static class KvCommand
         "repair" => new RepairCommand(line, terminal).RunAsync(),
         "backup" => new BackupCommand(line, terminal).RunAsync(),
         "restore" => new RestoreCommand(line, terminal).RunAsync(),
+        "import" => new ImportCommand(line, terminal).RunAsync(),
+        "export" => new ExportCommand(line, terminal).RunAsync(),
         "forget" => new DiscardCommands(line, terminal).ForgetAsync(),
         "keep" => new DiscardCommands(line, terminal).KeepAsync(),
         "replicas" => new ReplicasCommand(line, terminal).RunAsync(),

@@ -89,7 +89,7 @@ internal sealed record CommandLine
         StoreCommands.Table.All.Any(command => command.Name == first.ToLowerInvariant());
 
     // To pass it over would let a backup look stronger than it is.
-    private CommandLine WithoutLevel() => Consistency is null
+    private CommandLine WithoutLevel() => Consistency is null || Data?.Verb is "import" or "export"
         ? this
         : throw new UsageException("--consistency is an option of commands, not of 'kv cluster' and the other verbs");
 
@@ -121,7 +121,7 @@ internal sealed record CommandLine
                 flags.Add(words[at]);
             else if (DataArguments.TakeOption(verb, words, ref at) is { } option)
                 options.Add(option);
-            else if (words[at].StartsWith('-'))
+            else if (words[at].StartsWith('-') && (words[at], verb) is not ("-", "import" or "export"))
                 line = line.Option(words, ref at);
             else
                 plain.Add(words[at]);

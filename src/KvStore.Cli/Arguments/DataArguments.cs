@@ -1,3 +1,4 @@
+using System.Globalization;
 using KvStore.Cli.Errors;
 
 namespace KvStore.Cli.Arguments;
@@ -17,6 +18,12 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["backup"] = new(1, 1, "DIR"),
         ["restore"] =
             new(1, 1, "DIR|FILE.kvb", ["--replace", "--merge", "--newer"], ["--plain-keys", "--encoded-keys"]),
+        ["import"] = new(
+            1, 1, "FILE|URL", ["--dry-run"], ["--replace"], ["--header", "--no-header"], ["--trim", "--no-trim"])
+        {
+            Options = ["--format", "--db", "--delimiter", "--skip-lines", "--encoding"],
+        },
+        ["export"] = new(0, 1, "[FILE]") { Options = ["--match", "--db"] },
         ["replicas"] = new(0, 0, ""),
         ["voters"] = new(0, 3, "[add NODE | remove NODE | replace OLD NEW]"),
         ["forget"] = new(1, 1, "NODE", ["--yes"]),
@@ -53,6 +60,12 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
             ? (parts[0], value)
             : throw new UsageException($"{parts[0]} takes a value");
     }
+
+    /// <summary>The value of an option that is a whole number; null if it was not given.</summary>
+    /// <exception cref="UsageException">It is no such number.</exception>
+    public int? Number(string option) => Options[option].LastOrDefault() is not { } text ? null
+        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
+        : throw new UsageException($"{option} takes a number, not '{text}'");
 
     /// <summary>Checks what was given to the verb.</summary>
     /// <exception cref="UsageException">It takes more or less.</exception>

@@ -49,6 +49,17 @@ internal static class HelpText
             --merge                        overwrite keys that are in the backup, and keep the others
             --newer                        like --merge, but skip keys that the database wrote or deleted later
             --plain-keys, --encoded-keys   the key format of an old backup; use only if restore asks for it
+          import FILE|URL                  add the keys of an RDB, JSON Lines or two-column CSV file (- for standard
+                                           input), or of a server at redis://HOST:PORT; existing keys are kept
+            --replace                      overwrite existing keys
+            --dry-run                      check and count, but write nothing
+            --db N                         put all keys into this database
+            --format rdb|jsonl|csv         if the content and the file's name do not show it
+            --encoding NAME                of a text file that is neither UTF-8 nor UTF-16, such as windows-1252
+            --header, --no-header, --trim, --no-trim, --delimiter CHARACTER|tab, --skip-lines N
+                                           the layout of a CSV file; use them if import asks for them
+          export [FILE]                    write keys as JSON Lines to a new file, or to standard output
+            --match PATTERN, --db N        only the keys that match, or only one database
           replicas                         list the registered replicas and their lag
           voters [add NODE | remove NODE | replace OLD NEW]
                                            list or change the nodes that count towards quorums

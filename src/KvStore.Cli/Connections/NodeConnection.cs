@@ -93,6 +93,13 @@ internal sealed class NodeConnection : IDisposable
         }
     }
 
+    /// <summary>Sends a request that encodes its commands and collects their replies itself.</summary>
+    public void Send(Request request)
+    {
+        if (!Connection.TrySend(request))
+            request.Fail(new KvConnectionException($"lost the connection to {Connection.Endpoint}"));
+    }
+
     /// <summary>Sends a command that subscribes; <see cref="ReceiveAsync"/> has what follows the answer.</summary>
     /// <exception cref="NoConnectionException">The connection broke, or no answer came in time.</exception>
     public Task<Reply> SubscribeAsync(IReadOnlyList<byte[]> command)

@@ -2,12 +2,18 @@ using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Cli.Import.Redis;
+using KvStore.Cli.Import.Text;
 
 namespace KvStore.Cli.Import;
 
 /// <summary>Chooses the reader for the argument of <c>kv import</c>.</summary>
 internal static class ImportSources
 {
+    private const int SniffedBytes = 9;
+
+    private static readonly string[] CsvOnly =
+        ["--header", "--no-header", "--trim", "--no-trim", "--delimiter", "--skip-lines"];
+
     public static bool IsServer(string source) =>
         source.StartsWith("redis://", StringComparison.OrdinalIgnoreCase)
         || source.StartsWith("rediss://", StringComparison.OrdinalIgnoreCase);
@@ -19,20 +25,58 @@ internal static class ImportSources
         line.Timeout);
 
     /// <summary>The source for a seekable file, which the caller closes.</summary>
-    public static IImportSource ForFile(Stream file, string path, CommandLine line)
+    public static IImportSource ForFile(Stream file, string path, CommandLine line, Action<string> onNote)
     {
-        var format = line.Data!.Options["--format"].LastOrDefault() ?? Detect(file, path);
-        if (format == "rdb")
-            return new RdbFileSource(file);
-        throw new UsageException($"--format takes rdb, jsonl or csv, not '{format}'");
+        var data = line.Data!;
+        var text = new TextFile(file, data.Options["--encoding"].LastOrDefault());
+        var format = data.Options["--format"].LastOrDefault() ?? Detect(file, text, path);
+        if (format is not ("rdb" or "jsonl" or "csv"))
+            throw new UsageException($"--format takes rdb, jsonl or csv, not '{format}'");
+        if (format == "csv")
+            return new CsvSource(text, CsvOptionsOf(data, path), onNote);
+        if (Array.Find(CsvOnly, name => data.Flags.Contains(name) || data.Options.Contains(name)) is { } option)
+            throw new UsageException($"{option} is an option for CSV, but the format is {format}");
+        file.Position = 0;
+        return format == "rdb" ? new RdbFileSource(file) : new JsonLinesSource(text);
     }
 
-    private static string Detect(Stream file, string path)
+    private static string Detect(Stream file, TextFile text, string path)
     {
-        Span<byte> start = stackalloc byte[9];
-        start = start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
+        Span<byte> start = stackalloc byte[SniffedBytes];
         file.Position = 0;
+        start = start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
+        var extension = Path.GetExtension(path).ToLowerInvariant();
         var isRdb = start.StartsWith("REDIS0"u8) || start.StartsWith("VALKEY0"u8) || RdbHeader.IsAppendOnlyFile(start);
-        return isRdb ? "rdb" : Path.GetExtension(path).TrimStart('.');
+        if (isRdb && extension is not (".csv" or ".tsv"))
+            return "rdb";
+        var advice = start switch
+        {
+            [] => "is empty",
+            [0x1F, 0x8B, ..] => "is compressed; decompress it first, as in: zcat FILE | kv import -",
+            [0x50, 0x4B, 3, 4, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..] => "is a workbook or an archive; save it as CSV",
+            _ => extension == ".kvb" ? "is a backup; use kv restore" : null,
+        };
+        if (advice is not null)
+            throw new FailedException($"{(path == "-" ? "standard input" : path)} {advice}");
+        return extension switch
+        {
+            ".rdb" => "rdb",
+            ".jsonl" or ".ndjson" or ".json" => "jsonl",
+            _ => text.StartsLikeJson() ? "jsonl" : "csv",
+        };
+    }
+
+    private static CsvOptions CsvOptionsOf(DataArguments data, string path)
+    {
+        char? delimiter = data.Options["--delimiter"].LastOrDefault() switch
+        {
+            null => path.EndsWith(".tsv", StringComparison.OrdinalIgnoreCase) ? '\t' : null,
+            "tab" or "\\t" => '\t',
+            [var one] when CsvSource.CanDelimit(one) => one,
+            var other => throw new UsageException($"--delimiter takes a character such as ';', or tab, not '{other}'"),
+        };
+        bool? Choice(string name) =>
+            data.Flags.Contains($"--{name}") ? true : data.Flags.Contains($"--no-{name}") ? false : null;
+        return new CsvOptions(delimiter, Choice("header"), Choice("trim"), data.Number("--skip-lines") ?? 0);
     }
 }

@@ -67,7 +67,8 @@ internal static class JsonPrinter
         json.WriteEndObject();
     }
 
-    private static void WriteBytes(Utf8JsonWriter json, ReadOnlySpan<byte> bytes)
+    /// <summary>Writes a string if the bytes are UTF-8, and <c>{"base64": "…"}</c> otherwise.</summary>
+    public static void WriteBytes(Utf8JsonWriter json, ReadOnlySpan<byte> bytes)
     {
         if (Utf8.IsValid(bytes))
         {

@@ -13,11 +13,14 @@ internal static class SkipReason
     public const string UnsupportedType = "unsupported type";
     public const string KeyTooLong = "key longer than kv.limits.key";
     public const string ValueTooLong = "value longer than kv.limits.value";
+    public const string Superseded = "replaced by a later record of the same key";
+    public const string RequestTooLong = "key and value longer than kv.limits.request";
     public const string NoDatabase = "database not available on the target";
 
     /// <summary>Not a key. Modules save such a record even if they were never used.</summary>
     public const string ModuleState = "internal state of a module";
 
     /// <summary>Whether skipping a key for this reason is normal, so that the import still succeeds.</summary>
-    public static bool IsExpected(string reason) => reason is Exists or Expired or Empty or Deleted or ModuleState;
+    public static bool IsExpected(string reason) =>
+        reason is Exists or Expired or Empty or Deleted or Superseded or ModuleState;
 }

@@ -1,0 +1,97 @@
+using KvStore.Cli.Connections;
+using KvStore.Client;
+
+namespace KvStore.Cli.Export;
+
+/// <summary>Scans databases and writes their keys. With several groups, the node forwards the commands.</summary>
+internal sealed class DatabaseExport
+{
+    private const string ScanCount = "1000";
+
+    /// <summary>Keys whose first pages are read together. It bounds the memory that they take.</summary>
+    private const int KeysAtOnce = 64;
+
+    private readonly NodeConnection _connection;
+    private readonly RecordWriter _writer;
+    private readonly Action _onProgress;
+    private readonly KeyReader _reader;
+    private readonly MemberExport _members;
+    private readonly StreamExport _streams;
+    private long _unsupported;
+
+    public DatabaseExport(NodeConnection connection, RecordWriter writer, Action onProgress)
+    {
+        (_connection, _writer, _onProgress) = (connection, writer, onProgress);
+        _reader = new KeyReader(connection);
+        _members = new MemberExport(_reader, writer, onProgress);
+        _streams = new StreamExport(_reader, writer, onProgress);
+    }
+
+    /// <summary>Sentences about data that is not in the export.</summary>
+    public IEnumerable<string> Omissions
+    {
+        get
+        {
+            if (_unsupported > 0)
+                yield return $"{_unsupported} keys of unsupported types were left out";
+            if (_streams.RepeatedIds > 0)
+                yield return $"{_streams.RepeatedIds} stream entries were left out, because others have the same IDs";
+        }
+    }
+
+    /// <summary>Writes a database. Databases must be written in ascending order.</summary>
+    public async Task WriteAsync(int database, string pattern)
+    {
+        if (database != 0)
+            await _connection.AskAsync("SELECT", $"{database}");
+        var cursor = "0";
+        do
+        {
+            var page = (await _connection.AskAsync("SCAN", cursor, "MATCH", pattern, "COUNT", ScanCount)).Array(2);
+            cursor = page[0].ToString();
+            byte[][] names = [.. page[1].Items.Select(static key => key.Bytes.ToArray())];
+            var types = await Task.WhenAll(names.Select(name => _reader.AskAsync("TYPE", name)));
+            var keys = names.Zip(types, (name, type) => new ExportedKey(database, name, $"{type}", ExpiresAtMs: -1));
+            foreach (var some in keys.Chunk(KeysAtOnce))
+            {
+                foreach (var start in await Task.WhenAll(some.Select(ReadStartAsync)))
+                    await WriteAsync(start.Key, start.Text, start.Page);
+                _onProgress();
+            }
+        }
+        while (cursor != "0");
+    }
+
+    private async Task<(ExportedKey Key, Reply? Text, MemberPage? Page)> ReadStartAsync(ExportedKey key)
+    {
+        var text = key.Type == "string" ? _reader.AskAsync("GET", key.Name) : null;
+        var page = key.Type is "hash" or "list" or "set" or "zset" ? _members.ReadAsync(key.Name, key.Type, "0") : null;
+        var expiry = await _reader.AskAsync("PEXPIRETIME", key.Name);
+        key = key with { ExpiresAtMs = expiry!.Integer };
+        return (key, text is null ? null : await text, page is null ? null : await page);
+    }
+
+    private async Task WriteAsync(ExportedKey key, Reply? text, MemberPage? page)
+    {
+        // PEXPIRETIME answers -2 for a key that has gone since the scan.
+        if (key.ExpiresAtMs == -2)
+            return;
+        switch (key.Type)
+        {
+            case "string" when text is not null:
+                _writer.Begin(key);
+                _writer.WriteBytes(text);
+                _writer.End(hasMore: false);
+                break;
+            case "hash" or "list" or "set" or "zset":
+                await _members.WriteAsync(key, page);
+                break;
+            case "stream":
+                await _streams.WriteAsync(key);
+                break;
+            case not ("string" or "none"):
+                _unsupported++;
+                break;
+        }
+    }
+}

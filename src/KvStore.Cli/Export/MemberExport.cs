@@ -1,0 +1,79 @@
+using System.Globalization;
+using KvStore.Cli.Connections;
+using KvStore.Client;
+
+namespace KvStore.Cli.Export;
+
+/// <summary>Exports a hash, list, set or sorted set page by page.</summary>
+internal sealed class MemberExport(KeyReader reader, RecordWriter writer, Action onProgress)
+{
+    /// <summary>Reads the page at a cursor, or for a list at an index. Null if the key is gone.</summary>
+    public async Task<MemberPage?> ReadAsync(byte[] key, string type, string position)
+    {
+        if (type != "list")
+        {
+            var command = type switch { "hash" => "HSCAN", "set" => "SSCAN", _ => "ZSCAN" };
+            var (scan, _) = await reader.PageAsync(command, key, count => [position, "COUNT", $"{count}"]);
+            return scan is null ? null : new(scan.Array(2)[1].Items, scan.Items[0].ToString());
+        }
+        var start = long.Parse(position, CultureInfo.InvariantCulture);
+        var (range, asked) = await reader.PageAsync("LRANGE", key, count => [position, $"{start + count - 1}"]);
+        return range is null ? null : new(range.Items, range.Items.Count < asked ? "0" : $"{start + asked}");
+    }
+
+    /// <summary>Writes a collection whose first page has been read.</summary>
+    public async Task WriteAsync(ExportedKey key, MemberPage? page)
+    {
+        if (page is null or { Items.Count: 0, IsLast: true })
+            return;
+        while (true)
+        {
+            Write(key, page);
+            if (page.IsLast)
+                return;
+            onProgress();
+            page = await ReadAsync(key.Name, key.Type, page.Next);
+            // A missing key looks like the end of the collection.
+            if (page is null || (page.IsLast && (await reader.AskAsync("TYPE", key.Name))?.ToString() != key.Type))
+            {
+                writer.WriteDeleted(key);
+                return;
+            }
+        }
+    }
+
+    private void Write(ExportedKey key, MemberPage page)
+    {
+        var hasPairs = key.Type is "hash" or "zset";
+        var lines = RecordWriter.Split(page.Items.Chunk(hasPairs ? 2 : 1), static m => m.Sum(RecordWriter.SizeOf));
+        foreach (var members in lines)
+        {
+            writer.Begin(key);
+            if (hasPairs)
+            {
+                writer.WritePairs(members, key.Type == "hash" ? writer.WriteBytes : WriteScore);
+            }
+            else
+            {
+                writer.Json.WriteStartArray();
+                members.ForEach(member => writer.WriteBytes(member[0]));
+                writer.Json.WriteEndArray();
+            }
+            writer.End(hasMore: !page.IsLast || members != lines[^1]);
+        }
+    }
+
+    private void WriteScore(Reply score)
+    {
+        if (double.TryParse(score.Bytes.Span, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number))
+            writer.Json.WriteNumberValue(number);
+        else
+            writer.WriteBytes(score);
+    }
+}
+
+/// <summary>Members, with their values or scores in turn, and the position of the next page.</summary>
+internal sealed record MemberPage(IReadOnlyList<Reply> Items, string Next)
+{
+    public bool IsLast => Next == "0";
+}

@@ -1,0 +1,85 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using KvStore.Cli.Import.Records;
+
+namespace KvStore.Cli.Import.Writing;
+
+/// <summary>The numbers of keys that were imported and skipped.</summary>
+internal sealed class ImportReport
+{
+    /// <summary>Reasons can come from the input or the node. Further ones are counted together.</summary>
+    private const int MaxReasons = 32;
+
+    private const int MaxShownKeyBytes = 60;
+
+    private readonly Dictionary<string, Skips> _skipped = new(StringComparer.Ordinal);
+
+    public long Imported { get; set; }
+
+    /// <summary>Pending entries of streams that were left out; see <see cref="StreamBuffer"/>.</summary>
+    public long LostPendingEntries { get; set; }
+
+    public long Skipped => _skipped.Values.Sum(static skips => skips.Count);
+
+    /// <summary>Whether anything was left out for a reason that the user may not expect.</summary>
+    public bool HasLosses => LostPendingEntries > 0 || !_skipped.Keys.All(SkipReason.IsExpected);
+
+    private IEnumerable<KeyValuePair<string, Skips>> Reasons =>
+        _skipped.OrderByDescending(static s => s.Value.Count).ThenBy(static s => s.Key, StringComparer.Ordinal);
+
+    /// <summary>The start of a key, for a message.</summary>
+    public static string Show(ReadOnlySpan<byte> key) => key.Length > MaxShownKeyBytes
+        ? $"'{Encoding.UTF8.GetString(key[..MaxShownKeyBytes])}...'"
+        : $"'{Encoding.UTF8.GetString(key)}'";
+
+    public void Skip(ReadOnlySpan<byte> key, string reason)
+    {
+        var skips = Of(reason);
+        if (skips.Count++ == 0 && !SkipReason.IsExpected(reason))
+            skips.First = Show(key);
+    }
+
+    /// <summary>Counts some keys as skipped that were counted as imported.</summary>
+    public void Revoke(long count, string reason)
+    {
+        Imported -= count;
+        if (count > 0)
+            Of(reason).Count += count;
+    }
+
+    public string ToText(bool isDryRun)
+    {
+        var text = new StringBuilder($"{Imported} {(Imported == 1 ? "key" : "keys")} ");
+        text.Append(isDryRun ? "would be imported" : "imported").Append($", {Skipped} skipped");
+        foreach (var (reason, skips) in Reasons)
+            text.Append($"\n  {reason}: {skips.Count}").Append(skips.First is null ? "" : $" (first: {skips.First})");
+        if (LostPendingEntries > 0)
+            text.Append($"\n{LostPendingEntries} pending entries whose stream entries are deleted were left out");
+        return text.ToString();
+    }
+
+    public string ToJson(bool isDryRun) => new JsonObject
+    {
+        ["imported"] = Imported,
+        ["skipped"] = Skipped,
+        ["reasons"] = new JsonObject(Reasons.Select(static s => KeyValuePair.Create(s.Key, (JsonNode?)s.Value.Count))),
+        ["lostPendingEntries"] = LostPendingEntries,
+        ["dryRun"] = isDryRun,
+    }.ToJsonString();
+
+    private Skips Of(string reason)
+    {
+        if (_skipped.TryGetValue(reason, out var skips))
+            return skips;
+        reason = _skipped.Count < MaxReasons || SkipReason.IsExpected(reason) ? reason : "other reasons";
+        _skipped.TryAdd(reason, new Skips());
+        return _skipped[reason];
+    }
+
+    private sealed class Skips
+    {
+        public long Count { get; set; }
+
+        public string? First { get; set; }
+    }
+}

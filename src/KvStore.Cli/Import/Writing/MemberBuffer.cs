@@ -1,0 +1,91 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Text;
+using KvStore.Cli.Import.Records;
+using KvStore.Commands.Rdb;
+using KvStore.Core.Memory;
+
+namespace KvStore.Cli.Import.Writing;
+
+/// <summary>The members of a hash, list, set or sorted set that have not been sent yet.</summary>
+internal sealed class MemberBuffer(CollectionKind kind)
+{
+    /// <summary>The most that the encoding of a member adds, in a payload or in a request.</summary>
+    private const int MemberOverhead = 48;
+
+    private readonly List<(byte[] Name, byte[]? Value, double Score)> _members = [];
+
+    public int Count => _members.Count;
+
+    public long Bytes { get; private set; }
+
+    public void Add(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, double score)
+    {
+        _members.Add((name.ToArray(), kind == CollectionKind.Hash ? value.ToArray() : null, score));
+        Bytes += name.Length + value.Length + MemberOverhead;
+    }
+
+    public void Clear()
+    {
+        _members.Clear();
+        Bytes = 0;
+    }
+
+    /// <summary>The members as a payload of RESTORE: a count, then names, each with its value or score.</summary>
+    public ReadOnlySpan<byte> ToPayload()
+    {
+        // RESTORE refuses a repeated name. The last one wins, as it would with commands.
+        var members = kind == CollectionKind.List
+            ? _members
+            : [.. Enumerable.Reverse(_members).DistinctBy(static m => m.Name, BytesComparer.Instance).Reverse()];
+        var output = DumpPayload.Begin(RdbType(), (int)Bytes);
+        RdbText.WriteLength(output, members.Count);
+        Span<byte> bits = stackalloc byte[sizeof(double)];
+        foreach (var (name, value, score) in members)
+        {
+            RdbText.Write(output, name);
+            if (value is not null)
+                RdbText.Write(output, value);
+            if (kind != CollectionKind.SortedSet)
+                continue;
+            BinaryPrimitives.WriteDoubleLittleEndian(bits, score);
+            output.Write(bits);
+        }
+        return DumpPayload.Seal(output);
+    }
+
+    /// <summary>Adds the members to a key with one command.</summary>
+    public void WriteTo(StagedKey staged)
+    {
+        var words = new List<byte[]>(2 * _members.Count);
+        foreach (var (name, value, score) in _members)
+        {
+            if (kind == CollectionKind.SortedSet)
+                words.Add(Encoding.ASCII.GetBytes(ScoreText(score)));
+            words.Add(name);
+            if (value is not null)
+                words.Add(value);
+        }
+        staged.Write(CommandName(), words, _members.Count);
+    }
+
+    private static string ScoreText(double score) =>
+        double.IsFinite(score) ? score.ToString("R", CultureInfo.InvariantCulture) : score > 0 ? "inf" : "-inf";
+
+    private byte RdbType() => kind switch
+    {
+        CollectionKind.List => 1,
+        CollectionKind.Set => 2,
+        CollectionKind.Hash => 4,
+        _ => 5,
+    };
+
+    private ReadOnlySpan<byte> CommandName() => kind switch
+    {
+        CollectionKind.List => "RPUSH"u8,
+        CollectionKind.Set => "SADD"u8,
+        CollectionKind.Hash => "HSET"u8,
+        _ => "ZADD"u8,
+    };
+}

@@ -1,0 +1,123 @@
+using System.Text;
+using KvStore.Cli.Import.Records;
+
+namespace KvStore.Cli.Import.Writing;
+
+/// <summary>
+/// Collects a stream. Only RESTORE can set a consumer's idle time, or make a deleted entry pending. So the entries of a
+/// large stream wait in a temporary file until its groups are known: those are restored first, and the entries added
+/// afterwards. Pending entries that exceed that payload follow with XCLAIM, which drops those of deleted entries.
+/// </summary>
+internal sealed class StreamBuffer(ImportTarget target) : IDisposable
+{
+    // The most that the encoding adds to an entry or group, to a field, and to a pending entry.
+    private const int PartOverhead = 80;
+    private const int FieldOverhead = 10;
+    private const int PendingBytes = 49;
+
+    private readonly List<(EntryId Id, byte[][] Fields)> _entries = [];
+    private readonly List<StreamGroup> _groups = [];
+    private BinaryWriter? _spool;
+    private long _entryBytes;
+    private long _groupBytes;
+    private long _length;
+    private EntryId _lastId;
+
+    /// <summary>As the source gave them; by default they follow from the entries.</summary>
+    public StreamCounters Counters
+    {
+        private get => field ?? new(_lastId, _length, default);
+        set;
+    }
+
+    /// <summary>Whether it has to be written with <see cref="WriteTo"/>, not as one payload.</summary>
+    public bool IsLarge => _spool is not null;
+
+    /// <summary>Whether the groups and consumers alone exceed a payload.</summary>
+    public bool IsTooLarge => _groupBytes + target.ChunkBytes + PartOverhead > target.MaxPayloadBytes;
+
+    public void AddEntry(EntryId id, IReadOnlyList<byte[]> fields, long bytes)
+    {
+        _entries.Add((id, [.. fields]));
+        (_lastId, _length) = (id, _length + 1);
+        _entryBytes += bytes + PartOverhead + (fields.Count * FieldOverhead);
+        if (IsLarge || _entryBytes > target.ChunkBytes)
+            SpoolEntries();
+    }
+
+    public void AddGroup(ReadOnlySpan<byte> name, EntryId lastDeliveredId, long entriesRead)
+    {
+        _groups.Add(new(name.ToArray(), lastDeliveredId, entriesRead));
+        _groupBytes += name.Length + PartOverhead;
+    }
+
+    public void AddConsumer(byte[] name, long seenAtMs)
+    {
+        if (_groups[^1].Consumers.TryAdd(name, seenAtMs))
+            _groupBytes += name.Length + PartOverhead;
+    }
+
+    public void AddPending(EntryId id, byte[] consumer, long deliveredAtMs, long deliveries)
+    {
+        AddConsumer(consumer, deliveredAtMs);
+        // The rest of the payload is left for later groups and consumers.
+        if (_groupBytes < target.MaxPayloadBytes / 4 * 3)
+        {
+            _groups[^1].Pending.TryAdd(id, (consumer, deliveredAtMs, deliveries));
+            _groupBytes += PendingBytes;
+            return;
+        }
+        SpoolEntries();
+        var options = Words($"0 {id} TIME {deliveredAtMs} RETRYCOUNT {deliveries} FORCE JUSTID");
+        Spool(isEntry: false, [_groups[^1].Name, consumer, .. options]);
+    }
+
+    public ReadOnlySpan<byte> ToPayload() => StreamPayload.Of(_entries, Counters, _groups);
+
+    public void WriteTo(StagedKey staged)
+    {
+        var groups = StreamPayload.Of([], new StreamCounters(default, 0, default), _groups);
+        staged.Write("RESTORE"u8, ["0"u8.ToArray(), groups.ToArray()], members: 0);
+        var file = _spool!.BaseStream;
+        var end = file.Position;
+        file.Position = 0;
+        using var reader = new BinaryReader(file, Encoding.UTF8, leaveOpen: true);
+        while (file.Position < end)
+        {
+            var command = reader.ReadBoolean() ? "XADD"u8 : "XCLAIM"u8;
+            var words = new byte[reader.Read7BitEncodedInt()][];
+            for (var i = 0; i < words.Length; i++)
+                words[i] = reader.ReadBytes(reader.Read7BitEncodedInt());
+            staged.Write(command, words, members: 1);
+        }
+        var (lastId, added, maxDeletedId) = Counters;
+        // In two steps, because XSETID refuses a last ID below the deleted one only if it is given both.
+        var highest = new EntryId(ulong.MaxValue, ulong.MaxValue);
+        staged.Write("XSETID"u8, Words($"{highest} ENTRIESADDED {added} MAXDELETEDID {maxDeletedId}"), members: 0);
+        staged.Write("XSETID"u8, Words($"{lastId}"), members: 0);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _spool?.Dispose();
+
+    private static byte[][] Words(string text) => [.. text.Split(' ').Select(Encoding.ASCII.GetBytes)];
+
+    private void SpoolEntries()
+    {
+        _spool ??= new BinaryWriter(ScratchFile.Create());
+        foreach (var (id, fields) in _entries)
+            Spool(isEntry: true, [Encoding.ASCII.GetBytes(id.ToString()), .. fields]);
+        _entries.Clear();
+    }
+
+    private void Spool(bool isEntry, byte[][] words)
+    {
+        _spool!.Write(isEntry);
+        _spool.Write7BitEncodedInt(words.Length);
+        foreach (var word in words)
+        {
+            _spool.Write7BitEncodedInt(word.Length);
+            _spool.Write(word);
+        }
+    }
+}
