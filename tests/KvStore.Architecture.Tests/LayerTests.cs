@@ -26,7 +26,7 @@ public sealed class LayerTests
         ["KvStore.Engine.Embedded"] = ["KvStore.Actors.Cluster"],
         ["KvStore.Node"] = ["KvStore.Engine", .. BelowTheNode],
         ["KvStore.Node.Simulated"] = ["KvStore.Engine.Embedded", .. BelowTheNode],
-        ["KvStore.Host"] = ["KvStore.Client", "KvStore.Engine", "KvStore.Node", "KvStore.Hocon"],
+        ["KvStore.Host"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Engine", "KvStore.Node", "KvStore.Hocon"],
         ["KvStore.Simulator"] =
             ["KvStore.Engine.Embedded", "KvStore.Client", "KvStore.Core.TestKit", "KvStore.Node.Simulated"],
         ["KvStore.Backup"] = ["KvStore.Client", "KvStore.Commands"],

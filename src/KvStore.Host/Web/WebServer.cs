@@ -71,6 +71,7 @@ internal sealed class WebServer : IAsyncDisposable
         SessionRoutes.MapTo(api);
         KeyRoutes.MapTo(api);
         CommandRoutes.MapTo(api);
+        BackupRoutes.MapTo(api, node, time);
         api.MapGet("/overview", WriteOverviewAsync);
         api.MapGet("/history", request => request.WriteAsync(_history.Since(request.Number("since", 0))));
         Routes = api.Routes;
