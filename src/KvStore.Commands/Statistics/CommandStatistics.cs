@@ -7,6 +7,9 @@ namespace KvStore.Commands.Statistics;
 /// </summary>
 internal sealed class CommandStatistics(string name)
 {
+    /// <summary>After so many more calls, the distance between two samples grows by one.</summary>
+    private const int CallsPerStep = 16;
+
     private readonly LatencyHistogram _histogram = new();
     private double _microseconds;
     private double _lastMicroseconds;
@@ -51,7 +54,8 @@ internal sealed class CommandStatistics(string name)
         _histogram.Add(_lastBucket, 1);
         _lastMicroseconds = microseconds;
         _callsCovered = Calls + 1;
-        NextTimed = Calls + callsToNext;
+        // The first calls are slow while their code is compiled, and must not stand for many later ones.
+        NextTimed = Calls + Math.Clamp(Calls / CallsPerStep, 1, callsToNext);
     }
 
     /// <summary>As before the first call.</summary>
