@@ -10,6 +10,11 @@ const minSpanSeconds = 60;
 const height = 150;
 const compact = new Intl.NumberFormat("en", { notation: "compact" });
 const powersOfTwo = Array.from({ length: 46 }, (_, exponent) => 2 ** exponent);
+const powersOfTen = Array.from({ length: 10 }, (_, exponent) => 10 ** (exponent - 1));
+const logarithmic = 3;
+
+const decades = (_, min, max) =>
+  [powersOfTen.findLast(t => t <= (min ?? 1)) ?? powersOfTen[0], powersOfTen.find(t => t > (max ?? 1))];
 
 const charts = [
   {
@@ -18,7 +23,7 @@ const charts = [
     format: value => whole(Math.round(value)),
     tick: value => compact.format(value),
   },
-  { title: "Execution time", series: { p50: "p50", p99: "p99", p999: "p99.9" }, format: latency },
+  { title: "Execution time", series: { p50: "p50", p99: "p99", p999: "p99.9" }, format: latency, isLog: true },
   { title: "Memory", series: { dataBytes: "data", residentBytes: "process" }, format: size, steps: powersOfTwo },
 ];
 
@@ -46,7 +51,7 @@ async function follow(boxes, signal) {
 }
 
 // Returns the function that shows samples in the plot.
-function create({ series, format, tick = format, steps }, box, signal) {
+function create({ series, format, tick = format, steps, isLog }, box, signal) {
   const color = name => () => getComputedStyle(document.body).getPropertyValue(name);
   const axis = { stroke: color("--soft"), grid: { stroke: color("--line"), width: 1 }, ticks: { show: false } };
   const clock = (seconds, timeStyle) => new Date(seconds * 1000).toLocaleTimeString("en-GB", { timeStyle });
@@ -62,11 +67,17 @@ function create({ series, format, tick = format, steps }, box, signal) {
     cursor: { drag: { x: false }, y: false },
     scales: {
       x: { range: (_, min, max) => max === null ? [null, null] : [Math.min(min, max - minSpanSeconds), max] },
-      y: { range: (_, __, max) => [0, Math.max(1, max * 1.1)] },
+      y: isLog ? { distr: logarithmic, range: decades } : { range: (_, __, max) => [0, Math.max(1, max * 1.1)] },
     },
     axes: [
       { ...axis, size: 28, space: 80, values: (_, ticks, __, ___, step) => ticks.map(t => clock(t, step < 60 ? "medium" : "short")) },
-      { ...axis, size: 62, ...steps && { incrs: steps }, values: (_, ticks) => ticks.map(t => t === 0 ? "0" : tick(t)) },
+      {
+        ...axis,
+        ...steps && { incrs: steps },
+        ...isLog && { splits: (_, __, min, max) => powersOfTen.filter(t => t >= min && t <= max), filter: (_, ticks) => ticks },
+        size: 62,
+        values: (_, ticks) => ticks.map(t => t === 0 ? "0" : tick(t).replace(".0 ", " ")),
+      },
     ],
     series: [
       { label: "at", value: legend(seconds => clock(seconds, "medium")) },

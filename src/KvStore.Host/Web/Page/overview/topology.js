@@ -7,15 +7,16 @@ const colors = 6;
 const groupLooks = { ready: "good", down: "bad", leaderless: "bad" };
 const nodeLooks = { ready: "good", loading: "busy" };
 
-export function groupCards() {
+/** `lags` has the lag of the nodes in other groups, by name. */
+export function groupCards(lags) {
   const { status, groups } = cluster;
   const isInGroup = member => groups.some(group => group.name === member.group);
   const others = status.members.filter(member => !isInGroup(member));
   return h("div", { class: "groups" },
-    groups.map(groupCard),
+    groups.map(group => groupCard(group, lags)),
     others.length > 0 && h("div", { class: "group" },
       h("div", { class: "title" }, h("h3", {}, "Without a group")),
-      h("ul", { class: "nodes" }, others.map(member => nodeCard(member, false)))));
+      h("ul", { class: "nodes" }, others.map(member => nodeCard(member, false, lags)))));
 }
 
 export function slotMap() {
@@ -43,7 +44,7 @@ function colorOf(name) {
   return index < 0 ? "var(--soft)" : `var(--group-${index % colors})`;
 }
 
-function groupCard(group) {
+function groupCard(group, lags) {
   const { status } = cluster;
   const members = status.members.filter(member => member.group === group.name);
   const target = group.targetSlots === group.slots ? "" : ` → ${whole(group.targetSlots)}`;
@@ -54,17 +55,17 @@ function groupCard(group) {
       group.state && state(group.state, groupLooks[group.state] ?? "busy"),
       h("span", { class: "soft" }, figures)),
     h("ul", { class: "nodes" },
-      members.map(member => nodeCard(member, member.name === group.leader)),
+      members.map(member => nodeCard(member, member.name === group.leader, lags)),
       group.name === status.group && status.away.map(awayCard)));
 }
 
-function nodeCard(member, isLeader) {
+function nodeCard(member, isLeader, lags) {
   const look = nodeLooks[member.state] ?? "bad";
   const name = member.name || member.address;
   return h("li", { class: `node is-${look}`, "aria-label": name },
     h("div", { class: "title" }, h("b", {}, name), isLeader && h("span", { class: "badge accent" }, "leader")),
     state(member.membership === "up" ? member.state : `${member.state}, ${member.membership}`, look),
-    h("span", { class: "soft" }, lagOf(member)),
+    h("span", { class: "soft" }, lagOf(member, isLeader, lags)),
     h("span", { class: "soft" }, member.gateway || member.address));
 }
 
@@ -75,13 +76,15 @@ function awayCard({ name, seconds }) {
     h("span", { class: "soft" }, `for ${duration(seconds)}`));
 }
 
-// A node knows how far its own peers are behind its writes, and nothing of other groups.
-function lagOf({ isSelf, lag, group }) {
+// In this node's group, lag is behind this node's writes. In another, it is behind that group's leader.
+function lagOf({ name, isSelf, lag, group }, isLeader, lags) {
   if (isSelf)
     return "this node";
-  if (group && group !== cluster.status.group)
-    return null;
-  return lag === null ? "lag unknown" : `lag: ${count(lag, "write")}`;
+  const isPeer = !group || group === cluster.status.group;
+  if (!isPeer && isLeader)
+    return "lag: none";
+  const writes = isPeer ? lag : lags.get(name) ?? null;
+  return writes === null ? "lag unknown" : `lag: ${count(writes, "write")}`;
 }
 
 function slotRun({ first, last, owner, target, isMoving }) {

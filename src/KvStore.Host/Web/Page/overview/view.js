@@ -3,6 +3,7 @@ import { cluster } from "../lib/cluster.js";
 import { button, empty, h, panel, table, update } from "../lib/dom.js";
 import { latency, size, whole } from "../lib/format.js";
 import { operations } from "../operations/catalog.js";
+import { watchLag } from "./lag.js";
 import { plots } from "./plots.js";
 import { groupCards, slotMap } from "./topology.js";
 
@@ -12,11 +13,12 @@ export function overviewView(_, signal) {
   const warnings = h("ul", { class: "panel warnings", "aria-label": "Warnings", "aria-live": "polite" });
   const figures = h("dl", { class: "figures" });
   const [topology, busiest] = [h("div"), h("div")];
+  const lags = watchLag(signal);
   cluster.watch(() => {
     const { status } = cluster;
     update(warnings, [...status.unready.map(text => ({ text })), ...cluster.warnings].map(warning));
     update(figures, figuresOf(status));
-    update(topology, groupCards(), slotMap());
+    update(topology, groupCards(lags), slotMap());
     update(busiest, busiestCommands(status));
   }, signal);
   return h("div", { class: "stack" },
@@ -43,7 +45,7 @@ function figuresOf({ commandsPerSecond, processed, data, clients, conflicts, gro
     figure(groups.length > 0 ? `Keys of ${group}` : "Keys", whole(data.keys), `${whole(data.expiring)} with an expiry`),
     figure("Data memory", size(data.bytes), data.limitBytes ? `of at most ${size(data.limitBytes)}` : "no limit is set"),
     figure("Clients", whole(clients.connected), `of at most ${whole(clients.limit)}`),
-    figure("Conflicts", whole(conflicts), "writes lost to concurrent ones"),
+    figure("Conflicts", whole(conflicts), "concurrent writes lost"),
   ];
 }
 
