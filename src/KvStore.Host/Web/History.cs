@@ -3,7 +3,7 @@ using KvStore.Node.Observation;
 
 namespace KvStore.Host.Web;
 
-/// <summary>The node's throughput, latency and memory over the last hour, for the console's plots. Thread-safe.</summary>
+/// <summary>The node's throughput, latency and memory over the last hour, for the plots. Thread-safe.</summary>
 internal sealed class History : IDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);

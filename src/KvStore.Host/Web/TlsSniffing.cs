@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace KvStore.Host.Web;
 
-/// <summary>Serves HTTP and HTTPS on one port, so that probes and scrapers keep working when TLS is turned on.</summary>
+/// <summary>Serves HTTP and HTTPS on one port, so that probes and scrapers keep working with TLS.</summary>
 internal static class TlsSniffing
 {
     /// <summary>The first byte of a TLS handshake. No HTTP method starts with it.</summary>

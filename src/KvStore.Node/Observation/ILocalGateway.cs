@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace KvStore.Node.Observation;
 
-/// <summary>The gateway, for a server in the same process that runs commands for its own clients. Thread-safe.</summary>
+/// <summary>The gateway, for a server in this process that runs commands for its clients. Thread-safe.</summary>
 public interface ILocalGateway
 {
     /// <summary>True while a client without a certificate has to log in.</summary>

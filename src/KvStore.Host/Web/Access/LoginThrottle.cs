@@ -41,8 +41,8 @@ internal sealed class LoginThrottle(TimeProvider time)
             var failures = _failures.GetValueOrDefault(network);
             if (failures >= MaxFailures)
             {
-                throw new ApiException(
-                    "THROTTLED", $"too many failed logins; try again in {Math.Ceiling((Window - elapsed).TotalSeconds)} s");
+                var seconds = Math.Ceiling((Window - elapsed).TotalSeconds);
+                throw new ApiException("THROTTLED", $"too many failed logins; try again in {seconds} s");
             }
             if (hasFailed)
                 _failures[network] = failures + 1;

@@ -31,6 +31,7 @@ internal sealed record RequestPolicy(
 {
     private static readonly string[] ProxyHeaders = ["Forwarded", "X-Forwarded-For", "X-Real-IP", "Via"];
 
+    /// <summary>Checks where a request comes from.</summary>
     /// <exception cref="ApiException">The request is refused.</exception>
     public void Check(HttpContext context)
     {

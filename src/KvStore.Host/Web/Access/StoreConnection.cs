@@ -65,7 +65,7 @@ internal sealed class StoreConnection(ILocalConnection pipe, TimeProvider time, 
 
     private static ApiException TooLarge() => new(
         "TOOLARGE",
-        $"the command ran, but its reply exceeds {MaxReplyBytes >> 20} MiB or nests too deeply; ask for less, or use kv");
+        $"the command ran, but its reply exceeds {MaxReplyBytes >> 20} MiB or nests too deeply; use kv");
 
     private async Task<long> ReceiveAsync(List<Reply> replies, CancellationToken cancellation)
     {

@@ -58,7 +58,7 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
         return body.GetBuffer().AsMemory(0, (int)body.Length);
     }
 
-    /// <summary>Reads a JSON object. An HTML form cannot send that media type, so it cannot forge the request.</summary>
+    /// <summary>Reads a JSON object. An HTML form cannot forge a request with that media type.</summary>
     /// <exception cref="ApiException">The body is something else.</exception>
     public async Task<JsonElement> ReadJsonAsync(int maxBytes = MaxBodyBytes)
     {

@@ -68,5 +68,6 @@ internal static class CommandRoutes
         };
     }
 
-    private static string Upper(byte[] word) => word.Length > 32 ? "" : Encoding.ASCII.GetString(word).ToUpperInvariant();
+    private static string Upper(byte[] word) =>
+        word.Length > 32 ? "" : Encoding.ASCII.GetString(word).ToUpperInvariant();
 }

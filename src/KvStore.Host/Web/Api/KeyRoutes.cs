@@ -74,7 +74,8 @@ internal static class KeyRoutes
         var type = (await store.AskAsync("TYPE", key)).ToString();
         var page = await ValuePage.ReadAsync(store, key, type, request.Text("cursor"), count) ?? throw NotFound();
         var ttl = TtlOf(await store.AskAsync("PTTL", key));
-        await request.WriteAsync(new { Key = (KvValue)key, Type = type, TtlMs = ttl, page.Length, page.Value, page.Cursor });
+        await request.WriteAsync(
+            new { Key = (KvValue)key, Type = type, TtlMs = ttl, page.Length, page.Value, page.Cursor });
     }
 
     private static async Task PutAsync(ApiRequest request)
