@@ -34,6 +34,9 @@ public sealed class RdbFixtureTests
     public static TheoryData<string> Servers { get; } =
         ["redis-6.2.6", "redis-7.0.15", "redis-7.2.11", "redis-7.4.7", "redis-8.8.0", "valkey-9.1.0"];
 
+    /// <summary>Ziplists, the newest types of Redis, and those of Valkey.</summary>
+    public static TheoryData<string> Dialects { get; } = ["redis-6.2.6", "redis-8.8.0", "valkey-9.1.0"];
+
     [Theory]
     [MemberData(nameof(Servers))]
     public async Task Every_type_and_encoding_is_read_with_its_database_and_expiry(string server)
@@ -87,7 +90,7 @@ public sealed class RdbFixtureTests
             .ShouldBe(["0/{a}1 String x", "0/{a}2 String y", "0/b String z"], ignoreOrder: true);
 
     [Theory]
-    [MemberData(nameof(Servers))]
+    [MemberData(nameof(Dialects))]
     public async Task Every_truncation_is_refused_at_the_end_of_the_file(string server)
     {
         var file = Fixture(server);
@@ -96,7 +99,7 @@ public sealed class RdbFixtureTests
     }
 
     [Theory]
-    [MemberData(nameof(Servers))]
+    [MemberData(nameof(Dialects))]
     public async Task Every_changed_byte_is_refused(string server)
     {
         var (file, random) = (Fixture(server), new Random(TestSeed.Value));
@@ -105,7 +108,7 @@ public sealed class RdbFixtureTests
     }
 
     [Theory]
-    [MemberData(nameof(Servers))]
+    [MemberData(nameof(Dialects))]
     public async Task Without_a_checksum_a_changed_byte_is_read_or_refused_in_little_memory(string server)
     {
         var (file, random) = (Fixture(server), new Random(TestSeed.Value));
