@@ -40,9 +40,13 @@ internal static class Lzf
             var from = at - (((control & 0x1F) << 8) | input.Byte()) - 1;
             if (from < 0 || length > text.Length - at)
                 return false;
-            // Byte by byte: a copy may reach into what it writes, and so repeats it.
-            for (var end = at + length; at < end; at++)
-                text[at] = text[from++];
+            // A copy may reach into what it writes, and so repeat it. Each step can copy all that is there by then.
+            for (var end = at + length; at < end;)
+            {
+                var step = Math.Min(at - from, end - at);
+                text.Slice(from, step).CopyTo(text[at..]);
+                at += step;
+            }
         }
         return !input.HasFailed && input.Remaining == 0;
     }

@@ -28,16 +28,24 @@ internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink 
 
     public async Task ReadAsync(byte[][] keys)
     {
-        var sizes = await Task.WhenAll(keys.Select(EstimateBytesAsync));
-        for (var next = 0; next < keys.Length;)
+        var sizes = await EstimateBytesAsync(keys);
+        for (var (start, end) = (0, 0); start < keys.Length; start = end)
         {
-            List<Task<Fetched>> requests = [];
-            for (var bytes = 0L; next < keys.Length && bytes < MaxBytesInFlight; bytes += sizes[next++])
-                requests.Add(FetchAsync(keys[next], sizes[next]));
-            foreach (var key in await Task.WhenAll(requests))
+            // A large key ends a window, and is read in pages after the rest.
+            for (var bytes = 0L; end < keys.Length && bytes < MaxBytesInFlight; end++)
+                bytes += sizes[end] > MaxDumpBytes ? MaxBytesInFlight : sizes[end];
+            var dumps = await node.TryEachAsync("DUMP", keys[start..(sizes[end - 1] > MaxDumpBytes ? end - 1 : end)]);
+            var expiries = await ExpiriesAsync(keys[start..end]);
+            for (var i = 0; i < expiries.Length; i++)
             {
-                if (!TryPass(key))
-                    await new PagedKeyReader(node, sink, database, key.Name, key.ExpiresAtMs).ReadAsync(key.Bytes);
+                var (name, expiresAtMs) = (keys[start + i], expiries[i] > NoExpiry ? expiries[i] : null);
+                var dump = i < dumps.Length ? dumps[i] : null;
+                if (expiries[i] is null)
+                    sink.Skip(new RecordKey(database, name), RedisSkipReason.Forbidden);
+                else if (expiries[i] == NoKey || dump is { Kind: ReplyKind.Null })
+                    sink.Skip(new RecordKey(database, name), SkipReason.Deleted);
+                else if (dump is null || !TryPass(new RecordKey(database, name, expiresAtMs), dump.Bytes.Span))
+                    await new PagedKeyReader(node, sink, database, name, expiresAtMs).ReadAsync(sizes[start + i]);
             }
         }
     }
@@ -50,58 +58,51 @@ internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink 
 
     private FailedException Malformed() => new($"the source {node.Endpoint} sent an invalid reply to DUMP");
 
-    private async Task<long> EstimateBytesAsync(byte[] key)
+    private async Task<long[]> EstimateBytesAsync(byte[][] keys)
     {
-        if (await node.TryAsync("MEMORY", "USAGE", key) is { } usage)
-            return usage.Integer;
-        var type = (await node.SendAsync("TYPE", key)).ToString();
-        if (PagedKeyReader.LengthCommandOf(type) is not { } command)
-            return MaxDumpBytes + 1;
-        return (await node.SendAsync(command, key)).Integer * (type == "string" ? 1 : AssumedMemberBytes);
+        var usages = await node.TryEachAsync("MEMORY USAGE", keys);
+        if (Array.TrueForAll(usages, static usage => usage is not null))
+            return Array.ConvertAll(usages, static usage => usage!.Integer);
+        var types = Array.ConvertAll(await node.TryEachAsync("TYPE", keys), static type => $"{type}");
+        var lengths = await node.SendAllAsync(
+            keys.Select((key, i) => (KvValue[])[PagedKeyReader.LengthCommandOf(types[i]) ?? "EXISTS", key]));
+        return [.. types.Select((type, i) => usages[i]?.Integer ?? Estimate(type, lengths[i]))];
+
+        static long Estimate(string type, Reply length) =>
+            length.IsError || PagedKeyReader.LengthCommandOf(type) is null
+                ? MaxDumpBytes + 1
+                : length.Integer * (type == "string" ? 1 : AssumedMemberBytes);
     }
 
-    private async Task<Fetched> FetchAsync(byte[] key, long bytes)
+    // Null for a key that the user may not read. PEXPIRETIME is exact, but Redis 6 lacks it.
+    private async Task<long?[]> ExpiriesAsync(byte[][] keys)
     {
-        var dump = bytes <= MaxDumpBytes ? node.TryAsync("DUMP", key) : Task.FromResult<Reply?>(null);
-        var expiry = await ExpiryAsync(key);
-        return new(key, bytes, await dump, expiry);
-    }
-
-    // Null if the user may not read the key. PEXPIRETIME is exact, but Redis 6 lacks it.
-    private async Task<long?> ExpiryAsync(byte[] key)
-    {
-        if (await node.TryAsync("PEXPIRETIME", key) is { } time)
-            return time.Integer;
-        var reply = await node.SendAsync("PTTL", key);
-        if (SourceNode.IsAboutKey(reply))
-            return null;
-        var left = node.Check(reply, "PTTL").Integer;
+        var times = await node.TryEachAsync("PEXPIRETIME", keys);
+        if (Array.TrueForAll(times, static time => time is not null))
+            return Array.ConvertAll(times, static time => (long?)time!.Integer);
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
-        return left < 0 ? left : nowMs + Math.Min(left, long.MaxValue - nowMs);
+        var replies = await node.SendAllAsync(keys.Select(static key => (KvValue[])["PTTL", key]));
+        return [.. replies.Select((reply, i) => times[i]?.Integer ?? FromTimeLeft(reply))];
+
+        long? FromTimeLeft(Reply reply)
+        {
+            if (SourceNode.IsAboutKey(reply))
+                return null;
+            var leftMs = node.Check(reply, "PTTL").Integer;
+            return leftMs < 0 ? leftMs : nowMs + Math.Min(leftMs, long.MaxValue - nowMs);
+        }
     }
 
-    // False if there is no payload, or one in an encoding that is unknown here.
-    private bool TryPass(Fetched fetched)
+    // False if the payload's encoding is unknown here. The commands of its type can still read the key.
+    private bool TryPass(RecordKey key, ReadOnlySpan<byte> payload)
     {
-        var key = new RecordKey(database, fetched.Name, fetched.ExpiresAtMs);
-        if (fetched.Expiry is null or NoKey || fetched.Dump is { Kind: ReplyKind.Null })
-        {
-            sink.Skip(key, fetched.Expiry is null ? RedisSkipReason.Forbidden : SkipReason.Deleted);
-            return true;
-        }
-        var payload = fetched.Dump is null ? [] : fetched.Dump.Bytes.Span;
-        if (!DumpPayload.IsSound(payload))
+        if (payload.Length <= DumpPayload.FooterBytes || !DumpPayload.IsSound(payload))
             return false;
         var format = new DumpFormat(payload[0], DumpPayload.VersionOf(payload));
-        if (!RdbValueReader.CanRead(format) || payload.Length == DumpPayload.FooterBytes)
+        if (!RdbValueReader.CanRead(format))
             return false;
         var input = new ByteCursor(payload[1..^DumpPayload.FooterBytes], this);
         _values.Read(key, format, ref input);
         return true;
-    }
-
-    private sealed record Fetched(byte[] Name, long Bytes, Reply? Dump, long? Expiry)
-    {
-        public long? ExpiresAtMs => Expiry > NoExpiry ? Expiry : null;
     }
 }

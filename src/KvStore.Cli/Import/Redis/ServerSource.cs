@@ -26,7 +26,7 @@ internal sealed class ServerSource(SourceUrl url, Endpoint? target, TimeSpan tim
     {
         var first = await OpenAsync(url.Endpoint);
         if (target is not null && await IsInTargetAsync(first, target))
-            throw new FailedException($"the source {url.Endpoint} is a node of the target; nothing was imported");
+            throw new UsageException($"the source {url.Endpoint} is a node of the target; nothing was imported");
         List<SourceNode> primaries = first.IsPartial ? [] : [first];
         foreach (var endpoint in first.IsPartial ? await first.PrimariesAsync() : [])
             primaries.Add(await OpenAsync(endpoint));
@@ -72,9 +72,7 @@ internal sealed class ServerSource(SourceUrl url, Endpoint? target, TimeSpan tim
                 throw new FailedException($"the source {node.Endpoint} sent an invalid reply to SCAN");
             cursor = next.ToString();
             byte[][] keys = [.. page.Items.Select(static key => key.Bytes.ToArray()).Where(recent.TryAdd)];
-            // A page can be longer than was asked for, and a connection queues only so many commands.
-            foreach (var batch in keys.Chunk(2 * ScanCount))
-                await reader.ReadAsync(batch);
+            await reader.ReadAsync(keys);
             Position += keys.Length;
             Total = Total == 0 ? 0 : Math.Max(Total, Position);
         }

@@ -6,20 +6,19 @@ using KvStore.Client;
 
 namespace KvStore.Cli.Import.Redis;
 
-/// <summary>A connection to one server of the source. Commands that are not awaited yet are pipelined.</summary>
+/// <summary>A connection to one server of the source.</summary>
 internal sealed class SourceNode : IDisposable
 {
     /// <summary>Ends the search for databases on a proxy that accepts any SELECT.</summary>
     private const int MaxDatabases = 16 * 1024;
 
     private readonly NodeConnection _connection;
-
-    // Commands that are not sent again. Continuations on any thread use it, under its lock.
+    private readonly TimeSpan _timeout;
     private readonly HashSet<string> _unavailable = [];
     private int _selected;
 
-    private SourceNode(NodeConnection connection, Endpoint endpoint) =>
-        (_connection, Endpoint) = (connection, endpoint);
+    private SourceNode(NodeConnection connection, Endpoint endpoint, TimeSpan timeout) =>
+        (_connection, Endpoint, _timeout) = (connection, endpoint, timeout);
 
     public Endpoint Endpoint { get; }
 
@@ -31,7 +30,7 @@ internal sealed class SourceNode : IDisposable
 
     public static async Task<SourceNode> OpenAsync(Endpoint endpoint, TimeSpan timeout)
     {
-        var node = new SourceNode(await NodeConnection.OpenAsync(endpoint, timeout), endpoint);
+        var node = new SourceNode(await NodeConnection.OpenAsync(endpoint, timeout), endpoint, timeout);
         try
         {
             var hello = await node.SendAsync("HELLO", "3");
@@ -58,28 +57,33 @@ internal sealed class SourceNode : IDisposable
     public static string? CodeOf(Reply reply) => reply.IsError ? reply.ToString().Split(' ')[0] : null;
 
     /// <summary>Sends a command. An error is returned like any reply.</summary>
-    public Task<Reply> SendAsync(params KvValue[] words) =>
-        _connection.SendAsync(Array.ConvertAll(words, static word => word.ToArray()));
+    public async Task<Reply> SendAsync(params KvValue[] words) => (await SendAllAsync([words]))[0];
+
+    /// <summary>Pipelines commands. Errors are returned like any reply.</summary>
+    public Task<Reply[]> SendAllAsync(IEnumerable<KvValue[]> commands) =>
+        new ReadBatch([.. commands]).SendAsync(_connection, _timeout);
 
     /// <summary>Sends a command without which the import cannot go on.</summary>
     /// <exception cref="FailedException">The server refused it.</exception>
     public async Task<Reply> AskAsync(params KvValue[] words) => Check(await SendAsync(words), words[0].ToString());
 
     /// <summary>Sends a command that the server may lack or forbid. Returns null for an error.</summary>
-    public async Task<Reply?> TryAsync(string command, params KvValue[] arguments)
+    public async Task<Reply?> TryAsync(params KvValue[] words) =>
+        await SendAsync(words) is { IsError: false } reply ? reply : null;
+
+    /// <summary>
+    /// Pipelines a command for each key, with null for each error. If the server lacks or forbids the command, it is
+    /// not sent again.
+    /// </summary>
+    public async Task<Reply?[]> TryEachAsync(string command, IReadOnlyCollection<byte[]> keys)
     {
-        lock (_unavailable)
-        {
-            if (_unavailable.Contains(command))
-                return null;
-        }
-        var reply = await SendAsync([command, .. arguments]);
-        if (IsAboutCommand(reply))
-        {
-            lock (_unavailable)
-                _unavailable.Add(command);
-        }
-        return reply.IsError ? null : reply;
+        if (_unavailable.Contains(command))
+            return new Reply?[keys.Count];
+        KvValue[] words = [.. command.Split(' ').Select(Encoding.ASCII.GetBytes)];
+        var replies = await SendAllAsync(keys.Select(key => (KvValue[])[.. words, key]));
+        if (Array.Exists(replies, IsAboutCommand))
+            _unavailable.Add(command);
+        return Array.ConvertAll(replies, static reply => reply.IsError ? null : reply);
     }
 
     /// <summary>Whether an error denies access to a key, rather than to the command.</summary>
@@ -139,7 +143,7 @@ internal sealed class SourceNode : IDisposable
         var reply = await SendAsync("SELECT", _selected + 1);
         if (CodeOf(reply) == "NOPERM" && !IsPartial)
         {
-            throw new FailedException(
+            throw new UsageException(
                 $"the source {Endpoint} does not let this user select database {_selected + 1}; "
                 + "end the URL with /0 to import database 0 only");
         }

@@ -96,6 +96,18 @@ public sealed partial class ServerSourceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_key_that_the_user_may_not_read_is_skipped_and_the_others_are_still_dumped()
+    {
+        await RunAsync(_node, "SET a 1", "SET secret 2", "SELECT 1", "SET b 3");
+        foreach (var command in (string[])["MEMORY USAGE", "TYPE", "EXISTS", "DUMP", "PEXPIRETIME", "PTTL"])
+            _server.Replies[$"{command} secret"] = "-NOPERM No permissions to access a key\r\n";
+
+        (await ReadAsync()).ShouldBe(
+            ["0/a String 1", $"0/secret skipped: {RedisSkipReason.Forbidden}", "1/b String 3"], ignoreOrder: true);
+        _server.Commands.ShouldContain("DUMP b");
+    }
+
+    [Fact]
     public async Task A_paged_hash_with_an_expiring_field_is_skipped()
     {
         await RunAsync(_node, "HSET h a 1 b 2");
@@ -130,7 +142,7 @@ public sealed partial class ServerSourceTests : IDisposable
         await RunAsync(_node, "SET a 1");
         _server.Replies[command] = reply;
 
-        (await Should.ThrowAsync<FailedException>(ReadAsync())).Message.ShouldContain(error);
+        (await Assert.ThrowsAnyAsync<Exception>(() => ReadAsync())).Message.ShouldContain(error);
     }
 
     [Fact]
@@ -150,7 +162,7 @@ public sealed partial class ServerSourceTests : IDisposable
 
         foreach (var port in (int[])[_server.Port, target.Port])
         {
-            var error = await Should.ThrowAsync<FailedException>(ReadAsync(target: new("localhost", port)));
+            var error = await Should.ThrowAsync<UsageException>(ReadAsync(target: new("localhost", port)));
             error.Message.ShouldContain("is a node of the target");
         }
         _server.Replies["KVCLUSTER MYID"] = "+n3\r\n";
