@@ -82,7 +82,7 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
 
     private async Task WriteAsync(IImportSource source, KeyWriter writer)
     {
-        string Stopped(string cause) => _isDryRun
+        string Stopped(string cause) => _isDryRun || _records == 0
             ? cause
             : $"{cause}; stopped after {writer.Report.Imported} keys were imported and {writer.Report.Skipped} "
                 + "skipped, and some more may have been written; run the same command again to continue";

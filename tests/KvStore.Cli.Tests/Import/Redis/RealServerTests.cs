@@ -101,7 +101,8 @@ public sealed class RealServerTests(ITestOutputHelper output)
     private static string Text(Reply reply) => reply.Kind switch
     {
         ReplyKind.Array => $"[{string.Join(',', reply.Items.Select(Text))}]",
-        ReplyKind.Double => ((double)reply.Value).ToString("R", CultureInfo.InvariantCulture),
+        ReplyKind.Double when double.TryParse(reply.Bytes.Span, CultureInfo.InvariantCulture, out var number) =>
+            number.ToString("R", CultureInfo.InvariantCulture),
         _ => $"{reply.Bytes.Length}:{Encoding.Latin1.GetString(reply.Bytes.Span)}",
     };
 
