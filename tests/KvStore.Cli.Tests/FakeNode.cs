@@ -7,6 +7,7 @@ using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Replicas;
+using KvStore.Commands.Slices;
 using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication;
@@ -237,8 +238,7 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
             lock (_turn)
             {
                 OnBatch?.Invoke();
-                status = _cluster?.Run(Replica, session, () => _dispatcher.Run(batch, session))
-                    ?? _dispatcher.Run(batch, session);
+                status = _cluster?.Run(Replica, session, () => Run(batch, session)) ?? Run(batch, session);
             }
             var reply = batch.Output.Written.ToArray();
             batch.Output.Clear();
@@ -246,6 +246,16 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
         }
         while (status == BatchStatus.OutputFull);
         batch.Reset();
+    }
+
+    // SCAN and KEYS yield after a millisecond of real time, which a busy machine reaches with few keys.
+    private BatchStatus Run(CommandBatch batch, ClientSession session)
+    {
+        BatchStatus status;
+        while ((status = _dispatcher.Run(batch, session)) == BatchStatus.Suspended
+            && session.Waiting is SlicedReply sliced)
+            sliced.GoOn();
+        return status;
     }
 }
 

@@ -50,7 +50,8 @@ internal static class HelpText
             --newer                        like --merge, but skip keys that the database wrote or deleted later
             --plain-keys, --encoded-keys   the key format of an old backup; use only if restore asks for it
           import FILE|URL                  add the keys of an RDB, JSON Lines or two-column CSV file (- for standard
-                                           input), or of a server at redis://HOST:PORT; existing keys are kept
+                                           input), or of a server at redis://HOST:PORT; existing keys are kept;
+                                           the server's password is in the URL or in KV_SOURCE_PASSWORD
             --replace                      overwrite existing keys
             --dry-run                      check and count, but write nothing
             --db N                         put all keys into this database

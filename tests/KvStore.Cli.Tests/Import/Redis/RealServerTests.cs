@@ -30,7 +30,8 @@ public sealed class RealServerTests(ITestOutputHelper output)
         foreach (var database in Databases)
         {
             await source.ExecuteAsync(["SELECT", database]);
-            await Task.WhenAll(Writes(database == 0 ? Sizes : Sizes[..2]).Select(write => source.ExecuteAsync(write)));
+            foreach (var writes in Writes(database == 0 ? Sizes : Sizes[..2]).Chunk(10_000))
+                await Task.WhenAll(writes.Select(write => source.ExecuteAsync(write)));
         }
         await source.ExecuteAsync(["SAVE"]);
         var expected = await ContentsAsync(source);
@@ -40,7 +41,7 @@ public sealed class RealServerTests(ITestOutputHelper output)
         {
             using var node = new FakeNode("target", new(1));
             var kv = new KvRun();
-            (await kv.RunAsync(node.Gateway, "import", from)).ShouldBe(ExitCode.Ok, kv.Output + kv.Error);
+            (await kv.RunAsync("import", from, "--at", node.Gateway)).ShouldBe(ExitCode.Ok, kv.Output + kv.Error);
 
             (kv.Output + kv.Error).ShouldNotContain("sesame");
             using var target = await KvConnection.OpenAsync(new("127.0.0.1", node.TcpPort));
