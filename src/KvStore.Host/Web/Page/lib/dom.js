@@ -67,7 +67,11 @@ export function form(action, ...children) {
         return;
       element.ariaBusy = "true";
       fill(outcome);
-      await action().catch(error => fill(outcome, problem(error)));
+      try {
+        await action();
+      } catch (error) {
+        fill(outcome, problem(error));
+      }
       element.ariaBusy = null;
     },
   }, children, outcome);
