@@ -51,7 +51,7 @@ function readJson(text, isCompact) {
   try {
     JSON.parse(text);
   } catch (error) {
-    throw new Error(`This is not valid JSON: ${error.message}`);
+    throw new Error(`This is not valid JSON: ${error.message}`, { cause: error });
   }
   return isCompact ? text.match(jsonToken).join("") : text;
 }

@@ -54,7 +54,7 @@ export const fromName = text => /^".*"$/.test(text) && splitWords(text).length =
 
 /** The start of a value on one line; binary values in hex. */
 export function preview(bytes, limit = 200) {
-  const isBinary = typeof bytes !== "string" || /[\0-\x08\x0e-\x1f]/.test(bytes.slice(0, limit));
+  const isBinary = typeof bytes !== "string" || /[^\P{Cc}\s]/u.test(bytes.slice(0, limit));
   const start = typeof bytes === "string" ? bytes.slice(0, limit + 1) : { base64: bytes.base64.slice(0, limit * 4) };
   const text = isBinary ? `hex ${toHex(start)}` : name(start);
   return text.length > limit ? `${text.slice(0, limit)}…` : text;
