@@ -140,6 +140,19 @@ internal sealed class WebServer : IAsyncDisposable
         return context.Response.WriteAsync(text);
     }
 
+    private static string HostOf(HttpRequest request)
+    {
+        try
+        {
+            return request.Host.Host;
+        }
+        catch (ArgumentException)
+        {
+            // Invalid Punycode.
+            return "";
+        }
+    }
+
     private Task WriteStatusAsync(HttpContext context)
     {
         if (_node.Status is not { } status)
@@ -168,7 +181,7 @@ internal sealed class WebServer : IAsyncDisposable
         headers.CacheControl = "no-store";
         headers.XContentTypeOptions = "nosniff";
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
-        if (_settings.Allows(context.Request.Host.Host))
+        if (_settings.Allows(HostOf(context.Request)))
             return next(context);
         context.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
         return WriteAsync(

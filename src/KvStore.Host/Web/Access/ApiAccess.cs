@@ -57,33 +57,16 @@ internal sealed class ApiAccess(ApiMode mode, NodeEndpoints node, TimeProvider t
 
     /// <summary>Connects with credentials that have not been verified yet.</summary>
     /// <exception cref="ApiException">The login failed, or the client has failed too often.</exception>
-    public async Task<StoreConnection> LogInAsync(HttpContext context, Credentials credentials)
-    {
-        var client = context.Connection.RemoteIpAddress;
-        _throttle.Check(client);
-        StoreConnection? store = null;
-        try
-        {
-            store = await OpenAsync(context, credentials);
-            _throttle.Check(client);
-            return store;
-        }
-        catch (ApiException error) when (error.Code == "WRONGPASS")
-        {
-            _throttle.Check(client, hasFailed: true);
-            throw;
-        }
-        catch when (store is not null)
-        {
-            await store.DisposeAsync();
-            throw;
-        }
-    }
+    public Task<StoreConnection> LogInAsync(HttpContext context, Credentials credentials) => _throttle.AttemptAsync(
+        context.Connection.RemoteIpAddress, () => OpenAsync(context, credentials), context.RequestAborted);
 
     private static IPEndPoint? EndPointOf(IPAddress? address, int port) => address is null ? null : new(address, port);
 
     private async Task<StoreConnection> OpenAsync(HttpContext context, Credentials? credentials)
     {
+        // The web port outlives the store, which would never answer.
+        if (node.IsStopping)
+            throw new ApiException("UNAVAILABLE", "this node is shutting down; use another node");
         var http = context.Connection;
         var pipe = Gateway.Connect(
             EndPointOf(http.RemoteIpAddress, http.RemotePort),
@@ -101,6 +84,9 @@ internal sealed class ApiAccess(ApiMode mode, NodeEndpoints node, TimeProvider t
             await store.DisposeAsync();
             if (error is ApiException { Code: "NOAUTH" })
                 throw new ApiException("NOAUTH", "log in first; with curl, add --user NAME:PASSWORD");
+            // HELLO itself is valid, so the gateway has refused the connection, as it does at max-clients.
+            if (error is ApiException { Code: "ERR" })
+                throw new ApiException("UNAVAILABLE", error.Message);
             throw;
         }
     }

@@ -30,6 +30,10 @@ internal sealed class BrowserSessions(TimeProvider time)
         var (cookie, token) = (NewSecret(), NewSecret());
         lock (_gate)
         {
+            // The browser is about to lose its old cookie, and expired sessions should not keep their passwords.
+            _byCookie.Remove(context.Request.Cookies[CookieName(context)] ?? "");
+            while (_byCookie.Count > 0 && time.GetElapsedTime(_byCookie.GetAt(0).Value.StartedAt) >= Lifetime)
+                _byCookie.RemoveAt(0);
             var own = _byCookie.Where(s => s.Value.Credentials.User.AsSpan().SequenceEqual(credentials.User)).ToList();
             if (own.Count >= MaxPerUser)
                 _byCookie.Remove(own[0].Key);

@@ -17,35 +17,33 @@ internal sealed class LoginThrottle(TimeProvider time)
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<IPAddress, int> _failures = [];
+    private readonly Dictionary<IPAddress, Client> _clients = [];
     private long _windowStart = time.GetTimestamp();
 
     /// <summary>
-    /// Call it before a login is tried, and again with its outcome: parallel attempts beyond the limit then learn
-    /// nothing either.
+    /// Runs a login. Those of one address run one at a time, and an abandoned one counts as failed: the gateway accepts
+    /// at once but refuses after a delay, so a client could otherwise learn the outcome before it is counted.
     /// </summary>
-    /// <exception cref="ApiException">The address has failed too often.</exception>
-    public void Check(IPAddress? client, bool hasFailed = false)
+    /// <exception cref="ApiException">The login failed, or the address has failed too often.</exception>
+    public async Task<T> AttemptAsync<T>(IPAddress? address, Func<Task<T>> logIn, CancellationToken aborted)
     {
-        lock (_gate)
+        var (client, remaining) = Find(NetworkOf(address ?? IPAddress.None));
+        await client.Turn.WaitAsync(aborted);
+        try
         {
-            var elapsed = time.GetElapsedTime(_windowStart);
-            if (elapsed >= Window)
-            {
-                _failures.Clear();
-                (_windowStart, elapsed) = (time.GetTimestamp(), TimeSpan.Zero);
-            }
-            var network = NetworkOf(client ?? IPAddress.None);
-            if (_failures.Count >= MaxAddresses && !_failures.ContainsKey(network))
-                network = IPAddress.None;
-            var failures = _failures.GetValueOrDefault(network);
-            if (failures >= MaxFailures)
-            {
-                var seconds = Math.Ceiling((Window - elapsed).TotalSeconds);
-                throw new ApiException("THROTTLED", $"too many failed logins; try again in {seconds} s");
-            }
-            if (hasFailed)
-                _failures[network] = failures + 1;
+            if (client.Failures < MaxFailures)
+                return await logIn();
+            throw new ApiException(
+                "THROTTLED", $"too many failed logins; try again in {Math.Ceiling(remaining.TotalSeconds)} s");
+        }
+        catch (Exception error) when (error is ApiException { Code: "WRONGPASS" } or OperationCanceledException)
+        {
+            client.Failures++;
+            throw;
+        }
+        finally
+        {
+            client.Turn.Release();
         }
     }
 
@@ -55,4 +53,30 @@ internal sealed class LoginThrottle(TimeProvider time)
         : address.AddressFamily == AddressFamily.InterNetworkV6
             ? new IPAddress([.. address.GetAddressBytes().AsSpan(0, 8), .. new byte[8]])
             : address;
+
+    private (Client Client, TimeSpan Remaining) Find(IPAddress network)
+    {
+        lock (_gate)
+        {
+            var elapsed = time.GetElapsedTime(_windowStart);
+            if (elapsed >= Window)
+            {
+                _clients.Clear();
+                (_windowStart, elapsed) = (time.GetTimestamp(), TimeSpan.Zero);
+            }
+            if (_clients.Count >= MaxAddresses && !_clients.ContainsKey(network))
+                network = IPAddress.None;
+            if (!_clients.TryGetValue(network, out var client))
+                _clients[network] = client = new Client();
+            return (client, Window - elapsed);
+        }
+    }
+
+    private sealed class Client
+    {
+        public SemaphoreSlim Turn { get; } = new(1);
+
+        /// <summary>Guarded by <see cref="Turn"/>.</summary>
+        public int Failures { get; set; }
+    }
 }

@@ -57,11 +57,12 @@ internal sealed record RequestPolicy(
     }
 
     // Browsers send Sec-Fetch-Site only to secure origins and localhost. Elsewhere, every request that can write or
-    // whose answer can be read has an Origin. Another port of the same host is another site here.
+    // whose answer can be read has an Origin. Another port of the same host is another site here, and so is its
+    // HTTP page for an HTTPS request, which may carry a client certificate. A proxy may have removed TLS, though.
     private static bool IsFromAnotherSite(HttpRequest request) =>
         request.Headers["Sec-Fetch-Site"].ToString() is not ("" or "same-origin" or "none")
         || (request.Headers.Origin.ToString() is { Length: > 0 } origin
-            && !origin.Equals($"http://{request.Host.Value}", StringComparison.OrdinalIgnoreCase)
+            && !origin.Equals($"{request.Scheme}://{request.Host.Value}", StringComparison.OrdinalIgnoreCase)
             && !origin.Equals($"https://{request.Host.Value}", StringComparison.OrdinalIgnoreCase));
 
     // A reverse proxy on this machine connects from loopback for clients that are elsewhere.

@@ -24,18 +24,43 @@ internal sealed class StoreConnection(ILocalConnection pipe, TimeProvider time, 
         ApiException.ThrowIfError((await SendAsync([command]))[0]);
 
     /// <summary>Runs a pipeline, and returns its replies, errors included.</summary>
+    /// <param name="commands">The commands.</param>
+    /// <param name="isBarrier">
+    /// True for a command that must succeed before later ones are sent. If it fails, its error is the last reply.
+    /// </param>
     /// <exception cref="ApiException">The replies are too large, or did not come.</exception>
-    public async Task<IReadOnlyList<Reply>> SendAsync(IReadOnlyList<KvValue[]> commands)
+    public async Task<IReadOnlyList<Reply>> SendAsync(
+        IReadOnlyList<KvValue[]> commands, Func<KvValue[], bool>? isBarrier = null)
     {
-        foreach (var command in commands)
-            RequestWriter.Write(pipe.Output, command);
-        await pipe.Output.FlushAsync(aborted);
+        var replies = new List<Reply>(commands.Count);
+        var received = 0L;
+        for (var sent = 1; sent <= commands.Count; sent++)
+        {
+            RequestWriter.Write(pipe.Output, commands[sent - 1]);
+            if (sent < commands.Count && isBarrier?.Invoke(commands[sent - 1]) != true)
+                continue;
+            await pipe.Output.FlushAsync(aborted);
+            received = await ReadAsync(replies, sent, received);
+            if (replies[^1].IsError)
+                break;
+        }
+        return replies;
+    }
+
+    public ValueTask DisposeAsync() => pipe.DisposeAsync();
+
+    private static ApiException TooLarge() => new(
+        "TOOLARGE",
+        $"the command ran, but its reply exceeds {MaxReplyBytes >> 20} MiB or nests too deeply; use kv");
+
+    // Reads until there are `count` replies, and returns the pipeline's new total of bytes.
+    private async Task<long> ReadAsync(List<Reply> replies, int count, long received)
+    {
         using var deadline = new CancellationTokenSource(Timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, aborted);
-        var replies = new List<Reply>(commands.Count);
         try
         {
-            for (var received = 0L; replies.Count < commands.Count;)
+            while (replies.Count < count)
             {
                 if (!_reader.TryRead(out var reply))
                 {
@@ -49,7 +74,7 @@ internal sealed class StoreConnection(ILocalConnection pipe, TimeProvider time, 
                     deadline.CancelAfter(Timeout);
                 }
             }
-            return replies;
+            return received;
         }
         catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
         {
@@ -60,12 +85,6 @@ internal sealed class StoreConnection(ILocalConnection pipe, TimeProvider time, 
             throw TooLarge();
         }
     }
-
-    public ValueTask DisposeAsync() => pipe.DisposeAsync();
-
-    private static ApiException TooLarge() => new(
-        "TOOLARGE",
-        $"the command ran, but its reply exceeds {MaxReplyBytes >> 20} MiB or nests too deeply; use kv");
 
     private async Task<long> ReceiveAsync(List<Reply> replies, CancellationToken cancellation)
     {

@@ -12,6 +12,9 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
     /// <summary>Room for a value of the default limit, 8 MiB, in base64.</summary>
     public const int MaxBodyBytes = 16 << 20;
 
+    /// <summary>A parsed token takes up to fifty times the memory of its text.</summary>
+    public const int MaxJsonTokens = 200_000;
+
     private StoreConnection? _store;
 
     public HttpContext Http => http;
@@ -64,13 +67,13 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
     {
         if (!http.Request.HasJsonContentType())
             throw new ApiException("MEDIATYPE", "the body must be JSON, with Content-Type: application/json");
+        var body = await ReadBodyAsync(maxBytes);
         try
         {
-            var body = await ReadBodyAsync(maxBytes);
-            var root = JsonElement.Parse(body.Span.StartsWith("\uFEFF"u8) ? body.Span[3..] : body.Span);
+            var root = Parse(body.Span.StartsWith("\uFEFF"u8) ? body.Span[3..] : body.Span);
             return root.ValueKind == JsonValueKind.Object ? root : throw ApiException.Invalid("expected a JSON object");
         }
-        catch (JsonException error)
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
         {
             throw ApiException.Invalid($"the body is not valid JSON: {error.Message}");
         }
@@ -80,4 +83,18 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
     public Task WriteAsync<T>(T body) => http.Response.WriteAsJsonAsync(body, StoreJson.Options, http.RequestAborted);
 
     public ValueTask DisposeAsync() => _store?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private static JsonElement Parse(ReadOnlySpan<byte> json)
+    {
+        var reader = new Utf8JsonReader(json);
+        for (var tokens = 1; reader.Read(); tokens++)
+        {
+            if (tokens > MaxJsonTokens)
+                throw new ApiException("TOOLARGE", $"the request's body has more than {MaxJsonTokens} JSON tokens");
+            // Half of a surrogate pair throws here, instead of in any later lookup or comparison.
+            if (reader.ValueIsEscaped)
+                _ = reader.GetString();
+        }
+        return JsonElement.Parse(json);
+    }
 }

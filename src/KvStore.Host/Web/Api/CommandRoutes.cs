@@ -22,16 +22,37 @@ internal static class CommandRoutes
         KvValue[][] commands = [.. Items(body, "commands", min: 1).Select(ReadCommand)];
         KvValue[] watched = [.. Items(body, "watch").Select(static key => StoreJson.ReadBytes(key, "a key"))];
         var conditions = Items(body, "expect").Select(ReadCondition).ToList();
+        if (watched.Length > 0 && !commands.Any(static command => Upper(command[0]) == "EXEC"))
+            throw ApiException.Invalid("watch protects only a transaction; put MULTI and EXEC around the commands");
         var store = await request.ConnectToDatabaseAsync();
         if (watched.Length > 0)
             await store.AskAsync(["WATCH", .. watched]);
         foreach (var (index, (command, expected)) in conditions.Index())
         {
-            var reply = JsonSerializer.SerializeToElement(await store.AskAsync(command), StoreJson.Options);
-            if (!JsonElement.DeepEquals(reply, expected))
+            if (!IsEqual(await store.AskAsync(command), expected))
                 throw new ApiException("CONFLICT", $"expect[{index}] has another reply, so the commands did not run");
         }
-        await request.WriteAsync(new { Replies = await store.SendAsync(commands) });
+        var replies = await store.SendAsync(commands, ChangesLaterCommands);
+        var skipped = commands.Skip(replies.Count).Select(_ =>
+            new { Error = $"ERR not run, because {Upper(commands[replies.Count - 1][0])} failed" });
+        await request.WriteAsync(new { Replies = replies.Cast<object>().Concat(skipped) });
+    }
+
+    // If one of these fails, later commands would run outside their transaction, database or level.
+    private static bool ChangesLaterCommands(KvValue[] command) =>
+        Upper(command[0]) is "MULTI" or "WATCH" or "SELECT" or "CONSISTENCY" or "SESSION";
+
+    private static bool IsEqual(Reply reply, JsonElement expected)
+    {
+        try
+        {
+            return JsonElement.DeepEquals(JsonSerializer.SerializeToElement(reply, StoreJson.Options), expected);
+        }
+        catch (ArgumentOutOfRangeException)
+        {
+            // A number whose exponent does not fit an int.
+            return false;
+        }
     }
 
     private static IEnumerable<JsonElement> Items(JsonElement body, string name, int min = 0)
@@ -68,6 +89,6 @@ internal static class CommandRoutes
         };
     }
 
-    private static string Upper(byte[] word) =>
-        word.Length > 32 ? "" : Encoding.ASCII.GetString(word).ToUpperInvariant();
+    private static string Upper(KvValue word) =>
+        word.Length > 32 ? "" : Encoding.ASCII.GetString(word.AsMemory().Span).ToUpperInvariant();
 }

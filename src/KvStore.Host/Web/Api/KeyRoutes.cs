@@ -102,6 +102,9 @@ internal static class KeyRoutes
     private static byte[] KeyOf(ApiRequest request)
     {
         var path = request.Http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+        // A target in absolute form starts with the scheme and the host (RFC 9112, section 3.2.2).
+        if (!path.StartsWith('/'))
+            path = "/" + path.Split('/', 4)[^1];
         if (path.Length > KeyPath.Length && path.StartsWith(KeyPath, StringComparison.OrdinalIgnoreCase))
             return Decode(path[KeyPath.Length..].Replace("+", "%2B", StringComparison.Ordinal));
         return QueryBytes(request, "name")

@@ -48,7 +48,7 @@ internal static class StoreJson
         }
         catch (InvalidOperationException)
         {
-            // Half of a surrogate pair, or base64 that is not a string.
+            // Invalid UTF-8, or base64 that is not a string.
         }
         throw ApiException.Invalid($"{name} must be a valid string, a number, or {{\"base64\": \"...\"}}");
     }
