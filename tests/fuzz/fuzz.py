@@ -241,10 +241,17 @@ class Nonsense:
 
     def page(self):
         path = self.random.choice((b"/", b"/metrics", b"/health/ready", b"/status.json",
-                                   b"/" + b"a" * 9000, b"/%00%ff../.."))
-        method = self.random.choice((b"GET", b"POST", b"HEAD", b"PUT", b"\xff"))
+                                   b"/" + b"a" * 9000, b"/%00%ff../..",
+                                   b"/api/v1/keys?match=%ff*&count=2", b"/api/v1/keys/web%2F%ff?ttlMs=9",
+                                   b"/api/v1/key?name=web%00&db=1", b"/api/v1/commands", b"/api/v1/session",
+                                   b"/api/v1/overview", b"/api/v1/history?since=1"))
+        method = self.random.choice((b"GET", b"POST", b"HEAD", b"PUT", b"DELETE", b"\xff"))
         host = self.random.choice((b"127.0.0.1", b"localhost", b"elsewhere.example"))
-        return method + b" " + path + b" HTTP/1.1\r\nHost: " + host + b"\r\nContent-Length: 3\r\n\r\nabc"
+        body = self.random.choice((b"abc", b'{"user":"fuzz","password":"fuzz"}',
+                                   b'{"watch":["web"],"commands":[["MULTI"],["GET",{"base64":"/w=="}],["EXEC"]]}'))
+        login = b"Authorization: Basic ZnV6ejpmdXp6\r\n"  # fuzz:fuzz
+        return (method + b" " + path + b" HTTP/1.1\r\nHost: " + host + b"\r\n" + login
+                + b"Content-Type: application/json\r\nContent-Length: %d\r\n\r\n" % len(body) + body)
 
 
 def send(port, data, context=None):

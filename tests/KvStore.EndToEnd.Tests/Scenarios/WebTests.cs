@@ -32,15 +32,22 @@ public sealed class WebTests
     }
 
     [Fact]
-    public async Task The_page_needs_nothing_but_itself_and_a_browser_runs_nothing_else()
+    public async Task The_page_loads_scripts_only_from_its_own_origin()
     {
         await using var node = await NodeUnderTest.StartAsync("n1");
         using var client = new HttpClient();
         using var answer = await client.GetAsync($"http://{node.Web}/");
         var page = await answer.Content.ReadAsStringAsync();
-        page.ShouldNotContain("src=");
-        page.ShouldNotContain("@import");
-        answer.Headers.GetValues("Content-Security-Policy").Single().ShouldStartWith("default-src 'none'");
+        string[] sources = [.. page.Split(" src=\"").Skip(1).Select(static rest => rest.Split('"')[0])];
+        sources.ShouldNotBeEmpty();
+        foreach (var source in sources)
+        {
+            source.ShouldStartWith("/page/");
+            (await client.GetStringAsync($"http://{node.Web}{source}")).ShouldNotBeEmpty();
+        }
+        var policy = answer.Headers.GetValues("Content-Security-Policy").Single();
+        policy.ShouldStartWith("default-src 'none'");
+        policy.ShouldContain("; script-src 'self'; style-src 'self';");
         answer.Headers.Contains("Access-Control-Allow-Origin").ShouldBeFalse();
     }
 

@@ -17,6 +17,7 @@ public sealed class WebSettingsTests
     [Theory]
     [InlineData("kv.web.port = 70000", "kv.web.port is 70000; it must be 0 to 65535.")]
     [InlineData("kv.web.host = n1", "kv.web.host is 'n1'; it must be an IP address (0.0.0.0 for all) or localhost.")]
+    [InlineData("kv.web.api = all", "kv.web.api is 'all'; it may be protected, open or off.")]
     public void A_wrong_setting_is_named(string setting, string message) =>
         Should.Throw<NodeSettingsException>(() => Read(setting)).Message.ShouldBe(message);
 
@@ -29,6 +30,13 @@ public sealed class WebSettingsTests
         foreach (var other in (string[])["", "n2", "evil.example", "127.0.0.1.evil.example"])
             settings.Allows(other).ShouldBeFalse(other);
     }
+
+    [Theory]
+    [InlineData("", "Protected")]
+    [InlineData("kv.web.api = open", "Open")]
+    [InlineData("kv.web.api = off", "Off")]
+    public void The_API_is_protected_by_default(string setting, string mode) =>
+        Read(setting)!.Api.ToString().ShouldBe(mode);
 
     private static WebSettings? Read(string text) => WebSettings.From(
         ConfigurationFactory.ParseString(text).WithFallback(ConfigurationFactory.ParseString(NodeSettings.Reference)));
