@@ -4,7 +4,8 @@ using KvStore.Bench.Parts;
 using KvStore.Bench.Results;
 using KvStore.Bench.Servers;
 
-Part[] all = [.. Throughput.Parts, .. Lifecycle.Parts, .. Collections.Parts, Patterns.Part, Sharding.Part];
+Part[] all =
+    [.. Throughput.Parts, .. Lifecycle.Parts, .. Collections.Parts, Patterns.Part, Sharding.Part, Importing.Part];
 var names = new Argument<string[]>("PART")
 {
     Description = string.Join('\n', all.Select(static p => $"{p.Name}: {p.Title}")),
