@@ -15,6 +15,9 @@ internal sealed class KvRun
 
     public string Error => Encoding.UTF8.GetString(_error.ToArray());
 
+    /// <summary>The standard input.</summary>
+    public byte[] Input { get; set; } = [];
+
     /// <summary>Called instead of each wait.</summary>
     public Action OnPause { get; set; } = static () => { };
 
@@ -28,7 +31,7 @@ internal sealed class KvRun
     {
         _output.SetLength(0);
         _error.SetLength(0);
-        return KvCommand.RunAsync(words, new Terminal(Stream.Null, _output, _error)
+        return KvCommand.RunAsync(words, new Terminal(new MemoryStream(Input), _output, _error)
         {
             Prompt = Typed is { } typed ? _ => new TypedLine(typed) : null,
             Time = _clock,

@@ -84,8 +84,8 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
     {
         string Stopped(string cause) => _isDryRun || _records == 0
             ? cause
-            : $"{cause}; stopped after {writer.Report.Imported} keys were imported and {writer.Report.Skipped} "
-                + "skipped, and some more may have been written; run the same command again to continue";
+            : $"{cause}; stopped with {writer.Report.Imported} imported and {writer.Report.Skipped} skipped, "
+                + "though more keys may have been written; run the same command again to continue";
         try
         {
             await source.ReadAsync(writer);

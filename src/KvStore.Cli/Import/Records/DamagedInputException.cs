@@ -1,6 +1,6 @@
 namespace KvStore.Cli.Import.Records;
 
-/// <summary>The input is not valid. The message gives the place and the cause; the caller adds the file's name.</summary>
+/// <summary>The input is not valid. The message gives the place and the cause, but not the file.</summary>
 internal sealed class DamagedInputException(string message) : Exception(message)
 {
     /// <summary>Damage in a text file. The first line is 1.</summary>

@@ -32,7 +32,8 @@ internal sealed class CsvSource(TextFile file, CsvOptions options, Action<string
         {
             var isFirstPass = _layout is null;
             _layout ??= CsvLayout.Detect(file, options);
-            using var rows = new CsvRows(file, _layout.Delimiter, _layout.SkippedLines) { Trims = options.Trims == true };
+            using var rows =
+                new CsvRows(file, _layout.Delimiter, _layout.SkippedLines) { Trims = options.Trims == true };
             while (rows.MoveNext())
             {
                 if (rows.Line > _layout.LastHeadingLine)

@@ -84,6 +84,12 @@ internal sealed class JsonLinesSource(TextFile file) : IImportSource
 
     private void Read(ReadOnlyMemory<byte> text, IRecordSink sink)
     {
+        if (_continued is null && PlainStringLine.TryParse(text.Span, out var key, out var value))
+        {
+            _keys++;
+            sink.String(key, value);
+            return;
+        }
         _line.Parse(text);
         if (_continued?.IsContinuedBy(_line) == false)
             throw new FormatException("the previous line has \"more\", but this one has another key or type");

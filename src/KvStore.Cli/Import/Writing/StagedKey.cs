@@ -17,6 +17,9 @@ internal sealed class StagedKey
     /// <summary>RENAME copies each member. A node manages several times this many in a second.</summary>
     private const double RenamedPerSecond = 50_000;
 
+    /// <summary>For each slot, a number that has this slot as a hash tag.</summary>
+    private static readonly Lazy<int[]> Tags = new(FindTags);
+
     private readonly CommandPipeline _pipeline;
     private readonly ImportReport _report;
     private readonly byte[] _key;
@@ -31,9 +34,7 @@ internal sealed class StagedKey
         // It starts like the key, so that a user who is limited to a prefix may write it.
         byte[] prefix = [.. key.TakeWhile(static b => b != '{').Take(MaxPrefixBytes)];
         var slot = KeySlot.Of(key);
-        var tag = 0;
-        while (KeySlot.Of(tag) != slot)
-            tag++;
+        var tag = Tags.Value[slot];
         _name = [.. prefix, .. Encoding.ASCII.GetBytes($":kv-import:{Guid.NewGuid():N}{{{tag}}}")];
     }
 
@@ -77,6 +78,18 @@ internal sealed class StagedKey
     }
 
     public void Discard() => _pipeline.Begin("DEL"u8, _name, 0, static (_, _) => { });
+
+    private static int[] FindTags()
+    {
+        var tags = new int[KeySlot.Count];
+        for (int tag = 1, missing = tags.Length; missing > 0; tag++)
+        {
+            ref var found = ref tags[KeySlot.Of(tag)];
+            if (found == 0)
+                (found, missing) = (tag, missing - 1);
+        }
+        return tags;
+    }
 
     // XX fails if the key has expired or was evicted meanwhile, even if a later chunk has created it again.
     private void Renew()

@@ -1,0 +1,103 @@
+using System.Text;
+
+namespace KvStore.Cli.Tests.Import;
+
+public sealed class CsvTests : IDisposable
+{
+    private const string Clean = "k:1,é\nk:2,\"a,\"\"b\"\"\nc\"\nk:3,\n";
+
+    private static readonly string[] Expected =
+        ["0 k:1 string -1 \u00c3\u00a9", "0 k:2 string -1 a,\"b\"\nc", "0 k:3 string -1 "];
+
+    private readonly StoreServer _server = new();
+
+    public void Dispose() => _server.Dispose();
+
+    [Theory]
+    [InlineData(Clean)]
+    [InlineData("k:1;é\r\nk:2;\"a,\"\"b\"\"\nc\"\r\nk:3;")]
+    [InlineData("k:1\té\rk:2\t\"a,\"\"b\"\"\nc\"\rk:3\t\"\"\r")]
+    [InlineData("sep=|\nk:1|é\nk:2|\"a,\"\"b\"\"\nc\"\nk:3|\n")]
+    [InlineData("\n,,\nk:1,é,,\n \nk:2,\"a,\"\"b\"\"\nc\",,\nk:3,,,\n\"\",\"\"\n")]
+    [InlineData("Key,Value\n" + Clean)]
+    [InlineData("Settings of May,\n,\nkey,value\n" + Clean)]
+    [InlineData("value,key\né,k:1\n\"a,\"\"b\"\"\nc\",k:2\n,k:3\n")]
+    [InlineData("Title\nname,email\n" + Clean, "--header")]
+    [InlineData("A 5\" title, with, commas\n" + Clean, "--skip-lines=1")]
+    [InlineData("k:1, é\nk:2, \"a,\"\"b\"\"\nc\"\nk:3, \n", "--trim")]
+    public async Task Other_layouts_give_the_same_keys_as_the_clean_file(string text, params string[] options)
+    {
+        (await _server.ImportAsync(text, options)).ShouldBe(0, _server.Kv.Error);
+
+        _server.Contents().ShouldBe(Expected);
+    }
+
+    [Theory]
+    [InlineData("utf-8", true)]
+    [InlineData("utf-16", true)]
+    [InlineData("utf-16", false)]
+    [InlineData("utf-16BE", true)]
+    [InlineData("utf-32", true)]
+    public async Task Unicode_is_recognized_in_CSV_and_JSON_Lines(string name, bool hasMark)
+    {
+        var encoding = Encoding.GetEncoding(name);
+        byte[] Encode(string text) => [.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(text)];
+
+        await _server.ImportAsync(Encode("""{"key":"k:1","value":"é"}"""));
+        await _server.ImportAsync(Encode(Clean));
+
+        _server.Kv.Output.ShouldStartWith("2 keys imported, 1 skipped");
+        _server.Contents().ShouldBe(Expected);
+    }
+
+    [Fact]
+    public async Task Another_encoding_is_refused_until_it_is_named()
+    {
+        var bytes = Encoding.Latin1.GetBytes("key,value\r\n" + Clean);
+
+        (await _server.ImportAsync(bytes)).ShouldBe(1);
+        _server.Kv.Error.ShouldContain("line 2: not valid UTF-8");
+        _server.Kv.Error.ShouldContain("--encoding windows-1252");
+
+        (await _server.ImportAsync(bytes, "--encoding", "windows-1252")).ShouldBe(0);
+        _server.Contents().ShouldBe(Expected);
+    }
+
+    [Theory]
+    [InlineData("a;1,5\nb;2,5\n", "line 1: both ',' and ';'", "--delimiter")]
+    [InlineData("Report,\n\na:1,1\n", "line 1: 'Report' has no value", "--skip-lines 2")]
+    [InlineData("product,stock\napple,1\n", "line 1: 'product' and 'stock'", "--header or --no-header")]
+    [InlineData("a:1, 1\na:2, 2\n", "line 1: each value begins with a space", "--trim")]
+    [InlineData("a:1,1\nkey,value\na:2,2\nkey,value\n", "line 2: a header below other rows", "--no-header")]
+    [InlineData("a:1,\"x\ny\"\n\na:2,1,2\n", "line 4: expected 2 columns", "found 3")]
+    [InlineData("sep=,\na:1,1\na:2\n", "line 3: expected 2 columns", "found 1")]
+    [InlineData("a:1,1\na:2,5\" disk\na:3,3\" disk\n", "line 2: misplaced or unclosed quote", "double each quote")]
+    [InlineData("a:1,1\na:2,\"cut\na:3,3\n", "line 2: misplaced or unclosed quote", "double each quote")]
+    [InlineData("a:1,1\n,2\n", "line 2: ", "the key is empty")]
+    [InlineData("", "standard input", "is empty")]
+    public async Task An_ambiguous_or_damaged_file_is_refused_with_the_cause(string text, string place, string advice)
+    {
+        (await _server.ImportAsync(text)).ShouldBe(1);
+
+        _server.Kv.Error.ShouldContain(place);
+        _server.Kv.Error.ShouldContain(advice);
+        _server.Contents().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_first_row_that_looks_like_the_others_is_imported_with_a_note()
+    {
+        (await _server.ImportAsync("colour,red\ncity,Pune\n")).ShouldBe(0);
+
+        _server.Kv.Error.ShouldContain("line 1 was taken for data");
+        _server.Contents().Count.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task A_key_with_a_hash_tag_is_not_taken_for_JSON()
+    {
+        (await _server.ImportAsync("{user}:1,007\n")).ShouldBe(0);
+
+        _server.Contents().ShouldBe(["0 {user}:1 string -1 007"]);
+    }
+}
