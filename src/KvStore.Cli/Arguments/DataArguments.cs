@@ -75,7 +75,11 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         if (words.Count < syntax.Least)
             throw new UsageException($"{verb} takes {syntax.Takes}");
         if (words.Count > syntax.Most)
-            throw new UsageException($"{verb} does not take '{words[syntax.Most]}'");
+        {
+            // A URL may contain a password.
+            var extra = words[syntax.Most].Split("://") is [var scheme, _, ..] ? $"{scheme}://..." : words[syntax.Most];
+            throw new UsageException($"{verb} does not take '{extra}'");
+        }
         foreach (var choices in syntax.Flags)
         {
             if (choices.Where(flags.Contains).ToList() is [var first, var second, ..])

@@ -14,9 +14,9 @@ internal static class ImportSources
     private static readonly string[] CsvOnly =
         ["--header", "--no-header", "--trim", "--no-trim", "--delimiter", "--skip-lines"];
 
+    /// <summary>True for a URL of any scheme, so that no error quotes its password as the name of a file.</summary>
     public static bool IsServer(string source) =>
-        source.StartsWith("redis://", StringComparison.OrdinalIgnoreCase)
-        || source.StartsWith("rediss://", StringComparison.OrdinalIgnoreCase);
+        source.IndexOf("://", StringComparison.Ordinal) is var end and > 1 && Uri.CheckSchemeName(source[..end]);
 
     /// <summary>The source for a URL. It connects when it is read.</summary>
     public static IImportSource ForServer(string url, CommandLine line) => new ServerSource(

@@ -8,8 +8,9 @@ namespace KvStore.Cli.Import.Redis;
 /// <summary>
 /// The server to import from. It shares no login or TLS option with the target.
 /// <code>
-/// url    = ( "redis" | "rediss" ) "://" [ [ user ] [ ":" password ] "@" ] host [ ":" port ] [ "/" db ] [ "?" options ]
-/// option = "cacert=" file | "cert=" file | "key=" file | "insecure"                  for rediss, joined by "&amp;"
+/// url    = scheme "://" [ [ user ] [ ":" password ] "@" ] host [ ":" port ] [ "/" db ] [ "?" options ]
+/// scheme = ( "redis" | "valkey" ) [ "s" ]
+/// option = "cacert=" file | "cert=" file | "key=" file | "insecure"                  with TLS, joined by "&amp;"
 /// </code>
 /// </summary>
 /// <param name="Endpoint">The server and the login.</param>
@@ -27,7 +28,7 @@ internal sealed partial record SourceUrl(Endpoint Endpoint, int? Database)
     // The login extends to the last "@" that a host follows, so a password need not escape anything but "%".
     [GeneratedRegex(
         """
-        ^redis(?<tls>s)?://
+        ^(redis|valkey)(?<tls>s)?://
         ( (?<user>[^:]*?) (:(?<password>.*))? @ )?
         ( (?<host>[\w.-]+) | \[(?<host>[0-9a-f:.]+)\] ) (:(?<port>[0-9]{1,5}))? (/(?<db>[0-9]{1,9})?)?
         (?(tls) ( \? ( (cacert=(?<cacert>[^&@]+) | cert=(?<cert>[^&@]+) | key=(?<key>[^&@]+) | (?<insecure>insecure))

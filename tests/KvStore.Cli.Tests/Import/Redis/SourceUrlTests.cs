@@ -8,6 +8,7 @@ public sealed class SourceUrlTests
     [Theory]
     [InlineData("redis://cache", null, "default::cache:6379/")]
     [InlineData("REDIS://cache.test:7000/", "", "default::cache.test:7000/")]
+    [InlineData("valkey://cache/1", null, "default::cache:6379/1")]
     [InlineData("redis://[::1]:7000/3", null, "default::[::1]:7000/3")]
     [InlineData("redis://:secret@cache", "other", "default:secret:cache:6379/")]
     [InlineData("redis://secret@cache", null, "default:secret:cache:6379/")]
@@ -41,4 +42,16 @@ public sealed class SourceUrlTests
     [InlineData("rediss://cache?password=secret")]
     public void A_malformed_URL_is_refused_without_being_quoted(string text) =>
         Should.Throw<UsageException>(() => SourceUrl.Parse(text, null)).Message.ShouldNotContain("secret");
+
+    [Theory]
+    [InlineData("import", "reddis://:secret@127.0.0.1")]
+    [InlineData("import", "6100", "redis://:secret@127.0.0.1")]
+    public async Task A_mistyped_command_does_not_print_the_password(params string[] words)
+    {
+        var kv = new KvRun();
+
+        (await kv.RunAsync(words)).ShouldBe(ExitCode.Usage);
+
+        kv.Error.ShouldNotContain("secret");
+    }
 }
