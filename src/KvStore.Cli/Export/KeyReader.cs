@@ -39,10 +39,15 @@ internal sealed class KeyReader(NodeConnection connection)
     /// <summary>Runs commands in a transaction, so that they see the same time. Null if the key is gone.</summary>
     public async Task<IReadOnlyList<Reply>?> AskTogetherAsync(params byte[][][] commands)
     {
-        await connection.AskAsync("MULTI");
-        foreach (var queued in await Task.WhenAll(commands.Select(connection.SendAsync)))
-            Check(queued);
-        var replies = (await connection.AskAsync("EXEC")).Array(commands.Length);
+        // A read-only user may lack MULTI. The commands are then at most a moment apart.
+        var isTransaction = !(await connection.SendAsync("MULTI")).IsError;
+        IReadOnlyList<Reply> replies = await Task.WhenAll(commands.Select(connection.SendAsync));
+        if (isTransaction)
+        {
+            foreach (var queued in replies)
+                Check(queued);
+            replies = (await connection.AskAsync("EXEC")).Array(commands.Length);
+        }
         return replies.All(static reply => Check(reply) is not null) ? replies : null;
     }
 

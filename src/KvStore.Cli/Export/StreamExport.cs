@@ -99,8 +99,10 @@ internal sealed class StreamExport(KeyReader reader, RecordWriter writer, Action
                 [.. pending, Ascii(start), Ascii("+"), Ascii($"{PageMembers}")]);
             if (replies is not [var info, { Items: [var first, ..] }, { Items: { Count: > 0 } page }])
                 return;
-            var current = info.Field("groups").Items.First(g => g.Field("name").Value == group.Field("name").Value);
-            var nowMs = current.Field("pending").Items[0].Items[2].Integer + first.Items[2].Integer;
+            var current = info.Field("groups").Items.FirstOrDefault(g => g.Field("name").Value == pending[2]);
+            if (current?.Field("pending").Items is not [var timed, ..])
+                return;
+            var nowMs = timed.Items[2].Integer + first.Items[2].Integer;
             WriteGroupLine(group, "pending", page, entry => WritePending(entry, nowMs));
             if (page.Count < PageMembers)
                 return;

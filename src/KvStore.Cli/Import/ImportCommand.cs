@@ -42,13 +42,26 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
         if (source.CanReadTwice && !_isDryRun)
             await CheckAsync(source, target);
         var options = new WriteOptions(
-            line.Data.Flags.Contains("--replace"), _isDryRun, database, await NodeClock.AskAsync(connection));
+            line.Data.Flags.Contains("--replace"), _isDryRun, database, await NowAsync(connection));
         var activity = _isDryRun ? "checking" : "importing";
         using var writer = new KeyWriter(pipeline, target, options, () => Show(activity, source));
         await WriteAsync(source, writer);
         _progress.Clear();
         terminal.WriteLine(line.Json ? writer.Report.ToJson(_isDryRun) : writer.Report.ToText(_isDryRun));
         return writer.Report.HasLosses ? ExitCode.ErrorReply : ExitCode.Ok;
+    }
+
+    // The time only decides which keys count as expired, so this machine's will do if the user may not ask.
+    private async Task<long> NowAsync(NodeConnection connection)
+    {
+        try
+        {
+            return await NodeClock.AskAsync(connection);
+        }
+        catch (RefusedException)
+        {
+            return terminal.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        }
     }
 
     // A pipe is copied to a temporary file, because it has to be read twice.

@@ -65,6 +65,20 @@ public sealed class RoundTripTests : IDisposable
     }
 
     [Fact]
+    public async Task Users_without_MULTI_and_TIME_can_export_and_import_pending_entries()
+    {
+        Fill("jobs", type: 5, members: 4);
+        _target.Pass(60_000);
+        _source.Call("ACL", "SETUSER", "default", "-multi");
+        _target.Call("ACL", "SETUSER", "default", "-time", "-kvdata");
+
+        (await _source.RunAsync("export", FilePath)).ShouldBe(0, _source.Kv.Error);
+        (await _target.RunAsync("import", FilePath)).ShouldBe(0, _target.Kv.Error);
+
+        _target.Contents().ShouldBe(_source.Contents());
+    }
+
+    [Fact]
     public async Task An_export_has_one_readable_line_for_each_key_that_matches()
     {
         _source.Call("SET", "user:0", "other database");
