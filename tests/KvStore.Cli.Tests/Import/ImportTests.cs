@@ -134,6 +134,17 @@ public sealed class ImportTests : IDisposable
     }
 
     [Fact]
+    public async Task A_rename_that_times_out_but_was_applied_counts_as_imported()
+    {
+        _server.TimesOut = "RENAMENX";
+
+        (await _server.ImportAsync(LargeList)).ShouldBe(0, _server.Kv.Error);
+
+        _server.Kv.Output.ShouldBe("1 key imported, 0 skipped\n");
+        _server.Call("LLEN", "large").Integer.ShouldBe(500);
+    }
+
+    [Fact]
     public async Task A_terminal_shows_the_progress()
     {
         _server.Kv.Typed = "";

@@ -31,6 +31,9 @@ internal sealed class StoreServer : IDisposable
     /// <summary>Sees each command of a client before it runs. Returning false closes the connection instead.</summary>
     public Func<string[], bool> BeforeCommand { get; set; } = static _ => true;
 
+    /// <summary>A command that runs, but is answered with TIMEOUT.</summary>
+    public string? TimesOut { get; set; }
+
     public KvRun Kv { get; } = new();
 
     /// <summary>Runs <c>kv</c> against this server.</summary>
@@ -131,7 +134,8 @@ internal sealed class StoreServer : IDisposable
                 lock (_gate)
                 {
                     isOpen = BeforeCommand(words);
-                    replies.Append(isOpen ? _store.Resp(words) : "");
+                    var reply = isOpen ? _store.Resp(words) : "";
+                    replies.Append(words[0] == TimesOut ? "-TIMEOUT it may have been applied\r\n" : reply);
                 }
             }
             await client.SendAsync(Encoding.Latin1.GetBytes(replies.ToString()));

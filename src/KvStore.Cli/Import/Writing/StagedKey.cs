@@ -17,6 +17,9 @@ internal sealed class StagedKey
     /// <summary>RENAME copies each member. A node manages several times this many in a second.</summary>
     private const double RenamedPerSecond = 50_000;
 
+    private static readonly TimeSpan LeastPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
     /// <summary>For each slot, a number that has this slot as a hash tag.</summary>
     private static readonly Lazy<int[]> Tags = new(FindTags);
 
@@ -70,10 +73,16 @@ internal sealed class StagedKey
         {
             _pipeline.Begin("PERSIST"u8, _name, 0, OnRenewed);
         }
-        _pipeline.Begin(replaces ? "RENAME"u8 : "RENAMENX"u8, _name, 1, OnRenamed);
+        Reply? renamed = null;
+        _pipeline.Begin(replaces ? "RENAME"u8 : "RENAMENX"u8, _name, 1, (_, reply) => renamed = reply);
         _pipeline.Add(_key);
+        var allowance = TimeSpan.FromSeconds(_members / RenamedPerSecond);
+        _pipeline.Drain(allowance);
+        // A node that is busy with a long rename looks silent to the one that forwarded it.
+        if (renamed!.Bytes.Span.StartsWith("TIMEOUT"u8) && DisappearsWithin(allowance + LeastPatience))
+            return null;
         Discard();
-        _pipeline.Drain(TimeSpan.FromSeconds(_members / RenamedPerSecond));
+        OnRenamed(renamed);
         return _skipReason;
     }
 
@@ -121,13 +130,24 @@ internal sealed class StagedKey
         }
     }
 
-    private void OnRenamed(RecordKey staged, Reply reply)
+    private bool DisappearsWithin(TimeSpan time)
+    {
+        for (var left = time; left > TimeSpan.Zero; left -= PollInterval)
+        {
+            if (_pipeline.Ask("EXISTS"u8, _name) is { Kind: ReplyKind.Integer, Integer: 0 })
+                return true;
+            Thread.Sleep(PollInterval);
+        }
+        return false;
+    }
+
+    private void OnRenamed(Reply reply)
     {
         if (reply.IsError && reply.Bytes.Span.SequenceEqual("ERR no such key"u8))
             _skipReason = SkipReason.Expired;
         else if (reply is { Kind: ReplyKind.Integer, Integer: 0 })
             _skipReason = SkipReason.Exists;
         else
-            OnWritten(staged, reply);
+            OnWritten(default, reply);
     }
 }
