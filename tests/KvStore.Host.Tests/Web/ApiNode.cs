@@ -30,6 +30,15 @@ internal sealed class ApiNode : IAsyncDisposable
     public static async Task<ApiNode> StartAsync(
         string settings = "", TimeProvider? webTime = null, ApiNode? join = null)
     {
+        var started = await StartUnjoinedAsync(settings, webTime);
+        started.Node.Cluster.Join((join ?? started).Node.Cluster.SelfAddress);
+        await Eventually.Holds(() => started.Node.Endpoints.Status is { IsLoading: false });
+        return started;
+    }
+
+    /// <summary>Starts a node that is in no cluster, and so keeps loading.</summary>
+    public static async Task<ApiNode> StartUnjoinedAsync(string settings = "", TimeProvider? webTime = null)
+    {
         var id = (ulong)Interlocked.Increment(ref s_nodes);
         var text = HoconDocument.Parse($$"""
             kv { node.name = n{{id}}, gateway.port = 0, web.port = 0, durability = off }
@@ -49,11 +58,9 @@ internal sealed class ApiNode : IAsyncDisposable
             "kvstore", NodeGroup.WithRole(config, NodeGroup.Choose(nodeSettings, folder: null)));
         var node = new StoreNode(runtime, nodeSettings, new(new(id), id, new(id)), TimeProvider.System);
         await node.StartAsync();
-        node.Cluster.Join((join?.Node ?? node).Cluster.SelfAddress);
         var instruments = new NodeInstruments(static () => null);
         var web = await WebServer.TryStartAsync(
             WebSettings.From(config)!, node.Endpoints, instruments, webTime ?? TimeProvider.System);
-        await Eventually.Holds(() => node.Endpoints.Status is { IsLoading: false });
         return new ApiNode(node, instruments, web!);
     }
 

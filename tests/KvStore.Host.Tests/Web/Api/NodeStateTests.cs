@@ -25,6 +25,18 @@ public sealed class NodeStateTests
     }
 
     [Fact]
+    public async Task A_loading_node_answers_503_but_shows_its_overview_after_a_login()
+    {
+        await using var node = await ApiNode.StartUnjoinedAsync("kv.clients.password = secret");
+        await Eventually.Holds(() => node.Node.Endpoints.Status is not null);
+        using var api = node.Client(":secret");
+        using var anonymous = node.Client();
+        (await api.GetAsync("keys/a")).Outcome.ShouldBe("503 LOADING");
+        (await api.GetAsync("overview")).Outcome.ShouldBe("200");
+        (await anonymous.GetAsync("overview")).Outcome.ShouldBe("401 NOAUTH");
+    }
+
+    [Fact]
     public async Task Without_a_password_only_other_sites_are_refused()
     {
         await using var node = await ApiNode.StartAsync();
