@@ -1,0 +1,9 @@
+// The tests of the gate. They run in one process, so that they share a browser and two nodes.
+import "./quick/lint.mjs";
+import "./quick/bytes.mjs";
+import "./quick/keys.mjs";
+import "./quick/members.mjs";
+import "./quick/commands.mjs";
+import "./quick/backup.mjs";
+import "./quick/access.mjs";
+import "./quick/accessibility.mjs";

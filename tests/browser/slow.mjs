@@ -1,0 +1,6 @@
+// The tests that are too slow for the gate.
+import "./slow/replicas.mjs";
+import "./slow/membership.mjs";
+import "./slow/rebalance.mjs";
+import "./slow/set-aside.mjs";
+import "./slow/accessibility.mjs";
