@@ -78,8 +78,6 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
     private async Task RestoreAsync(ApiRequest request, Restorer restorer, long keys)
     {
         var store = await request.ConnectAsync();
-        // In cluster mode, the keys that have moved to other groups would get MOVED.
-        await store.AskAsync("KVCLUSTER", "FORWARD");
         long? reportedAt = null;
         while (restorer.NextPipeline() is { Count: > 0 } commands)
         {
