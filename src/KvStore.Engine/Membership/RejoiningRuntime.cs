@@ -18,8 +18,12 @@ internal sealed class RejoiningRuntime : INodeRuntime
         akka.coordinated-shutdown.phases.cluster-leave.timeout = 30s
         """;
 
-    // In that phase a node that was told to leave drains its gateway.
-    private const string MemberSettings = "akka.coordinated-shutdown.phases.service-unbind.timeout = 15s";
+    private const string MemberSettings = """
+        # In this phase a node that was told to leave drains its gateway.
+        akka.coordinated-shutdown.phases.service-unbind.timeout = 15s
+        # The proxy has the store's path. With the store's dispatcher it would get a loop and a thread of its own.
+        akka.actor.deployment { "/node/store" { dispatcher = akka.actor.carrier-dispatcher } }
+        """;
 
     /// <summary>A node that the other cluster has not let in by then goes back to its seeds.</summary>
     private static readonly TimeSpan MovePatience = TimeSpan.FromSeconds(30);

@@ -7,8 +7,6 @@ namespace KvStore.Engine.Membership;
 /// <param name="store">Returns the store; null until that has started.</param>
 internal sealed class StoreProxy(Func<IActorRef?> store) : UntypedActor
 {
-    private const string Dispatcher = "akka.actor.carrier-dispatcher";
-
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private ClusterEvent.CurrentClusterState? _state;
     private HashSet<Address> _members = [];
@@ -28,8 +26,8 @@ internal sealed class StoreProxy(Func<IActorRef?> store) : UntypedActor
 
     private sealed class Parent(Func<IActorRef?> store, TaskCompletionSource<IActorRef> started) : UntypedActor
     {
-        protected override void PreStart() => started.TrySetResult(
-            Context.ActorOf(Props.Create(() => new StoreProxy(store)).WithDispatcher(Dispatcher), "store"));
+        protected override void PreStart() =>
+            started.TrySetResult(Context.ActorOf(Props.Create(() => new StoreProxy(store)), "store"));
 
         protected override void PostStop() =>
             started.TrySetException(new InvalidOperationException("the actor system has terminated at its start"));
