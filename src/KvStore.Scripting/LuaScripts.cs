@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using KvStore.Commands.Views;
+using KvStore.Core.Memory;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting.Sandbox;
 
@@ -15,6 +16,11 @@ public sealed class LuaScripts : IScripts, IDisposable
     // By the SHA-1 of their text in hexadecimal digits, which clients may write in any case.
     private readonly Dictionary<string, CompiledScript> _scripts = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, CompiledScript>.AlternateLookup<ReadOnlySpan<char>> _byDigits;
+
+    // The same scripts by their text, so that EVAL computes a SHA-1 only for a new one.
+    private readonly Dictionary<byte[], CompiledScript>.AlternateLookup<ReadOnlySpan<byte>> _byText =
+        new Dictionary<byte[], CompiledScript>(BytesComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
+
     private readonly ScriptSettings _settings;
     private readonly TimeProvider _time;
     private readonly ulong _seed;
@@ -67,11 +73,11 @@ public sealed class LuaScripts : IScripts, IDisposable
     public IScript? Load(ReadOnlySpan<byte> text, out string error)
     {
         error = "";
-        Span<byte> hash = stackalloc byte[SHA1.HashSizeInBytes];
-        SHA1.HashData(text, hash);
-        Span<char> digest = stackalloc char[2 * SHA1.HashSizeInBytes];
-        Convert.TryToHexStringLower(hash, digest, out _);
-        if (_byDigits.TryGetValue(digest, out var known))
+        if (_byText.TryGetValue(text, out var known))
+            return known;
+        var digest = Convert.ToHexStringLower(SHA1.HashData(text));
+        // SHA-1 has known collisions. As in Redis, the first text keeps the name.
+        if (_scripts.TryGetValue(digest, out known))
             return known;
         if (ScriptHeader.Read(text, out var header, out error) is not { } flags)
         {
@@ -95,8 +101,10 @@ public sealed class LuaScripts : IScripts, IDisposable
         size += text.Length;
         if (_scripts.Count >= _settings.MaxScripts || _sizeBytes + size > MaxSizeBytes)
             ForgetOldest((MaxSizeBytes - size) / 8 * 7);
-        var script = new CompiledScript(digest.ToString(), flags, function, text.ToArray(), size) { LastRun = ++_runs };
-        _scripts.Add(script.Digest, script);
+        var source = text.ToArray();
+        var script = new CompiledScript(digest, flags, function, source, size) { LastRun = ++_runs };
+        _scripts.Add(digest, script);
+        _byText.Dictionary.Add(source, script);
         TextBytes += text.Length;
         _sizeBytes += size;
         return script;
@@ -114,6 +122,7 @@ public sealed class LuaScripts : IScripts, IDisposable
     public void Flush()
     {
         _scripts.Clear();
+        _byText.Dictionary.Clear();
         (TextBytes, _sizeBytes) = (0, 0);
         _sandbox?.Dispose();
         _sandbox = null;
@@ -147,6 +156,7 @@ public sealed class LuaScripts : IScripts, IDisposable
             if (_scripts.Count <= count && _sizeBytes <= sizeBytes)
                 break;
             _scripts.Remove(script.Digest);
+            _byText.Remove(script.Text.Span);
             _sandbox!.Release(script.Function);
             TextBytes -= script.Text.Length;
             _sizeBytes -= script.SizeBytes;

@@ -155,6 +155,17 @@ public sealed class LimitTests : IDisposable
     }
 
     [Fact]
+    public void The_text_of_an_evicted_or_flushed_script_is_compiled_again()
+    {
+        var store = Store(NoTimeLimit, out var scripts);
+        for (var i = 0; i < 60; i++)
+            store.Resp("EVAL", $"return {i % 20}", "0").ShouldBe($":{i % 20}\r\n");
+        scripts.Flush();
+        store.Resp("EVAL", "return 19", "0").ShouldBe(":19\r\n");
+        scripts.Count.ShouldBe(1);
+    }
+
+    [Fact]
     public void Scripts_that_fill_the_interpreter_are_forgotten_too()
     {
         var store = Store(NoTimeLimit, out var scripts, maxScripts: 4096);

@@ -235,15 +235,23 @@ public sealed class CommandDispatcher(CommandExecutor executor)
     }
 
     // Prefetches the keys of the next commands into the processor's cache.
-    private static void FetchAhead(CommandBatch batch, IKeyspace keyspace)
+    private void FetchAhead(CommandBatch batch, IKeyspace keyspace)
     {
         var end = Math.Min(batch.Next + Keyspace.MaxAhead, batch.Count);
         for (var i = batch.Next; i < end; i++)
         {
             ref readonly var request = ref batch[i];
-            if (request.Command is not CommandSpec { Keys.First: 1 } spec || request.ArgumentCount < 2)
+            if (request.Command is not CommandSpec spec || request.ArgumentCount < 2)
                 continue;
             var arguments = batch.ArgumentsOf(in request);
+            if (spec.Keys.First != 1)
+            {
+                // EVAL script numkeys key ..., of which the parser does not limit the key.
+                if (spec.FindsKey is not null && arguments.Count > 3 && arguments[2] is not [(byte)'0']
+                    && arguments[3].Length <= executor.Limits.MaxKeyBytes)
+                    keyspace.FetchAhead(arguments[3]);
+                continue;
+            }
             // The key of a large collection is in the cache anyway.
             if (spec.Members.Positions.First is > 0 and var member && member < arguments.Count)
                 keyspace.Collections(spec.Members.Collection).FetchAhead(arguments[1], arguments[member]);

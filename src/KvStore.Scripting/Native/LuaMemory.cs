@@ -12,6 +12,9 @@ internal unsafe struct LuaMemory
     /// <summary>When the running script next reads the clock.</summary>
     public CheckInterval Interval;
 
+    /// <summary>Where the memory comes from.</summary>
+    public BlockCache Blocks;
+
     /// <summary>Bytes in use.</summary>
     public long Used { get; private set; }
 
@@ -37,7 +40,8 @@ internal unsafe struct LuaMemory
         var growth = (long)newSize - (block is null ? 0 : (long)oldSize);
         if (newSize == 0)
         {
-            NativeMemory.Free(block);
+            if (block is not null)
+                memory->Blocks.Free(block, oldSize);
             memory->Used += growth;
             return null;
         }
@@ -51,15 +55,9 @@ internal unsafe struct LuaMemory
             memory->Interval.LongestStringBytes = Math.Max(memory->Interval.LongestStringBytes, growth);
         if (memory->Interval.IsTooLong(memory->Used + growth))
             memory->Interval.End();
-        try
-        {
-            var resized = NativeMemory.Realloc(block, newSize);
+        var resized = block is null ? memory->Blocks.Allocate(newSize) : BlockCache.Resize(block, newSize);
+        if (resized is not null)
             memory->Used += growth;
-            return resized;
-        }
-        catch (OutOfMemoryException)
-        {
-            return null;
-        }
+        return resized;
     }
 }

@@ -31,6 +31,7 @@ internal sealed unsafe class LuaStateHandle : SafeHandleZeroOrMinusOneIsInvalid
     protected override bool ReleaseHandle()
     {
         LuaApi.Close(handle);
+        Memory->Blocks.Clear();
         NativeMemory.Free(Memory);
         _machine.Free();
         return true;

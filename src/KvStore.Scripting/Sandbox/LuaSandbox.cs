@@ -23,6 +23,10 @@ internal sealed class LuaSandbox : IDisposable
     private readonly int _globals;
     private readonly int _caught;
 
+    // References to the two names, which each run would otherwise hash again.
+    private readonly int _keysName;
+    private readonly int _argumentsName;
+
     /// <summary>Makes one.</summary>
     /// <param name="settings">What scripts may cost.</param>
     /// <param name="time">Measures them.</param>
@@ -47,6 +51,10 @@ internal sealed class LuaSandbox : IDisposable
         _globals = Stack.TakeReference();
         _machine.PushFunction(Caught, isHandler: true);
         _caught = Stack.TakeReference();
+        Stack.Push("KEYS"u8);
+        _keysName = Stack.TakeReference();
+        Stack.Push("ARGV"u8);
+        _argumentsName = Stack.TakeReference();
     }
 
     /// <summary>Bytes that the state takes.</summary>
@@ -99,10 +107,9 @@ internal sealed class LuaSandbox : IDisposable
         Stack.Cut(0);
         _machine.BeginScript(script.Text.Length);
         Stack.PushReference(_globals);
-        PushList(call.Arguments, call.FirstKey, call.KeyCount);
-        Stack.SetField("KEYS"u8);
-        PushList(call.Arguments, call.FirstKey + call.KeyCount, call.Arguments.Count - call.FirstKey - call.KeyCount);
-        Stack.SetField("ARGV"u8);
+        var firstArgument = call.FirstKey + call.KeyCount;
+        SetList(_keysName, call.Arguments, call.FirstKey, call.KeyCount);
+        SetList(_argumentsName, call.Arguments, firstArgument, call.Arguments.Count - firstArgument);
         Stack.PushReference(_caught);
         Stack.PushReference(script.Function);
         _redis.Caller = call.Caller;
@@ -128,14 +135,17 @@ internal sealed class LuaSandbox : IDisposable
         }
     }
 
-    private void PushList(RequestArguments arguments, int first, int count)
+    // Stores a new list in the table on top of the stack.
+    private void SetList(int name, RequestArguments arguments, int first, int count)
     {
+        Stack.PushReference(name);
         Stack.PushTable(count, 0);
         for (var i = 0; i < count; i++)
         {
             Stack.Push(arguments[first + i]);
             Stack.SetAt(i + 1);
         }
+        LuaApi.RawSet(Stack.State, -3);
     }
 
     private string Failure(CompiledScript script, IScriptCaller caller)

@@ -16,10 +16,12 @@ namespace KvStore.Scripting.Values;
 /// </summary>
 internal static class ReplyToLua
 {
-    /// <summary>Pushes one reply, and returns its length.</summary>
+    // The stack that one level of nesting takes: two tables, a key, and four values to build an element.
+    private const int ValuesPerLevel = 7;
+
+    /// <summary>Pushes one reply, and returns its length. The stack must have room for four values.</summary>
     public static int Push(LuaStack stack, ReadOnlySpan<byte> reply)
     {
-        stack.MakeRoom(4);
         var end = reply.IndexOf((byte)'\r');
         var head = reply[1..end];
         var behind = end + 2;
@@ -95,6 +97,7 @@ internal static class ReplyToLua
             stack.Push(value: false);
             return 0;
         }
+        stack.MakeRoom(ValuesPerLevel);
         stack.PushTable(count, 0);
         var at = 0;
         for (var i = 1; i <= count; i++)
@@ -107,6 +110,7 @@ internal static class ReplyToLua
 
     private static int PushKeyed(LuaStack stack, ReadOnlySpan<byte> body, int count, bool isMap)
     {
+        stack.MakeRoom(ValuesPerLevel);
         stack.PushTable(0, 1);
         stack.PushTable(0, count);
         var at = 0;
