@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics;
+using System.Runtime.Intrinsics.X86;
 
 namespace KvStore.Core.Memory;
 
@@ -46,16 +48,43 @@ public static class ByteHash
         {
             a = b = 0;
         }
-        return Mix(P0 ^ (ulong)length, Mix(a ^ P1, b ^ seed ^ P2));
+        return Finish(a, b, length, seed);
+    }
+
+    /// <summary>
+    /// Copies bytes and returns their <see cref="Of"/>. Each step of the hash waits for the previous multiplication, so
+    /// the stores cost no extra time. The spans must not overlap.
+    /// </summary>
+    public static ulong Copy(ReadOnlySpan<byte> source, Span<byte> destination, ulong seed)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(destination.Length, source.Length);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(source.Length, 16);
+        ref var from = ref MemoryMarshal.GetReference(source);
+        ref var to = ref MemoryMarshal.GetReference(destination);
+        var last = source.Length - 16;
+        for (var i = 0; i < last; i += 16)
+        {
+            Vector128.LoadUnsafe(ref from, (nuint)i).StoreUnsafe(ref to, (nuint)i);
+            seed = Mix(Read64(ref from, i) ^ P1, Read64(ref from, i + 8) ^ seed);
+        }
+        source[last..].CopyTo(destination[last..]);
+        return Finish(Read64(ref from, last), Read64(ref from, last + 8), source.Length, seed);
     }
 
     /// <summary>Mixes two words into one so that every bit of either reaches every bit of the result.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong Mix(ulong a, ulong b)
     {
+        // Math.BigMul returns the low half through memory, which is slower than a second multiplication.
+        if (Bmi2.X64.IsSupported)
+            return Bmi2.X64.MultiplyNoFlags(a, b) ^ (a * b);
         var high = Math.BigMul(a, b, out var low);
         return high ^ low;
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong Finish(ulong a, ulong b, int length, ulong seed) =>
+        Mix(P0 ^ (ulong)length, Mix(a ^ P1, b ^ seed ^ P2));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Read64(ref byte p, int offset) => Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref p, offset));

@@ -27,8 +27,7 @@ public static class ContentHash
             EntryKind.Missing => ~BinaryPrimitives.ReadUInt64LittleEndian(entry.Value),
             _ => OfValue(entry.Value),
         };
-        var deleted = entry.Kind == EntryKind.Deleted ? 1UL : 0UL;
-        return ByteHash.Mix(value ^ LowSeed, (ulong)entry.ExpiresAtMs ^ deleted ^ HighSeed);
+        return OfEntry(entry, value);
     }
 
     /// <summary>
@@ -41,16 +40,30 @@ public static class ContentHash
     /// A <see cref="DigestTerm"/>, for a key that has several terms: an overwrite takes the old one away and adds the
     /// new one.
     /// </summary>
-    internal static UInt128 Term(KeyHash key, in EntryView entry)
+    internal static UInt128 Term(KeyHash key, in EntryView entry) => TermOfContent(key, entry, OfEntry(entry));
+
+    /// <summary>The same for a value whose <see cref="OfValue"/> is known.</summary>
+    internal static UInt128 Term(KeyHash key, in EntryView entry, ulong valueHash) =>
+        TermOfContent(key, entry, OfEntry(entry, valueHash));
+
+    /// <summary>Copies a long value to memory that it does not overlap, and returns its hash.</summary>
+    internal static ulong CopyValue(ReadOnlySpan<byte> value, Span<byte> to) => ByteHash.Copy(value, to, ValueSeed);
+
+    internal static KeyHash OfKey(ReadOnlySpan<byte> key) => new(ByteHash.Of(key, LowSeed), ByteHash.Of(key, HighSeed));
+
+    private static ulong OfEntry(in EntryView entry, ulong valueHash)
     {
-        var content = OfEntry(entry);
+        var deleted = entry.Kind == EntryKind.Deleted ? 1UL : 0UL;
+        return ByteHash.Mix(valueHash ^ LowSeed, (ulong)entry.ExpiresAtMs ^ deleted ^ HighSeed);
+    }
+
+    private static UInt128 TermOfContent(KeyHash key, in EntryView entry, ulong content)
+    {
         var version = ByteHash.Mix(entry.Version.Clock ^ LowSeed, entry.Version.Incarnation.Value ^ HighSeed);
         var low = ByteHash.Mix(key.Low ^ content, version ^ ValueSeed);
         var high = ByteHash.Mix(key.High ^ version, content ^ ValueSeed);
         return new UInt128(high, low);
     }
-
-    internal static KeyHash OfKey(ReadOnlySpan<byte> key) => new(ByteHash.Of(key, LowSeed), ByteHash.Of(key, HighSeed));
 
     /// <summary>What a key contributes to its terms.</summary>
     internal readonly record struct KeyHash(ulong Low, ulong High);

@@ -184,9 +184,9 @@ internal sealed unsafe partial class Partition
             if (!IsEntry(RecordAt(link)))
                 continue;
             var key = NameOf(RecordAt(link));
-            var entry = Record.View(RecordAt(link), _incarnations);
-            Digests.Derive(Slot.Of(key), ContentHash.DigestTerm(key, entry));
-            cost += entry.Value.Length / bytesPerBucket;
+            Record.Rehash(RecordAt(link));
+            Digests.Derive(Slot.Of(key), TermOf(RecordAt(link), key));
+            cost += Record.Value(RecordAt(link)).Length / bytesPerBucket;
         }
         return Digests.PassBucket(MaskAt(Digests.ScrubCursor));
     }
@@ -271,7 +271,7 @@ internal sealed unsafe partial class Partition
             else if (record->IsMember)
             {
                 var set = SetOf(record);
-                set->Digest += ContentHash.DigestTerm(NameOf(record), Record.View(record, _incarnations));
+                set->Digest += TermOf(record, NameOf(record));
                 Admit(set, record);
                 set->Index(record, _arena);
             }

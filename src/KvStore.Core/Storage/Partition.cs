@@ -106,7 +106,7 @@ internal sealed unsafe partial class Partition : IRecordHasher
         TableOf(record).Add((nint)record, hash, this);
         Count++;
         Tally(record, +1);
-        AddTerm(record, slot, hash, ContentHash.DigestTerm(key, entry));
+        AddTerm(record, slot, hash, TermOf(record, key));
         return record;
     }
 
@@ -115,7 +115,7 @@ internal sealed unsafe partial class Partition : IRecordHasher
     {
         record = Rewrite(record, hash, entry);
         Count++;
-        AddTerm(record, slot, hash, ContentHash.DigestTerm(Record.Key(record), Record.View(record, _incarnations)));
+        AddTerm(record, slot, hash, TermOf(record, Record.Key(record)));
         return record;
     }
 
@@ -132,9 +132,9 @@ internal sealed unsafe partial class Partition : IRecordHasher
             return Insert(name, hash, slot, entry);
         }
         var key = ContentHash.OfKey(NameOf(record));
-        var change = ContentHash.Term(key, entry) - ContentHash.Term(key, Record.View(record, _incarnations));
+        var before = Record.Term(record, key, _incarnations);
         record = Rewrite(record, hash, entry);
-        AddTerm(record, slot, hash, change);
+        AddTerm(record, slot, hash, Record.Term(record, key, _incarnations) - before);
         return record;
     }
 
@@ -223,7 +223,7 @@ internal sealed unsafe partial class Partition : IRecordHasher
     {
         var record = RecordAt(link);
         var key = NameOf(record);
-        AddTerm(record, Slot.Of(key), Hash(key), -ContentHash.DigestTerm(key, Record.View(record, _incarnations)));
+        AddTerm(record, Slot.Of(key), Hash(key), -TermOf(record, key));
         Tally(record, -1);
         Count--;
         if (record->IsMember && !_isSifting)
@@ -259,6 +259,9 @@ internal sealed unsafe partial class Partition : IRecordHasher
         if (record->Form == RecordForm.Member)
             SetOf(record)->Digest += term;
     }
+
+    private UInt128 TermOf(Record* record, ReadOnlySpan<byte> name) =>
+        Record.Term(record, ContentHash.OfKey(name), _incarnations);
 
     private static Record* RecordAt(ulong link) => (Record*)BucketTable.AddressOf(link);
 

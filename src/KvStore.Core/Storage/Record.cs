@@ -14,7 +14,8 @@ namespace KvStore.Core.Storage;
 ///  20  4  key length
 ///  24  4  value length
 ///  28  4  when a client last used the key, in the units of <see cref="Keyspace.Advance"/>; a member's set
-///  32     key, value, 8 bytes of expiry if the flag says so, a collection's KeyHead or a member's sequence number
+///  32     key, value, 8 bytes of expiry if the flag says so, 8 bytes of hash if the value is long,
+///         a collection's KeyHead or a member's sequence number
 /// </code>
 /// The incarnation id is an index because 8 bytes a key are worth saving; what few keys have stands last.
 /// The key of a member is only its name within the collection.
@@ -24,6 +25,9 @@ internal unsafe struct Record
 {
     /// <summary>Bytes before the key.</summary>
     public const int HeaderBytes = 32;
+
+    /// <summary>From this length on a value's hash is kept, so that replacing it need not read it.</summary>
+    public const int LongValueBytes = 1024;
 
     private const uint KindMask = 0x3;
     private const uint ExpiryFlag = 0x4;
@@ -75,19 +79,23 @@ internal unsafe struct Record
     /// <summary>True when there is no entry for the key, only members.</summary>
     public readonly bool IsBare => (Form & RecordForm.Bare) != RecordForm.Plain;
 
+    private readonly bool HasKeptHash => _valueLength >= LongValueBytes && Kind == EntryKind.Value;
+
     public readonly int Size => SizeOf(_keyLength, _valueLength, HasExpiry, Form);
 
     /// <summary>The size of a tombstone in this record's place.</summary>
     public readonly int TombstoneSize => SizeOf(_keyLength, 0, hasExpiry: false, Form);
 
     public static int SizeOf(int keyLength, int valueLength, bool hasExpiry, RecordForm form) =>
-        checked(HeaderBytes + keyLength + valueLength + (hasExpiry ? sizeof(long) : 0)
+        checked(HeaderBytes + keyLength + valueLength + (hasExpiry ? sizeof(long) : 0) + HashBytes(valueLength)
             + TailBytes(form));
 
     /// <summary>Whether a record's block has the right size for another entry.</summary>
     public static bool Fits(Record* record, in EntryView entry) =>
         Arena.Capacity(SizeOf(record->_keyLength, entry.Value.Length, entry.ExpiresAtMs != 0, record->Form))
         == Arena.Capacity(record->Size);
+
+    private static int HashBytes(int valueLength) => valueLength >= LongValueBytes ? sizeof(ulong) : 0;
 
     private static int TailBytes(RecordForm form) =>
         form == RecordForm.Plain ? 0
@@ -113,6 +121,20 @@ internal unsafe struct Record
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static EntryView View(Record* record, IncarnationIds incarnations) =>
         new(Version(record, incarnations), record->Kind, ExpiresAtMs(record), Value(record));
+
+    /// <summary>The record's term in a digest.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static UInt128 Term(Record* record, ContentHash.KeyHash key, IncarnationIds incarnations) =>
+        record->HasKeptHash
+            ? ContentHash.Term(key, View(record, incarnations), Unsafe.ReadUnaligned<ulong>(KeptHash(record)))
+            : ContentHash.Term(key, View(record, incarnations));
+
+    /// <summary>Computes the kept hash from the value again, in case either is corrupt.</summary>
+    public static void Rehash(Record* record)
+    {
+        if (record->HasKeptHash)
+            Unsafe.WriteUnaligned(KeptHash(record), ContentHash.OfValue(Value(record)));
+    }
 
     /// <summary>Writes the key of a new record; <see cref="SetEntry"/> follows, or <see cref="SetBare"/>.</summary>
     public static void SetKey(Record* record, ReadOnlySpan<byte> key, RecordForm form)
@@ -151,7 +173,9 @@ internal unsafe struct Record
 
     public static void SetSequence(Record* record, uint sequence) => Unsafe.WriteUnaligned(End(record), sequence);
 
-    private static byte* End(Record* record) =>
+    private static byte* End(Record* record) => KeptHash(record) + HashBytes(record->_valueLength);
+
+    private static byte* KeptHash(Record* record) =>
         (byte*)record + HeaderBytes + record->_keyLength + record->_valueLength
         + (record->HasExpiry ? sizeof(long) : 0);
 
@@ -161,7 +185,11 @@ internal unsafe struct Record
     public static void SetEntry(Record* record, in EntryView entry, int startIndex)
     {
         var value = (byte*)record + HeaderBytes + record->_keyLength;
-        entry.Value.CopyTo(new Span<byte>(value, entry.Value.Length));
+        var room = new Span<byte>(value, entry.Value.Length);
+        if (room.Length < LongValueBytes)
+            entry.Value.CopyTo(room);
+        else
+            SetLongValue(entry.Value, room, value + room.Length + (entry.ExpiresAtMs != 0 ? sizeof(long) : 0));
         if (entry.ExpiresAtMs != 0)
             Unsafe.WriteUnaligned(value + entry.Value.Length, entry.ExpiresAtMs);
         record->_clock = entry.Version.Clock;
@@ -169,6 +197,17 @@ internal unsafe struct Record
             ((uint)startIndex << StartIndexShift) | (uint)entry.Kind | (entry.ExpiresAtMs != 0 ? ExpiryFlag : 0)
             | (record->_startIndexAndFlags & FormMask);
         record->_valueLength = entry.Value.Length;
+    }
+
+    private static void SetLongValue(ReadOnlySpan<byte> value, Span<byte> room, byte* hash)
+    {
+        if (!value.Overlaps(room))
+        {
+            Unsafe.WriteUnaligned(hash, ContentHash.CopyValue(value, room));
+            return;
+        }
+        value.CopyTo(room);
+        Unsafe.WriteUnaligned(hash, ContentHash.OfValue(room));
     }
 }
 

@@ -9,7 +9,7 @@ namespace KvStore.Node.Polling;
 /// </summary>
 internal sealed class BlockPool : MemoryPool<byte>
 {
-    private const int BlockBytes = 16 * 1024;
+    public const int BlockBytes = 16 * 1024;
 
     /// <summary>16 MB. What a burst took beyond that goes back to the system.</summary>
     private const int MaxFree = 1024;

@@ -46,7 +46,6 @@ internal sealed class PollConnection : DefaultConnectionContext, IPolled, IThrea
     private long _name;
     private PollEvents _watched;
     private bool _hasEnded;
-    private int _lastReadBytes;
 
     // Set by any thread, which then posts the connection to the loop.
     private volatile TaskCompletionSource? _writable;
@@ -175,8 +174,9 @@ internal sealed class PollConnection : DefaultConnectionContext, IPolled, IThrea
 
     private void Read()
     {
-        var room = _input.Writer.GetSpan(_readSize.Take(_lastReadBytes));
-        var count = _lastReadBytes = _socket.Receive(room, SocketFlags.None, out var error);
+        // No more room than has arrived, or a client that trickles would get a large array for each byte.
+        var room = _input.Writer.GetSpan(_readSize.Take() is > 0 and var most ? Math.Min(most, _socket.Available) : 0);
+        var count = _socket.Receive(room, SocketFlags.None, out var error);
         if (error == SocketError.WouldBlock)
             return;
         if (error != SocketError.Success || count == 0)

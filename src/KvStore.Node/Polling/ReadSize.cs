@@ -7,8 +7,8 @@ namespace KvStore.Node.Polling;
 /// </summary>
 internal sealed class ReadSize
 {
-    /// <summary>About what a socket holds; a quarter of what is read ahead of the commands.</summary>
-    public const int MaxBytes = 256 * 1024;
+    /// <summary>About the most that a socket's buffer holds.</summary>
+    public const int MaxBytes = 2 * 1024 * 1024;
 
     private long _unfinishedBytes;
     private int _next;
@@ -23,12 +23,12 @@ internal sealed class ReadSize
     }
 
     /// <summary>
-    /// Bytes; 0 for any. Only once, and at most twice what the last read brought: a client that trickles while nothing
-    /// is taken of its input would else get an array for each byte.
+    /// The most bytes that the next read should take; 0 for a block. Only once, because what is read while a command
+    /// waits stays in memory.
     /// </summary>
-    public int Take(int lastReadBytes)
+    public int Take()
     {
-        var bytes = Math.Min(_next, 2 * lastReadBytes);
+        var bytes = _next > BlockPool.BlockBytes ? _next : 0;
         _next = 0;
         return bytes;
     }

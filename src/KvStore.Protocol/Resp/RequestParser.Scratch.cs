@@ -147,10 +147,8 @@ public sealed partial class RequestParser
     {
         var arguments = batch.Arguments(first, batch.ArgumentTotal - first);
         var command = _commands.Find(buffer.AsSpan(arguments[0].Offset, arguments[0].Length));
-        for (var i = 0; i < arguments.Length; i++)
+        if (FirstRefusal(command, batch, first) is { } error)
         {
-            if (RequestError.OfArgument(command, i, arguments.Length, arguments[i].Length, _limits) is not { } error)
-                continue;
             batch.DropArguments(first);
             batch.AddError(error, isText);
             return;

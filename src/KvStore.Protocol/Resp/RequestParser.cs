@@ -150,10 +150,12 @@ public sealed partial class RequestParser
             longest = Math.Max(longest, length);
             at += length + 2;
         }
-        if (longest > _uncheckedArgumentBytes || at - position > _limits.MaxRequestBytes)
+        if (at - position > _limits.MaxRequestBytes)
             return GiveBack(batch, first);
         var name = batch.Arguments(first, 1)[0];
         var command = _commands.Find(new ReadOnlySpan<byte>(buffer, name.Offset, name.Length));
+        if (longest > _uncheckedArgumentBytes && FirstRefusal(command, batch, first) is not null)
+            return GiveBack(batch, first);
         batch.AddCommand(command, buffer, first, isText: false);
         position = at;
         return true;
@@ -174,6 +176,18 @@ public sealed partial class RequestParser
         TakeLine(buffer, position, length, isOwned: false, isText, batch);
         position += length + 1;
         return true;
+    }
+
+    // The first limit that an argument of the batch's last request breaks.
+    private RequestError? FirstRefusal(CommandShape? command, CommandBatch batch, int first)
+    {
+        var arguments = batch.Arguments(first, batch.ArgumentTotal - first);
+        for (var i = 0; i < arguments.Length; i++)
+        {
+            if (RequestError.OfArgument(command, i, arguments.Length, arguments[i].Length, _limits) is { } error)
+                return error;
+        }
+        return null;
     }
 
     private static bool GiveBack(CommandBatch batch, int first)

@@ -26,6 +26,41 @@ public sealed class GapTests
     }
 
     [Fact]
+    public void The_only_replica_keeps_no_backlog()
+    {
+        using var cluster = new ReplicaCluster(1);
+        cluster.Run(1_500);
+        cluster.Turn(cluster.Replicas[0], r => ReplicaCluster.Set(r, "key", "value"));
+        cluster.Replicas[0].Status.BacklogBytes.ShouldBe(0);
+    }
+
+    [Fact]
+    public void A_replica_whose_only_peer_has_died_keeps_a_backlog_for_its_return()
+    {
+        using var cluster = new ReplicaCluster(2);
+        cluster.Run(1_500);
+        cluster.Kill(cluster.Replicas[1]);
+        cluster.Turn(cluster.Replicas[0], r => ReplicaCluster.Set(r, "key", "value"));
+        cluster.Replicas[0].Status.BacklogBytes.ShouldBeGreaterThan(0);
+    }
+
+    [Fact]
+    public void Large_values_among_small_ones_arrive_whole()
+    {
+        using var cluster = new ReplicaCluster(2);
+        cluster.Run(1_500);
+        var random = new Random(1);
+        string[] values = [.. Enumerable.Range(0, 60).Select(i => new string((char)('A' + i), 1 << random.Next(18)))];
+        foreach (var turn in values.Index().Chunk(7))
+        {
+            cluster.Turn(
+                cluster.Replicas[0], r => Array.ForEach(turn, v => ReplicaCluster.Set(r, $"{v.Index}", v.Item)));
+        }
+        cluster.DeliverAll();
+        values.Select((_, i) => ReplicaCluster.Get(cluster.Replicas[1], $"{i}")).ShouldBe(values);
+    }
+
+    [Fact]
     public void What_only_one_peer_got_of_a_dead_origin_reaches_the_others_from_that_peer()
     {
         using var cluster = new ReplicaCluster(3);

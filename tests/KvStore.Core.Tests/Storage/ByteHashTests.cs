@@ -4,6 +4,27 @@ namespace KvStore.Core.Tests.Storage;
 
 public sealed class ByteHashTests
 {
+    // Expired tombstones on disk keep the hash of their value, so the function is part of the stored format.
+    [Theory]
+    [InlineData(0, 0x958ee7da01a7dfedUL)]
+    [InlineData(16, 0x69ce352fc9941c4bUL)]
+    [InlineData(5_000, 0x61e305acf74dda97UL)]
+    public void The_hash_is_that_of_earlier_builds(int length, ulong expected) =>
+        ByteHash.Of([.. Enumerable.Range(0, length).Select(static i => (byte)i)], seed: 1).ShouldBe(expected);
+
+    [Fact]
+    public void A_copy_has_the_bytes_and_the_hash_of_its_source_and_writes_nothing_beyond()
+    {
+        var source = new byte[100];
+        new Random(1).NextBytes(source);
+        for (var length = 17; length < source.Length; length++)
+        {
+            var copy = new byte[source.Length];
+            ByteHash.Copy(source.AsSpan(0, length), copy, seed: 7).ShouldBe(ByteHash.Of(source.AsSpan(0, length), 7));
+            copy.ShouldBe([.. source[..length], .. new byte[source.Length - length]]);
+        }
+    }
+
     [Fact]
     public void Every_bit_of_every_length_and_the_length_itself_and_the_seed_count()
     {

@@ -32,7 +32,8 @@ public sealed class DigestTests : IDisposable
             (2, Gen.Constant(Change.Collect)),
             (1, Gen.Constant(Change.RaiseFlushVersion)))
         from key in Gen.Choose(0, 200)
-        from size in Gen.Choose(0, 300)
+        // From 1,024 bytes on a record keeps its value's hash.
+        from size in Gen.Frequency((4, Gen.Choose(0, 300)), (1, Gen.Choose(1_000, 1_060)))
         from clock in Gen.Choose(1, 1_000)
         select new Step(change, key, size, clock);
 

@@ -97,6 +97,20 @@ public sealed class ScrubTests : IDisposable
     }
 
     [Fact]
+    public void A_corrupt_long_value_is_found_despite_its_kept_hash_and_leaves_no_trace_when_it_is_replaced()
+    {
+        _keyspace.Put("k", new string('v', 5_000), 1);
+        Corrupt("k"u8);
+        ScrubAll(_keyspace);
+        _keyspace.Mismatches.ShouldBe(1);
+
+        _keyspace.Put("k", new string('w', 5_000), 2);
+        _keyspace.KeptDigests().ShouldBe(_keyspace.DerivedDigests());
+        ScrubAll(_keyspace);
+        _keyspace.Mismatches.ShouldBe(1);
+    }
+
+    [Fact]
     public void A_step_spends_no_more_than_it_was_given_and_a_large_value_counts_as_many()
     {
         for (var i = 0; i < 64; i++)

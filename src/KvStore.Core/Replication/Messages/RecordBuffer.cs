@@ -3,10 +3,14 @@ namespace KvStore.Core.Replication.Messages;
 /// <summary>Encoded entry records, one behind the other.</summary>
 internal struct RecordBuffer()
 {
+    /// <summary>From this size on a record gets an array that fits it, which <see cref="Take"/> hands over.</summary>
+    public const int LargeRecordBytes = 32 * 1024;
+
     // A buffer that one large batch has filled is not kept for the small ones that follow.
     private const int LargestKept = 1 << 20;
 
     private byte[] _bytes = [];
+    private bool _fitsExactly;
 
     public int Count { get; private set; }
 
@@ -17,16 +21,32 @@ internal struct RecordBuffer()
     public void Add(in EntryRecord record, IncarnationId origin)
     {
         var size = EntryRecord.MaxSize(record.Key.Length, record.Value.Length);
-        if (_bytes.Length - Length < size)
-            Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, checked(Length + size)));
+        // Only if that copies less than the record itself, or many large records would take quadratic time.
+        _fitsExactly = size >= LargeRecordBytes && size > Length;
+        if (_fitsExactly)
+            Resize(Length + size);
+        else if (_bytes.Length - Length < size)
+            Resize(Math.Max(_bytes.Length * 2, checked(Length + size)));
         Length += record.Write(_bytes.AsSpan(Length), origin);
         Count++;
     }
 
-    public void Clear()
+    /// <summary>Returns the records in memory that the caller may keep, and empties the buffer.</summary>
+    public ReadOnlyMemory<byte> Take()
     {
-        (Count, Length) = (0, 0);
-        if (_bytes.Length > LargestKept)
+        var taken = _fitsExactly ? Written : CopyOf(Length);
+        if (_fitsExactly || _bytes.Length > LargestKept)
             _bytes = [];
+        (Count, Length, _fitsExactly) = (0, 0, false);
+        return taken;
+    }
+
+    private void Resize(int length) => _bytes = CopyOf(length);
+
+    private readonly byte[] CopyOf(int length)
+    {
+        var copy = GC.AllocateUninitializedArray<byte>(length);
+        Written.CopyTo(copy);
+        return copy;
     }
 }

@@ -54,6 +54,9 @@ internal sealed partial class MutationStream(
     /// <summary>True between <see cref="BeginTransaction"/> and <see cref="EndTransaction"/>.</summary>
     public bool IsInTransaction => _reserved is not null;
 
+    // Nobody can ask it for a backfill: a replica that joins later copies the contents first.
+    private bool IsOnlyReplica => !peers.HasMembers && registrations.Registry.Entries.Count <= 1;
+
     private bool MayAcknowledge => lifecycle.IsServing
         && _acknowledge.Count > 0
         && (_isAsked || context.ElapsedMs >= _acknowledgeAtMs);
@@ -63,7 +66,10 @@ internal sealed partial class MutationStream(
     {
         origins.Pending.Add(record);
         context.Counters.Published++;
-        if (origins.Pending.Length >= context.Settings.MessageBytes && !IsInTransaction)
+        // A large record is not copied again if it ends its message.
+        var isFull = origins.Pending.Length >= context.Settings.MessageBytes
+            || record.Value.Length >= RecordBuffer.LargeRecordBytes;
+        if (isFull && !IsInTransaction)
             PublishPending();
     }
 
@@ -159,7 +165,8 @@ internal sealed partial class MutationStream(
     {
         if (origins.Pending.Take() is not { } message)
             return;
-        _backlog.Add(message);
+        if (!IsOnlyReplica)
+            _backlog.Add(message);
         log.PersistNow(new MutationsItem(message));
         context.Outbox.PublishAfterWrite(message);
         context.Counters.MessagesPublished++;

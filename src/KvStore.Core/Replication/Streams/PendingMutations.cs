@@ -30,14 +30,5 @@ internal sealed class PendingMutations(IncarnationId origin)
     }
 
     /// <summary>What waits, as one message; null when nothing does.</summary>
-    public Mutations? Take()
-    {
-        if (Count == 0)
-            return null;
-        var records = GC.AllocateUninitializedArray<byte>(Length);
-        Records.CopyTo(records);
-        var message = new Mutations(origin, Last - Count + 1, Count, records);
-        _records.Clear();
-        return message;
-    }
+    public Mutations? Take() => Count == 0 ? null : new Mutations(origin, Last - Count + 1, Count, _records.Take());
 }
