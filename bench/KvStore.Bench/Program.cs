@@ -1,16 +1,21 @@
 using System.CommandLine;
-using System.Text;
+using System.Diagnostics;
 using KvStore.Bench.Parts;
 using KvStore.Bench.Results;
 using KvStore.Bench.Servers;
 
 Part[] all =
-    [.. Throughput.Parts, .. Lifecycle.Parts, .. Collections.Parts, Patterns.Part, Sharding.Part, Importing.Part];
+[
+    .. Throughput.Parts, .. Lifecycle.Parts, Growth.Part, .. Collections.Parts, Patterns.Part, Sharding.Part,
+    Importing.Part,
+];
 var names = new Argument<string[]>("PART")
 {
-    Description = string.Join('\n', all.Select(static p => $"{p.Name}: {p.Title}")),
+    Description = $"{Peers.Name}: The rows of the summary; about 7 minutes with --rounds 3\n"
+        + string.Join('\n', all.Select(static p => $"{p.Name}: {p.Title}")),
+    HelpName = "PART",
 };
-names.AcceptOnlyFromAmong([.. all.Select(static p => p.Name)]);
+names.AcceptOnlyFromAmong([Peers.Name, .. all.Select(static p => p.Name)]);
 var rounds = new Option<int>("--rounds")
 {
     Description = "How often each is measured.",
@@ -18,12 +23,12 @@ var rounds = new Option<int>("--rounds")
 };
 var scale = new Option<double>("--scale")
 {
-    Description = "Part of the requests and keys.",
+    Description = "Multiplies the requests, keys and times. Figures below 1 are less reliable.",
     DefaultValueFactory = static _ => 1,
 };
 var output = new Option<DirectoryInfo?>("--output")
 {
-    Description = "A folder for results.md and results.svg.",
+    Description = "A folder for results.md and, if the run has rows of the summary, results.svg.",
     HelpName = "FOLDER",
 };
 var other = new Option<FileInfo?>("--base")
@@ -32,47 +37,17 @@ var other = new Option<FileInfo?>("--base")
     HelpName = "PROGRAM",
 };
 var root = new RootCommand(
-    "KvStore beside Redis, Garnet, memcached and etcd on this machine, in turns. Without a PART, all of them.")
+    """
+    KvStore beside Redis, Valkey, Garnet, memcached and etcd on this machine, in turns. Without a PART, all of them.
+    Needs redis-server and redis-benchmark. The others are left out unless they are on PATH:
+      micromamba create -p ~/peers -c conda-forge valkey-server etcd
+      dotnet tool install --global garnet-server
+      PATH=$PATH:~/peers/bin    # last, because Valkey's package also has a redis-server
+    """)
 {
     names, rounds, scale, output, other,
 };
-root.SetAction(async parsed =>
-{
-    var asked = parsed.GetValue(names)!;
-    var parts = all.Where(p => asked.Length == 0 || asked.Contains(p.Name, StringComparer.Ordinal)).ToArray();
-    var noise = new Noise();
-    using var launcher = new Launcher();
-    var bench = new Bench(launcher, noise, parsed.GetValue(rounds), parsed.GetValue(scale))
-    {
-        Base = parsed.GetValue(other)?.FullName,
-    };
-    var figures = new List<Figure>();
-    var text = new StringBuilder();
-    foreach (var part in parts)
-    {
-        var measured = await part.RunAsync(bench);
-        if (measured.Count == 0)
-            continue;
-        figures.AddRange(measured);
-        var tables = measured.GroupBy(static f => f.Unit, StringComparer.Ordinal)
-            .Select(static f => Report.Table([.. f]));
-        var table = $"## {part.Title} (`{part.Name}`)\n\n{string.Join('\n', tables)}\n";
-        text.Append(table);
-        Console.Write(table);
-    }
-    var head = $"`bench/run {string.Join(' ', asked)} --rounds {bench.Rounds} --scale {bench.Scale}"
-        + $"{(bench.Base is null ? "" : " --base …")}`, {DateTime.UtcNow:yyyy-MM-dd},\n"
-        + $"{Environment.ProcessorCount} processors, medians of {bench.Rounds} rounds;\n{noise}.";
-    Console.WriteLine(head);
-    if (parsed.GetValue(output) is not { } folder)
-        return 0;
-    folder.Create();
-    await File.WriteAllTextAsync(
-        Path.Combine(folder.FullName, "results.md"),
-        $"# Measured\n\n{head}\n\n![Ratios](results.svg)\n\n{text.ToString().TrimEnd()}\n");
-    await File.WriteAllTextAsync(Path.Combine(folder.FullName, "results.svg"), Report.Chart(figures));
-    return 0;
-});
+root.SetAction(RunAsync);
 try
 {
     // The library's own handler says nothing of a cancellation, which is how some clients report a time-out.
@@ -82,4 +57,52 @@ catch (Exception error)
 {
     await Console.Error.WriteLineAsync(error.ToString());
     return 1;
+}
+
+async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
+{
+    var asked = parsed.GetValue(names)!;
+    bool IsAsked(string name) => asked.Contains(name, StringComparer.Ordinal);
+    // A part that is also asked for by name runs once, in full.
+    var narrowed = IsAsked(Peers.Name) ? Peers.From(all).Where(p => !IsAsked(p.Name)) : [];
+    var (roundCount, factor, program) = (parsed.GetValue(rounds), parsed.GetValue(scale), parsed.GetValue(other));
+    if (roundCount < 1 || !(factor > 0))
+    {
+        await Console.Error.WriteLineAsync("--rounds and --scale must be greater than 0.");
+        return 1;
+    }
+    var noise = new Noise();
+    var command = string.Join(' ', ["bench/run", .. asked, $"--rounds {roundCount} --scale {factor}"]);
+    var page = new ResultsPage(command + (program is null ? "" : " --base …"), roundCount, noise);
+    var failed = new List<string>();
+    foreach (var part in narrowed.Concat(all.Where(p => asked.Length == 0 || IsAsked(p.Name))))
+    {
+        var (heading, clock) = ($"{part.Title} (`{part.Name}`)", Stopwatch.StartNew());
+        using var launcher = new Launcher();
+        await using var onInterrupt = interrupted.Register(launcher.Dispose);
+        try
+        {
+            var bench = new Bench(launcher, noise, roundCount, factor) { Base = program?.FullName };
+            if (await part.RunAsync(bench) is { Count: > 0 } figures)
+                Console.Write(await page.AddAsync(heading, figures));
+            await Console.Error.WriteLineAsync($"{part.Name} took {clock.Elapsed.TotalSeconds:0} s\n");
+        }
+        catch (Exception error) when (!interrupted.IsCancellationRequested)
+        {
+            failed.Add(part.Name);
+            Console.Write(page.AddFailure(heading, error));
+            await Console.Error.WriteLineAsync(error.ToString());
+        }
+        catch (Exception)
+        {
+            // The interrupt has killed the part's servers. The status is a shell's for SIGINT.
+            return 130;
+        }
+        if (parsed.GetValue(output) is { } folder)
+            await page.WriteAsync(folder);
+    }
+    Console.Write(page.Head());
+    if (failed.Count > 0)
+        await Console.Error.WriteLineAsync($"Failed: {string.Join(", ", failed)}");
+    return failed.Count == 0 ? 0 : 1;
 }

@@ -37,6 +37,8 @@ internal sealed record EtcdLoad(string Command) : ILoad
         return null;
     }
 
+    public ILoad WithRequests(int requests) => this with { Requests = requests };
+
     public async Task<LoadResult> RunAsync(Server server)
     {
         var clock = Stopwatch.StartNew();

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net.Sockets;
 using System.Text;
 
@@ -7,6 +8,8 @@ namespace KvStore.Bench.Loads;
 internal static class Filler
 {
     private const int KeysAtOnce = 1000;
+
+    private static readonly string Value = new('0', 64);
 
     public static string Key(int number) => $"key:{number:D12}";
 
@@ -19,12 +22,14 @@ internal static class Filler
         using var client = new TcpClient { NoDelay = true };
         await client.ConnectAsync("127.0.0.1", port);
         var stream = client.GetStream();
-        var value = new string('0', 64);
+        var requests = new ArrayBufferWriter<byte>();
         var replies = new byte[64 * 1024];
         foreach (var batch in keys.Chunk(KeysAtOnce))
         {
-            var text = string.Concat(batch.Select(key => LineLoad.Resp("SET", key, value)));
-            await stream.WriteAsync(Encoding.ASCII.GetBytes(text));
+            requests.ResetWrittenCount();
+            foreach (var key in batch)
+                Encoding.ASCII.GetBytes($"*3\r\n$3\r\nSET\r\n${key.Length}\r\n{key}\r\n$64\r\n{Value}\r\n", requests);
+            await stream.WriteAsync(requests.WrittenMemory);
             for (var lines = 0; lines < batch.Length;)
             {
                 var read = await stream.ReadAsync(replies);

@@ -8,6 +8,10 @@ internal interface ILoad
     /// <summary>What the results call it.</summary>
     string Name { get; }
 
+    int Requests { get; }
+
+    ILoad WithRequests(int requests);
+
     Task<LoadResult> RunAsync(Server server);
 }
 

@@ -35,6 +35,8 @@ internal sealed record LineLoad(string Kind, Func<int, string> Compose, int Repl
         "MULTI SET INCR EXEC", static n =>
             Resp("MULTI") + Resp("SET", Key(n), "v") + Resp("INCR", "count") + Resp("EXEC"), ReplyLines: 6);
 
+    public ILoad WithRequests(int requests) => this with { Requests = requests };
+
     public Task<LoadResult> RunAsync(Server server) => Task.Run(() =>
     {
         var sockets = Enumerable.Range(0, Clients).Select(_ => Connect(server.Port)).ToList();

@@ -34,6 +34,8 @@ internal sealed partial record RedisLoad(string Command) : ILoad
         + (Keys == 100_000 ? "" : $", {Keys:N0} keys")
         + (Reconnects ? ", a connection each" : "");
 
+    public ILoad WithRequests(int requests) => this with { Requests = requests };
+
     public async Task<LoadResult> RunAsync(Server server)
     {
         string[] arguments =

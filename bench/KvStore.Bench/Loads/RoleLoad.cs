@@ -7,6 +7,10 @@ internal sealed record RoleLoad(ILoad Load, bool ToLeader) : ILoad
 {
     public string Name => Load.Name;
 
+    public int Requests => Load.Requests;
+
+    public ILoad WithRequests(int requests) => this with { Load = Load.WithRequests(requests) };
+
     public async Task<LoadResult> RunAsync(Server server)
     {
         var nodes = server.Replicas.Prepend(server).ToList();

@@ -14,6 +14,16 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
     /// <summary>The program of another build, which is measured in turns with this one; null for none.</summary>
     public string? Base { get; init; }
 
+    /// <summary>Narrows a part to these workloads' rows and KvStore contenders; null for all.</summary>
+    public IReadOnlyList<Workload>? Only { get; init; }
+
+    /// <summary>Sizes samples by time; null for each load's own number of requests.</summary>
+    public Pacing? Pacing { get; init; }
+
+    /// <summary>Doubles the time of samples, if they are sized by time.</summary>
+    public Bench WithLongSamples() =>
+        Pacing is null ? this : this with { Pacing = Pacing with { SampleSeconds = 2 * Pacing.SampleSeconds } };
+
     public int Scaled(int count) => Math.Max(1000, (int)(count * Scale));
 
     /// <summary>
@@ -34,7 +44,7 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
         var servers = new List<Server>();
         try
         {
-            foreach (var contender in Installed(WithBase(contenders)))
+            foreach (var contender in Admit(contenders))
                 servers.Add(await contender.StartAsync(Launcher));
             return await CompareRunningAsync(part, servers, rows);
         }
@@ -50,46 +60,70 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
         string part, IReadOnlyList<Server> servers, params (string Row, Func<string, ILoad> LoadOf)[] rows)
     {
         var figures = new List<Figure>();
-        foreach (var (row, loadOf) in rows)
+        foreach (var (row, loadOf) in rows.Where(r => Only?.Any(w => w.CoversRow(r.Row)) ?? true))
         {
-            var samples = servers.ToDictionary(static s => s, static _ => new List<Sample>());
-            // The first round warms up.
-            for (var round = 0; round <= Rounds; round++)
-            {
-                foreach (var server in servers)
-                {
-                    Noise.Sample();
-                    var sample = await MeasureAsync(server, loadOf(server.Name));
-                    if (round > 0)
-                        samples[server].Add(sample);
-                }
-            }
-            figures.AddRange(servers.Select(s => FigureOf(part, row, s.Name, samples[s])));
+            var warm = new List<(Server Server, ILoad Load)>();
+            foreach (var server in servers)
+                warm.Add((server, await WarmUpAsync(server, loadOf(server.Name))));
+            var samples = await InTurnsAsync(warm, static turn => MeasureAsync(turn.Server, turn.Load));
+            figures.AddRange(servers.Zip(samples, (server, own) => FigureOf(part, row, server.Name, own)));
         }
         return figures;
     }
 
-    /// <summary>Each KvStore behind its like of the <see cref="Base"/>.</summary>
-    public IEnumerable<Contender> WithBase(IEnumerable<Contender> contenders) => contenders.SelectMany(
-        c => Base is not null && c.OnBuild is not null ? [c.OnBuild(Base), c] : (Contender[])[c]);
-
-    /// <summary>Those whose programs are there.</summary>
-    public static IEnumerable<Contender> Installed(IEnumerable<Contender> contenders)
+    /// <summary>Measures each subject once a round, and returns each one's samples.</summary>
+    public async Task<List<TSample>[]> InTurnsAsync<TSubject, TSample>(
+        IReadOnlyList<TSubject> subjects, Func<TSubject, Task<TSample>> measureAsync)
     {
-        foreach (var contender in contenders)
+        var samples = subjects.Select(static _ => new List<TSample>()).ToArray();
+        for (var round = 0; round < Rounds; round++)
         {
+            foreach (var (subject, own) in subjects.Zip(samples))
+            {
+                Noise.Sample();
+                own.Add(await measureAsync(subject));
+            }
+        }
+        return samples;
+    }
+
+    /// <summary>Returns the wanted, installed contenders, each KvStore after its <see cref="Base"/>.</summary>
+    public List<Contender> Admit(IEnumerable<Contender> contenders)
+    {
+        var admitted = new List<Contender>();
+        foreach (var contender in contenders.Where(IsWanted))
+        {
+            if (Base is not null && contender.OnBuild is not null)
+                admitted.Add(contender.OnBuild(Base));
             if (Launcher.IsInstalled(contender.Program))
-                yield return contender;
+                admitted.Add(contender);
             else
                 Console.Error.WriteLine($"{contender.Name} is left out: {contender.Program} is not installed");
         }
+        return admitted;
+    }
+
+    private bool IsWanted(Contender contender) =>
+        Only is null || Only.Any(w => w.Ours == contender.Name) || Peer.All.Any(peer => peer.Runs(contender.Name));
+
+    private async Task<ILoad> WarmUpAsync(Server server, ILoad load)
+    {
+        if (Pacing is null)
+            await load.RunAsync(server);
+        else
+            load = await Pacing.WarmUpAsync(server, load, Scale);
+        await server.AwaitIdleAsync();
+        return load;
     }
 
     private static async Task<Sample> MeasureAsync(Server server, ILoad load)
     {
         var before = server.Usage();
         var result = await load.RunAsync(server);
-        return new Sample(result, server.Usage() - before);
+        var residentBytes = server.ResidentBytes();
+        // Deferred work counts as this server's CPU time, and must not slow the next one down.
+        await server.AwaitIdleAsync();
+        return new Sample(result, server.Usage() - before, residentBytes);
     }
 
     private static Figure FigureOf(string part, string row, string server, List<Sample> samples) =>
@@ -97,18 +131,19 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
             part,
             row,
             server,
-            "requests a second",
+            Figure.Rate,
             Values(samples, static s => s.Load.PerSecond),
             new Dictionary<string, IReadOnlyList<double>>(StringComparer.Ordinal)
         {
             ["p50 ms"] = Values(samples, static s => s.Load.P50),
-            ["p99 ms"] = Values(samples, static s => s.Load.P99),
+            [Figure.P99] = Values(samples, static s => s.Load.P99),
             ["p99.9 ms"] = Values(samples, static s => s.Load.P999),
-            ["CPU µs a request"] = Values(samples, static s => s.Usage.Cpu.TotalMicroseconds / s.Load.Requests),
+            [Figure.Cpu] = Values(samples, static s => s.Usage.Cpu.TotalMicroseconds / s.Load.Requests),
             ["switches a request"] = Values(samples, static s => (double)s.Usage.Switches / s.Load.Requests),
+            [Figure.Resident] = Values(samples, static s => s.ResidentBytes / 1e6),
         });
 
     private static double[] Values(List<Sample> samples, Func<Sample, double> value) => [.. samples.Select(value)];
 
-    private readonly record struct Sample(LoadResult Load, Usage Usage);
+    private readonly record struct Sample(LoadResult Load, Usage Usage, long ResidentBytes);
 }

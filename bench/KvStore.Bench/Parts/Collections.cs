@@ -19,8 +19,8 @@ internal static class Collections
         new("queue", "LPUSH and RPOP at P=16 on a new queue and on a long-used one, without a log", QueueAsync),
     ];
 
-    public static IEnumerable<Contender> Contenders(Bench bench) => Bench.Installed(
-        bench.WithBase([Contender.Redis("Redis"), Contender.KvStore("KvStore", 1, "kv.durability=off")]));
+    public static IEnumerable<Contender> Contenders(Bench bench) =>
+        bench.Admit([.. Contender.RedisAndValkey(), Contender.KvStore("KvStore", 1, "kv.durability=off")]);
 
     private static Task<List<Figure>> CompareCommandsAsync(Bench bench)
     {
@@ -30,7 +30,7 @@ internal static class Collections
         // Order matters: RPOP takes what LPUSH has left, and ZRANGE reads what ZADD has written.
         return bench.CompareAsync(
             "collections",
-            [Contender.Redis("Redis"), Contender.KvStore("KvStore", 1, "kv.durability=off")],
+            [.. Contender.RedisAndValkey(), Contender.KvStore("KvStore", 1, "kv.durability=off")],
             Of("lpush"),
             Of("rpop"),
             Of("SADD set member:__rand_int__"),

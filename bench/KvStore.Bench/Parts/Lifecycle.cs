@@ -1,9 +1,8 @@
 using System.Diagnostics;
-using System.Globalization;
+using System.Numerics;
 using KvStore.Bench.Loads;
 using KvStore.Bench.Results;
 using KvStore.Bench.Servers;
-using KvStore.Client;
 
 namespace KvStore.Bench.Parts;
 
@@ -11,122 +10,114 @@ namespace KvStore.Bench.Parts;
 internal static class Lifecycle
 {
     private const int MillionKeys = 1_000_000;
-    private const int LagSamples = 300;
+    private const string NoLog = "kv.durability=off";
 
-    public static IEnumerable<Part> Parts { get; } =
+    public static IReadOnlyList<Part> SizedByKeys { get; } =
     [
-        new("lag", "How long a write needs to a replica, under writes of 50 other clients", LagAsync),
         new("start", "From the start of the process to its first answer, with what it had saved", StartAsync),
-        new("join", "How long an empty replica takes until it has everything", JoinAsync),
+        new("join", "From the start of an empty replica until it has everything", JoinAsync),
         new("memory-use", "Growth of resident memory for each key of 16 bytes with a value of 64", MemoryAsync),
     ];
 
+    public static IEnumerable<Part> Parts { get; } =
+    [
+        new("lag", "How long a write needs to a replica, under writes of 50 other clients, without logs", LagAsync),
+        .. SizedByKeys,
+    ];
+
+    /// <summary>Takes a snapshot. It waits for one in progress, which may have fewer keys.</summary>
+    public static Task SaveAsync(Server server) =>
+        Launcher.AwaitAsync("the keys are saved", () => Resp.TrySaveAsync(server.Port));
+
+    /// <summary>Returns the seconds that a node takes to start, and checks that it then has all keys.</summary>
+    public static async Task<double> TimeStartAsync(string name, Func<Task<Server>> start, int keys)
+    {
+        var clock = Stopwatch.StartNew();
+        await using var node = await start();
+        var seconds = clock.Elapsed.TotalSeconds;
+        var found = (await Resp.CallAsync(node.Port, "DBSIZE")).Integer;
+        return found == keys ? seconds : throw new InvalidOperationException($"{name} has {found} of {keys} keys.");
+    }
+
     private static async Task<List<Figure>> LagAsync(Bench bench)
     {
-        var figures = new List<Figure>();
-        Contender[] contenders =
-            [Contender.Redis("Redis and 2 replicas", 2), Contender.KvStore("KvStore × 3", 3, "kv.durability=off")];
-        foreach (var contender in Bench.Installed(bench.WithBase(contenders)))
-        {
-            await using var server = await contender.StartAsync(bench.Launcher);
-            await using var writer = new KvClient($"127.0.0.1:{server.Port}");
-            await using var reader = new KvClient($"127.0.0.1:{server.ReplicaPort}");
-            var load = new RedisLoad("set") { Requests = bench.Scaled(1_000_000) };
-            await load.RunAsync(server);
-            var running = load.RunAsync(server);
-            var lags = new List<double>();
-            for (var i = 0; i < LagSamples && !running.IsCompleted; i++)
-            {
-                var value = i.ToString(CultureInfo.InvariantCulture);
-                await writer.SetAsync("lag", value);
-                var clock = Stopwatch.StartNew();
-                while ((await reader.GetAsync("lag")).ToString() != value)
-                {
-                    // It is asked again at once: the question is when the answer changes.
-                }
-                lags.Add(clock.Elapsed.TotalMilliseconds);
-            }
-            await running;
-            var result = LoadResult.Of(lags, TimeSpan.FromSeconds(1));
-            figures.Add(new Figure("lag", "p50", contender.Name, "ms", [result.P50]));
-            figures.Add(new Figure("lag", "p99", contender.Name, "ms", [result.P99]));
-        }
-        return figures;
+        var load = new LagLoad(new RedisLoad("set") { Requests = bench.Scaled(150_000) });
+        // Probes are sent one at a time, and a p99 needs about a thousand.
+        var figures = await bench.WithLongSamples().CompareAsync(
+            "lag",
+            [.. Contender.RedisAndValkey(" and 2 replicas", 2), Contender.KvStore("KvStore × 3", 3, NoLog)],
+            ("p99", _ => load));
+        return
+        [
+            .. from row in (string[])["p50", "p99"]
+               from figure in figures
+               select new Figure("lag", row, figure.Server, "ms", figure.Details[$"{row} ms"]),
+        ];
     }
 
     private static async Task<List<Figure>> StartAsync(Bench bench)
     {
         var keys = bench.Scaled(MillionKeys);
-        var folder = bench.Launcher.FolderOf("kept");
-        var figures = new List<Figure>();
-        foreach (var contender in Bench.Installed(
-            [
-                Contender.Redis("Redis", 0, "--dir", folder),
-                Contender.KvStore("KvStore", 1, $"kv.data-folder=\"{folder}\"", "kv.node.name=kept"),
-            ]))
+        var stopped = new List<Server>();
+        foreach (var contender in bench.Admit(
+            [.. Contender.RedisAndValkey(), Contender.Garnet("--recover"), Contender.KvStore("KvStore")]))
         {
-            await using (var first = await contender.StartAsync(bench.Launcher))
-            {
-                await Filler.FillAsync(first.Port, keys);
-                // One may be under way already, of fewer keys.
-                await Launcher.AwaitAsync(
-                    "the keys are saved", async () => !(await Resp.CallAsync(first.Port, "SAVE")).IsError);
-            }
-            var times = new List<double>();
-            for (var round = 0; round < bench.Rounds; round++)
-            {
-                var clock = Stopwatch.StartNew();
-                await using var again = await contender.StartAsync(bench.Launcher);
-                times.Add(clock.Elapsed.TotalSeconds);
-                if ((await Resp.CallAsync(again.Port, "DBSIZE")).Integer != keys)
-                    throw new InvalidOperationException($"{contender.Name} has lost keys.");
-            }
-            figures.Add(new Figure("start", $"{keys:N0} keys", contender.Name, "s", times));
+            await using var server = await contender.StartAsync(bench.Launcher);
+            await Filler.FillAsync(server.Port, keys);
+            await SaveAsync(server);
+            stopped.Add(server);
         }
-        return figures;
+        var times = await bench.InTurnsAsync(stopped, s => TimeStartAsync(s.Name, s.RestartAsync!, keys));
+        return [.. stopped.Zip(times, (server, s) => new Figure("start", $"{keys:N0} keys", server.Name, "s", s))];
     }
 
     private static async Task<List<Figure>> JoinAsync(Bench bench)
     {
         var keys = bench.Scaled(MillionKeys);
-        var figures = new List<Figure>();
-        foreach (var contender in Bench.Installed([Contender.Redis("Redis"), Contender.KvStore("KvStore")]))
+        var contenders = bench.Admit([.. Contender.RedisAndValkey(), Contender.KvStore("KvStore")]);
+        // Each sample has a new source: KvStore would still count the previous replica as a member.
+        var times = await bench.InTurnsAsync(contenders, async contender =>
         {
             await using var server = await contender.StartAsync(bench.Launcher);
             await Filler.FillAsync(server.Port, keys);
-            var clock = Stopwatch.StartNew();
-            await using var added = await server.AddReplicaAsync!();
-            var seconds = clock.Elapsed.TotalSeconds;
-            if ((await Resp.CallAsync(added.Port, "DBSIZE")).Integer != keys)
-                throw new InvalidOperationException($"The new replica of {contender.Name} lacks keys.");
-            figures.Add(new Figure("join", $"{keys:N0} keys", contender.Name, "s", [seconds]));
-        }
-        return figures;
+            await server.AwaitIdleAsync();
+            return await TimeStartAsync($"The new replica of {contender.Name}", server.AddReplicaAsync!, keys);
+        });
+        return [.. contenders.Zip(times, (c, s) => new Figure("join", $"{keys:N0} keys", c.Name, "s", s))];
     }
 
     private static async Task<List<Figure>> MemoryAsync(Bench bench)
     {
         var keys = bench.Scaled(MillionKeys);
-        var figures = new List<Figure>();
-        Contender[] contenders =
+        // Garnet's index has a fixed size, by default 128 MB, which would dwarf these keys. This is 16 bytes for each.
+        var garnet = Contender.Garnet("--index", $"{BitOperations.RoundUpToPowerOf2((uint)keys * 16)}");
+        var contenders = bench.Admit(
         [
-            Contender.Redis("Redis"),
-            Contender.KvStore("KvStore", 1, "kv.durability=off"),
+            .. Contender.RedisAndValkey(),
+            garnet,
+            Contender.KvStore("KvStore", 1, NoLog),
             Contender.KvStore("KvStore × 3", 3),
-        ];
-        foreach (var contender in Bench.Installed(bench.WithBase(contenders)))
+        ]);
+        var sizes = await bench.InTurnsAsync(contenders, async contender =>
         {
             await using var server = await contender.StartAsync(bench.Launcher);
-            var before = server.ResidentBytes();
+            var empty = (double)server.ResidentBytes();
             await Filler.FillAsync(server.Port, keys);
-            figures.Add(
-                new Figure(
-                    "memory-use",
-                    $"{keys:N0} keys",
-                    contender.Name,
-                    "bytes",
-                    [(server.ResidentBytes() - before) / (double)keys]));
-        }
-        return figures;
+            return (Empty: empty, Full: server.ResidentBytes());
+        });
+        return
+        [
+            .. contenders.Zip(sizes, (contender, samples) => new Figure(
+                "memory-use",
+                $"{keys:N0} keys",
+                contender.Name,
+                "bytes",
+                samples.ConvertAll(size => (size.Full - size.Empty) / keys),
+                new Dictionary<string, IReadOnlyList<double>>(StringComparer.Ordinal)
+                {
+                    ["resident MB when empty"] = samples.ConvertAll(static size => size.Empty / 1e6),
+                    [Figure.Resident] = samples.ConvertAll(static size => size.Full / 1e6),
+                })),
+        ];
     }
 }

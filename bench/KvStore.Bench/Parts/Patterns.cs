@@ -23,8 +23,8 @@ internal static class Patterns
             ("star, then a class", "*[" + new string('b', PatternBytes - 3) + "]"),
         ];
         var figures = new List<Figure>();
-        Contender[] contenders = [Contender.Redis("Redis"), Contender.KvStore("KvStore", 1, "kv.durability=off")];
-        foreach (var contender in Bench.Installed(bench.WithBase(contenders)))
+        Contender[] contenders = [.. Contender.RedisAndValkey(), Contender.KvStore("KvStore", 1, "kv.durability=off")];
+        foreach (var contender in bench.Admit(contenders))
         {
             await using var server = await contender.StartAsync(bench.Launcher);
             await using var client = new KvClient($"127.0.0.1:{server.Port}");

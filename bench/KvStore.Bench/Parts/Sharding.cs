@@ -18,13 +18,17 @@ internal static class Sharding
         "Groups beside Redis Cluster. A group has one node, since replicas would only compete for the processors",
         RunAsync);
 
+    private static IEnumerable<Peer> InstalledPeers =>
+        Peer.RedisAndValkey.Where(static peer => Launcher.IsInstalled(peer.Program));
+
     private static async Task<List<Figure>> RunAsync(Bench bench)
     {
         var figures = new List<Figure>();
         for (var groups = 1; groups <= MaxGroups; groups++)
         {
-            await using (var redis = new RedisCluster(bench.Launcher, isSpread: true))
+            foreach (var peer in InstalledPeers)
             {
+                await using var redis = new RedisCluster(bench.Launcher, peer, isSpread: true);
                 await redis.StartAsync(groups);
                 figures.AddRange(await MeasureSharesAsync(bench, redis));
             }
@@ -86,8 +90,11 @@ internal static class Sharding
     private static async Task<List<Figure>> MeasureForwardingAsync(Bench bench)
     {
         await using var cluster = await StartSpreadAsync(bench, groups: 2);
-        await using var redis = new RedisCluster(bench.Launcher, isSpread: true);
-        await redis.StartAsync(groups: 2);
+        await using var redis = new RedisCluster(bench.Launcher, Peer.Redis, isSpread: true);
+        await using var valkey = new RedisCluster(bench.Launcher, Peer.Valkey, isSpread: true);
+        RedisCluster[] peers = Launcher.IsInstalled(Peer.Valkey.Program) ? [redis, valkey] : [redis];
+        foreach (var peer in peers)
+            await peer.StartAsync(groups: 2);
         if ((await cluster.ByPortAsync(["a", "b"]))[cluster.Nodes[0].Port].ToList() is not ["b"])
             throw new InvalidOperationException("The first node does not own the lower half of the slots.");
         Server Whole(ShardedCluster nodes, string name) =>
@@ -102,7 +109,7 @@ internal static class Sharding
             });
         return await bench.CompareRunningAsync(
             Name,
-            [Whole(cluster, "KvStore, direct"), forwarded, Whole(redis, "Redis Cluster, direct")],
+            [Whole(cluster, "KvStore, direct"), forwarded, .. peers.Select(p => Whole(p, $"{p.Name}, direct"))],
             Row("SET", " " + new string('0', 64)),
             Row("GET", ""));
     }
@@ -111,7 +118,8 @@ internal static class Sharding
     {
         Func<ShardedCluster>[] contenders =
         [
-            () => new RedisCluster(bench.Launcher, isSpread: false),
+            .. InstalledPeers.Select(
+                peer => (Func<ShardedCluster>)(() => new RedisCluster(bench.Launcher, peer, isSpread: false))),
             () => new KvStoreGroups(bench.Launcher, "KvStore", NoLog),
             () => new KvStoreGroups(bench.Launcher, "KvStore, logging"),
         ];

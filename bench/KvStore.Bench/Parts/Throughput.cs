@@ -16,20 +16,20 @@ internal static class Throughput
     [
         new("memory", "One node without a log", static bench => bench.CompareAsync(
             "memory",
-            [Contender.Redis("Redis"), Contender.KvStore("KvStore", 1, NoLog), Contender.Garnet()],
+            InMemory,
             [.. AtDepths("set"), .. AtDepths("get")])),
         new("interval", "One node, its log synced every second", static bench => bench.CompareAsync(
             "interval",
-            [Contender.Redis("Redis, everysec", 0, EverySecond), Contender.KvStore("KvStore, interval")],
+            [.. Contender.RedisAndValkey(", everysec", 0, EverySecond), Contender.KvStore("KvStore, interval")],
             AtDepths("set"))),
         new("always", "One node, its log synced before each reply", static bench => bench.CompareAsync(
             "always",
-            [Contender.Redis("Redis, always", 0, Always), Contender.KvStore("KvStore, always", 1, SyncsAlways)],
+            [.. Contender.RedisAndValkey(", always", 0, Always), Contender.KvStore("KvStore, always", 1, SyncsAlways)],
             AtDepths("set"))),
-        new("replicas", "Three nodes; Redis has no log", static bench => bench.CompareAsync(
+        new("replicas", "Three nodes; Redis and Valkey have no log", static bench => bench.CompareAsync(
             "replicas",
             [
-                Contender.Redis("Redis and 2 replicas", 2),
+                .. Contender.RedisAndValkey(" and 2 replicas", 2),
                 Contender.KvStore("KvStore × 3", 3, NoLog),
                 Contender.KvStore("KvStore × 3, interval", 3),
             ],
@@ -45,9 +45,10 @@ internal static class Throughput
                 Contender.KvStore("epoll", 1, "kv.gateway.transport=epoll"),
             ],
             [.. AtDepths("set"), .. AtDepths("get")])),
-        new("tls", "Encrypted, without a log", static bench => bench.CompareAsync(
+        // Each sample begins with 50 handshakes, which must be a small share of it.
+        new("tls", "Encrypted, without a log", static bench => bench.WithLongSamples().CompareAsync(
             "tls",
-            [Encryption.Redis("Redis"), Encryption.KvStore("KvStore", Contender.HostPath)],
+            Encryption.Contenders,
             [.. AtDepths("set"), .. AtDepths("get")])),
         new("users", "With and without a login, without a log", CompareUsersAsync),
         new("clients", "Few clients, and many", CompareClientsAsync),
@@ -60,6 +61,9 @@ internal static class Throughput
             "pipelined-levels", Levels, new RedisLoad("set") { Pipeline = 16 })),
         new("leader", "INCR on three nodes: through the leader, a follower, and at linearizable", CompareRolesAsync),
     ];
+
+    private static IEnumerable<Contender> InMemory =>
+        [.. Contender.RedisAndValkey(), Contender.Garnet(), Contender.KvStore("KvStore", 1, NoLog)];
 
     private static IEnumerable<Contender> Levels => ((string[])["one", "quorum", "linearizable"]).Select(
         static level => Contender.KvStore(
@@ -80,7 +84,7 @@ internal static class Throughput
 
     private static Task<List<Results.Figure>> CompareClientsAsync(Bench bench) => bench.CompareAsync(
         "clients",
-        [Contender.Redis("Redis", 0, "--maxclients", "10000"), Contender.KvStore("KvStore", 1, NoLog)],
+        InMemory,
         new RedisLoad("set") { Clients = 1, Requests = 50_000 },
         new RedisLoad("set") { Clients = 500, Requests = 200_000 },
         new RedisLoad("set") { Clients = 5000, Requests = 200_000 },
@@ -88,15 +92,16 @@ internal static class Throughput
 
     private static Task<List<Results.Figure>> CompareValuesAsync(Bench bench) => bench.CompareAsync(
         "values",
-        [Contender.Redis("Redis"), Contender.KvStore("KvStore", 1, NoLog)],
+        InMemory,
         new RedisLoad("set") { ValueBytes = 4096, Requests = 200_000, Keys = 10_000 },
         new RedisLoad("get") { ValueBytes = 4096, Requests = 200_000, Keys = 10_000 },
         new RedisLoad("set") { ValueBytes = 102_400, Requests = 20_000, Keys = 1000 },
-        new RedisLoad("get") { ValueBytes = 102_400, Requests = 20_000, Keys = 1000 });
+        new RedisLoad("get") { ValueBytes = 102_400, Requests = 20_000, Keys = 1000 },
+        new RedisLoad("set") { ValueBytes = 1_000_000, Requests = 2000, Keys = 100 });
 
     private static Task<List<Results.Figure>> CompareKeysAsync(Bench bench) => bench.CompareAsync(
         "keys",
-        [Contender.Redis("Redis"), Contender.KvStore("KvStore", 1, NoLog)],
+        InMemory,
         new RedisLoad("set") { Keys = 10_000, Requests = 2_000_000, Pipeline = 64 },
         new RedisLoad("set") { Keys = bench.Scaled(1_000_000), Requests = 2_000_000, Pipeline = 64 },
         new RedisLoad("set") { Keys = bench.Scaled(5_000_000), Requests = 5_000_000, Pipeline = 64 });
@@ -106,9 +111,11 @@ internal static class Throughput
         (string Row, Func<string, ILoad> LoadOf) Of(string command) => (
             $"{command.Split(' ')[0]} P=16",
             _ => new RedisLoad(command) { Pipeline = 16, Requests = bench.Scaled(400_000) });
+        // Garnet's scripts are atomic, as the others' are, only in transaction mode.
+        var garnet = Contender.Garnet("--aof", "--aof-commit-freq", "1000", "--lua", "--lua-transaction-mode");
         return bench.CompareAsync(
             "commands",
-            [Contender.Redis("Redis", 0, EverySecond), Contender.KvStore("KvStore")],
+            [.. Contender.RedisAndValkey("", 0, EverySecond), garnet, Contender.KvStore("KvStore")],
             Of("HSET hash:__rand_int__ field 00000000000000000000000000000000"),
             Of("HGET hash:__rand_int__ field"),
             Of("INCR count:__rand_int__"),
@@ -128,7 +135,7 @@ internal static class Throughput
             });
         return bench.CompareAsync(
             "memcached",
-            [Contender.Memcached(), Contender.KvStore("KvStore", 1, NoLog), Contender.Redis("Redis")],
+            [Contender.Memcached(), .. InMemory],
             At(1),
             At(16));
     }

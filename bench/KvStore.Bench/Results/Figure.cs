@@ -15,6 +15,13 @@ internal sealed record Figure(
     IReadOnlyList<double> Values,
     IReadOnlyDictionary<string, IReadOnlyList<double>> Details)
 {
+    /// <summary>The unit of throughput, the one figure in the summary where higher is better.</summary>
+    public const string Rate = "requests a second";
+
+    public const string P99 = "p99 ms";
+    public const string Cpu = "CPU µs a request";
+    public const string Resident = "resident MB";
+
     private static readonly Dictionary<string, IReadOnlyList<double>> None = [];
 
     public Figure(string part, string row, string server, string unit, IReadOnlyList<double> values)
@@ -29,6 +36,9 @@ internal sealed record Figure(
         var sorted = values.Order().ToArray();
         return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
     }
+
+    /// <summary>Returns one of its details as a figure of its own.</summary>
+    public Figure Detail(string name, string unit) => new(Part, Row, Server, unit, Details[name]);
 
     /// <summary>How it stands to another: the median of the rounds' ratios, the lowest and the highest.</summary>
     public (double Median, double Low, double High) RatioTo(Figure other)

@@ -3,14 +3,9 @@ using System.Text;
 
 namespace KvStore.Bench.Results;
 
-/// <summary>Writes figures as tables of Markdown and as a chart.</summary>
+/// <summary>Writes figures as Markdown tables.</summary>
 internal static class Report
 {
-    private const int RowHeight = 18;
-    private const int BarLeft = 470;
-    private const int PixelsPerRatio = 150;
-    private const double LongestBar = 3;
-
     /// <summary>One table: a line for every server of every row, its ratio to the first of the row.</summary>
     public static string Table(IReadOnlyList<Figure> figures)
     {
@@ -36,32 +31,7 @@ internal static class Report
         return text.ToString();
     }
 
-    /// <summary>A bar for each ratio; the line is where the first of a row stands.</summary>
-    public static string Chart(IEnumerable<Figure> figures)
-    {
-        var bars = figures.GroupBy(static f => (f.Part, f.Row))
-            .SelectMany(
-                static row =>
-                    row.Skip(1).Select(f => (Text: $"{f.Part}: {f.Row}: {f.Server}", f.RatioTo(row.First()).Median)))
-            .ToArray();
-        var (width, height) = (BarLeft + (int)(PixelsPerRatio * LongestBar) + 60, (bars.Length + 1) * RowHeight);
-        var text = new StringBuilder();
-        void Line(FormattableString line) => text.AppendLine(FormattableString.Invariant(line));
-        Line($"""<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" """);
-        Line($"""font-family="sans-serif" font-size="11">""");
-        for (var i = 0; i < bars.Length; i++)
-        {
-            var (y, length) = ((i * RowHeight) + 4, (int)(Math.Min(bars[i].Median, LongestBar) * PixelsPerRatio));
-            var color = bars[i].Median >= 1 ? "#2a7" : "#c73";
-            Line($"""<text x="{BarLeft - 6}" y="{y + 10}" text-anchor="end">{bars[i].Text}</text>""");
-            Line($"""<rect x="{BarLeft}" y="{y}" width="{length}" height="12" fill="{color}"/>""");
-            Line($"""<text x="{BarLeft + length + 4}" y="{y + 10}">{bars[i].Median:0.00}</text>""");
-        }
-        Line($"""<path d="M{BarLeft + PixelsPerRatio} 0V{height}" stroke="#444"/>""");
-        return text.AppendLine("</svg>").ToString();
-    }
-
-    private static string Short(double value) =>
+    public static string Short(double value) =>
         value >= 100
             ? value.ToString("N0", CultureInfo.InvariantCulture)
             : value.ToString("0.##", CultureInfo.InvariantCulture);

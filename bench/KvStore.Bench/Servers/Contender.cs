@@ -15,12 +15,13 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
 
     /// <summary>KvStore, with settings beside the defaults; every node takes every command.</summary>
     public static Contender KvStore(string name, int nodes = 1, params string[] settings) =>
-        KvStore(HostPath, name, nodes, settings) with
+        KvStoreAt(HostPath, name, nodes, settings) with
         {
-            OnBuild = program => KvStore(program, $"{name} (base)", nodes, settings),
+            OnBuild = program => KvStoreAt(program, $"{name} (base)", nodes, settings),
         };
 
-    private static Contender KvStore(string program, string name, int nodes, string[] settings) =>
+    /// <summary>As above, with the build at the given path.</summary>
+    public static Contender KvStoreAt(string program, string name, int nodes, string[] settings) =>
         new(name, program, async launcher =>
         {
             var (first, seed) = await StartNodeAsync(launcher, program, name, settings, seed: null);
@@ -38,15 +39,20 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
             };
         });
 
-    /// <summary>Redis, with replicas that follow it.</summary>
-    public static Contender Redis(string name, int replicas = 0, params string[] arguments) =>
-        new(name, "redis-server", async launcher =>
+    /// <summary>Redis and Valkey with the same replicas and arguments, each named with the suffix.</summary>
+    public static IEnumerable<Contender> RedisAndValkey(
+        string suffix = "", int replicas = 0, params string[] arguments) =>
+        Peer.RedisAndValkey.Select(peer => Redis(peer, peer.Name + suffix, replicas, arguments));
+
+    /// <summary>Redis or Valkey, with replicas that follow it.</summary>
+    public static Contender Redis(Peer peer, string name, int replicas, params string[] arguments) =>
+        new(name, peer.Program, async launcher =>
         {
-            var primary = await StartRedisAsync(launcher, name, arguments);
+            var primary = await StartRedisAsync(launcher, peer, name, arguments);
             async Task<Server> FollowAsync()
             {
                 var follower = await StartRedisAsync(
-                    launcher, name, ["--replicaof", "127.0.0.1", $"{primary.Port}", .. arguments]);
+                    launcher, peer, name, ["--replicaof", "127.0.0.1", $"{primary.Port}", .. arguments]);
                 await Launcher.AwaitAsync("the replica follows", async () =>
                     (await Resp.InfoAsync(follower.Port, "replication"))
                         .Contains("master_link_status:up", StringComparison.Ordinal));
@@ -63,15 +69,31 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
             };
         });
 
-    /// <summary>Garnet, in memory.</summary>
-    public static Contender Garnet() => new("Garnet", "garnet-server", async launcher =>
-    {
-        var port = launcher.ReservePort();
-        var (process, _) = await launcher.StartAsync(
-            "garnet-server", launcher.NextName("garnet"), ["--port", $"{port}", "--bind", "127.0.0.1"]);
-        await Resp.AwaitServingAsync(port);
-        return new Server("Garnet", port, [process]);
-    });
+    /// <summary>One node of Garnet, in memory unless the arguments say otherwise.</summary>
+    public static Contender Garnet(params string[] arguments) =>
+        Garnet(static port => Resp.AwaitServingAsync(port), arguments);
+
+    /// <summary>As above, with another way to wait for its port.</summary>
+    public static Contender Garnet(Func<int, Task> awaitPortAsync, string[] arguments) =>
+        new(Peer.Garnet.Name, Peer.Garnet.Program, launcher =>
+        {
+            var folder = launcher.NextName("garnet");
+            async Task<Server> StartAsync()
+            {
+                var port = launcher.ReservePort();
+                var (process, _) = await launcher.StartAsync(
+                    Peer.Garnet.Program,
+                    folder,
+                    [
+                        "--port", $"{port}", "--bind", "127.0.0.1", "--checkpointdir", launcher.FolderOf(folder),
+                        // Its native device needs a libaio that many distributions no longer have under that name.
+                        "--device-type", "RandomAccess", .. arguments,
+                    ]);
+                await awaitPortAsync(port);
+                return new Server(Peer.Garnet.Name, port, [process]) { RestartAsync = StartAsync };
+            }
+            return StartAsync();
+        });
 
     /// <summary>memcached, with room for all keys.</summary>
     public static Contender Memcached() => new("memcached", "memcached", async launcher =>
@@ -115,9 +137,9 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
 
     /// <summary>Starts one KvStore node, and returns it with the address that other nodes join.</summary>
     public static async Task<(Server Node, string Address)> StartNodeAsync(
-        Launcher launcher, string program, string name, string[] settings, string? seed)
+        Launcher launcher, string program, string name, string[] settings, string? seed, string? node = null)
     {
-        var node = launcher.NextName("kv");
+        node ??= launcher.NextName("kv");
         string[] all =
         [
             $"kv.data-folder=\"{launcher.FolderOf(node)}\"", "kv.web.enabled=off", "akka.loglevel=WARNING", .. settings,
@@ -133,32 +155,34 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
             awaited: "listening ");
         var port = int.Parse(WordAfter(line, "gateway=").Split(':')[^1]);
         await Resp.AwaitServingAsync(port);
-        return (new Server(name, port, [process]), WordAfter(line, "remoting="));
+        var server = new Server(name, port, [process])
+        {
+            RestartAsync = async () => (await StartNodeAsync(launcher, program, name, settings, seed, node)).Node,
+        };
+        return (server, WordAfter(line, "remoting="));
     }
 
     private static int CountPeers(string info) =>
         info.Split("state=ready,reachable=yes", StringSplitOptions.None).Length - 1;
 
-    /// <summary>Starts one Redis process.</summary>
-    public static async Task<Server> StartRedisAsync(Launcher launcher, string name, string[] arguments)
+    /// <summary>Starts one Redis or Valkey process, in a new folder unless one is named.</summary>
+    public static async Task<Server> StartRedisAsync(
+        Launcher launcher, Peer peer, string name, string[] arguments, string? folder = null)
     {
+        folder ??= launcher.NextName("redis");
         var port = launcher.ReservePort();
         var (process, _) = await launcher.StartAsync(
-            "redis-server",
-            launcher.NextName("redis"),
+            peer.Program,
+            folder,
             [
-                "--port",
-                $"{port}",
-                "--bind",
-                "127.0.0.1",
-                "--save",
-                "",
-                "--repl-diskless-sync-delay",
-                "0",
+                "--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--repl-diskless-sync-delay", "0",
                 .. arguments,
             ]);
         await Resp.AwaitServingAsync(port);
-        return new Server(name, port, [process]);
+        return new Server(name, port, [process])
+        {
+            RestartAsync = () => StartRedisAsync(launcher, peer, name, arguments, folder),
+        };
     }
 
     private static string WordAfter(string line, string name) =>

@@ -3,29 +3,58 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace KvStore.Bench.Servers;
 
-/// <summary>Contenders with a port for TLS beside the open one, at which they are measured.</summary>
+/// <summary>Contenders that are measured at a TLS port, all with the same certificate.</summary>
 internal static class Encryption
 {
-    public static Contender Redis(string name) => Of(name, "redis-server", static (name, port, certificate, key) =>
+    public static IEnumerable<Contender> Contenders =>
+    [
+        .. Peer.RedisAndValkey.Select(Redis),
+        Garnet(),
+        KvStore("KvStore", Contender.HostPath) with { OnBuild = static program => KvStore("KvStore (base)", program) },
+    ];
+
+    private static Contender Redis(Peer peer) => WithTlsPort(peer.Name, peer.Program, (port, certificate, key) =>
         Contender.Redis(
-            name, 0, "--tls-port", $"{port}", "--tls-cert-file", certificate, "--tls-key-file", key,
+            peer, peer.Name, 0, "--tls-port", $"{port}", "--tls-cert-file", certificate, "--tls-key-file", key,
             "--tls-ca-cert-file", certificate, "--tls-auth-clients", "no"));
 
-    public static Contender KvStore(string name, string program) =>
-        Of(name, program, static (name, port, certificate, key) =>
-        Contender.KvStore(
-            name, 1, "kv.durability=off", $"kv.gateway.tls.port={port}",
-            $"kv.gateway.tls.certificate-path=\"{certificate}\"", $"kv.gateway.tls.key-path=\"{key}\""));
+    private static Contender KvStore(string name, string program) =>
+        WithTlsPort(name, program, (port, certificate, key) => Contender.KvStoreAt(
+            program,
+            name,
+            1,
+            [
+                "kv.durability=off", $"kv.gateway.tls.port={port}",
+                $"kv.gateway.tls.certificate-path=\"{certificate}\"", $"kv.gateway.tls.key-path=\"{key}\"",
+            ]));
 
-    private static Contender Of(string name, string program, Func<string, int, string, string, Contender> make) =>
+    // Garnet has one port, so there is no plain one to PING. With a PEM certificate, its "password" is the key's path.
+    private static Contender Garnet() => new(Peer.Garnet.Name, Peer.Garnet.Program, static async launcher =>
+    {
+        var (certificate, key) = PathsOf(launcher);
+        string[] arguments =
+        [
+            "--tls", "--cert-file-name", certificate, "--cert-password", key, "--client-certificate-required", "false",
+        ];
+        var server = await Contender.Garnet(Launcher.AwaitListeningAsync, arguments).StartAsync(launcher);
+        return server with { TlsPort = server.Port };
+    });
+
+    private static Contender WithTlsPort(string name, string program, Func<int, string, string, Contender> make) =>
         new(name, program, async launcher =>
         {
-            var (port, folder) = (launcher.ReservePort(), launcher.FolderOf("certificates"));
-            var (certificate, key) = (Path.Combine(folder, "node.pem"), Path.Combine(folder, "node.key"));
-            if (!File.Exists(certificate))
-                Create(certificate, key);
-            return await make(name, port, certificate, key).StartAsync(launcher) with { TlsPort = port };
+            var (port, (certificate, key)) = (launcher.ReservePort(), PathsOf(launcher));
+            return await make(port, certificate, key).StartAsync(launcher) with { TlsPort = port };
         });
+
+    private static (string Certificate, string Key) PathsOf(Launcher launcher)
+    {
+        var folder = launcher.FolderOf("certificates");
+        var (certificate, key) = (Path.Combine(folder, "node.pem"), Path.Combine(folder, "node.key"));
+        if (!File.Exists(certificate))
+            Create(certificate, key);
+        return (certificate, key);
+    }
 
     private static void Create(string certificatePath, string keyPath)
     {

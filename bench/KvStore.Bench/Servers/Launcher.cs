@@ -6,14 +6,19 @@ using System.Text;
 namespace KvStore.Bench.Servers;
 
 /// <summary>
-/// Starts servers on free ports of loopback, with their data in a temporary folder that ends with it.
+/// Starts servers on free ports of loopback, with their data in a temporary folder. Disposing it kills those that
+/// still run, as after a failure, and deletes the folder.
 /// </summary>
 internal sealed class Launcher : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("kv-bench-").FullName;
     private readonly List<Socket> _reservations = [];
+
+    // Its lock also guards _isDisposed and _reservations, because an interrupt disposes from another thread.
+    private readonly List<Process> _processes = [];
+    private bool _isDisposed;
     private int _count;
 
     /// <summary>Whether a program is there to be measured.</summary>
@@ -32,7 +37,8 @@ internal sealed class Launcher : IDisposable
     public int ReservePort()
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        _reservations.Add(socket);
+        lock (_processes)
+            _reservations.Add(socket);
         socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
@@ -54,7 +60,12 @@ internal sealed class Launcher : IDisposable
             RedirectStandardError = true,
             WorkingDirectory = FolderOf(name),
         };
-        var process = Process.Start(start)!;
+        Process process;
+        lock (_processes)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            _processes.Add(process = Process.Start(start)!);
+        }
         var said = new StringBuilder();
         var found = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         void Hear(object sender, DataReceivedEventArgs e)
@@ -113,12 +124,32 @@ internal sealed class Launcher : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        foreach (var socket in _reservations)
-            socket.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        lock (_processes)
+        {
+            if (_isDisposed)
+                return;
+            _isDisposed = true;
+            _processes.ForEach(Kill);
+            _reservations.ForEach(static socket => socket.Dispose());
+            Directory.Delete(_folder, recursive: true);
+        }
     }
 
-    private static string? PathOf(string program)
+    private static void Kill(Process process)
+    {
+        try
+        {
+            process.Kill();
+            process.WaitForExit(Patience);
+        }
+        catch (InvalidOperationException)
+        {
+            // Its server has already stopped and disposed it.
+        }
+    }
+
+    /// <summary>Finds a program; null if it is not installed.</summary>
+    public static string? PathOf(string program)
     {
         if (program.Contains('/', StringComparison.Ordinal))
             return File.Exists(program) ? program : null;

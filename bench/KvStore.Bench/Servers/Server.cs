@@ -9,6 +9,13 @@ namespace KvStore.Bench.Servers;
 /// <param name="Processes">The process that takes the load first.</param>
 internal sealed record Server(string Name, int Port, IReadOnlyList<Process> Processes) : IAsyncDisposable
 {
+    // CPU time advances in ticks of 10 ms, and an idle server may use one in an interval.
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan IdleCpu = TimeSpan.FromMilliseconds(15);
+
+    // A server that is never idle is still measured.
+    private const int MaxIdleIntervals = 20;
+
     /// <summary>Where clients reach the last of its replicas; its own port where it has none.</summary>
     public int ReplicaPort { get; init; } = Port;
 
@@ -21,10 +28,29 @@ internal sealed record Server(string Name, int Port, IReadOnlyList<Process> Proc
     /// <summary>Starts one more, and returns when it has everything; null where that is not measured.</summary>
     public Func<Task<Server>>? AddReplicaAsync { get; init; }
 
+    /// <summary>Starts it again from its folder, after it was disposed; null where that is not measured.</summary>
+    public Func<Task<Server>>? RestartAsync { get; init; }
+
     private IEnumerable<Process> All => Processes.Concat(Replicas.SelectMany(static r => r.All));
 
     /// <summary>What all its processes have used since they were started.</summary>
     public Usage Usage() => All.Aggregate(default(Usage), static (sum, process) => sum + Of(process));
+
+    /// <summary>CPU time of the threads on which .NET optimizes hot methods. They end when long idle.</summary>
+    public TimeSpan JitTime() => TimeSpan.FromMicroseconds(
+        All.SelectMany(static p => Directory.EnumerateDirectories($"/proc/{p.Id}/task")).Sum(JitNanoseconds) / 1000);
+
+    /// <summary>Waits for work that it has deferred, such as replication, for at most a second.</summary>
+    public async Task AwaitIdleAsync()
+    {
+        for (var i = 0; i < MaxIdleIntervals; i++)
+        {
+            var before = Usage();
+            await Task.Delay(IdleInterval);
+            if ((Usage() - before).Cpu < IdleCpu)
+                return;
+        }
+    }
 
     /// <summary>Resident memory of the first process, in bytes.</summary>
     public long ResidentBytes() => Field(Processes[0], "status", "VmRSS:") * 1024;
@@ -54,6 +80,21 @@ internal sealed record Server(string Name, int Port, IReadOnlyList<Process> Proc
                 + Field(process, name, "nonvoluntary_ctxt_switches:");
         }
         return new Usage(process.TotalProcessorTime, switches);
+    }
+
+    private static long JitNanoseconds(string thread)
+    {
+        try
+        {
+            return File.ReadAllText($"{thread}/comm").StartsWith(".NET Tiered", StringComparison.Ordinal)
+                ? long.Parse(File.ReadAllText($"{thread}/schedstat").Split(' ')[0], CultureInfo.InvariantCulture)
+                : 0;
+        }
+        catch (IOException)
+        {
+            // The thread has just ended.
+            return 0;
+        }
     }
 
     private static long Field(Process process, string file, string name)

@@ -103,15 +103,16 @@ internal sealed class KvStoreGroups(Launcher launcher, string name, params strin
         (await AskAsync(Nodes[0], "KVSHARDS", "STATUS")).Find("groups")!.Items;
 }
 
-/// <summary>Redis Cluster without replicas.</summary>
+/// <summary>Redis Cluster or Valkey Cluster, without replicas.</summary>
 /// <param name="launcher">Starts the nodes.</param>
+/// <param name="peer">Which of the two.</param>
 /// <param name="isSpread">Gives each node its share of the slots at once, since moving empty slots takes long.</param>
-internal sealed class RedisCluster(Launcher launcher, bool isSpread) : ShardedCluster
+internal sealed class RedisCluster(Launcher launcher, Peer peer, bool isSpread) : ShardedCluster
 {
     /// <summary>More than a slot has, so that each takes one MIGRATE. The default of 10 is much slower.</summary>
     private const int KeysPerMigrate = 1000;
 
-    public override string Name => "Redis Cluster";
+    public override string Name => $"{peer.Name} Cluster";
 
     public override async Task RebalanceAsync()
     {
@@ -134,7 +135,7 @@ internal sealed class RedisCluster(Launcher launcher, bool isSpread) : ShardedCl
     {
         var busPort = launcher.ReservePort();
         var node = await Contender.StartRedisAsync(
-            launcher, Name, ["--cluster-enabled", "yes", "--cluster-port", $"{busPort}"]);
+            launcher, peer, Name, ["--cluster-enabled", "yes", "--cluster-port", $"{busPort}"]);
         await AskAsync(node, "CLUSTER", "SET-CONFIG-EPOCH", Nodes.Count + 1);
         foreach (var other in Nodes)
             await AskAsync(other, "CLUSTER", "MEET", "127.0.0.1", node.Port, busPort);
