@@ -26,6 +26,13 @@ public sealed class KvValueTests
         Should.Throw<FormatException>(() => (long)(KvValue)"12 apples").Message.ShouldContain("12 apples");
     }
 
+    [Theory]
+    [InlineData("inf", double.PositiveInfinity)]
+    [InlineData("+inf", double.PositiveInfinity)]
+    [InlineData("-inf", double.NegativeInfinity)]
+    public void An_infinite_score_reads_as_a_number(string text, double expected) =>
+        ((double)(KvValue)text).ShouldBe(expected);
+
     [Fact]
     public void What_is_not_there_reads_as_no_text_and_as_0()
     {

@@ -88,8 +88,13 @@ public readonly struct KvValue : IEquatable<KvValue>
 
     /// <summary>The number; 0 for what is not there.</summary>
     /// <exception cref="FormatException">It is none.</exception>
-    public static explicit operator double(KvValue value) =>
-        value.IsNull ? 0 : double.Parse(value.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture);
+    public static explicit operator double(KvValue value) => value.IsNull ? 0 : value.ToString() switch
+    {
+        // Scores of sorted sets, as Redis writes them.
+        "inf" or "+inf" => double.PositiveInfinity,
+        "-inf" => double.NegativeInfinity,
+        var text => double.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture),
+    };
 
     /// <summary>Whether both are the same bytes.</summary>
     public static bool operator ==(KvValue left, KvValue right) => left.Equals(right);
