@@ -65,6 +65,7 @@ public sealed class CsvTests : IDisposable
 
     [Theory]
     [InlineData("a;1,5\nb;2,5\n", "line 1: both ',' and ';'", "--delimiter")]
+    [InlineData("Prices, 2024\na;1,5\nb;2,5\n", "line 1: both ',' and ';'", "--delimiter")]
     [InlineData("Report,\n\na:1,1\n", "line 1: 'Report' has no value", "--skip-lines 2")]
     [InlineData("product,stock\napple,1\n", "line 1: 'product' and 'stock'", "--header or --no-header")]
     [InlineData("a:1, 1\na:2, 2\n", "line 1: each value begins with a space", "--trim")]
@@ -84,12 +85,27 @@ public sealed class CsvTests : IDisposable
         _server.Contents().ShouldBeEmpty();
     }
 
-    [Fact]
-    public async Task A_first_row_that_looks_like_the_others_is_imported_with_a_note()
+    [Theory]
+    [InlineData("colour,red\ncity,Pune\n")]
+    [InlineData("Column1,Column2\na:1,1\n")]
+    [InlineData("user.id,address1\n7,Pune\n")]
+    public async Task A_first_row_that_could_be_a_header_is_imported_with_a_note(string text)
     {
-        (await _server.ImportAsync("colour,red\ncity,Pune\n")).ShouldBe(0);
+        (await _server.ImportAsync(text)).ShouldBe(0);
 
         _server.Kv.Error.ShouldContain("line 1 was taken for data");
+        _server.Contents().Count.ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData("key;value\na;1,5\nb;2,5\n")]
+    [InlineData("k1,x;y\nk2,z\n")]
+    [InlineData("user:ann,Ann\nuser:bob,Bob\n")]
+    public async Task A_file_with_one_plausible_reading_is_imported_without_a_note(string text)
+    {
+        (await _server.ImportAsync(text)).ShouldBe(0);
+
+        _server.Kv.Error.ShouldBeEmpty();
         _server.Contents().Count.ShouldBe(2);
     }
 

@@ -18,6 +18,9 @@ internal sealed record CsvLayout(char Delimiter, int SkippedLines, long LastHead
 {
     private const int SampleRows = 100;
 
+    /// <summary>More rows than this without a delimiter are not a title above a table that uses it.</summary>
+    private const int MaxTitleRows = 10;
+
     /// <summary>Longer cells are data, and need not be kept to decide.</summary>
     private const int MaxSampleChars = 200;
 
@@ -73,6 +76,13 @@ internal sealed record CsvLayout(char Delimiter, int SkippedLines, long LastHead
     private static bool IsWords(string cell) =>
         cell.Any(char.IsLetter) && cell.All(static c => char.IsLetter(c) || " _-()".Contains(c));
 
+    // Such as "Column1", "user.id" or "Price ($)", but not "user:1", an address or a date.
+    private static bool MayBeColumnName(string cell) =>
+        cell.Any(char.IsLetter) && !char.IsDigit(cell[0]) && !cell.ContainsAny(':', '@');
+
+    private static bool DifferOnlyInDigits(string one, string other) =>
+        one.Where(static c => !char.IsDigit(c)).SequenceEqual(other.Where(static c => !char.IsDigit(c)));
+
     // Excel's convention: a first line such as "sep=;".
     private static char? DeclaredDelimiter(TextFile file, int skippedLines)
     {
@@ -90,32 +100,37 @@ internal sealed record CsvLayout(char Delimiter, int SkippedLines, long LastHead
 
     private static char DetectDelimiter(TextFile file, int skippedLines)
     {
-        int Score(char delimiter)
+        // A delimiter fits if it splits every row below a possible title.
+        (char Delimiter, int Rows, bool Fits) Score(char delimiter)
         {
             using var rows = new CsvRows(file, delimiter, skippedLines);
-            var count = 0;
-            for (var left = SampleRows; left > 0 && rows.MoveNext(); left--)
-                count += rows.Cells > 1 ? 1 : 0;
-            return count;
+            var splits = new List<bool>();
+            while (splits.Count < SampleRows && rows.MoveNext())
+                splits.Add(rows.Cells > 1);
+            var first = splits.IndexOf(true);
+            var fits = first is >= 0 and <= MaxTitleRows && splits.LastIndexOf(false) < first;
+            return (delimiter, splits.Count(static isSplit => isSplit), fits);
         }
-        var ranking = ",;\t".Select(c => (Delimiter: c, Rows: Score(c))).OrderByDescending(static c => c.Rows).ToList();
+        var ranking = ",;\t".Select(Score).OrderByDescending(static c => c.Rows).ToList();
+        var best = ranking[0];
         // A bar is common inside keys, so it counts only if nothing else splits the rows.
-        if (ranking[0].Rows == 0)
-            return Score('|') > 0 ? '|' : ',';
-        if (ranking[0].Rows > ranking[1].Rows)
-            return ranking[0].Delimiter;
-        var (one, other) = (CsvSource.NameOf(ranking[0].Delimiter), CsvSource.NameOf(ranking[1].Delimiter));
+        if (best.Rows == 0)
+            return Score('|').Rows > 0 ? '|' : ',';
+        var rival = ranking.FindIndex(1, c => c.Fits || c.Rows == best.Rows);
+        if (rival < 0 || Sample(file, best.Delimiter, skippedLines, count: 1)[0].IsHeader)
+            return best.Delimiter;
+        var (one, other) = (CsvSource.NameOf(best.Delimiter), CsvSource.NameOf(ranking[rival].Delimiter));
         throw DamagedInputException.AtLine(
             skippedLines + 1L,
             $"both {one} and {other} could separate the columns; choose with --delimiter {one} or --delimiter {other}");
     }
 
-    private static List<Row> Sample(TextFile file, char delimiter, int skippedLines)
+    private static List<Row> Sample(TextFile file, char delimiter, int skippedLines, int count = SampleRows)
     {
         static string Start(ReadOnlySpan<char> cell) => cell[..Math.Min(cell.Length, MaxSampleChars)].ToString();
         using var rows = new CsvRows(file, delimiter, skippedLines) { Trims = true };
         var sample = new List<Row>();
-        while (sample.Count < SampleRows && rows.MoveNext())
+        while (sample.Count < count && rows.MoveNext())
             sample.Add(new Row(rows.Line, Start(rows.Cell(0)), Start(rows.Cell(1)), rows.UsedCells, rows.IsPadded));
         return sample;
     }
@@ -133,13 +148,17 @@ internal sealed record CsvLayout(char Delimiter, int SkippedLines, long LastHead
                 $"'{first.Key}' has no value; if it is a title, add --skip-lines {lastTitleLine}, "
                 + "and if it is a key with an empty value, --no-header");
         }
+        var note = $"line {first.Line} was taken for data; if '{first.Key}' is the name of a column, add --header";
         if (!IsWords(first.Key) || !IsWords(first.Value))
-            return null;
+        {
+            var mayBeHeader = MayBeColumnName(first.Key) && MayBeColumnName(first.Value);
+            return mayBeHeader && !DifferOnlyInDigits(first.Key, rows[1].Key) ? note : null;
+        }
         var rest = rows[1..];
         var areNames = new[] { first.Key, first.Value }
             .All(static cell => CommonColumnNames.Contains(cell.Trim(), StringComparer.OrdinalIgnoreCase));
         if (!areNames && rest.Exists(static row => IsWords(row.Key)) && rest.Exists(static row => IsWords(row.Value)))
-            return $"line {first.Line} was taken for data; if '{first.Key}' is the name of a column, add --header";
+            return note;
         throw DamagedInputException.AtLine(
             first.Line,
             $"'{first.Key}' and '{first.Value}' may be the names of the columns; add --header or --no-header");
