@@ -198,7 +198,8 @@ internal sealed record CommandLine
             case var other when AccessOption(other, value, ref at) is { } access:
                 return this with { Access = access };
             case var other:
-                throw new UsageException($"unknown option '{other}'; options go before the endpoint");
+                throw new UsageException(
+                    $"unknown option '{PasswordMask.Apply(other)}'; options go before the endpoint");
         }
     }
 

@@ -76,9 +76,10 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
             throw new UsageException($"{verb} takes {syntax.Takes}");
         if (words.Count > syntax.Most)
         {
-            // A URL may contain a password.
-            var extra = words[syntax.Most].Split("://") is [var scheme, _, ..] ? $"{scheme}://..." : words[syntax.Most];
-            throw new UsageException($"{verb} does not take '{extra}'");
+            // A word after a URL may be its password, or the rest of one that has a space.
+            throw new UsageException(words.Any(PasswordMask.MayHavePassword)
+                ? $"{verb} was given too many arguments"
+                : $"{verb} does not take '{words[syntax.Most]}'");
         }
         foreach (var choices in syntax.Flags)
         {

@@ -1,3 +1,4 @@
+using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
 
 namespace KvStore.Cli.Export;
@@ -15,7 +16,7 @@ internal sealed class ExportFile : IDisposable
         _path = path;
         CheckAbsent();
         if (Path.GetDirectoryName(path) is { Length: > 0 } folder && !Directory.Exists(folder))
-            throw new FailedException($"{folder}: no such folder");
+            throw new FailedException($"{PasswordMask.Apply(folder)}: no such folder");
         var temporary = $"{path}.{Guid.NewGuid().ToString("N")[..8]}.tmp";
         _file = new FileStream(temporary, FileMode.CreateNew, FileAccess.Write, FileShare.Delete, bufferSize: 0);
     }

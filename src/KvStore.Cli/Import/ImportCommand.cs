@@ -35,6 +35,8 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
         using var connection = await NodeConnection.OpenAsync(line);
         // In cluster mode the node would redirect. Other servers refuse this, and do not need it.
         await connection.SendAsync("KVCLUSTER", "FORWARD");
+        if (!line.Data.Flags.Contains("--replace"))
+            await RequireLeaderAsync(connection);
         var target = await ImportTarget.AskAsync(connection);
         var pipeline = new CommandPipeline(connection, line.Timeout);
         if (database is { } chosen && !pipeline.TrySelect(chosen))
@@ -49,6 +51,13 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
         _progress.Clear();
         terminal.WriteLine(line.Json ? writer.Report.ToJson(_isDryRun) : writer.Report.ToText(_isDryRun));
         return writer.Report.HasLosses ? ExitCode.ErrorReply : ExitCode.Ok;
+    }
+
+    // At level one, a lagging node would take an existing key for absent. A user who may not ask keeps the default.
+    private static async Task RequireLeaderAsync(NodeConnection connection)
+    {
+        if ((await connection.SendAsync("CONSISTENCY")).Find("conditional")?.ToString() == "one")
+            await connection.AskAsync("CONSISTENCY", "CONDITIONAL", "leader");
     }
 
     // The time only decides which keys count as expired, so this machine's will do if the user may not ask.
@@ -68,7 +77,11 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
     private async Task<Stream> OpenFileAsync()
     {
         if (_argument != "-" && !File.Exists(_argument))
-            throw new FailedException($"{_argument}: {(Directory.Exists(_argument) ? "is a folder" : "no such file")}");
+        {
+            throw new FailedException(Directory.Exists(_argument)
+                ? $"{_argument}: is a folder"
+                : $"{PasswordMask.Apply(_argument)}: no such file");
+        }
         var input = _argument == "-" ? terminal.Input : File.OpenRead(_argument);
         if (_argument != "-" && input.CanSeek)
             return input;
@@ -108,13 +121,11 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
         {
             throw new NoConnectionException(Stopped(error.Message));
         }
-        catch (DamagedInputException error)
+        catch (Exception error) when (error is DamagedInputException or FailedException or IOException)
         {
-            throw new FailedException(Stopped($"{Name}, {error.Message}"));
-        }
-        catch (Exception error) when (error is FailedException or IOException)
-        {
-            throw new FailedException(Stopped(error.Message));
+            writer.DiscardUnfinished();
+            var place = error is DamagedInputException ? $"{Name}, " : "";
+            throw new FailedException(Stopped(place + error.Message));
         }
     }
 

@@ -44,14 +44,19 @@ public sealed class ImportTests : IDisposable
     }
 
     [Fact]
-    public async Task A_key_that_another_client_creates_during_the_import_of_a_large_one_is_kept()
+    public async Task Conditional_writes_run_on_the_leader_even_at_level_one()
     {
-        _server.BeforeCommand = words => words[0] != "PERSIST" || !_server.Call("SET", "large", "mine").IsError;
+        List<string> commands = [];
+        _server.BeforeCommand = words =>
+        {
+            commands.Add(string.Join(' ', words));
+            return true;
+        };
 
-        await _server.ImportAsync(LargeList);
+        await _server.ImportAsync("a:1,1\n", "--consistency", "one");
 
-        _server.Kv.Output.ShouldContain("already exists: 1");
-        _server.Contents().ShouldBe(["0 large string -1 mine"]);
+        commands.Where(static command => command.Split(' ') is ["CONSISTENCY", _, ..] or ["SET", ..])
+            .ShouldBe(["CONSISTENCY One", "CONSISTENCY CONDITIONAL leader", "SET a:1 1 NX"]);
     }
 
     [Fact]
@@ -82,7 +87,8 @@ public sealed class ImportTests : IDisposable
         _server.Kv.Output.TrimEnd().ShouldBe("""
             {"imported":2,"skipped":7,"reasons":{"already exists":2,"already expired":1,
             "database not available on the target":1,"empty collection":1,"key longer than kv.limits.key":1,
-            "value longer than kv.limits.value":1},"lostPendingEntries":0,"dryRun":false}
+            "value longer than kv.limits.value":1},"lostPendingEntries":0,"repeatedStreamIds":0,"unfinishedKeys":0,
+            "dryRun":false}
             """.ReplaceLineEndings(""));
         _server.Call("GET", "new").ToString().ShouldBe("first");
     }
@@ -101,47 +107,6 @@ public sealed class ImportTests : IDisposable
         _server.Contents().ShouldBe(["0 old string -1 mine"]);
         await _server.ImportAsync(Mixed, option);
         predicted.ShouldBe(_server.Kv.Output.Replace("imported", "would be imported", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public async Task An_interrupted_import_says_how_far_it_got_and_a_rerun_completes_it()
-    {
-        var input = """{"key":"first","value":"1"}""" + "\n" + LargeList;
-        var chunks = 0;
-        _server.BeforeCommand = words => words[0] != "RPUSH" || ++chunks != 3;
-
-        (await _server.ImportAsync(input)).ShouldBe(2);
-
-        _server.Kv.Error.ShouldContain("stopped with 1 imported and 0 skipped");
-        _server.Call("EXISTS", "large").Integer.ShouldBe(0);
-        (await _server.ImportAsync(input)).ShouldBe(0);
-        _server.Call("LLEN", "large").Integer.ShouldBe(500);
-        _server.Pass(601_000);
-        _server.Contents().Count.ShouldBe(2);
-    }
-
-    [Fact]
-    public async Task A_temporary_key_that_expires_halfway_is_not_given_its_name()
-    {
-        var chunks = 0;
-        _server.BeforeCommand = words =>
-            words[0] != "RPUSH" || ++chunks != 3 || _server.Call("DEL", words[1]).Integer == 1;
-
-        (await _server.ImportAsync(LargeList)).ShouldBe(1);
-
-        _server.Kv.Error.ShouldContain("expired or was evicted before it was complete");
-        _server.Call("EXISTS", "large").Integer.ShouldBe(0);
-    }
-
-    [Fact]
-    public async Task A_rename_that_times_out_but_was_applied_counts_as_imported()
-    {
-        _server.TimesOut = "RENAMENX";
-
-        (await _server.ImportAsync(LargeList)).ShouldBe(0, _server.Kv.Error);
-
-        _server.Kv.Output.ShouldBe("1 key imported, 0 skipped\n");
-        _server.Call("LLEN", "large").Integer.ShouldBe(500);
     }
 
     [Fact]

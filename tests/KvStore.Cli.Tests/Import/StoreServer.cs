@@ -22,6 +22,9 @@ internal sealed class StoreServer : IDisposable
 
     private readonly Lock _gate = new();
 
+    // An import blocks a thread of the pool that also serves it here, and the pool adds threads slowly.
+    static StoreServer() => ThreadPool.SetMinThreads(Math.Max(16, Environment.ProcessorCount), 1);
+
     public StoreServer()
     {
         _listener.Start();
@@ -31,8 +34,8 @@ internal sealed class StoreServer : IDisposable
     /// <summary>Sees each command of a client before it runs. Returning false closes the connection instead.</summary>
     public Func<string[], bool> BeforeCommand { get; set; } = static _ => true;
 
-    /// <summary>A command that runs, but is answered with TIMEOUT.</summary>
-    public string? TimesOut { get; set; }
+    /// <summary>A reply to send in place of running a command; null to run it.</summary>
+    public Func<string[], string?> Intercept { get; set; } = static _ => null;
 
     public KvRun Kv { get; } = new();
 
@@ -134,8 +137,9 @@ internal sealed class StoreServer : IDisposable
                 lock (_gate)
                 {
                     isOpen = BeforeCommand(words);
-                    var reply = isOpen ? _store.Resp(words) : "";
-                    replies.Append(words[0] == TimesOut ? "-TIMEOUT it may have been applied\r\n" : reply);
+                    // This store has no leader to wait for.
+                    var own = words is ["CONSISTENCY", "CONDITIONAL", "leader"] ? "+OK\r\n" : null;
+                    replies.Append(isOpen ? own ?? Intercept(words) ?? _store.Resp(words) : "");
                 }
             }
             await client.SendAsync(Encoding.Latin1.GetBytes(replies.ToString()));

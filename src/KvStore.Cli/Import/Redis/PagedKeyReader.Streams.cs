@@ -32,10 +32,13 @@ internal sealed partial class PagedKeyReader
     private async Task ReadGroupAsync(Reply info, EntryId lastId)
     {
         var group = info.Field("name").Bytes;
+        var listed = await AskAsync("XINFO", "CONSUMERS", name, group);
+        if (listed.IsError)
+            return;
         var entriesRead = info.Find("entries-read") is { Kind: ReplyKind.Integer } read ? read.Integer : -1;
         sink.Group(group.Span, IdOf(info.Field("last-delivered-id")), entriesRead);
         var consumers = new HashSet<byte[]>(BytesComparer.Instance);
-        foreach (var consumer in (await AskAsync("XINFO", "CONSUMERS", name, group)).Items)
+        foreach (var consumer in listed.Items)
             AddConsumer(consumer.Field("name").Bytes.ToArray(), TimeBefore(consumer.Number("idle")));
         // pending = ID, consumer, idle time, deliveries
         await ReadRangeAsync(lastId, from => ["XPENDING", name, group, from, $"{lastId}", MaxPageMembers], pending =>
@@ -53,7 +56,8 @@ internal sealed partial class PagedKeyReader
         }
     }
 
-    // Pages through items that start with an ID. Exclusive ranges would need Redis 6.2.
+    // Pages through items that start with an ID. Exclusive ranges would need Redis 6.2. A KvStore node never ends
+    // a page between items that share an ID.
     private async Task ReadRangeAsync(EntryId last, Func<string, KvValue[]> pageFrom, Action<IReadOnlyList<Reply>> pass)
     {
         var from = default(EntryId);

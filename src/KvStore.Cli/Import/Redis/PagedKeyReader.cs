@@ -138,10 +138,14 @@ internal sealed partial class PagedKeyReader(
     private async Task<Reply> AskAsync(params KvValue[] words) =>
         Check(await node.SendAsync(words), words[0].ToString());
 
-    private Reply Check(Reply reply, string command) =>
-        SourceNode.CodeOf(reply) is "WRONGTYPE" or "NOGROUP" || (reply.IsError && $"{reply}" == "ERR no such key")
-            ? throw new SkippedException(SkipReason.Deleted)
-            : node.Check(reply, command);
+    // NOGROUP is returned. It has no items, so it ends only the reading of that group.
+    private Reply Check(Reply reply, string command) => SourceNode.CodeOf(reply) switch
+    {
+        "NOGROUP" => reply,
+        "WRONGTYPE" => throw new SkippedException(SkipReason.Deleted),
+        "ERR" when $"{reply}" == "ERR no such key" => throw new SkippedException(SkipReason.Deleted),
+        _ => node.Check(reply, command),
+    };
 
     /// <summary>Ends the reading of this key. The message is the reason.</summary>
     private sealed class SkippedException(string reason) : Exception(reason);

@@ -83,13 +83,13 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
             Send();
     }
 
-    /// <summary>Waits for all replies, allowing <paramref name="extra"/> time for a slow command.</summary>
-    public void Drain(TimeSpan extra = default)
+    /// <summary>Waits for all replies.</summary>
+    public void Drain()
     {
         if (_batch.Count > 0)
             Send();
         while (_inFlight.Count > 0)
-            FinishOldest(extra);
+            FinishOldest();
     }
 
     private void Send()
@@ -98,14 +98,14 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
         connection.Send(_batch);
         _inFlight.Enqueue(_batch);
         while (_inFlight.TryPeek(out var oldest) && (oldest.IsCompleted || _inFlight.Count > MaxBatchesInFlight))
-            FinishOldest(TimeSpan.Zero);
+            FinishOldest();
         _batch = _free.TryPop(out var free) ? free : new CommandBatch();
     }
 
-    private void FinishOldest(TimeSpan extra)
+    private void FinishOldest()
     {
         var oldest = _inFlight.Dequeue();
-        oldest.Finish(timeout + extra);
+        oldest.Finish(timeout);
         _free.Push(oldest);
     }
 }

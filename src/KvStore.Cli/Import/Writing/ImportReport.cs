@@ -13,16 +13,21 @@ internal sealed class ImportReport
     private const int MaxShownKeyBytes = 60;
 
     private readonly Dictionary<string, Skips> _skipped = new(StringComparer.Ordinal);
+    private readonly Skips _unfinished = new();
 
     public long Imported { get; set; }
 
     /// <summary>Pending entries of streams that were left out; see <see cref="StreamBuffer"/>.</summary>
     public long LostPendingEntries { get; set; }
 
+    /// <summary>Stream entries that were left out; see <see cref="StreamBuffer.RepeatedIds"/>.</summary>
+    public long RepeatedIds { get; set; }
+
     public long Skipped => _skipped.Values.Sum(static skips => skips.Count);
 
     /// <summary>Whether anything was left out for a reason that the user may not expect.</summary>
-    public bool HasLosses => LostPendingEntries > 0 || !_skipped.Keys.All(SkipReason.IsExpected);
+    public bool HasLosses =>
+        LostPendingEntries + RepeatedIds + _unfinished.Count > 0 || !_skipped.Keys.All(SkipReason.IsExpected);
 
     private IEnumerable<KeyValuePair<string, Skips>> Reasons =>
         _skipped.OrderByDescending(static s => s.Value.Count).ThenBy(static s => s.Key, StringComparer.Ordinal);
@@ -37,6 +42,13 @@ internal sealed class ImportReport
         var skips = Of(reason);
         if (skips.Count++ == 0 && !SkipReason.IsExpected(reason))
             skips.First = Show(key);
+    }
+
+    /// <summary>Counts a key that still has the <see cref="LargeKey.UnfinishedMark"/>.</summary>
+    public void AddUnfinished(ReadOnlySpan<byte> key)
+    {
+        _unfinished.Count++;
+        _unfinished.First ??= Show(key);
     }
 
     /// <summary>Counts some keys as skipped that were counted as imported.</summary>
@@ -55,6 +67,13 @@ internal sealed class ImportReport
             text.Append($"\n  {reason}: {skips.Count}").Append(skips.First is null ? "" : $" (first: {skips.First})");
         if (LostPendingEntries > 0)
             text.Append($"\n{LostPendingEntries} pending entries whose stream entries are deleted were left out");
+        if (RepeatedIds > 0)
+            text.Append($"\n{RepeatedIds} stream entries were left out, because others have the same IDs");
+        if (_unfinished.Count > 0)
+        {
+            text.Append($"\n{_unfinished.Count} keys are left from a failed import (first: {_unfinished.First}); ")
+                .Append("delete them and import again");
+        }
         return text.ToString();
     }
 
@@ -64,6 +83,8 @@ internal sealed class ImportReport
         ["skipped"] = Skipped,
         ["reasons"] = new JsonObject(Reasons.Select(static s => KeyValuePair.Create(s.Key, (JsonNode?)s.Value.Count))),
         ["lostPendingEntries"] = LostPendingEntries,
+        ["repeatedStreamIds"] = RepeatedIds,
+        ["unfinishedKeys"] = _unfinished.Count,
         ["dryRun"] = isDryRun,
     }.ToJsonString();
 

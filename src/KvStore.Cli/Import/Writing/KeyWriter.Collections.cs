@@ -1,15 +1,18 @@
+using System.Text;
+using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
+using KvStore.Client;
 
 namespace KvStore.Cli.Import.Writing;
 
-/// <content>Collections: a small one becomes a payload of RESTORE, and a large one a <see cref="StagedKey"/>.</content>
+/// <content>Collections: a small one becomes a payload of RESTORE, and a large one a <see cref="LargeKey"/>.</content>
 internal sealed partial class KeyWriter
 {
     // The collection between Begin and End.
-    private (int Database, byte[] Name, long? ExpiresAtMs) _key;
+    private (int Database, byte[] Name, long? ExpiresAtMs, CollectionKind Kind) _key;
     private MemberBuffer? _members;
     private StreamBuffer? _stream;
-    private StagedKey? _staged;
+    private LargeKey? _large;
     private string? _skipReason;
     private bool _isLarge;
 
@@ -18,7 +21,7 @@ internal sealed partial class KeyWriter
     /// <inheritdoc/>
     public void Begin(RecordKey key, CollectionKind kind)
     {
-        _key = (_options.Database ?? key.Database, key.Name.ToArray(), key.ExpiresAtMs);
+        _key = (_options.Database ?? key.Database, key.Name.ToArray(), key.ExpiresAtMs, kind);
         _skipReason = ReasonToSkip(key, valueBytes: 0);
         _isLarge = false;
         _members = kind == CollectionKind.Stream ? null : new MemberBuffer(kind);
@@ -72,31 +75,34 @@ internal sealed partial class KeyWriter
     /// <inheritdoc/>
     public void End()
     {
+        if (_skipReason is null && _stream is { IsLarge: true })
+        {
+            BeginLarge(_stream.GroupsToPayload());
+            if (_large is { Refusal: null })
+                _stream.WriteTo(_large);
+        }
+        if (_skipReason is null && _large is not null)
+        {
+            if (_members is { Count: > 0 })
+                _members.WriteTo(_large);
+            _large.Commit(_key.ExpiresAtMs);
+            _skipReason = _large.Refusal;
+        }
         if (_skipReason is not null || (!_isLarge && _members is { Count: 0 }))
         {
             Abandon(SkipReason.Empty);
             return;
         }
-        if (_stream is { IsLarge: true })
-            Stage();
-        if (!_isLarge)
+        if (_isLarge)
         {
-            Dump(Key, _stream is null ? _members!.ToPayload() : _stream.ToPayload());
-        }
-        else if (_options.IsDryRun)
-        {
-            ShouldWrite(Key, valueBytes: 0);
-        }
-        else if (_staged is null)
-        {
-            Skip(Key, SkipReason.Exists);
+            Count(Key, skipReason: null);
+            Report.RepeatedIds += _stream?.RepeatedIds ?? 0;
         }
         else
         {
-            _stream?.WriteTo(_staged);
-            if (_members is { Count: > 0 })
-                _members.WriteTo(_staged);
-            Count(Key, _staged.Commit(_key.ExpiresAtMs, _options.Replaces));
+            Dump(Key, _stream is null ? _members!.ToPayload() : _stream.ToPayload());
+            if (!_options.Replaces)
+                ReportIfUnfinished();
         }
         Close();
     }
@@ -104,9 +110,24 @@ internal sealed partial class KeyWriter
     /// <inheritdoc/>
     public void Abandon(string reason)
     {
-        _staged?.Discard();
+        _large?.Discard();
         Skip(Key, _skipReason ?? reason);
+        if (_target.ExcessOf(_key.Name.Length, valueBytes: 0) is null && _pipeline.TrySelect(_key.Database))
+            ReportIfUnfinished();
         Close();
+    }
+
+    /// <summary>After a failure, deletes the collection that was being written.</summary>
+    public void DiscardUnfinished()
+    {
+        try
+        {
+            _large?.Discard();
+        }
+        catch (NoConnectionException)
+        {
+            // It keeps its mark, so a rerun replaces it.
+        }
     }
 
     private bool Accepts(long bytes)
@@ -125,25 +146,61 @@ internal sealed partial class KeyWriter
         _members!.Add(name, value, score);
         if (_members.Bytes <= _target.ChunkBytes)
             return;
-        Stage();
-        if (_staged is not null)
-            _members.WriteTo(_staged);
+        if (_large is not null)
+            _members.WriteTo(_large);
+        else if (!_isLarge && _members.Bytes <= _target.MaxPayloadBytes)
+            BeginLarge(_members.ToPayload());
+        else if (!_isLarge)
+            BeginWithPlaceholder();
+        _skipReason ??= _large?.Refusal;
         _members.Clear();
     }
 
-    // Asking first saves building a copy that RENAMENX would refuse.
-    private void Stage()
+    // A member near the value limit does not fit in a payload, and an empty collection cannot be restored.
+    private void BeginWithPlaceholder()
     {
-        if (_isLarge)
+        var placeholder = new MemberBuffer(_key.Kind);
+        placeholder.Add(Encoding.ASCII.GetBytes($"kv-import:{Guid.NewGuid():N}"), [], score: 0);
+        BeginLarge(placeholder.ToPayload());
+        if (_large is null)
             return;
+        _members!.WriteTo(_large);
+        placeholder.RemoveFrom(_large);
+    }
+
+    private void BeginLarge(ReadOnlySpan<byte> payload)
+    {
         _isLarge = true;
-        if (!_options.IsDryRun && (_options.Replaces || _pipeline.Ask("EXISTS"u8, _key.Name).Integer == 0))
-            _staged = new StagedKey(_pipeline, Report, _key.Name);
+        if (_options.IsDryRun)
+        {
+            var expiry = _pipeline.Ask("PEXPIRETIME"u8, _key.Name);
+            CommandPipeline.Require(Key, expiry);
+            if (!_options.Replaces && expiry.Integer is not (-2 or LargeKey.UnfinishedMark))
+                _skipReason = SkipReason.Exists;
+            return;
+        }
+        // An error for an earlier key must surface before this one exists.
+        _pipeline.Drain();
+        _large = new LargeKey(_pipeline, Report, _key.Name, _key.Kind);
+        _large.Create(payload, _options.Replaces);
+    }
+
+    // A key that an earlier import left unfinished may since have shrunk or expired in the source.
+    private void ReportIfUnfinished()
+    {
+        _pipeline.Begin("PEXPIRETIME"u8, _key.Name, 0, _onExpiry);
+        _pipeline.SendIfFull();
+    }
+
+    private void OnExpiry(RecordKey key, Reply reply)
+    {
+        if (reply is { Kind: ReplyKind.Integer, Integer: LargeKey.UnfinishedMark })
+            Report.AddUnfinished(key.Name);
     }
 
     private void Close()
     {
         _stream?.Dispose();
-        (_members, _stream, _staged) = (null, null, null);
+        (_members, _stream, _large) = (null, null, null);
     }
 }

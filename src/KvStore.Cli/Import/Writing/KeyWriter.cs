@@ -11,8 +11,8 @@ namespace KvStore.Cli.Import.Writing;
 internal sealed record WriteOptions(bool Replaces, bool IsDryRun, int? Database, long NowMs);
 
 /// <summary>
-/// Writes records to a node, and counts them when it has answered. Each key appears with one command (SET, RESTORE or
-/// RENAME), and that command also decides whether the key exists, so another client's key is not overwritten.
+/// Writes records to a node, and counts them when it has answered. Each key appears with one command (SET or
+/// RESTORE), and that command also decides whether the key exists, so another client's key is not overwritten.
 /// </summary>
 internal sealed partial class KeyWriter : IRecordSink, IDisposable
 {
@@ -22,6 +22,7 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
     private readonly Action _onProgress;
     private readonly ReplyHandler _onWritten;
     private readonly ReplyHandler _onProbed;
+    private readonly ReplyHandler _onExpiry;
 
     // Otherwise the node itself reports a repeated key as existing.
     private readonly DuplicateCounter? _duplicates;
@@ -29,7 +30,7 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
     public KeyWriter(CommandPipeline pipeline, ImportTarget target, WriteOptions options, Action onProgress)
     {
         (_pipeline, _target, _options, _onProgress) = (pipeline, target, options, onProgress);
-        (_onWritten, _onProbed) = (OnWritten, OnProbed);
+        (_onWritten, _onProbed, _onExpiry) = (OnWritten, OnProbed, OnExpiry);
         _duplicates = options.Replaces || options.IsDryRun ? new DuplicateCounter() : null;
     }
 

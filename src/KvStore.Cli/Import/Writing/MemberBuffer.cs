@@ -56,7 +56,7 @@ internal sealed class MemberBuffer(CollectionKind kind)
     }
 
     /// <summary>Adds the members to a key with one command.</summary>
-    public void WriteTo(StagedKey staged)
+    public void WriteTo(LargeKey key)
     {
         var words = new List<byte[]>(2 * _members.Count);
         foreach (var (name, value, score) in _members)
@@ -67,7 +67,21 @@ internal sealed class MemberBuffer(CollectionKind kind)
             if (value is not null)
                 words.Add(value);
         }
-        staged.Write(CommandName(), words, _members.Count);
+        key.Write(CommandName(), words, _members.Count);
+    }
+
+    /// <summary>Removes the only member of this buffer from a key.</summary>
+    public void RemoveFrom(LargeKey key)
+    {
+        var name = _members.Single().Name;
+        var command = kind switch
+        {
+            CollectionKind.List => "LREM"u8,
+            CollectionKind.Set => "SREM"u8,
+            CollectionKind.Hash => "HDEL"u8,
+            _ => "ZREM"u8,
+        };
+        key.Write(command, kind == CollectionKind.List ? ["1"u8.ToArray(), name] : [name], members: -1);
     }
 
     private static string ScoreText(double score) =>

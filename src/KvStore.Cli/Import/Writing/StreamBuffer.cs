@@ -22,6 +22,7 @@ internal sealed class StreamBuffer(ImportTarget target) : IDisposable
     private long _groupBytes;
     private long _length;
     private EntryId _lastId;
+    private EntryId? _lastSpooledId;
 
     /// <summary>As the source gave them; by default they follow from the entries.</summary>
     public StreamCounters Counters
@@ -32,6 +33,9 @@ internal sealed class StreamBuffer(ImportTarget target) : IDisposable
 
     /// <summary>Whether it has to be written with <see cref="WriteTo"/>, not as one payload.</summary>
     public bool IsLarge => _spool is not null;
+
+    /// <summary>Entries left out of a large stream: XADD refuses an ID that a partition repeated.</summary>
+    public long RepeatedIds { get; private set; }
 
     /// <summary>Whether the groups and consumers alone exceed a payload.</summary>
     public bool IsTooLarge => _groupBytes + target.ChunkBytes + PartOverhead > target.MaxPayloadBytes;
@@ -74,27 +78,28 @@ internal sealed class StreamBuffer(ImportTarget target) : IDisposable
 
     public ReadOnlySpan<byte> ToPayload() => StreamPayload.Of(_entries, Counters, _groups);
 
-    public void WriteTo(StagedKey staged)
+    /// <summary>The start of a large stream, to which <see cref="WriteTo"/> adds the rest.</summary>
+    public ReadOnlySpan<byte> GroupsToPayload() => StreamPayload.Of([], new(default, 0, default), _groups);
+
+    public void WriteTo(LargeKey key)
     {
-        var groups = StreamPayload.Of([], new StreamCounters(default, 0, default), _groups);
-        staged.Write("RESTORE"u8, ["0"u8.ToArray(), groups.ToArray()], members: 0);
         var file = _spool!.BaseStream;
         var end = file.Position;
         file.Position = 0;
         using var reader = new BinaryReader(file, Encoding.UTF8, leaveOpen: true);
         while (file.Position < end)
         {
-            var command = reader.ReadBoolean() ? "XADD"u8 : "XCLAIM"u8;
+            var isEntry = reader.ReadBoolean();
             var words = new byte[reader.Read7BitEncodedInt()][];
             for (var i = 0; i < words.Length; i++)
                 words[i] = reader.ReadBytes(reader.Read7BitEncodedInt());
-            staged.Write(command, words, members: 1);
+            key.Write(isEntry ? "XADD"u8 : "XCLAIM"u8, words, members: isEntry ? 1 : 0);
         }
         var (lastId, added, maxDeletedId) = Counters;
         // In two steps, because XSETID refuses a last ID below the deleted one only if it is given both.
         var highest = new EntryId(ulong.MaxValue, ulong.MaxValue);
-        staged.Write("XSETID"u8, Words($"{highest} ENTRIESADDED {added} MAXDELETEDID {maxDeletedId}"), members: 0);
-        staged.Write("XSETID"u8, Words($"{lastId}"), members: 0);
+        key.Write("XSETID"u8, Words($"{highest} ENTRIESADDED {added} MAXDELETEDID {maxDeletedId}"), members: 0);
+        key.Write("XSETID"u8, Words($"{lastId}"), members: 0);
     }
 
     /// <inheritdoc/>
@@ -106,7 +111,13 @@ internal sealed class StreamBuffer(ImportTarget target) : IDisposable
     {
         _spool ??= new BinaryWriter(ScratchFile.Create());
         foreach (var (id, fields) in _entries)
-            Spool(isEntry: true, [Encoding.ASCII.GetBytes(id.ToString()), .. fields]);
+        {
+            if (id == _lastSpooledId)
+                RepeatedIds++;
+            else
+                Spool(isEntry: true, [.. Words($"NOMKSTREAM {id}"), .. fields]);
+            _lastSpooledId = id;
+        }
         _entries.Clear();
     }
 

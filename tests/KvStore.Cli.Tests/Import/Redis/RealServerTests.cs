@@ -41,7 +41,9 @@ public sealed class RealServerTests(ITestOutputHelper output)
         {
             using var node = new FakeNode("target", new(1));
             var kv = new KvRun();
-            (await kv.RunAsync("import", from, "--at", node.Gateway)).ShouldBe(ExitCode.Ok, kv.Output + kv.Error);
+            // This node has no leader, which conditional writes would need.
+            (await kv.RunAsync("import", from, "--replace", "--at", node.Gateway))
+                .ShouldBe(ExitCode.Ok, kv.Output + kv.Error);
 
             (kv.Output + kv.Error).ShouldNotContain("sesame");
             using var target = await KvConnection.OpenAsync(new("127.0.0.1", node.TcpPort));

@@ -85,6 +85,27 @@ public sealed partial class ServerSourceTests : IDisposable
             .ShouldBe([$"0/l skipped: {SkipReason.Deleted}"]);
     }
 
+    [Theory]
+    [InlineData("XINFO CONSUMERS x a", "")]
+    [InlineData("XPENDING x a", "group a at 0-0 read -1,")]
+    public async Task A_group_that_is_destroyed_while_it_is_read_does_not_drop_its_stream(string command, string rest)
+    {
+        await RunAsync(_node, "XADD x 1-1 f a", "XGROUP CREATE x a 0", "XGROUP CREATE x b 0");
+        (_server.Replies["MEMORY"], _server.Replies[command]) = (":100000000\r\n", "-NOGROUP no such group\r\n");
+
+        (await ReadAsync()).ShouldBe([$"0/x Stream 1-1 f a,last 1-1 added 1 deleted 0-0,{rest}group b at 0-0 read -1"]);
+    }
+
+    [Fact]
+    public async Task Entries_that_share_an_ID_are_all_read_at_the_end_of_a_page()
+    {
+        await using (var connection = await KvConnection.OpenAsync(new("127.0.0.1", _node.TcpPort)))
+            await connection.ExecuteAsync(["RESTORE", "x", 0, LargeKeyTests.StreamWithRepeatedId(2, repeated: 1)]);
+        _server.Replies["MEMORY"] = ":100000000\r\n";
+
+        (await ReadAsync()).ShouldBe(["0/x Stream 1-0 f v,1-0 f v,2-0 f v,last 2-0 added 3 deleted 0-0"]);
+    }
+
     [Fact]
     public async Task A_key_that_SCAN_repeats_is_read_once_and_one_that_is_gone_is_counted()
     {

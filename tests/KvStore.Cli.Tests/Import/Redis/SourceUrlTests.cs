@@ -46,11 +46,15 @@ public sealed class SourceUrlTests
     [Theory]
     [InlineData("import", "reddis://:secret@127.0.0.1")]
     [InlineData("import", "6100", "redis://:secret@127.0.0.1")]
+    [InlineData("import", "redis:/:secret@127.0.0.1")]
+    [InlineData("import", "dump.rdb", "ann:secret@127.0.0.1")]
+    [InlineData("import", "redis://127.0.0.1", "secret")]
+    [InlineData("import", "--from=redis://:secret@127.0.0.1")]
     public async Task A_mistyped_command_does_not_print_the_password(params string[] words)
     {
         var kv = new KvRun();
 
-        (await kv.RunAsync(words)).ShouldBe(ExitCode.Usage);
+        (await kv.RunAsync(words)).ShouldNotBe(ExitCode.Ok);
 
         kv.Error.ShouldNotContain("secret");
     }

@@ -1,0 +1,145 @@
+using KvStore.Cli.Errors;
+using KvStore.Cli.Import.Records;
+using KvStore.Client;
+
+namespace KvStore.Cli.Import.Writing;
+
+/// <summary>
+/// A large collection, written in chunks under its own name, because RENAME copies every member and blocks the node.
+/// Until it is complete, its expiry time is <see cref="UnfinishedMark"/>. Unlike a separate marker key, that mark is
+/// created and removed atomically with the key, so a rerun cannot mistake another client's key for an unfinished one.
+/// </summary>
+internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, byte[] key, CollectionKind kind)
+{
+    /// <summary>A Unix time in milliseconds, in the year 9011.</summary>
+    public const long UnfinishedMark = 222_222_222_222_222;
+
+    /// <summary>A stream takes a command for each entry, and is checked after this many.</summary>
+    private const int EntriesPerCheck = 1024;
+
+    // The length at the last check, and the members that were added since.
+    private long? _length;
+    private long _added;
+    private Reply? _error;
+
+    /// <summary>Null, or the reason why the node does not accept the key.</summary>
+    public string? Refusal => _error is null ? null : ImportTarget.SkipReasonOf(_error);
+
+    private ReadOnlySpan<byte> LengthCommand => kind switch
+    {
+        CollectionKind.List => "LLEN"u8,
+        CollectionKind.Set => "SCARD"u8,
+        CollectionKind.Hash => "HLEN"u8,
+        CollectionKind.SortedSet => "ZCARD"u8,
+        _ => "XLEN"u8,
+    };
+
+    /// <summary>Creates the key from a payload of RESTORE. An unfinished key is always replaced.</summary>
+    public void Create(ReadOnlySpan<byte> payload, bool replaces)
+    {
+        _error = null;
+        pipeline.Begin("RESTORE"u8, key, replaces ? 4 : 3, OnWritten);
+        pipeline.Add(UnfinishedMark);
+        pipeline.Add(payload);
+        pipeline.Add("ABSTTL"u8);
+        if (replaces)
+            pipeline.Add("REPLACE"u8);
+        // Asked after RESTORE, which makes a lagging node catch up with the leader.
+        var expiry = pipeline.Ask("PEXPIRETIME"u8, key);
+        CommandPipeline.Require(new RecordKey(0, key), expiry);
+        if (!replaces && Refusal == SkipReason.Exists && expiry.Integer == UnfinishedMark)
+            Create(payload, replaces: true);
+        else
+            ThrowIfFailed();
+    }
+
+    /// <summary>Sends a command that adds <paramref name="members"/>, or -1. The words follow the key.</summary>
+    public void Write(ReadOnlySpan<byte> command, IReadOnlyList<byte[]> words, int members)
+    {
+        if (kind != CollectionKind.Stream || _length is null || _added >= EntriesPerCheck)
+            Check();
+        if (Refusal is not null)
+            return;
+        // A source may repeat a name, so only the replies tell how much a hash or a set grows.
+        var isCounted = members < 0 || kind is CollectionKind.List or CollectionKind.Stream;
+        _added += isCounted ? members : 0;
+        pipeline.Begin(command, key, words.Count, isCounted ? OnWritten : OnAdded);
+        foreach (var word in words)
+            pipeline.Add(word);
+        pipeline.SendIfFull();
+    }
+
+    /// <summary>Checks the key and replaces its mark, unless there is a <see cref="Refusal"/>.</summary>
+    public void Commit(long? expiresAtMs)
+    {
+        Check();
+        if (Refusal is not null)
+            return;
+        Reply? reply = null;
+        if (expiresAtMs is { } deadline)
+        {
+            pipeline.Begin("PEXPIREAT"u8, key, 1, (_, answer) => reply = answer);
+            pipeline.Add(deadline);
+            pipeline.Drain();
+        }
+        reply ??= pipeline.Ask("PERSIST"u8, key);
+        CommandPipeline.Require(new RecordKey(0, key), reply);
+        if (reply.Integer == 0)
+            throw Failure("was deleted, evicted or replaced while it was written");
+    }
+
+    /// <summary>Deletes the key if it is still unfinished.</summary>
+    public void Discard()
+    {
+        if (pipeline.Ask("PEXPIRETIME"u8, key).Integer == UnfinishedMark)
+            pipeline.Ask("DEL"u8, key);
+    }
+
+    private void Check()
+    {
+        if (Refusal is not null)
+            return;
+        var expiry = 0L;
+        pipeline.Begin("PEXPIRETIME"u8, key, 0, (_, reply) => expiry = Accept(reply));
+        var length = Accept(pipeline.Ask(LengthCommand, key));
+        if (expiry is not (0 or UnfinishedMark))
+        {
+            // If it has just the last chunk, that chunk created it again, and a rerun would skip it as existing.
+            var isRemnant = expiry == -1 && length > 0 && length == _added;
+            var isGone = expiry == -2 || (isRemnant && !pipeline.Ask("DEL"u8, key).IsError);
+            throw Failure(isGone
+                ? "was deleted or evicted while it was written"
+                : "was replaced or given an expiry by another client while it was written, and may have a part of the "
+                    + "imported members; delete it to import it again");
+        }
+        ThrowIfFailed();
+        if (Refusal is null && _length + _added is { } expected && length != expected)
+            throw Failure($"has {length} members instead of {expected}: the leader changed, or a client wrote it");
+        (_length, _added) = (length, 0);
+    }
+
+    private void ThrowIfFailed()
+    {
+        if (_error is not null && Refusal is null)
+            CommandPipeline.Require(new RecordKey(0, key), _error);
+    }
+
+    private FailedException Failure(string text) => new($"the key {ImportReport.Show(key)} {text}");
+
+    // Handlers do not throw, so that the pipeline can still discard the key.
+    private long Accept(Reply reply)
+    {
+        _error ??= reply.IsError ? reply : null;
+        return reply.Kind == ReplyKind.Integer ? reply.Integer : 0;
+    }
+
+    private void OnAdded(RecordKey written, Reply reply) => _added += Accept(reply);
+
+    private void OnWritten(RecordKey written, Reply reply)
+    {
+        Accept(reply);
+        // Only XCLAIM answers with an array.
+        if (reply is { Kind: ReplyKind.Array, Items.Count: 0 })
+            report.LostPendingEntries++;
+    }
+}
