@@ -8,8 +8,8 @@ internal sealed class DatabaseExport
 {
     private const string ScanCount = "1000";
 
-    /// <summary>Keys whose first pages are read together. It bounds the memory that they take.</summary>
-    private const int KeysAtOnce = 64;
+    /// <summary>The size of the keys whose first pages are read together. A larger key is read alone.</summary>
+    private const long BytesAtOnce = 8 * 1024 * 1024;
 
     private readonly NodeConnection _connection;
     private readonly RecordWriter _writer;
@@ -50,16 +50,24 @@ internal sealed class DatabaseExport
             var page = (await _connection.AskAsync("SCAN", cursor, "MATCH", pattern, "COUNT", ScanCount)).Array(2);
             cursor = page[0].ToString();
             byte[][] names = [.. page[1].Items.Select(static key => key.Bytes.ToArray())];
+            var sizes = Task.WhenAll(names.Select(SizeOfAsync));
             var types = await Task.WhenAll(names.Select(name => _reader.AskAsync("TYPE", name)));
             var keys = names.Zip(types, (name, type) => new ExportedKey(database, name, $"{type}", ExpiresAtMs: -1));
-            foreach (var some in keys.Chunk(KeysAtOnce))
+            foreach (var some in RecordWriter.Split(keys.Zip(await sizes), static key => key.Second, BytesAtOnce))
             {
-                foreach (var start in await Task.WhenAll(some.Select(ReadStartAsync)))
+                foreach (var start in await Task.WhenAll(some.Select(key => ReadStartAsync(key.First))))
                     await WriteAsync(start.Key, start.Text, start.Page);
                 _onProgress();
             }
         }
         while (cursor != "0");
+    }
+
+    // If the user may not ask, each key is read alone.
+    private async Task<long> SizeOfAsync(byte[] name)
+    {
+        var usage = await _connection.SendAsync([KeyReader.Ascii("MEMORY"), KeyReader.Ascii("USAGE"), name]);
+        return usage.IsError ? BytesAtOnce : usage.Integer;
     }
 
     private async Task<(ExportedKey Key, Reply? Text, MemberPage? Page)> ReadStartAsync(ExportedKey key)

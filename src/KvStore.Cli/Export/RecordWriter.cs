@@ -36,15 +36,15 @@ internal sealed class RecordWriter : IDisposable
     /// <summary>The number of complete keys.</summary>
     public long Keys { get; private set; }
 
-    /// <summary>Divides members among lines. There is always one line, which may be empty.</summary>
-    public static List<List<T>> Split<T>(IEnumerable<T> members, Func<T, long> sizeOf)
+    /// <summary>Divides members among lines or batches. There is always one, which may be empty.</summary>
+    public static List<List<T>> Split<T>(IEnumerable<T> members, Func<T, long> sizeOf, long maxBytes = LineBytes)
     {
         List<List<T>> lines = [[]];
         var bytes = 0L;
         foreach (var member in members)
         {
             var size = sizeOf(member);
-            if (bytes > 0 && bytes + size > LineBytes)
+            if (bytes > 0 && bytes + size > maxBytes)
             {
                 lines.Add([]);
                 bytes = 0;

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Text;
+using KvStore.Cli.Export;
 using KvStore.Commands.Tests;
 
 namespace KvStore.Cli.Tests.Import;
@@ -126,6 +128,39 @@ public sealed class RoundTripTests : IDisposable
 
         _target.Kv.Output.ShouldBe("0 keys imported, 1 skipped\n  deleted while it was read: 1\n");
         _target.Contents().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task An_export_reports_a_repeated_ID_at_the_end_of_a_page()
+    {
+        var payload = LargeKeyTests.StreamWithRepeatedId(600, repeated: KeyReader.PageMembers);
+        _source.Call("RESTORE", "x", "0", Encoding.Latin1.GetString(payload));
+
+        (await _source.RunAsync("export")).ShouldBe(1);
+
+        _source.Kv.Error.ShouldContain("1 stream entries were left out");
+    }
+
+    [Theory]
+    [InlineData(":100\r\n", 3)]
+    [InlineData(":5000000\r\n", 1)]
+    [InlineData("-NOPERM no\r\n", 1)]
+    public async Task An_export_reads_only_small_keys_together(string size, int expected)
+    {
+        // A stream is read when its turn comes, so the first one shows how many keys were started before.
+        foreach (var key in (string[])["a", "b", "c"])
+            Fill(key, type: 5, members: 1);
+        List<string> commands = [];
+        _source.Intercept = words =>
+        {
+            commands.Add(words[0]);
+            return words[0] == "MEMORY" ? size : null;
+        };
+
+        (await _source.RunAsync("export")).ShouldBe(0);
+
+        commands.TakeWhile(static name => name != "XINFO").Count(static name => name == "PEXPIRETIME")
+            .ShouldBe(expected);
     }
 
     [Fact]
