@@ -22,14 +22,14 @@ const views = new Map([
 const byId = id => document.getElementById(id);
 let shown = new AbortController();
 let shownAccess;
+let shownUser;
 
 function showView() {
   shown.abort();
   shown = new AbortController();
   const [requested, query] = location.hash.slice(1).split("?");
   const name = views.has(requested) ? requested : "overview";
-  for (const link of document.querySelectorAll("nav a"))
-    link.ariaCurrent = link.hash === `#${name}` ? "page" : null;
+  for (const link of document.querySelectorAll("nav a")) link.ariaCurrent = link.hash === `#${name}` ? "page" : null;
 
   // The overview falls back to /status.json, which needs no login.
   const { refusal } = cluster;
@@ -43,8 +43,7 @@ function showView() {
 
 async function logOut() {
   await session.end();
-  // Reloading drops whatever the views remember of this user.
-  location.reload();
+  await cluster.refresh();
 }
 
 function showHeader() {
@@ -53,12 +52,14 @@ function showHeader() {
   byId("ready").className = `state ${isReady ? "good" : "bad"}`;
   setText(byId("ready"), isStale ? "not responding" : isReady ? "ready" : "not ready");
   document.body.classList.toggle("stale", isStale);
-  if (!status)
-    return;
+  if (!status) return;
   document.title = `${status.name} – KvStore`;
   setText(byId("name"), status.name);
   setText(byId("about"), `KvStore ${status.version}, up for ${duration(status.uptimeSeconds)}`);
 
+  // Reloading drops whatever the views remember of a user whose session has ended.
+  if (shownUser !== undefined && shownUser !== session.user) location.reload();
+  shownUser = session.user;
   const access = JSON.stringify([cluster.refusal?.code, session.user]);
   if (access !== shownAccess) {
     shownAccess = access;

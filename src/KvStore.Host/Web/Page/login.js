@@ -10,15 +10,21 @@ export function loginView() {
     await session.start(user.value, password.value);
     await cluster.refresh();
   };
-  return h("section", { class: "panel" },
+  return h(
+    "section",
+    { class: "panel" },
     h("h2", {}, "Log in"),
     h("p", { class: "soft" }, "Keys, commands and operations need a user of this cluster."),
-    form(logIn, field("User", user), field("Password", password), submit("Log in")));
+    form(logIn, field("User", user), field("Password", password), submit("Log in")),
+  );
 }
 
 export function refusalView({ code, message }) {
-  return h("section", { class: "panel" },
+  return h(
+    "section",
+    { class: "panel" },
     h("h2", {}, "Only the status is available here"),
     h("p", { class: "sentence" }, message),
-    code === "HTTPSREQUIRED" && h("a", { href: `https://${location.host}/${location.hash}` }, "Continue with HTTPS"));
+    code === "HTTPSREQUIRED" && h("a", { href: `https://${location.host}/${location.hash}` }, "Continue with HTTPS"),
+  );
 }

@@ -18,28 +18,42 @@ const tabs = new Map([
 
 export function activityView(parameters) {
   let tab = tabs.has(parameters.get("tab")) ? parameters.get("tab") : "slow";
-  const node = select(cluster.nodes.map(member => member.name), cluster.status.name);
+  const node = select(
+    cluster.nodes.map(member => member.name),
+    cluster.status.name,
+  );
   const body = h("div");
 
   const show = async (wanted = tab) => {
     tab = wanted;
     history.replaceState(null, "", `#activity?tab=${tab}`);
-    buttons.forEach(candidate => candidate.ariaPressed = `${candidate.textContent === tabs.get(tab).title}`);
+    buttons.forEach(candidate => (candidate.ariaPressed = `${candidate.textContent === tabs.get(tab).title}`));
     // A slow answer goes to an element that is no longer shown.
     const target = h("div", {}, empty("Loading"));
     fill(body, target);
     const chosen = node.value;
-    const run = command => chosen === cluster.status.name ? ask(command) : askNode(chosen, command);
+    const run = command => (chosen === cluster.status.name ? ask(command) : askNode(chosen, command));
     fill(target, await tabs.get(tab).read(run, show).catch(problem));
   };
   const buttons = [...tabs].map(([id, { title }]) => button(title, () => show(id)));
   node.onchange = () => show();
   show();
-  return h("section", { class: "panel stack", "aria-label": "Activity" },
-    h("div", { class: "buttons spread toolbar" },
+  return h(
+    "section",
+    { class: "panel stack", "aria-label": "Activity" },
+    h(
+      "div",
+      { class: "buttons spread toolbar" },
       h("div", { class: "buttons" }, buttons),
-      h("div", { class: "buttons toolbar" }, field("Node", node), button("Reload", () => show()))),
-    body);
+      h(
+        "div",
+        { class: "buttons toolbar" },
+        field("Node", node),
+        button("Reload", () => show()),
+      ),
+    ),
+    body,
+  );
 }
 
 async function slowLog(run) {
@@ -57,7 +71,9 @@ async function slowLog(run) {
 
 async function clients(run, reload) {
   const list = await run(["CLIENT", "LIST"]);
-  const all = (typeof list === "string" ? list : atob(list.base64)).split("\n").filter(Boolean)
+  const all = (typeof list === "string" ? list : atob(list.base64))
+    .split("\n")
+    .filter(Boolean)
     .map(line => Object.fromEntries(line.split(" ").map(pair => pair.split(/=(.*)/s))));
   const close = async ({ id, addr }) => {
     const body = h("p", {}, "Its subscriptions and any open transaction end. The client may connect again.");
@@ -73,7 +89,11 @@ async function clients(run, reload) {
     duration(Number(client.age)),
     duration(Number(client.idle)),
     client.cmd.replace("|", " ").toUpperCase(),
-    h("div", { class: "buttons" }, button("Disconnect", () => close(client), "quiet", `Disconnect ${client.addr}`)),
+    h(
+      "div",
+      { class: "buttons" },
+      button("Disconnect", () => close(client), "quiet", `Disconnect ${client.addr}`),
+    ),
   ]);
   return [
     empty(count(all.length, "client") + (all.length > maxRows ? `; the first ${maxRows} are shown` : "")),
@@ -85,8 +105,17 @@ async function conflicts(run) {
   const rows = (await run(["CONFLICTS", maxRows])).map(entry => [
     time(entry["at-ms"]),
     [
-      code([entry.key, entry.field].filter(part => part !== null).map(name).join(" › ") + (entry.cut ? "…" : "")),
-      h("div", { class: "soft" }, `database ${entry.database}${entry.possible ? "; may not have been concurrent" : ""}`),
+      code(
+        [entry.key, entry.field]
+          .filter(part => part !== null)
+          .map(name)
+          .join(" › ") + (entry.cut ? "…" : ""),
+      ),
+      h(
+        "div",
+        { class: "soft" },
+        `database ${entry.database}${entry.possible ? "; may not have been concurrent" : ""}`,
+      ),
     ],
     side(entry, "winner"),
     side(entry, "loser"),

@@ -15,8 +15,7 @@ export class CommandDocs {
   /** The syntax and summary of the command that a line starts with; null if there is none. */
   hint(line) {
     const { name, docs } = this.#find(line.trim().split(/\s+/, 2));
-    if (!docs)
-      return null;
+    if (!docs) return null;
     const syntax = docs.subcommands ? "subcommand" : (docs.arguments ?? []).map(syntaxOf).join(" ");
     return { syntax: `${name} ${syntax}`.trim(), summary: docs.summary ?? "" };
   }
@@ -25,18 +24,15 @@ export class CommandDocs {
   async complete(line, db) {
     const [prefix] = /\S*$/.exec(line);
     const words = wordsOf(line.slice(0, line.length - prefix.length));
-    if (words === null || (words.length === 0 && prefix === ""))
-      return [];
+    if (words === null || (words.length === 0 && prefix === "")) return [];
     const { docs, length } = this.#find(words);
     const matching = names => [...new Set(names)].filter(name => name.startsWith(prefix.toUpperCase())).sort();
     if (words.length === 0 || (docs?.subcommands && words.length === 1))
       return matching((docs ? byName(docs.subcommands) : this.#commands).keys()).slice(0, maxCandidates);
-    if (!docs || prefix === "")
-      return [];
+    if (!docs || prefix === "") return [];
     const parts = docs.arguments ?? [];
     const part = parts[words.length - length] ?? (parts.at(-1)?.flags?.includes("multiple") && parts.at(-1));
-    if (part?.type === "key")
-      return keysStartingWith(prefix, db);
+    if (part?.type === "key") return keysStartingWith(prefix, db);
     return part && !part.token && !part.arguments && !part.flags?.includes("optional")
       ? []
       : matching(parts.flatMap(tokensOf)).slice(0, maxCandidates);
@@ -63,13 +59,14 @@ function wordsOf(text) {
 }
 
 function tokensOf(part) {
-  return [...part.token ? [part.token.toUpperCase()] : [], ...(part.arguments ?? []).flatMap(tokensOf)];
+  return [...(part.token ? [part.token.toUpperCase()] : []), ...(part.arguments ?? []).flatMap(tokensOf)];
 }
 
 function syntaxOf({ name, type, token, flags = [], arguments: parts = [] }) {
   const isOptional = flags.includes("optional");
   const choice = parts.map(syntaxOf).join(type === "oneof" ? " | " : " ");
-  const value = type === "pure-token" ? "" : parts.length === 0 ? name : type === "oneof" && !isOptional ? `<${choice}>` : choice;
+  const value =
+    type === "pure-token" ? "" : parts.length === 0 ? name : type === "oneof" && !isOptional ? `<${choice}>` : choice;
   const text = [token, value, flags.includes("multiple") && "…"].filter(Boolean).join(" ");
   return isOptional ? `[${text}]` : text;
 }
@@ -78,5 +75,8 @@ function syntaxOf({ name, type, token, flags = [], arguments: parts = [] }) {
 async function keysStartingWith(prefix, db) {
   const pattern = `${prefix.replace(/[*?[\]\\]/g, "\\$&")}*`;
   const [, keys] = await ask(["SCAN", 0, "MATCH", pattern, "COUNT", 2000], { db }).catch(() => [0, []]);
-  return keys.filter(key => typeof key === "string" && /^[^\s"'\p{C}]+$/u.test(key)).sort().slice(0, maxCandidates);
+  return keys
+    .filter(key => typeof key === "string" && /^[^\s"'\p{C}]+$/u.test(key))
+    .sort()
+    .slice(0, maxCandidates);
 }

@@ -10,10 +10,20 @@ const history = [];
 
 export class Prompt {
   input = h("input", {
-    class: "mono", role: "combobox", "aria-label": "Command", "aria-controls": "suggestions", "aria-expanded": "false",
-    "aria-autocomplete": "list", "aria-describedby": "hint", autocomplete: "off", autocapitalize: "off",
-    spellcheck: "false", placeholder: "SET name Apurv",
-    oninput: () => this.#suggest(), onkeydown: event => this.#onKey(event), onblur: () => this.#offer([]),
+    class: "mono",
+    role: "combobox",
+    "aria-label": "Command",
+    "aria-controls": "suggestions",
+    "aria-expanded": "false",
+    "aria-autocomplete": "list",
+    "aria-describedby": "hint",
+    autocomplete: "off",
+    autocapitalize: "off",
+    spellcheck: "false",
+    placeholder: "SET name Apurv",
+    oninput: () => this.#suggest(),
+    onkeydown: event => this.#onKey(event),
+    onblur: () => this.#offer([]),
   });
   hint = h("p", { id: "hint", class: "hint soft" }, help);
 
@@ -35,8 +45,7 @@ export class Prompt {
   /** Returns the line, and clears it. */
   take() {
     const line = this.input.value.trim();
-    if (line !== "" && line !== history.at(-1) && history.push(line) > maxHistory)
-      history.shift();
+    if (line !== "" && line !== history.at(-1) && history.push(line) > maxHistory) history.shift();
     this.#position = history.length;
     this.#set("");
     return line;
@@ -48,8 +57,7 @@ export class Prompt {
     await this.#loaded;
     this.#showHint();
     const candidates = await this.#docs.complete(line, this.#database());
-    if (line === this.input.value && document.activeElement === this.input)
-      this.#offer(candidates);
+    if (line === this.input.value && document.activeElement === this.input) this.#offer(candidates);
   }
 
   #onKey(event) {
@@ -94,9 +102,21 @@ export class Prompt {
       event.preventDefault();
       this.#accept(candidate);
     };
-    fill(this.#list, candidates.map((candidate, i) => h("li", {
-      id: `suggestion-${i}`, role: "option", "aria-selected": `${i === selected}`, onmousedown: pick(candidate),
-    }, candidate)));
+    fill(
+      this.#list,
+      candidates.map((candidate, i) =>
+        h(
+          "li",
+          {
+            id: `suggestion-${i}`,
+            role: "option",
+            "aria-selected": `${i === selected}`,
+            onmousedown: pick(candidate),
+          },
+          candidate,
+        ),
+      ),
+    );
     this.#list.hidden = candidates.length === 0;
     this.input.ariaExpanded = `${candidates.length > 0}`;
     this.input.setAttribute("aria-activedescendant", selected < 0 ? "" : `suggestion-${selected}`);

@@ -10,17 +10,22 @@ export function printReply(reply) {
 
 function lines(reply, isWhole) {
   if (Array.isArray(reply))
-    return numbered(reply.map(item => lines(item)), ")");
+    return numbered(
+      reply.map(item => lines(item)),
+      ")",
+    );
   if (reply?.map)
-    return numbered(reply.map.map(([key, value]) => indented(`${lines(key).join(" ")} => `, lines(value))), "#");
-  if (reply === null)
-    return ["(nil)"];
-  if (reply.error !== undefined)
-    return [`(error) ${reply.error}`];
+    return numbered(
+      reply.map.map(([key, value]) => indented(`${lines(key).join(" ")} => `, lines(value))),
+      "#",
+    );
+  if (reply === null) return ["(nil)"];
+  if (reply.error !== undefined) return [`(error) ${reply.error}`];
   if (typeof reply !== "string" && typeof reply !== "object")
     return [typeof reply === "boolean" ? `(${reply})` : `(integer) ${reply}`];
   // INFO and the like are text for people.
-  const isProse = isWhole && typeof reply === "string" && reply !== "" && !/\p{C}/u.test(reply.replace(/[\r\n\t]/g, ""));
+  const isProse =
+    isWhole && typeof reply === "string" && reply !== "" && !/\p{C}/u.test(reply.replace(/[\r\n\t]/g, ""));
   return isProse ? reply.trimEnd().split(/\r?\n/) : [quoted(reply)];
 }
 

@@ -20,33 +20,25 @@ export class Shell {
     const name = `${words[0]}`.toUpperCase();
     if (name === "WATCH" || (name === "SESSION" && words.length > 1))
       return refusal(`${name} needs a connection that stays open; use kv`);
-    if (this.queued !== null)
-      return this.#runInTransaction(name, words, signal);
-    if (name === "CONSISTENCY" && words.length > 2)
-      return refusal("here CONSISTENCY takes one level for all commands");
+    if (this.queued !== null) return this.#runInTransaction(name, words, signal);
+    if (name === "CONSISTENCY" && words.length > 2) return refusal("here CONSISTENCY takes one level for all commands");
     const [reply] = await this.#send([words], signal);
-    if (reply?.error !== undefined)
-      return reply;
-    if (name === "MULTI")
-      this.queued = [];
-    else if (name === "SELECT")
-      this.db = `${Number(words[1])}`;
-    else if (name === "CONSISTENCY" && words.length === 2)
-      this.consistency = words[1].toLowerCase();
+    if (reply?.error !== undefined) return reply;
+    if (name === "MULTI") this.queued = [];
+    else if (name === "SELECT") this.db = `${Number(words[1])}`;
+    else if (name === "CONSISTENCY" && words.length === 2) this.consistency = words[1].toLowerCase();
     return reply;
   }
 
   async #runInTransaction(name, words, signal) {
     const { queued } = this;
     if (name !== "EXEC" && name !== "DISCARD") {
-      if (queued.length === maxQueued)
-        return refusal(`here a transaction has at most ${maxQueued} commands`);
+      if (queued.length === maxQueued) return refusal(`here a transaction has at most ${maxQueued} commands`);
       queued.push(words);
       return "QUEUED";
     }
     this.queued = null;
-    if (name === "DISCARD")
-      return "OK";
+    if (name === "DISCARD") return "OK";
     const replies = await this.#send([["MULTI"], ...queued, words], signal);
     const errors = replies.filter(reply => reply?.error !== undefined);
     return errors.length > 0 ? { error: errors.map(({ error }) => error).join("\n") } : replies.at(-1);

@@ -19,15 +19,16 @@ const transcript = h("div", { class: "transcript", role: "log", "aria-label": "R
 let previous = Promise.resolve();
 
 export function commandsView() {
-  const db = select(databases, shell.db, { onchange: () => shell.db = db.value });
-  const level = select([["", "default"], ...levels], shell.consistency, { onchange: () => shell.consistency = level.value });
+  const db = select(databases, shell.db, { onchange: () => (shell.db = db.value) });
+  const level = select([["", "default"], ...levels], shell.consistency, {
+    onchange: () => (shell.consistency = level.value),
+  });
   const prompt = new Prompt(() => shell.db);
 
   const onsubmit = event => {
     event.preventDefault();
     const line = prompt.take();
-    if (line === "")
-      return;
+    if (line === "") return;
     const output = h("pre", { class: "soft" }, "…");
     append(h("div", {}, h("pre", { class: "sent" }, `> ${line}`), output));
     // Lines run in the order in which they were typed.
@@ -37,21 +38,26 @@ export function commandsView() {
       transcript.scrollTop = transcript.scrollHeight;
     });
   };
-  return h("section", { class: "panel stack", "aria-label": "Command line" },
-    h("div", { class: "buttons spread" },
+  return h(
+    "section",
+    { class: "panel stack", "aria-label": "Command line" },
+    h(
+      "div",
+      { class: "buttons spread" },
       h("div", { class: "buttons" }, field("Database", db), field("Consistency", level)),
-      button("Clear", () => fill(transcript))),
+      button("Clear", () => fill(transcript)),
+    ),
     transcript,
     h("form", { class: "prompt", onsubmit }, prompt.element, submit("Run")),
-    prompt.hint);
+    prompt.hint,
+  );
 }
 
 async function run(line, output) {
   const show = (text, isError) => Object.assign(fill(output, text), { className: isError ? "bad" : "" });
   try {
     const words = splitWords(line);
-    if (!await isConfirmed(`${words[0]}`.toUpperCase()))
-      return show("(cancelled)");
+    if (!(await isConfirmed(`${words[0]}`.toUpperCase()))) return show("(cancelled)");
     const reply = await shell.run(words);
     return show(printReply(reply), reply?.error !== undefined);
   } catch (error) {
@@ -61,13 +67,14 @@ async function run(line, output) {
 
 function isConfirmed(name) {
   const body = h("p", {}, destructive.get(name));
-  return !destructive.has(name)
-    || formDialog({ title: `Run ${name}?`, body, verb: "Run", isDangerous: true, action: async () => {} });
+  return (
+    !destructive.has(name) ||
+    formDialog({ title: `Run ${name}?`, body, verb: "Run", isDangerous: true, action: async () => {} })
+  );
 }
 
 function append(entry) {
   transcript.append(entry);
-  if (transcript.childElementCount > maxEntries)
-    transcript.firstElementChild.remove();
+  if (transcript.childElementCount > maxEntries) transcript.firstElementChild.remove();
   transcript.scrollTop = transcript.scrollHeight;
 }

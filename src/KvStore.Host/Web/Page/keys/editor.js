@@ -9,15 +9,17 @@ export function valueEditor(label, bytes = "", rows = 6) {
   const area = h("textarea", { "aria-label": label, rows, spellcheck: "false", autocapitalize: "off" });
   const note = h("p", { class: "problem", role: "alert" });
   const wasCompact = isJson(bytes) && !bytes.includes("\n");
-  const formats = new Map(Object.entries({
-    Text: { fits: isText, show: text => text, read: text => text },
-    JSON: { fits: isJson, show: indent, read: text => readJson(text, wasCompact) },
-    Hex: { fits: () => true, show: toHex, read: fromHex },
-  }));
+  const formats = new Map(
+    Object.entries({
+      Text: { fits: isText, show: text => text, read: text => text },
+      JSON: { fits: isJson, show: indent, read: text => readJson(text, wasCompact) },
+      Hex: { fits: () => true, show: toHex, read: fromHex },
+    }),
+  );
   let format;
   let shownText;
 
-  const read = () => area.value === shownText ? bytes : formats.get(format).read(area.value);
+  const read = () => (area.value === shownText ? bytes : formats.get(format).read(area.value));
   const choose = name => {
     try {
       bytes = format ? read() : bytes;
@@ -26,7 +28,7 @@ export function valueEditor(label, bytes = "", rows = 6) {
       format = name;
       area.value = formats.get(name).show(bytes);
       shownText = area.value;
-      buttons.forEach(candidate => candidate.ariaPressed = `${candidate.textContent === name}`);
+      buttons.forEach(candidate => (candidate.ariaPressed = `${candidate.textContent === name}`));
       setText(note, "");
     } catch (error) {
       setText(note, error.message);
@@ -35,7 +37,12 @@ export function valueEditor(label, bytes = "", rows = 6) {
   const buttons = [...formats.keys()].map(name => button(name, () => choose(name)));
   choose(isJson(bytes) ? "JSON" : isText(bytes) ? "Text" : "Hex");
 
-  const bar = h("div", { class: "buttons", role: "group", "aria-label": "Format" }, h("span", { class: "soft" }, label), buttons);
+  const bar = h(
+    "div",
+    { class: "buttons", role: "group", "aria-label": "Format" },
+    h("span", { class: "soft" }, label),
+    buttons,
+  );
   return { element: h("div", { class: "editor" }, bar, area, note), read };
 }
 
@@ -60,12 +67,13 @@ function readJson(text, isCompact) {
 function indent(json) {
   const maxDepth = 40;
   let depth = 0;
-  const lineBreak = change => `\n${"  ".repeat(Math.min(maxDepth, depth += change))}`;
-  return json.match(jsonToken).map(token => {
-    if (token === "{" || token === "[")
-      return token + lineBreak(1);
-    if (token === "}" || token === "]")
-      return lineBreak(-1) + token;
-    return token === "," ? `,${lineBreak(0)}` : token === ":" ? ": " : token;
-  }).join("");
+  const lineBreak = change => `\n${"  ".repeat(Math.min(maxDepth, (depth += change)))}`;
+  return json
+    .match(jsonToken)
+    .map(token => {
+      if (token === "{" || token === "[") return token + lineBreak(1);
+      if (token === "}" || token === "]") return lineBreak(-1) + token;
+      return token === "," ? `,${lineBreak(0)}` : token === ":" ? ": " : token;
+    })
+    .join("");
 }

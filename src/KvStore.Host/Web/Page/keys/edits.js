@@ -6,7 +6,12 @@ import { valueEditor } from "./editor.js";
 import { types } from "./types.js";
 import { write } from "./write.js";
 
-const units = [[1000, "seconds"], [60_000, "minutes"], [3_600_000, "hours"], [86_400_000, "days"]];
+const units = [
+  [1000, "seconds"],
+  [60_000, "minutes"],
+  [3_600_000, "hours"],
+  [86_400_000, "days"],
+];
 
 const textInput = (value = "") => h("input", { class: "mono", value, autocapitalize: "off", spellcheck: "false" });
 
@@ -53,35 +58,39 @@ export function copyMember(place, type, [id, fields]) {
   const editor = rowEditor(type, fields.flat());
   return formDialog({
     title: `Entry ${id}`,
-    body: [h("p", { class: "soft" }, "A stream's entries cannot be changed, but you can add an edited copy."), editor.element],
+    body: [
+      h("p", { class: "soft" }, "A stream's entries cannot be changed, but you can add an edited copy."),
+      editor.element,
+    ],
     verb: "Add as a new entry",
     action: () => write(place, type.add(editor.read())),
   });
 }
 
-export const removeMember = (place, type, row) => formDialog({
-  title: `Remove this ${type.noun}?`,
-  body: h("p", { class: "mono" }, type.cells(row).join("  ").slice(0, 500)),
-  verb: "Remove",
-  isDangerous: true,
-  action: () => write(place, type.remove(row), [type.guard?.(row)]),
-});
+export const removeMember = (place, type, row) =>
+  formDialog({
+    title: `Remove this ${type.noun}?`,
+    body: h("p", { class: "mono" }, type.cells(row).join("  ").slice(0, 500)),
+    verb: "Remove",
+    isDangerous: true,
+    action: () => write(place, type.remove(row), [type.guard?.(row)]),
+  });
 
-export const deleteKey = place => formDialog({
-  title: "Delete this key?",
-  body: h("p", { class: "mono" }, name(place.key).slice(0, 500)),
-  verb: "Delete",
-  isDangerous: true,
-  action: () => write(place, [["DEL"]]),
-});
+export const deleteKey = place =>
+  formDialog({
+    title: "Delete this key?",
+    body: h("p", { class: "mono" }, name(place.key).slice(0, 500)),
+    verb: "Delete",
+    isDangerous: true,
+    action: () => write(place, [["DEL"]]),
+  });
 
 export function changeExpiry(place, ttlMs) {
   const amount = h("input", { type: "number", min: 1, step: 1, value: ttlMs && Math.ceil(Number(ttlMs) / 1000) });
   const unit = select(units);
   const action = async () => {
-    if (amount.value === "")
-      await write(place, [["PERSIST"]]);
-    else if (await write(place, [["PEXPIRE", amount.value * unit.value]]) === 0)
+    if (amount.value === "") await write(place, [["PERSIST"]]);
+    else if ((await write(place, [["PEXPIRE", amount.value * unit.value]])) === 0)
       throw new Error("The key no longer exists.");
   };
   const body = [
@@ -105,16 +114,14 @@ function rowEditor(type, row = []) {
       list.append(controls.at(-1).element);
     }
   };
-  do
-    addInputs();
+  do addInputs();
   while (type.isRepeatable && controls.length < row.length);
   const more = type.isRepeatable && h("div", {}, button("Another field", addInputs, "quiet"));
   return { element: h("div", { class: "stack" }, list, more), read: () => controls.map(({ read }) => read()) };
 }
 
 function control({ label, isLong, check }, value) {
-  if (isLong)
-    return valueEditor(label, value);
+  if (isLong) return valueEditor(label, value);
   const input = textInput(value === undefined ? "" : name(value));
   const read = () => {
     check?.(input.value);

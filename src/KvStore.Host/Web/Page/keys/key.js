@@ -24,8 +24,7 @@ export function keyPanel(place, { onChanged, onClosed }) {
 
   const afterEdit = async (edit, text = "Saved.") => {
     fill(notice);
-    if (!await edit)
-      return;
+    if (!(await edit)) return;
     onChanged();
     await pager.reload();
     fill(notice, text);
@@ -37,38 +36,56 @@ export function keyPanel(place, { onChanged, onClosed }) {
       onClosed();
     }
   };
-  const read = async (start, signal) =>
-    ({ start, ...await call("/key", { query: { name: place.key, db: place.db, cursor: start, count: pageSize }, signal }) });
+  const read = async (start, signal) => ({
+    start,
+    ...(await call("/key", { query: { name: place.key, db: place.db, cursor: start, count: pageSize }, signal })),
+  });
   const show = (page, buttons) => {
     const type = types.get(page.type);
     fill(badge, type.title);
-    fill(body,
+    fill(
+      body,
       facts(place, page, type, afterEdit),
       page.type === "string" ? stringForm(place, page, afterEdit) : members(place, page, type, afterEdit),
       buttons,
-      versions(place));
+      versions(place),
+    );
   };
-  const fail = error => error.code === "NOTFOUND"
-    ? fill(body, empty("This key does not exist any more."), versions(place))
-    : fill(body, problem(error));
+  const fail = error =>
+    error.code === "NOTFOUND"
+      ? fill(body, empty("This key does not exist any more."), versions(place))
+      : fill(body, problem(error));
   const pager = new Pager(read, show, fail);
   pager.reload();
 
   // On a phone the key replaces the list, which had the focus.
   queueMicrotask(() => title.focus());
   const reload = button("Reload", () => afterEdit(true, ""));
-  return h("div", { class: "key stack" },
+  return h(
+    "div",
+    { class: "key stack" },
     button("‹ All keys", onClosed, "quiet back"),
-    h("div", { class: "title" }, title, notice, badge, h("div", { class: "buttons" }, reload, button("Delete", remove))),
-    body);
+    h(
+      "div",
+      { class: "title" },
+      title,
+      notice,
+      badge,
+      h("div", { class: "buttons" }, reload, button("Delete", remove)),
+    ),
+    body,
+  );
 }
 
 function facts(place, { length, ttlMs }, type, afterEdit) {
   const expiry = ttlMs === null ? "never expires" : `expires in ${duration(Number(ttlMs) / 1000)}`;
-  return h("div", { class: "buttons facts" },
+  return h(
+    "div",
+    { class: "buttons facts" },
     h("span", { class: "soft" }, `${type.noun ? count(length, type.noun, type.plural) : size(length)}, ${expiry}`),
     button("Change expiry", () => afterEdit(changeExpiry(place, ttlMs)), "quiet"),
-    type.noun && button(`Add ${type.noun}`, () => afterEdit(addMember(place, type)), "quiet"));
+    type.noun && button(`Add ${type.noun}`, () => afterEdit(addMember(place, type)), "quiet"),
+  );
 }
 
 function stringForm(place, { value, length }, afterEdit) {

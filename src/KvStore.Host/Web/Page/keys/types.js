@@ -2,82 +2,90 @@
 // return commands without the key. `guard` is a read and the reply that it must give for the row to be unchanged.
 import { areEqual, fromArray, name, preview } from "../lib/bytes.js";
 
-const renamed = (old, row, remove) => areEqual(old[0], row[0]) ? [] : [[remove, old[0]]];
+const renamed = (old, row, remove) => (areEqual(old[0], row[0]) ? [] : [[remove, old[0]]]);
 
-export const types = new Map(Object.entries({
-  string: {
-    title: "string",
-    inputs: [{ label: "Value", isLong: true }],
-    add: ([value]) => [["SET", value]],
-  },
-  hash: {
-    title: "hash",
-    noun: "field",
-    columns: ["Field", "Value"],
-    inputs: [{ label: "Field" }, { label: "Value", isLong: true }],
-    rows: value => value,
-    cells: ([field, value]) => [name(field), preview(value)],
-    guard: ([field, value]) => [["HGET", field], value],
-    absent: ([field]) => [["HEXISTS", field], 0],
-    add: row => [["HSET", ...row]],
-    change: (old, row) => [["HSET", ...row], ...renamed(old, row, "HDEL")],
-    remove: ([field]) => [["HDEL", field]],
-  },
-  list: {
-    title: "list",
-    noun: "element",
-    columns: ["Index", "Element"],
-    inputs: [{ label: "Element", isLong: true }],
-    rows: (value, cursor) => value.map((element, i) => [element, Number(cursor) + i]),
-    cells: ([element, index]) => [`${index}`, preview(element)],
-    guard: ([element, index]) => [["LINDEX", index], element],
-    add: ([element]) => [["RPUSH", element]],
-    change: ([, index], [element]) => [["LSET", index, element]],
-    // No command removes by index, and the value may occur more than once.
-    remove: ([, index]) => {
-      const marker = fromArray(crypto.getRandomValues(new Uint8Array(16)));
-      return [["LSET", index, marker], ["LREM", 1, marker]];
+export const types = new Map(
+  Object.entries({
+    string: {
+      title: "string",
+      inputs: [{ label: "Value", isLong: true }],
+      add: ([value]) => [["SET", value]],
     },
-  },
-  set: {
-    title: "set",
-    noun: "member",
-    columns: ["Member"],
-    inputs: [{ label: "Member", isLong: true }],
-    rows: value => value.map(member => [member]),
-    cells: ([member]) => [preview(member)],
-    guard: ([member]) => [["SISMEMBER", member], 1],
-    add: ([member]) => [["SADD", member]],
-    change: (old, row) => [["SADD", row[0]], ...renamed(old, row, "SREM")],
-    remove: ([member]) => [["SREM", member]],
-  },
-  zset: {
-    title: "sorted set",
-    noun: "member",
-    columns: ["Member", "Score"],
-    inputs: [{ label: "Member", isLong: true }, { label: "Score", check: checkScore }],
-    rows: value => value,
-    cells: ([member, score]) => [preview(member), score],
-    guard: ([member, score]) => [["ZSCORE", member], score],
-    absent: ([member]) => [["ZSCORE", member], null],
-    add: ([member, score]) => [["ZADD", score, member]],
-    change: (old, row) => [["ZADD", row[1], row[0]], ...renamed(old, row, "ZREM")],
-    remove: ([member]) => [["ZREM", member]],
-  },
-  // Entries cannot be changed, only added and removed.
-  stream: {
-    title: "stream",
-    noun: "entry",
-    plural: "entries",
-    columns: ["ID", "Fields"],
-    inputs: [{ label: "Field" }, { label: "Value", isLong: true }],
-    isRepeatable: true,
-    rows: value => value,
-    cells: ([id, fields]) => [id, fields.map(([field, value]) => `${name(field)}: ${preview(value)}`).join("\n")],
-    add: fields => [["XADD", "*", ...fields]],
-    remove: ([id]) => [["XDEL", id]],
-  },
-}));
+    hash: {
+      title: "hash",
+      noun: "field",
+      columns: ["Field", "Value"],
+      inputs: [{ label: "Field" }, { label: "Value", isLong: true }],
+      rows: value => value,
+      cells: ([field, value]) => [name(field), preview(value)],
+      guard: ([field, value]) => [["HGET", field], value],
+      absent: ([field]) => [["HEXISTS", field], 0],
+      add: row => [["HSET", ...row]],
+      change: (old, row) => [["HSET", ...row], ...renamed(old, row, "HDEL")],
+      remove: ([field]) => [["HDEL", field]],
+    },
+    list: {
+      title: "list",
+      noun: "element",
+      columns: ["Index", "Element"],
+      inputs: [{ label: "Element", isLong: true }],
+      rows: (value, cursor) => value.map((element, i) => [element, Number(cursor) + i]),
+      cells: ([element, index]) => [`${index}`, preview(element)],
+      guard: ([element, index]) => [["LINDEX", index], element],
+      add: ([element]) => [["RPUSH", element]],
+      change: ([, index], [element]) => [["LSET", index, element]],
+      // No command removes by index, and the value may occur more than once.
+      remove: ([, index]) => {
+        const marker = fromArray(crypto.getRandomValues(new Uint8Array(16)));
+        return [
+          ["LSET", index, marker],
+          ["LREM", 1, marker],
+        ];
+      },
+    },
+    set: {
+      title: "set",
+      noun: "member",
+      columns: ["Member"],
+      inputs: [{ label: "Member", isLong: true }],
+      rows: value => value.map(member => [member]),
+      cells: ([member]) => [preview(member)],
+      guard: ([member]) => [["SISMEMBER", member], 1],
+      add: ([member]) => [["SADD", member]],
+      change: (old, row) => [["SADD", row[0]], ...renamed(old, row, "SREM")],
+      remove: ([member]) => [["SREM", member]],
+    },
+    zset: {
+      title: "sorted set",
+      noun: "member",
+      columns: ["Member", "Score"],
+      inputs: [
+        { label: "Member", isLong: true },
+        { label: "Score", check: checkScore },
+      ],
+      rows: value => value,
+      cells: ([member, score]) => [preview(member), score],
+      guard: ([member, score]) => [["ZSCORE", member], score],
+      absent: ([member]) => [["ZSCORE", member], null],
+      add: ([member, score]) => [["ZADD", score, member]],
+      change: (old, row) => [["ZADD", row[1], row[0]], ...renamed(old, row, "ZREM")],
+      remove: ([member]) => [["ZREM", member]],
+    },
+    // Entries cannot be changed, only added and removed.
+    stream: {
+      title: "stream",
+      noun: "entry",
+      plural: "entries",
+      columns: ["ID", "Fields"],
+      inputs: [{ label: "Field" }, { label: "Value", isLong: true }],
+      isRepeatable: true,
+      rows: value => value,
+      cells: ([id, fields]) => [id, fields.map(([field, value]) => `${name(field)}: ${preview(value)}`).join("\n")],
+      add: fields => [["XADD", "*", ...fields]],
+      remove: ([id]) => [["XDEL", id]],
+    },
+  }),
+);
 
 // A transaction does not roll back, so a bad score would still remove the member that it was to rename.
 function checkScore(score) {

@@ -11,7 +11,13 @@ import { types } from "./types.js";
 const pageSize = 50;
 
 export function keysView(parameters, signal) {
-  const match = h("input", { type: "search", class: "mono", value: parameters.get("match"), placeholder: "user:*", autocapitalize: "off" });
+  const match = h("input", {
+    type: "search",
+    class: "mono",
+    value: parameters.get("match"),
+    placeholder: "user:*",
+    autocapitalize: "off",
+  });
   const type = select([["", "any"], ...[...types].map(([value, { title }]) => [value, title])], parameters.get("type"));
   const db = select(databases, parameters.get("db"));
   const list = h("section", { class: "panel", "aria-label": "Keys" });
@@ -32,8 +38,14 @@ export function keysView(parameters, signal) {
     pager?.stop();
     pager = new Pager(
       (cursor, stopped) => findKeys(query, cursor, AbortSignal.any([signal, stopped])),
-      (page, buttons) => fill(list, keyList(page, key => open(key, query.db)), buttons),
-      error => fill(list, problem(error)));
+      (page, buttons) =>
+        fill(
+          list,
+          keyList(page, key => open(key, query.db)),
+          buttons,
+        ),
+      error => fill(list, problem(error)),
+    );
     fill(list, empty("Searching"));
     close();
     pager.reload();
@@ -48,8 +60,14 @@ export function keysView(parameters, signal) {
 
   type.onchange = db.onchange = search;
   search();
-  const controls = form(search,
-    field("Pattern", match), field("Type", type), field("Database", db), submit("Search"), button("New key", create));
+  const controls = form(
+    search,
+    field("Pattern", match),
+    field("Type", type),
+    field("Database", db),
+    submit("Search"),
+    button("New key", create),
+  );
   controls.className = "panel search";
   return h("div", { class: "stack" }, controls, h("div", { class: "browser" }, list, detail));
 }
@@ -57,8 +75,7 @@ export function keysView(parameters, signal) {
 // A page of a scan may be empty although more keys follow.
 async function findKeys(query, cursor, signal) {
   let page = { keys: [], cursor };
-  do
-    page = await call("/keys", { query: { ...query, cursor: page.cursor, count: pageSize }, signal });
+  do page = await call("/keys", { query: { ...query, cursor: page.cursor, count: pageSize }, signal });
   while (page.keys.length === 0 && page.cursor !== null);
   return page;
 }
@@ -66,17 +83,31 @@ async function findKeys(query, cursor, signal) {
 function keyList({ keys }, open) {
   const order = new Intl.Collator(undefined, { numeric: true });
   const lines = keys.map(line => ({ ...line, text: name(line.key) })).sort((a, b) => order.compare(a.text, b.text));
-  const choose = key => ({ currentTarget }) => {
-    currentTarget.closest("ul").querySelector("[aria-current]")?.removeAttribute("aria-current");
-    currentTarget.ariaCurrent = "true";
-    open(key);
-  };
+  const choose =
+    key =>
+    ({ currentTarget }) => {
+      currentTarget.closest("ul").querySelector("[aria-current]")?.removeAttribute("aria-current");
+      currentTarget.ariaCurrent = "true";
+      open(key);
+    };
   return [
     h("h2", {}, lines.length === 0 ? "No keys match" : `${count(lines.length, "key")} on this page`),
-    h("ul", { class: "key-list" }, lines.map(({ key, text, type, ttlMs }) => h("li", {},
-      h("button", { type: "button", onclick: choose(key) },
-        h("span", { class: "mono" }, text.slice(0, 300)),
-        ttlMs !== null && h("span", { class: "soft" }, duration(Number(ttlMs) / 1000)),
-        h("span", { class: "badge" }, types.get(type)?.title ?? "no access"))))),
+    h(
+      "ul",
+      { class: "key-list" },
+      lines.map(({ key, text, type, ttlMs }) =>
+        h(
+          "li",
+          {},
+          h(
+            "button",
+            { type: "button", onclick: choose(key) },
+            h("span", { class: "mono" }, text.slice(0, 300)),
+            ttlMs !== null && h("span", { class: "soft" }, duration(Number(ttlMs) / 1000)),
+            h("span", { class: "badge" }, types.get(type)?.title ?? "no access"),
+          ),
+        ),
+      ),
+    ),
   ];
 }

@@ -36,15 +36,17 @@ export async function send(path, { query = {}, json, method = json ? "POST" : "G
     method,
     signal,
     body: JSON.stringify(json),
-    headers: { ...headers, ...json && { "Content-Type": "application/json" }, ...token && { "KvStore-Token": token } },
+    headers: {
+      ...headers,
+      ...(json && { "Content-Type": "application/json" }),
+      ...(token && { "KvStore-Token": token }),
+    },
   }).catch(() => {
     throw new ApiError("OFFLINE", "the node does not respond");
   });
-  if (response.ok)
-    return response;
+  if (response.ok) return response;
   const error = await response.json().catch(() => ({ code: "HTTP", message: `HTTP status ${response.status}` }));
-  if (error.code === "NOAUTH" && token === stored()?.token)
-    localStorage.removeItem(storageKey);
+  if (error.code === "NOAUTH" && token === stored()?.token) localStorage.removeItem(storageKey);
   throw new ApiError(error.code, error.message);
 }
 
@@ -76,8 +78,7 @@ export function plain(reply) {
     const [, code, message] = /^(\S*) ?(.*)$/s.exec(reply.error);
     throw new ApiError(code, code === "ERR" || code === "NOPERM" ? message : reply.error);
   }
-  if (Array.isArray(reply))
-    return reply.map(plain);
+  if (Array.isArray(reply)) return reply.map(plain);
   return reply?.map ? Object.fromEntries(reply.map.map(([name, value]) => [name, plain(value)])) : reply;
 }
 

@@ -2,13 +2,20 @@
 
 // Control characters, and those that reorder or hide the text around them.
 const unprintable = /[\p{Cc}\p{Zl}\p{Zp}\u200b\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/u;
-const named = new Map([["\n", "n"], ["\r", "r"], ["\t", "t"], ['"', '"'], ["\\", "\\"]]);
+const named = new Map([
+  ["\n", "n"],
+  ["\r", "r"],
+  ["\t", "t"],
+  ['"', '"'],
+  ["\\", "\\"],
+]);
 const unnamed = new Map([...named].map(([character, name]) => [name, character]));
 const hexByte = byte => byte.toString(16).padStart(2, "0");
 
-export const toArray = bytes => typeof bytes === "string"
-  ? new TextEncoder().encode(bytes)
-  : Uint8Array.from(atob(bytes.base64), character => character.charCodeAt(0));
+export const toArray = bytes =>
+  typeof bytes === "string"
+    ? new TextEncoder().encode(bytes)
+    : Uint8Array.from(atob(bytes.base64), character => character.charCodeAt(0));
 
 export function fromArray(array) {
   try {
@@ -37,11 +44,16 @@ export function fromHex(text) {
 /** The bytes in double quotes with escapes, as the command line reads them. */
 export function quoted(bytes) {
   const escapeBytes = array => Array.from(array, byte => `\\x${hexByte(byte)}`).join("");
-  const escape = character => named.has(character) ? `\\${named.get(character)}`
-    : unprintable.test(character) ? escapeBytes(toArray(character)) : character;
-  const parts = typeof bytes === "string"
-    ? Array.from(bytes, escape)
-    : Array.from(toArray(bytes), byte => byte < 0x80 ? escape(String.fromCharCode(byte)) : escapeBytes([byte]));
+  const escape = character =>
+    named.has(character)
+      ? `\\${named.get(character)}`
+      : unprintable.test(character)
+        ? escapeBytes(toArray(character))
+        : character;
+  const parts =
+    typeof bytes === "string"
+      ? Array.from(bytes, escape)
+      : Array.from(toArray(bytes), byte => (byte < 0x80 ? escape(String.fromCharCode(byte)) : escapeBytes([byte])));
   return `"${parts.join("")}"`;
 }
 
@@ -50,7 +62,7 @@ export const name = bytes =>
   typeof bytes === "string" && !/^$|^["\s]|\s$/.test(bytes) && !unprintable.test(bytes) ? bytes : quoted(bytes);
 
 /** The reverse of `name`. */
-export const fromName = text => /^".*"$/.test(text) && splitWords(text).length === 1 ? splitWords(text)[0] : text;
+export const fromName = text => (/^".*"$/.test(text) && splitWords(text).length === 1 ? splitWords(text)[0] : text);
 
 /** The start of a value on one line; binary values in hex. */
 export function preview(bytes, limit = 200) {
@@ -66,14 +78,15 @@ export function splitWords(line) {
   const words = [];
   for (const text = line.trimEnd(); word.lastIndex < text.length;) {
     const [, double, single, bare] = word.exec(text) ?? fail("A quote is not closed, or is not followed by a space.");
-    words.push(double === undefined ? single?.replaceAll("\\'", "'") ?? bare : unescape(double));
+    words.push(double === undefined ? (single?.replaceAll("\\'", "'") ?? bare) : unescape(double));
   }
   return words;
 }
 
 function unescape(text) {
   const parts = [...text.matchAll(/\\x([0-9a-f]{2})|\\(.)|[^\\]+/gisu)].flatMap(([plain, hex, escaped]) =>
-    hex ? [parseInt(hex, 16)] : [...toArray(escaped ? unnamed.get(escaped) ?? escaped : plain)]);
+    hex ? [parseInt(hex, 16)] : [...toArray(escaped ? (unnamed.get(escaped) ?? escaped) : plain)],
+  );
   return fromArray(Uint8Array.from(parts));
 }
 

@@ -1,5 +1,5 @@
 // Polls the node for the state of the cluster, once for all views.
-import { call } from "./api.js";
+import { call, session } from "./api.js";
 
 const pollMs = 1000;
 const timeoutMs = 5000;
@@ -22,18 +22,19 @@ class Cluster extends EventTarget {
 
   async start() {
     for (;;) {
-      if (!document.hidden || !this.status)
-        await this.refresh();
+      if (!document.hidden || !this.status) await this.refresh();
       await pause(pollMs);
     }
   }
 
   async refresh() {
     const number = ++this.#started;
-    const state = await this.#read().then(read => ({ ...read, isStale: false }), () => ({ isStale: true }));
+    const state = await this.#read().then(
+      read => ({ ...read, isStale: false }),
+      () => ({ isStale: true }),
+    );
     // A slow answer from before a login must not undo it.
-    if (number < this.#applied)
-      return;
+    if (number < this.#applied) return;
     this.#applied = number;
     Object.assign(this, state);
     this.dispatchEvent(new Event("change"));
@@ -54,13 +55,11 @@ class Cluster extends EventTarget {
     const signal = AbortSignal.timeout(timeoutMs);
     try {
       // Without a login, asking again would only add to the node's error counts.
-      if (this.refusal?.code === "NOAUTH" && localStorage.length === 0)
-        throw this.refusal;
-      return { ...await call("/overview", { signal }), refusal: null };
+      if (this.refusal?.code === "NOAUTH" && !session.user) throw this.refusal;
+      return { ...(await call("/overview", { signal })), refusal: null };
     } catch (error) {
       const status = await (await fetch("/status.json", { signal })).json();
-      if (!refusals.includes(error.code))
-        return { status };
+      if (!refusals.includes(error.code)) return { status };
       const own = { name: status.group, leader: status.leader.name };
       const groups = status.groups.length > 0 ? status.groups : [own];
       const warnings = status.concerns.map(text => ({ text }));

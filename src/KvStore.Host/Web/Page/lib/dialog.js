@@ -22,12 +22,19 @@ export function formDialog({ title, body, verb, isDangerous, action }) {
  * `report(text, share)` takes a share from 0 to 1 if one is known. The signal aborts when the dialog is closed.
  */
 export async function operationDialog({ title, body, verb, isDangerous, run }) {
-  if (await formDialog({ title, body, verb, isDangerous, action: async () => {} }))
-    await progressDialog(title, run);
+  if (await formDialog({ title, body, verb, isDangerous, action: async () => {} })) await progressDialog(title, run);
 }
 
 export function errorDialog(title, error) {
-  const dialog = open(title, problem(error), h("div", { class: "buttons" }, button("Close", () => dialog.close())));
+  const dialog = open(
+    title,
+    problem(error),
+    h(
+      "div",
+      { class: "buttons" },
+      button("Close", () => dialog.close()),
+    ),
+  );
 }
 
 async function progressDialog(title, run) {
@@ -35,13 +42,16 @@ async function progressDialog(title, run) {
   const bar = h("progress", { "aria-label": "Progress" });
   const text = h("p", { class: "soft" }, "Starting");
   const outcome = h("div", { role: "status" });
-  const close = h("div", { class: "buttons" }, button("Close", () => dialog.close()));
+  const close = h(
+    "div",
+    { class: "buttons" },
+    button("Close", () => dialog.close()),
+  );
   const dialog = open(title, bar, text, outcome, close);
   dialog.addEventListener("close", () => closed.abort());
   const report = (activity, share) => {
     setText(text, activity);
-    if (share !== undefined)
-      bar.value = Math.min(1, share) || 0;
+    if (share !== undefined) bar.value = Math.min(1, share) || 0;
   };
   try {
     const result = await run({ report, signal: closed.signal });

@@ -4,12 +4,10 @@
 export function h(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
-    if (name.startsWith("on"))
-      element.addEventListener(name.slice(2), value);
+    if (name.startsWith("on")) element.addEventListener(name.slice(2), value);
     else if (name === "style")
       Object.entries(value).forEach(([property, setting]) => element.style.setProperty(property, setting));
-    else if (isPresent(value))
-      element.setAttribute(name, value === true ? "" : value);
+    else if (isPresent(value)) element.setAttribute(name, value === true ? "" : value);
   }
   return fill(element, ...children);
 }
@@ -27,8 +25,7 @@ export function update(element, ...children) {
 
 /** Changes text only if it differs, because a screen reader announces every change of a live region. */
 export function setText(element, text) {
-  if (element.textContent !== text)
-    element.textContent = text;
+  if (element.textContent !== text) element.textContent = text;
 }
 
 /** A button's `label` replaces its text for screen readers, where several have the same text. */
@@ -41,9 +38,12 @@ export const field = (label, control) => h("label", { class: "field" }, h("span"
 
 /** Options are values, or pairs of value and text. */
 export function select(options, selected, attributes = {}) {
-  const pairs = options.map(option => Array.isArray(option) ? option : [option, option]);
-  return h("select", attributes,
-    pairs.map(([value, text]) => h("option", { value, selected: `${value}` === `${selected}` }, text)));
+  const pairs = options.map(option => (Array.isArray(option) ? option : [option, option]));
+  return h(
+    "select",
+    attributes,
+    pairs.map(([value, text]) => h("option", { value, selected: `${value}` === `${selected}` }, text)),
+  );
 }
 
 export const databases = Array.from({ length: 16 }, (_, number) => number);
@@ -60,33 +60,58 @@ export const panel = (title, ...children) =>
 /** A form that runs `action` once at a time, and shows the error that it throws. */
 export function form(action, ...children) {
   const outcome = h("div", { class: "outcome" });
-  const element = h("form", {
-    onsubmit: async event => {
-      event.preventDefault();
-      if (element.ariaBusy)
-        return;
-      element.ariaBusy = "true";
-      fill(outcome);
-      try {
-        await action();
-      } catch (error) {
-        fill(outcome, problem(error));
-      }
-      element.ariaBusy = null;
+  const element = h(
+    "form",
+    {
+      onsubmit: async event => {
+        event.preventDefault();
+        if (element.ariaBusy) return;
+        element.ariaBusy = "true";
+        fill(outcome);
+        try {
+          await action();
+        } catch (error) {
+          fill(outcome, problem(error));
+        }
+        element.ariaBusy = null;
+      },
     },
-  }, children, outcome);
+    children,
+    outcome,
+  );
   return element;
 }
 
 /** A column whose title starts with `#` holds numbers. A wide table scrolls by itself, also by keyboard. */
 export function table(label, columns, rows) {
   const kind = column => columns[column].startsWith("#") && "number";
-  const titles = columns.map((title, column) => h("th", { scope: "col", class: kind(column) },
-    title === "" ? h("span", { class: "unseen" }, "Actions") : title.replace("#", "")));
-  return h("div", { class: "scroll", role: "group", "aria-label": label, tabindex: 0 },
-    h("table", {},
+  const titles = columns.map((title, column) =>
+    h(
+      "th",
+      { scope: "col", class: kind(column) },
+      title === "" ? h("span", { class: "unseen" }, "Actions") : title.replace("#", ""),
+    ),
+  );
+  return h(
+    "div",
+    { class: "scroll", role: "group", "aria-label": label, tabindex: 0 },
+    h(
+      "table",
+      {},
       h("thead", {}, h("tr", {}, titles)),
-      h("tbody", {}, rows.map(cells => h("tr", {}, cells.map((cell, i) => h("td", { class: kind(i) }, cell)))))));
+      h(
+        "tbody",
+        {},
+        rows.map(cells =>
+          h(
+            "tr",
+            {},
+            cells.map((cell, i) => h("td", { class: kind(i) }, cell)),
+          ),
+        ),
+      ),
+    ),
+  );
 }
 
 /** Saves a blob as a download. */
@@ -106,13 +131,14 @@ function patch(current, wanted) {
   old.slice(fresh.length).forEach(node => node.remove());
   fresh.forEach((node, index) => {
     const counterpart = old[index];
-    if (!counterpart)
-      current.append(node);
-    else if (counterpart.isEqualNode(node))
-      return;
-    else if (node instanceof Element && node.tagName !== "BUTTON" && counterpart.cloneNode().isEqualNode(node.cloneNode()))
+    if (!counterpart) current.append(node);
+    else if (counterpart.isEqualNode(node)) return;
+    else if (
+      node instanceof Element &&
+      node.tagName !== "BUTTON" &&
+      counterpart.cloneNode().isEqualNode(node.cloneNode())
+    )
       patch(counterpart, node);
-    else
-      counterpart.replaceWith(node);
+    else counterpart.replaceWith(node);
   });
 }

@@ -14,16 +14,13 @@ export function size(bytes) {
 }
 
 export function latency(microseconds) {
-  if (microseconds < 1000)
-    return `${rounded(microseconds)} µs`;
+  if (microseconds < 1000) return `${rounded(microseconds)} µs`;
   return microseconds < 1e6 ? `${rounded(microseconds / 1000)} ms` : `${rounded(microseconds / 1e6)} s`;
 }
 
 export function duration(seconds) {
-  if (seconds < 120)
-    return `${Math.ceil(seconds)} s`;
-  if (seconds < 7200)
-    return `${Math.floor(seconds / 60)} min`;
+  if (seconds < 120) return `${Math.ceil(seconds)} s`;
+  if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;
   return seconds < 172800 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86400)} days`;
 }
 

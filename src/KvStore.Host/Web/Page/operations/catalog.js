@@ -9,25 +9,27 @@ const operation = (label, describe) => ({
   label,
   async start(target) {
     try {
-      await operationDialog({ title: label(target), ...await describe(target) });
+      await operationDialog({ title: label(target), ...(await describe(target)) });
     } catch (error) {
       errorDialog(label(target), error);
     }
   },
 });
 
-export const operations = new Map(Object.entries({
-  leader: operation(node => `Make ${node} leader`, nodes.moveLeader),
-  leave: operation(node => `Let ${node} leave`, nodes.leave),
-  down: operation(node => `Mark ${node} as down`, nodes.down),
-  forget: operation(node => `Forget ${node}`, nodes.forget),
-  heal: operation(() => "Merge the clusters", nodes.heal),
-  keep: operation(node => `Keep the database of ${node}`, data.keep),
-  repair: operation(() => "Repair replicas", data.repair),
-  snapshot: operation(() => "Take a snapshot", data.snapshot),
-  backup: operation(() => "Download a backup", data.backup),
-  merge: operation(file => `Merge ${file}`, data.merge),
-  rebalance: operation(() => "Plan a rebalance", slots.rebalance),
-  throttle: operation(() => "Change the speed", slots.throttle),
-  cancel: operation(() => "Cancel the rebalance", slots.cancel),
-}));
+export const operations = new Map(
+  Object.entries({
+    leader: operation(node => `Make ${node} leader`, nodes.moveLeader),
+    leave: operation(node => `Let ${node} leave`, nodes.leave),
+    down: operation(node => `Mark ${node} as down`, nodes.down),
+    forget: operation(node => `Forget ${node}`, nodes.forget),
+    heal: operation(() => "Merge the clusters", nodes.heal),
+    keep: operation(node => `Keep the database of ${node}`, data.keep),
+    repair: operation(() => "Repair replicas", data.repair),
+    snapshot: operation(() => "Take a snapshot", data.snapshot),
+    backup: operation(() => "Download a backup", data.backup),
+    merge: operation(file => `Merge ${file}`, data.merge),
+    rebalance: operation(() => "Plan a rebalance", slots.rebalance),
+    throttle: operation(() => "Change the speed", slots.throttle),
+    cancel: operation(() => "Cancel the rebalance", slots.cancel),
+  }),
+);

@@ -14,14 +14,17 @@ export const repair = () => ({
     const { groups } = cluster;
     const rows = [];
     for (const [index, group] of groups.entries()) {
-      const onPeers = peers => report(
-        `Group ${group.name}: ${peers.map(({ peer, phase }) => `${peer} ${phase}`).join(", ")}`,
-        (index + peers.reduce((sum, { percent }) => sum + percent, 0) / 100 / peers.length) / groups.length);
-      rows.push(...await repairGroup(group, onPeers, signal).catch(error => {
-        if (error.code === "NOPERM" || signal.aborted)
-          throw error;
-        return [[group.name, "–", error.message]];
-      }));
+      const onPeers = peers =>
+        report(
+          `Group ${group.name}: ${peers.map(({ peer, phase }) => `${peer} ${phase}`).join(", ")}`,
+          (index + peers.reduce((sum, { percent }) => sum + percent, 0) / 100 / peers.length) / groups.length,
+        );
+      rows.push(
+        ...(await repairGroup(group, onPeers, signal).catch(error => {
+          if (error.code === "NOPERM" || signal.aborted) throw error;
+          return [[group.name, "–", error.message]];
+        })),
+      );
     }
     return table("Results", ["Group", "Replica", "Result"], rows);
   },
@@ -49,8 +52,12 @@ export const keep = node => ({
 });
 
 export const backup = () => ({
-  body: h("p", {}, "The file has all keys, unencrypted. Keep this dialog open until it is saved. For more than a few "
-    + "gigabytes, use kv backup."),
+  body: h(
+    "p",
+    {},
+    "The file has all keys, unencrypted. Keep this dialog open until it is saved. For more than a few " +
+      "gigabytes, use kv backup.",
+  ),
   verb: "Download",
   async run({ report, signal }) {
     const response = await send("/backup", { signal });
@@ -76,11 +83,11 @@ export const merge = file => ({
   verb: "Merge",
   async run({ report, signal }) {
     report("Checking the file");
-    for await (const { done, total, result, error } of jsonLines(await send("/set-aside/merge", { json: { file }, signal }))) {
-      if (error)
-        throw new Error(error);
-      if (result)
-        return merged(file, result);
+    for await (const { done, total, result, error } of jsonLines(
+      await send("/set-aside/merge", { json: { file }, signal }),
+    )) {
+      if (error) throw new Error(error);
+      if (result) return merged(file, result);
       report(`${whole(done)} of ${count(total, "key")}`, done / total);
     }
     throw new Error("The merge broke off. It is safe to run it again.");
@@ -88,26 +95,41 @@ export const merge = file => ({
 });
 
 async function repairGroup({ name, leader }, onPeers, signal) {
-  if (!leader)
-    throw new Error("The group has no leader.");
+  if (!leader) throw new Error("The group has no leader.");
   await askNode(leader, ["KVDATA", "REPAIR"]);
   const { peers } = await poll(async () => {
     const status = await askNode(leader, ["KVDATA", "REPAIR", "STATUS"]);
     onPeers(status.peers);
     return status.done && status;
   }, signal);
-  return peers.map(({ peer, phase, percent, received, sent, "slots-differing": slots }) => [name, peer,
-    phase === "failed" ? h("span", { class: "bad" }, `failed at ${percent} %`)
-      : slots === 0 ? `identical to ${leader}`
-        : `${count(slots, "slot")} differed; ${count(received + sent, "entry", "entries")} exchanged`]);
+  return peers.map(({ peer, phase, percent, received, sent, "slots-differing": slots }) => [
+    name,
+    peer,
+    phase === "failed"
+      ? h("span", { class: "bad" }, `failed at ${percent} %`)
+      : slots === 0
+        ? `identical to ${leader}`
+        : `${count(slots, "slot")} differed; ${count(received + sent, "entry", "entries")} exchanged`,
+  ]);
 }
 
 function merged(file, { restored, skipped, expired }) {
-  const remove = form(async () => {
-    await send(`/set-aside/${encodeURIComponent(file)}`, { method: "DELETE" });
-    remove.replaceWith(h("p", {}, "The file is deleted."));
-  }, h("p", { class: "soft" }, "The file still has the older values. Deleting it clears the warning."), submit("Delete the file", "danger"));
-  return [h("p", {}, `Merged ${count(restored, "key")}; ${whole(skipped)} were newer here, and ${whole(expired)} had expired.`), remove];
+  const remove = form(
+    async () => {
+      await send(`/set-aside/${encodeURIComponent(file)}`, { method: "DELETE" });
+      remove.replaceWith(h("p", {}, "The file is deleted."));
+    },
+    h("p", { class: "soft" }, "The file still has the older values. Deleting it clears the warning."),
+    submit("Delete the file", "danger"),
+  );
+  return [
+    h(
+      "p",
+      {},
+      `Merged ${count(restored, "key")}; ${whole(skipped)} were newer here, and ${whole(expired)} had expired.`,
+    ),
+    remove,
+  ];
 }
 
 async function* jsonLines(response) {

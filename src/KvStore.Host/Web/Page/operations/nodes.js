@@ -7,7 +7,11 @@ import { until } from "./poll.js";
 const memberOf = node => cluster.status.members.find(({ name, address }) => name === node || address === node);
 
 export const moveLeader = node => ({
-  body: h("p", {}, `The leader runs the group's counters, queues and transactions. They pause while ${node} takes over.`),
+  body: h(
+    "p",
+    {},
+    `The leader runs the group's counters, queues and transactions. They pause while ${node} takes over.`,
+  ),
   verb: "Move the leader",
   async run(progress) {
     await askNode(node, ["KVCLUSTER", "LEADER", node]);
@@ -48,7 +52,11 @@ export const down = node => ({
 });
 
 export const forget = node => ({
-  body: h("p", {}, `The group stops keeping deletions for ${node}. If it returns, it sets its data aside and loads again.`),
+  body: h(
+    "p",
+    {},
+    `The group stops keeping deletions for ${node}. If it returns, it sets its data aside and loads again.`,
+  ),
   verb: "Forget",
   isDangerous: true,
   async run(progress) {

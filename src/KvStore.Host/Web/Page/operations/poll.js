@@ -8,8 +8,7 @@ export async function poll(check, signal) {
   for (;;) {
     signal.throwIfAborted();
     const result = await check();
-    if (result)
-      return result;
+    if (result) return result;
     await pause(pollMs);
   }
 }

@@ -13,7 +13,7 @@ const speedField = input => field("Keys and members a second; 0 for no limit", i
 
 export async function rebalance() {
   const drain = select([["", "none"], ...cluster.groups.map(({ name }) => name)]);
-  const drainWords = () => drain.value ? ["DRAIN", drain.value] : [];
+  const drainWords = () => (drain.value ? ["DRAIN", drain.value] : []);
   const speed = speedInput();
   const moves = h("div");
   let plan = await ask(["KVSHARDS", "PLAN"]);
@@ -23,16 +23,14 @@ export async function rebalance() {
     plan = null;
     fill(moves, empty("Planning"));
     const result = await ask(["KVSHARDS", "PLAN", ...drainWords()]).catch(error => error);
-    if (chosen === drain.value)
-      fill(moves, result instanceof Error ? problem(result) : describePlan(plan = result));
+    if (chosen === drain.value) fill(moves, result instanceof Error ? problem(result) : describePlan((plan = result)));
   };
   return {
     title: "Rebalance",
     body: [field("Group to drain", drain), moves, speedField(speed), empty(goesOn)],
     verb: "Start",
     async run(progress) {
-      if (!plan?.changes)
-        return "Nothing was started, because there is no plan with changes.";
+      if (!plan?.changes) return "Nothing was started, because there is no plan with changes.";
       // The id makes sure that what starts is what was shown.
       await ask(["KVSHARDS", "START", "PLAN", plan.id, "THROTTLE", speed.value, ...drainWords()]);
       return follow(plan, progress);
@@ -64,12 +62,17 @@ export const cancel = () => ({
 
 function describePlan({ changes, moves }) {
   const rows = moves.map(({ from, to, slots, keys, bytes }) => [from, to, whole(slots), whole(keys), size(bytes)]);
-  return changes ? table("Moves", ["From", "To", "#Slots", "#Keys", "#Size"], rows) : empty("The slots are spread evenly.");
+  return changes
+    ? table("Moves", ["From", "To", "#Slots", "#Keys", "#Size"], rows)
+    : empty("The slots are spread evenly.");
 }
 
 async function follow(plan, { report, signal }) {
   let [total, share] = [1, 0];
-  const { groups, rebalance: { error } } = await poll(async () => {
+  const {
+    groups,
+    rebalance: { error },
+  } = await poll(async () => {
     const status = await ask(["KVSHARDS", "STATUS"]);
     const { running, move, "slots-left": slotsLeft, "waiting-for": waitingFor } = status.rebalance;
     const isCopying = move?.phase === "copying" || move?.phase === "fenced";
@@ -77,7 +80,10 @@ async function follow(plan, { report, signal }) {
     total = Math.max(total, slotsLeft);
     // An aborted move is repeated, but a bar that goes back would look like a fault.
     share = Math.max(share, 1 - (slotsLeft - copied) / total);
-    report(describeRebalance({ slotsLeft, waitingFor, move: move && { ...move, totalKeys: move["total-keys"] } }), share);
+    report(
+      describeRebalance({ slotsLeft, waitingFor, move: move && { ...move, totalKeys: move["total-keys"] } }),
+      share,
+    );
     return !running && status.groups.every(({ state }) => state !== "draining") && status;
   }, signal);
 

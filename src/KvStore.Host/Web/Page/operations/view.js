@@ -27,30 +27,57 @@ function taskCards() {
     card("Repair", "Compare the replicas of each group, and exchange what differs.", start("repair")),
     rebalance
       ? card("Rebalance", describeRebalance(rebalance), start("throttle"), start("cancel"))
-      : card("Rebalance", groups.length > 1
-        ? "Spread the slots evenly over the groups, or move them off a group."
-        : "One group has all slots. Add a group to spread them.", start("rebalance")),
+      : card(
+          "Rebalance",
+          groups.length > 1
+            ? "Spread the slots evenly over the groups, or move them off a group."
+            : "One group has all slots. Add a group to spread them.",
+          start("rebalance"),
+        ),
     setAside.length > 0
-      ? card("Set-aside data", "This node saved its data before it loaded another database.",
-        setAside.map(({ target }) => start("merge", target)))
+      ? card(
+          "Set-aside data",
+          "This node saved its data before it loaded another database.",
+          setAside.map(({ target }) => start("merge", target)),
+        )
       : card("Set-aside data", "This node has none. It saves its data before it loads another database."),
   ];
 }
 
 function memberLine({ name, address, group, state: condition, membership }) {
   const isLeader = cluster.groups.some(({ leader }) => leader === name);
-  const actions = condition === "unreachable"
-    ? ["down"]
-    : [...condition === "ready" && !isLeader && group ? ["leader"] : [], "leave"];
-  return h("li", {},
-    h("div", { class: "title" },
+  const actions =
+    condition === "unreachable"
+      ? ["down"]
+      : [...(condition === "ready" && !isLeader && group ? ["leader"] : []), "leave"];
+  return h(
+    "li",
+    {},
+    h(
+      "div",
+      { class: "title" },
       h("b", {}, name || address),
       cluster.groups.length > 1 && h("span", { class: "soft" }, group),
-      isLeader && h("span", { class: "badge accent" }, "leader")),
-    state(membership === "up" ? condition : `${condition}, ${membership}`, { ready: "good", loading: "busy" }[condition] ?? "bad"),
-    h("div", { class: "buttons" }, actions.map(action => start(action, name || address, "quiet"))));
+      isLeader && h("span", { class: "badge accent" }, "leader"),
+    ),
+    state(
+      membership === "up" ? condition : `${condition}, ${membership}`,
+      { ready: "good", loading: "busy" }[condition] ?? "bad",
+    ),
+    h(
+      "div",
+      { class: "buttons" },
+      actions.map(action => start(action, name || address, "quiet")),
+    ),
+  );
 }
 
 function awayLine({ name }) {
-  return h("li", {}, h("b", {}, name), state("away", "bad"), h("div", { class: "buttons" }, start("forget", name, "quiet")));
+  return h(
+    "li",
+    {},
+    h("b", {}, name),
+    state("away", "bad"),
+    h("div", { class: "buttons" }, start("forget", name, "quiet")),
+  );
 }

@@ -13,14 +13,16 @@ export function watchLag(signal) {
 
 async function follow(lags, signal) {
   while (!signal.aborted && !cluster.refusal) {
-    const others = document.hidden ? [] : cluster.groups.filter(({ name, leader }) => leader && name !== cluster.status.group);
-    const answers = await Promise.allSettled(others.map(({ leader }) => askNode(leader, ["KVDATA", "REPLICAS"], { signal })));
+    const others = document.hidden
+      ? []
+      : cluster.groups.filter(({ name, leader }) => leader && name !== cluster.status.group);
+    const answers = await Promise.allSettled(
+      others.map(({ leader }) => askNode(leader, ["KVDATA", "REPLICAS"], { signal })),
+    );
     // Asking again would only fill the ACL log.
-    if (answers.some(({ reason }) => reason?.code === "NOPERM"))
-      return;
+    if (answers.some(({ reason }) => reason?.code === "NOPERM")) return;
     lags.clear();
-    for (const { name, lag } of answers.flatMap(({ value }) => value ?? []))
-      lags.set(name, lag);
+    for (const { name, lag } of answers.flatMap(({ value }) => value ?? [])) lags.set(name, lag);
     await pause(pollMs);
   }
 }

@@ -13,8 +13,10 @@ const powersOfTwo = Array.from({ length: 46 }, (_, exponent) => 2 ** exponent);
 const powersOfTen = Array.from({ length: 10 }, (_, exponent) => 10 ** (exponent - 1));
 const logarithmic = 3;
 
-const decades = (_, min, max) =>
-  [powersOfTen.findLast(t => t <= (min ?? 1)) ?? powersOfTen[0], powersOfTen.find(t => t > (max ?? 1))];
+const decades = (_, min, max) => [
+  powersOfTen.findLast(t => t <= (min ?? 1)) ?? powersOfTen[0],
+  powersOfTen.find(t => t > (max ?? 1)),
+];
 
 const charts = [
   {
@@ -30,8 +32,11 @@ const charts = [
 export function plots(signal) {
   const boxes = charts.map(() => h("div", { class: "plot" }));
   follow(boxes, signal);
-  return h("div", { class: "plots" }, charts.map(({ title }, i) =>
-    h("section", { class: "panel", "aria-label": title }, h("h2", {}, title), boxes[i])));
+  return h(
+    "div",
+    { class: "plots" },
+    charts.map(({ title }, i) => h("section", { class: "panel", "aria-label": title }, h("h2", {}, title), boxes[i])),
+  );
 }
 
 async function follow(boxes, signal) {
@@ -60,31 +65,48 @@ function create({ series, format, tick = format, steps, isLog }, box, signal) {
     const shown = row === null ? plot.data[column]?.at(-1) : value;
     return shown === null || shown === undefined ? "–" : show(shown);
   };
-  const plot = new uPlot({
-    width: 0,
-    height,
-    padding: [8, 12, 0, 0],
-    cursor: { drag: { x: false }, y: false },
-    scales: {
-      x: { range: (_, min, max) => max === null ? [null, null] : [Math.min(min, max - minSpanSeconds), max] },
-      y: isLog ? { distr: logarithmic, range: decades } : { range: (_, __, max) => [0, Math.max(1, max * 1.1)] },
-    },
-    axes: [
-      { ...axis, size: 28, space: 80, values: (_, ticks, __, ___, step) => ticks.map(t => clock(t, step < 60 ? "medium" : "short")) },
-      {
-        ...axis,
-        ...steps && { incrs: steps },
-        ...isLog && { splits: (_, __, min, max) => powersOfTen.filter(t => t >= min && t <= max), filter: (_, ticks) => ticks },
-        size: 62,
-        values: (_, ticks) => ticks.map(t => t === 0 ? "0" : tick(t).replace(".0 ", " ")),
+  const plot = new uPlot(
+    {
+      width: 0,
+      height,
+      padding: [8, 12, 0, 0],
+      cursor: { drag: { x: false }, y: false },
+      scales: {
+        x: { range: (_, min, max) => (max === null ? [null, null] : [Math.min(min, max - minSpanSeconds), max]) },
+        y: isLog ? { distr: logarithmic, range: decades } : { range: (_, __, max) => [0, Math.max(1, max * 1.1)] },
       },
-    ],
-    series: [
-      { label: "at", value: legend(seconds => clock(seconds, "medium")) },
-      ...Object.values(series).map((label, i) =>
-        ({ label, stroke: color(`--group-${i}`), width: 1.5, points: { show: false }, value: legend(format) })),
-    ],
-  }, [[], ...Object.keys(series).map(() => [])], box);
+      axes: [
+        {
+          ...axis,
+          size: 28,
+          space: 80,
+          values: (_, ticks, __, ___, step) => ticks.map(t => clock(t, step < 60 ? "medium" : "short")),
+        },
+        {
+          ...axis,
+          ...(steps && { incrs: steps }),
+          ...(isLog && {
+            splits: (_, __, min, max) => powersOfTen.filter(t => t >= min && t <= max),
+            filter: (_, ticks) => ticks,
+          }),
+          size: 62,
+          values: (_, ticks) => ticks.map(t => (t === 0 ? "0" : tick(t).replace(".0 ", " "))),
+        },
+      ],
+      series: [
+        { label: "at", value: legend(seconds => clock(seconds, "medium")) },
+        ...Object.values(series).map((label, i) => ({
+          label,
+          stroke: color(`--group-${i}`),
+          width: 1.5,
+          points: { show: false },
+          value: legend(format),
+        })),
+      ],
+    },
+    [[], ...Object.keys(series).map(() => [])],
+    box,
+  );
 
   const resizer = new ResizeObserver(() => plot.setSize({ width: box.clientWidth, height }));
   resizer.observe(box);
@@ -92,6 +114,9 @@ function create({ series, format, tick = format, steps, isLog }, box, signal) {
     resizer.disconnect();
     plot.destroy();
   });
-  return samples => plot.setData(
-    [samples.map(sample => sample.timeMs / 1000), ...Object.keys(series).map(name => samples.map(sample => sample[name]))]);
+  return samples =>
+    plot.setData([
+      samples.map(sample => sample.timeMs / 1000),
+      ...Object.keys(series).map(name => samples.map(sample => sample[name])),
+    ]);
 }

@@ -7,7 +7,10 @@ import { watchLag } from "./lag.js";
 import { plots } from "./plots.js";
 import { groupCards, slotMap } from "./topology.js";
 
-const links = new Map([["keys", ["#keys", "Browse keys"]], ["clients", ["#activity?tab=clients", "Show clients"]]]);
+const links = new Map([
+  ["keys", ["#keys", "Browse keys"]],
+  ["clients", ["#activity?tab=clients", "Show clients"]],
+]);
 
 export function overviewView(_, signal) {
   const warnings = h("ul", { class: "panel warnings", "aria-label": "Warnings", "aria-live": "polite" });
@@ -21,29 +24,45 @@ export function overviewView(_, signal) {
     update(topology, groupCards(lags), slotMap());
     update(busiest, busiestCommands(status));
   }, signal);
-  return h("div", { class: "stack" },
+  return h(
+    "div",
+    { class: "stack" },
     warnings,
     figures,
     panel("Cluster", topology),
     !cluster.refusal && plots(signal),
-    panel("Busiest commands on this node", busiest));
+    panel("Busiest commands on this node", busiest),
+  );
 }
 
 function warning({ text, action, target }) {
   const [link, operation] = [links.get(action), operations.get(action)];
-  return h("li", {},
+  return h(
+    "li",
+    {},
     h("span", {}, text),
     link && h("a", { href: link[0] }, link[1]),
-    operation && button(operation.label(target), () => operation.start(target)));
+    operation && button(operation.label(target), () => operation.start(target)),
+  );
 }
 
 function figuresOf({ commandsPerSecond, processed, data, clients, conflicts, group, groups }) {
   const figure = (title, value, note) =>
-    h("div", { class: "panel" }, h("dt", {}, title), h("dd", { class: "value" }, value), h("dd", { class: "soft" }, note));
+    h(
+      "div",
+      { class: "panel" },
+      h("dt", {}, title),
+      h("dd", { class: "value" }, value),
+      h("dd", { class: "soft" }, note),
+    );
   return [
     figure("Commands/s", whole(commandsPerSecond), `${whole(processed)} since the start`),
     figure(groups.length > 0 ? `Keys of ${group}` : "Keys", whole(data.keys), `${whole(data.expiring)} with an expiry`),
-    figure("Data memory", size(data.bytes), data.limitBytes ? `of at most ${size(data.limitBytes)}` : "no limit is set"),
+    figure(
+      "Data memory",
+      size(data.bytes),
+      data.limitBytes ? `of at most ${size(data.limitBytes)}` : "no limit is set",
+    ),
     figure("Clients", whole(clients.connected), `of at most ${whole(clients.limit)}`),
     figure("Conflicts", whole(conflicts), "concurrent writes lost"),
   ];
