@@ -101,7 +101,6 @@ internal static class ClientTable
             Syntax = "client-id [TIMEOUT | ERROR]",
             Summary = "Unblock a client blocked in a blocking command from a different connection",
             Since = "5.0.0",
-            Difference = "Unblocks WAIT, the only blocking command.",
         },
     ];
 
