@@ -84,7 +84,7 @@ internal static class AkkaSettings
         foreach (var (path, value) in Values(akka, "akka"))
         {
             if (Rewrite(chosen, path, value, Example(known, path)) is { } text)
-                rewritten.Append(path).Append(" = ").Append(JsonSerializer.Serialize(text)).Append('\n');
+                rewritten.Append(path).Append(" = \"").Append(JsonEncodedText.Encode(text).Value).Append("\"\n");
         }
         return HoconDocument.Parse(rewritten.ToString()).WithFallback(chosen);
     }
