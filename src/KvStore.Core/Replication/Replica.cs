@@ -24,6 +24,7 @@ namespace KvStore.Core.Replication;
 /// <item>Give it the turn's input: <see cref="Receive"/>, a membership event, <see cref="Tick"/>,
 /// <see cref="Quorum.CheckBallots"/> when due, or client commands. Commands need <see cref="Ready"/>, and wait for
 /// <see cref="Persistence.MayStamp"/>.</item>
+/// <item>Optionally call <see cref="Tick"/> ahead of its time if <see cref="NeedsTick"/>.</item>
 /// <item>Run the requests that <see cref="Leadership.TryTake"/> gives, like client commands.</item>
 /// <item>Call <see cref="Flush"/> after a tick, and soon after any turn that leaves <see cref="NeedsFlush"/> true. One
 /// flush may cover many turns.</item>
@@ -186,6 +187,12 @@ public sealed class Replica : IDisposable
     /// </summary>
     public bool NeedsFlush => _stream.NeedsFlush || Quorum.NeedsFlush || Leadership.NeedsFlush || Groups.NeedsFlush;
 
+    /// <summary>
+    /// True if a step towards serving, this replica's or a peer's, waits for the next <see cref="Tick"/>. Ticking now
+    /// is optional, and saves the rest of the interval.
+    /// </summary>
+    public bool NeedsTick => _context.NeedsTick;
+
     /// <summary>True while more tombstones are due than a tick has collected.</summary>
     public bool HasTombstonesToCollect => _collector.IsBehind;
 
@@ -202,6 +209,7 @@ public sealed class Replica : IDisposable
     /// <summary>Time has passed; called about ten times a second.</summary>
     public void Tick()
     {
+        _context.NeedsTick = false;
         // First, so that no status repeats a claim from before a pause.
         Leadership.Tick();
         _status.SendIfDue();
@@ -286,6 +294,7 @@ public sealed class Replica : IDisposable
     public void MemberUp(string member)
     {
         _peers.MemberUp(member);
+        _context.NeedsTick |= !Ready;
         _status.Send();
         _status.Publish();
     }

@@ -68,6 +68,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         else
         {
             Route(message);
+            if (_shard.Replica.NeedsTick)
+                Route(Tick.Instance);
             _services.AfterMessage(message);
             _shard.Drain(isEndOfRound: message is Flush);
             _batches.RunWaiting();

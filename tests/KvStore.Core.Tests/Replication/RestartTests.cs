@@ -36,6 +36,23 @@ public sealed class RestartTests
     }
 
     [Fact]
+    public void A_lone_recovered_replica_asks_for_every_tick_that_it_needs_to_serve_and_then_for_none()
+    {
+        using var cluster = new ReplicaCluster(1, Durable);
+        cluster.Run(1_000);
+        var crashed = cluster.Replicas[0];
+        cluster.Crash(crashed);
+        cluster.Remove(crashed.Member);
+        var again = cluster.Join(cluster.StartAgain(crashed.Incarnation));
+
+        for (var ticks = 0; ticks < 5 && again.NeedsTick; ticks++)
+            cluster.Turn(again, static r => r.Tick());
+
+        again.Ready.ShouldBeTrue();
+        again.NeedsTick.ShouldBeFalse();
+    }
+
+    [Fact]
     public void Where_no_backlog_reaches_back_a_recovered_replica_receives_the_slots_that_differ()
     {
         using var cluster = Filled(Durable with { BacklogBytes = 3_000 });

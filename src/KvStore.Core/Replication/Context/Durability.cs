@@ -33,6 +33,7 @@ internal sealed class Durability(ReplicaContext context, ClockReservation reserv
         {
             _registrySynced = _registrySyncing;
             context.NextStatusMs = 0;
+            context.NeedsTick = true;
         }
         if (_syncing is null)
             return;

@@ -9,7 +9,7 @@ namespace KvStore.Core.Replication.Context;
 /// </summary>
 internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity identity, ulong hashSeed)
 {
-    /// <summary>Of these the limits of memory alone change while the replica lives.</summary>
+    /// <summary>Only the memory limits and the founder flag change after construction.</summary>
     public ReplicaSettings Settings { get; set; } = settings;
 
     public ReplicaIdentity Identity { get; } = identity;
@@ -40,6 +40,9 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
     /// When the next status is due, in <see cref="ElapsedMs"/>; 0 where something changed that the others wait for.
     /// </summary>
     public long NextStatusMs { get; set; }
+
+    /// <inheritdoc cref="Replica.NeedsTick"/>
+    public bool NeedsTick { get; set; }
 
     /// <summary>The view of the leadership that statuses report. Written by the election.</summary>
     public LeaderView Leader { get; set; }

@@ -73,6 +73,7 @@ public sealed class Persistence
                 _lifecycle.BeginRecovery();
             else
                 _rebuild.EndRecovery();
+            _context.NeedsTick |= !value;
         }
     }
 
@@ -130,6 +131,7 @@ public sealed class Persistence
     public void SyncDone()
     {
         _durability.SyncDone();
+        _context.NeedsTick |= !_lifecycle.IsServing;
         _quorum.SyncDone();
         _groups.SyncDone();
     }
