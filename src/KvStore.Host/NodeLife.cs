@@ -8,6 +8,7 @@ using KvStore.Host.Lifetime;
 using KvStore.Host.Web;
 using KvStore.Node;
 using KvStore.Node.Disk;
+using KvStore.Node.Log;
 
 namespace KvStore.Host;
 
@@ -34,6 +35,7 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
     {
         ActorSystem? system = null;
         FileDisk? disk = null;
+        EarlyRecovery? recovery = null;
         try
         {
             var file = arguments.ConfigFile is { } path ? Path.GetFullPath(path) : null;
@@ -47,11 +49,16 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
             // A spare only locks its folder, which stays new until the node has a group.
             var storage = group == SlotMap.SpareGroup ? null : disk;
             if (storage is not null)
+            {
                 identity = identity with { ReplicaId = storage.Identify(identity.ReplicaId, group).Replica };
+                recovery = StoreNode.BeginRecovery(nodeSettings, group, identity, TimeProvider.System, storage);
+            }
             var runtime = await ActorEngine.StartAsync(
                 NodeArguments.SystemName, NodeGroup.WithRole(config, group), logsJson);
             system = runtime.System;
-            var node = new StoreNode(runtime, nodeSettings, identity, TimeProvider.System, storage);
+            var node = recovery is null
+                ? new StoreNode(runtime, nodeSettings, identity, TimeProvider.System)
+                : new StoreNode(recovery, runtime, nodeSettings, identity, TimeProvider.System);
             var shutdown = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             node.ShutdownRequested = () => shutdown.TrySetResult();
             stopRequested = Task.WhenAny(stopRequested, shutdown.Task);
@@ -72,6 +79,7 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
         finally
         {
             // The store gives the folder back when it stops; this is for a start that did not come as far as a store.
+            recovery?.Dispose();
             disk?.Dispose();
         }
     }

@@ -1,11 +1,16 @@
 using System.CommandLine;
 using KvStore.Host;
 using KvStore.Host.Lifetime;
+using KvStore.Node;
 
 // Socket completions on the thread that polled them, and one such thread: together with the store that runs on its
 // caller this saves two thread hops a command. It must be said before the first socket exists.
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", "1");
+
+// The start is mostly loading and compiling code on one thread, so a second processor can do a part of it.
+if (args is ["node", ..] && Environment.ProcessorCount > 1)
+    new Thread(static () => StoreNode.WarmUp()) { Name = "kv-warm-up", IsBackground = true }.Start();
 
 var command = Commands.Create().Parse(args);
 if (command.Errors.Count > 0)

@@ -3,6 +3,7 @@ using KvStore.Engine.Seam;
 using KvStore.Node.Clients;
 using KvStore.Node.Disk;
 using KvStore.Node.Gateway;
+using KvStore.Node.Log;
 using KvStore.Node.Observation;
 using KvStore.Node.Services;
 using KvStore.Node.Store;
@@ -20,6 +21,7 @@ internal sealed class NodeActor(
     NodeIdentity identity,
     TimeProvider time,
     IDisk? disk,
+    EarlyRecovery? recovery,
     NodeEndpoints endpoints,
     KnownMembers members,
     TaskCompletionSource ended) : UntypedActor
@@ -43,7 +45,10 @@ internal sealed class NodeActor(
             IdleTimeout = settings.Gateway?.IdleTimeout ?? TimeSpan.Zero,
             MaxInputBytes = settings.Gateway?.InputBytes ?? long.MaxValue,
         };
-        var node = new NodeEnvironment(runtime, settings, identity, time, disk, clients, endpoints);
+        var node = new NodeEnvironment(runtime, settings, identity, time, disk, clients, endpoints)
+        {
+            Recovery = recovery,
+        };
         var store = Context.ActorOf(Props.Create(() => new StoreActor(node)), StoreName);
         _store = store;
         Context.Watch(store);

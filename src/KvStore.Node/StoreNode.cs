@@ -3,7 +3,9 @@ using KvStore.Engine;
 using KvStore.Engine.Seam;
 using KvStore.Node.Disk;
 using KvStore.Node.Gateway;
+using KvStore.Node.Log;
 using KvStore.Node.Observation;
+using KvStore.Node.Services;
 using KvStore.Node.Store;
 
 namespace KvStore.Node;
@@ -47,6 +49,32 @@ public sealed class StoreNode
     /// <exception cref="DataFolderException">The data folder belongs to another group.</exception>
     public StoreNode(
         INodeRuntime runtime, NodeSettings settings, NodeIdentity identity, TimeProvider time, IDisk? disk = null)
+        : this(runtime, settings, identity, time, disk, recovery: null)
+    {
+    }
+
+    /// <summary>Creates a node that continues a recovery from <see cref="BeginRecovery"/>.</summary>
+    /// <param name="recovery">Has the data folder, which becomes the node's.</param>
+    /// <param name="runtime">From <see cref="ActorEngine.StartAsync"/>.</param>
+    /// <param name="settings">The same as for the recovery.</param>
+    /// <param name="identity">The same as for the recovery.</param>
+    /// <param name="time">The clock.</param>
+    /// <exception cref="NodeSettingsException"><c>kv.group</c> disagrees with the system's roles.</exception>
+    /// <exception cref="DataFolderException">The data folder belongs to another group.</exception>
+    public StoreNode(
+        EarlyRecovery recovery, INodeRuntime runtime, NodeSettings settings, NodeIdentity identity, TimeProvider time)
+        : this(runtime, settings, identity, time, recovery?.Disk, recovery)
+    {
+        ArgumentNullException.ThrowIfNull(recovery);
+    }
+
+    private StoreNode(
+        INodeRuntime runtime,
+        NodeSettings settings,
+        NodeIdentity identity,
+        TimeProvider time,
+        IDisk? disk,
+        EarlyRecovery? recovery)
     {
         ArgumentNullException.ThrowIfNull(runtime);
         ArgumentNullException.ThrowIfNull(settings);
@@ -62,7 +90,8 @@ public sealed class StoreNode
         Endpoints = endpoints;
         var (members, ended) = (_members, _ended);
         _node = System.ActorOf(
-            Props.Create(() => new NodeActor(runtime, settings, identity, time, disk, endpoints, members, ended)),
+            Props.Create(
+                () => new NodeActor(runtime, settings, identity, time, disk, recovery, endpoints, members, ended)),
             NodeActor.Name);
     }
 
@@ -118,6 +147,28 @@ public sealed class StoreNode
     /// The others that were members when this node last was one: a node in its place asks them for the way back.
     /// </summary>
     public IReadOnlyList<Address> FormerMembers => _members.Addresses;
+
+    /// <summary>
+    /// Loads and compiles code that a store needs at its start. It is optional, and meant for a thread that would
+    /// otherwise be idle.
+    /// </summary>
+    public static void WarmUp() => JitWarmUp.Prepare();
+
+    /// <summary>Begins to read a data folder in the background, to overlap with the runtime's start.</summary>
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="group">The group that the runtime's roles will name.</param>
+    /// <param name="identity">The node's identity.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="disk">The data folder.</param>
+    public static EarlyRecovery BeginRecovery(
+        NodeSettings settings, string group, NodeIdentity identity, TimeProvider time, IDisk disk)
+    {
+        ArgumentNullException.ThrowIfNull(settings);
+        ArgumentNullException.ThrowIfNull(time);
+        settings = settings with { Replica = settings.Replica with { Durable = true } };
+        var replica = StoreParts.CreateReplica(settings, group, identity, time);
+        return new EarlyRecovery(disk, settings.Durability ?? new(), replica, time);
+    }
 
     /// <summary>Waits until the gateway is bound, or the node has failed before it was.</summary>
     /// <exception cref="IOException">Its port is taken, or its interface is not there.</exception>

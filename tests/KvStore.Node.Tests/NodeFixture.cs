@@ -3,6 +3,7 @@ using System.Text;
 using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Engine;
+using KvStore.Node.Disk;
 
 namespace KvStore.Node.Tests;
 
@@ -65,6 +66,20 @@ internal sealed class NodeFixture : IAsyncDisposable
         await node.StartAsync().WaitAsync(Patience);
         node.Cluster.Join((join?.Node ?? node).Cluster.SelfAddress);
         return new NodeFixture(node, incarnation, disk?.Disk);
+    }
+
+    /// <summary>Starts a lone node as the host does: its recovery first. It may fail, so nothing is awaited.</summary>
+    public static async Task<NodeFixture> RecoverEarlyAsync(string overrides, FileDisk disk)
+    {
+        var config = Configuration(overrides);
+        var settings = NodeSettings.From(config);
+        var identity = new NodeIdentity(new(0x4321), 0x5678, disk.Identify(new(0x77)).Replica);
+        var recovery = StoreNode.BeginRecovery(
+            settings, settings.Replica.Group.Name, identity, TimeProvider.System, disk);
+        var runtime = await ActorEngine.StartAsync("kvstore", config);
+        runtime.Membership.Cluster.Join(runtime.Membership.Cluster.SelfAddress);
+        var node = new StoreNode(recovery, runtime, settings, identity, TimeProvider.System);
+        return new NodeFixture(node, identity.Incarnation, disk);
     }
 
     public async Task<TcpClient> ConnectAsync()

@@ -16,7 +16,8 @@ internal sealed class StartupRecovery(
     Replica replica,
     OperatorLog operatorLog,
     TimeProvider time,
-    Action<double> progress)
+    Action<double> progress,
+    EarlyRecovery? early)
 {
     /// <summary>A few milliseconds of work.</summary>
     private const int StepBytes = 1024 * 1024;
@@ -35,10 +36,13 @@ internal sealed class StartupRecovery(
     /// <summary>The replica's clock when recovery completed.</summary>
     public string HighestVersion { get; private set; } = "";
 
+    /// <summary>Replays one step's worth of the folder; true after the last.</summary>
+    public static bool Replay(Recovery reader, Replica replica) => reader.Step(StepBytes, new ReplicaSink(replica));
+
     public void Start()
     {
-        _startedAt = time.GetTimestamp();
-        Reader = new Recovery(disk, replica.Persistence.Folder, settings.AcceptDamage);
+        _startedAt = early?.StartedAt ?? time.GetTimestamp();
+        Reader = early?.Reader ?? new Recovery(disk, replica.Persistence.Folder, settings.AcceptDamage);
     }
 
     /// <summary>Replays the next part. Returns the end of the log after the last part, and null before.</summary>
@@ -68,7 +72,8 @@ internal sealed class StartupRecovery(
     {
         try
         {
-            return reader.Step(StepBytes, new ReplicaSink(replica));
+            early?.ThrowIfFailed();
+            return Replay(reader, replica);
         }
         catch (CorruptLogException error)
         {

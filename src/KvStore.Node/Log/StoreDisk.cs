@@ -34,10 +34,11 @@ internal sealed class StoreDisk : IStoreLog
         OperatorLog operatorLog,
         TimeProvider time,
         IActorRef store,
-        Action<double> progress)
+        Action<double> progress,
+        EarlyRecovery? early)
     {
         (_disk, _settings, _replica, _operatorLog, _time, _store) = (disk, settings, replica, operatorLog, time, store);
-        Recovery = new(disk, settings, replica, operatorLog, time, progress);
+        Recovery = new(disk, settings, replica, operatorLog, time, progress, early);
         Log = new(disk, settings, replica, time);
         _setAside = new(disk, settings.Folder, replica, operatorLog.SetAside, store);
         replica.Persistence.IsRecovering = true;
@@ -85,9 +86,10 @@ internal sealed class StoreDisk : IStoreLog
         OperatorLog operatorLog,
         TimeProvider time,
         IActorRef store,
-        Action<double> progress) =>
+        Action<double> progress,
+        EarlyRecovery? early = null) =>
         disk is null ? new NoLog()
-            : new StoreDisk(disk, settings ?? new DurabilitySettings(), replica, operatorLog, time, store, progress);
+            : new StoreDisk(disk, settings ?? new(), replica, operatorLog, time, store, progress, early);
 
     public void Start(ITimerScheduler timers)
     {

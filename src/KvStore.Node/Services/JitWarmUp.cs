@@ -37,30 +37,25 @@ internal static class JitWarmUp
             Run(settings, nodeInfo, views);
     }
 
+    /// <summary>Runs the part that needs no node, on any thread, so that the store finds it compiled.</summary>
+    public static void Prepare()
+    {
+        _ = StoreCommands.Table;
+        using var origin = new Replica(new() { Name = "origin" }, new(1), 1, "origin");
+        using var peer = new Replica(new() { Name = "peer" }, new(2), 2, "peer");
+        Join(origin, peer, nowMs: 1);
+        origin.Data.Set("k"u8, "v"u8);
+        origin.Flush();
+        Deliver(origin, peer);
+    }
+
     private static void Run(NodeSettings settings, NodeInfo nodeInfo, CommandViews views)
     {
         nodeInfo.IsWarmingUp = true;
         var inMemory = settings.Replica with { Durable = false, WaitsForMajority = false };
         using var origin = new Replica(inMemory with { Name = "origin" }, new(1), 1, "origin");
         using var peer = new Replica(inMemory with { Name = "peer" }, new(2), 2, "peer");
-        origin.Advance(nodeInfo.StartedAtMs);
-        origin.MemberUp(origin.Member);
-        origin.Tick();
-        origin.MemberUp(peer.Member);
-        peer.MemberUp(origin.Member);
-        peer.MemberUp(peer.Member);
-        // Mutations are taken of those only that are registered, and a replica registers when it joins.
-        for (var tick = 1; !peer.Ready && tick < MaxTicksToJoin; tick++)
-        {
-            foreach (var replica in (Replica[])[origin, peer])
-            {
-                replica.Advance(nodeInfo.StartedAtMs + (100 * tick));
-                replica.Tick();
-                replica.Flush();
-            }
-            Deliver(origin, peer);
-            Deliver(peer, origin);
-        }
+        Join(origin, peer, nodeInfo.StartedAtMs);
         views = views with { Databases = new ReplicaViews(origin).Databases, Replica = origin };
         var executor = new CommandExecutor(StoreCommands.Table, views, settings.Limits);
         var dispatcher = new CommandDispatcher(executor);
@@ -79,6 +74,28 @@ internal static class JitWarmUp
             Deliver(peer, origin);
         }
         nodeInfo.IsWarmingUp = false;
+    }
+
+    private static void Join(Replica origin, Replica peer, long nowMs)
+    {
+        origin.Advance(nowMs);
+        origin.MemberUp(origin.Member);
+        origin.Tick();
+        origin.MemberUp(peer.Member);
+        peer.MemberUp(origin.Member);
+        peer.MemberUp(peer.Member);
+        // Mutations are taken of those only that are registered, and a replica registers when it joins.
+        for (var tick = 1; !peer.Ready && tick < MaxTicksToJoin; tick++)
+        {
+            foreach (var replica in (Replica[])[origin, peer])
+            {
+                replica.Advance(nowMs + (100 * tick));
+                replica.Tick();
+                replica.Flush();
+            }
+            Deliver(origin, peer);
+            Deliver(peer, origin);
+        }
     }
 
     private static void Deliver(Replica from, Replica to)

@@ -1,6 +1,7 @@
 using KvStore.Core.Log;
 using KvStore.Engine.Seam;
 using KvStore.Node.Clients;
+using KvStore.Node.Log;
 
 namespace KvStore.Node.Services;
 
@@ -19,4 +20,8 @@ public sealed record NodeEnvironment(
     TimeProvider Time,
     IDisk? Disk,
     ClientRegistry Clients,
-    NodeEndpoints Endpoints);
+    NodeEndpoints Endpoints)
+{
+    /// <summary>The recovery of <see cref="Disk"/>, if it has begun already.</summary>
+    internal EarlyRecovery? Recovery { get; init; }
+}

@@ -24,11 +24,11 @@ internal sealed record StoreParts(
     public static StoreParts Create(NodeEnvironment node, IActorRef store, ILoggingAdapter logger)
     {
         var link = new ClusterLink(node.Runtime, store);
-        var replica = CreateReplica(node, link.Cluster);
+        var replica = ReplicaOf(node, link.Cluster);
         var operatorLog = new OperatorLog(logger, replica, node.Time);
         var log = StoreDisk.Open(
             node.Disk, node.Settings.Durability, replica, operatorLog, node.Time, store,
-            share => node.Endpoints.Recovered = share);
+            share => node.Endpoints.Recovered = share, node.Recovery);
         var shard = new Shard(replica, log, link, operatorLog, store);
         var cluster = new ClusterServices(node, link, shard, operatorLog, store, logger);
         var services = new NodeServices(node, shard, cluster, operatorLog, store);
@@ -37,22 +37,26 @@ internal sealed record StoreParts(
         return new(shard, batches, cluster, services, busy);
     }
 
-    private static Replica CreateReplica(NodeEnvironment node, Cluster cluster)
+    /// <summary>Creates a replica that does not know its cluster member yet.</summary>
+    public static Replica CreateReplica(NodeSettings node, string group, NodeIdentity identity, TimeProvider time)
     {
-        var (limits, identity) = (node.Settings.Limits, node.Identity);
-        var seeds = ClusterAdministration.Seeds(node.Runtime.System);
-        var settings = node.Settings.Replica with
+        var settings = node.Replica with
         {
-            LongestBytes = (limits.MaxKeyBytes, limits.MaxValueBytes),
-            Group = node.Settings.Replica.Group with
-            {
-                Name = GroupRoles.GroupOf(cluster.SelfRoles),
-                IsFounder = seeds.Count == 0 || seeds[0].Equals(cluster.SelfAddress),
-            },
+            LongestBytes = (node.Limits.MaxKeyBytes, node.Limits.MaxValueBytes),
+            Group = node.Replica.Group with { Name = group },
         };
-        var member = PeerDirectory.Key(cluster.SelfUniqueAddress);
-        var replica = new Replica(settings, identity.Incarnation, identity.HashSeed, member, identity.ReplicaId);
-        replica.Advance(node.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var replica = new Replica(settings, identity.Incarnation, identity.HashSeed, member: "", identity.ReplicaId);
+        replica.Advance(time.GetUtcNow().ToUnixTimeMilliseconds());
+        return replica;
+    }
+
+    private static Replica ReplicaOf(NodeEnvironment node, Cluster cluster)
+    {
+        var replica = node.Recovery?.TakeReplica()
+            ?? CreateReplica(node.Settings, GroupRoles.GroupOf(cluster.SelfRoles), node.Identity, node.Time);
+        var seeds = ClusterAdministration.Seeds(node.Runtime.System);
+        replica.Rename(PeerDirectory.Key(cluster.SelfUniqueAddress));
+        replica.Administration.SetFounder(seeds.Count == 0 || seeds[0].Equals(cluster.SelfAddress));
         return replica;
     }
 }

@@ -91,6 +91,10 @@ public sealed class Administration
         _context.NextStatusMs = 0;
     }
 
+    /// <summary>Sets <see cref="GroupSettings.IsFounder"/>, which is known only after recovery has begun.</summary>
+    public void SetFounder(bool isFounder) =>
+        _context.Settings = Settings with { Group = Settings.Group with { IsFounder = isFounder } };
+
     /// <summary>Creates or changes users on all replicas, all or none. Empty rules delete a user.</summary>
     /// <returns>Null on success, otherwise a complete error line.</returns>
     public string? PutUsers(params IReadOnlyList<(string Name, string Rules)> changes) => _users.Put(changes);
