@@ -1,15 +1,14 @@
+using System.IO.Pipelines;
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace KvStore.Node.Gateway;
 
-/// <summary>Has Kestrel speak TLS on a port of the gateway.</summary>
+/// <summary>TLS on a port of the gateway: the handshake, and who is trusted.</summary>
 internal static class GatewayEncryption
 {
     // What a certificate may be used for, where it says that: to be a client.
@@ -17,21 +16,14 @@ internal static class GatewayEncryption
 
     private const string CommonNameAttribute = "2.5.4.3";
 
-    /// <summary>Kestrel's middleware asks for services that exist in a web application only.</summary>
-    public static void Prepare(KestrelServerOptions options)
-    {
-        var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore();
-        options.ApplicationServices = builder.Build().Services;
-    }
+    // A client that never finishes its handshake must not keep a socket.
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Has the port speak TLS.</summary>
-    public static void Encrypt(this ListenOptions listen, GatewayTls tls)
-    {
-        // Kestrel would offer the versions of HTTP to clients that ask for a protocol.
-        listen.Protocols = HttpProtocols.Http1;
-        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(Options(tls)) });
-    }
+    /// <summary>
+    /// Has the port speak TLS. Kestrel's <c>UseHttps</c> would suspend and resume four nested reads for each request.
+    /// </summary>
+    public static void Encrypt(this ListenOptions listen, GatewayTls tls, TimeProvider time) =>
+        listen.Use(next => transport => ServeAsync(transport, next, tls, time));
 
     /// <summary>The common name in the certificate that a client has shown; null without one.</summary>
     public static string? CommonName(ConnectionContext transport) =>
@@ -70,6 +62,26 @@ internal static class GatewayEncryption
         };
     }
 
+    private static async Task ServeAsync(
+        ConnectionContext transport, ConnectionDelegate next, GatewayTls tls, TimeProvider time)
+    {
+        var records = new TlsRecordStream(transport.Transport);
+        await using var ssl = new SslStream(records);
+        try
+        {
+            using var timeout = new CancellationTokenSource(HandshakeTimeout, time);
+            await ssl.AuthenticateAsServerAsync(Options(tls), timeout.Token);
+        }
+        catch (Exception error) when (error is AuthenticationException or IOException or OperationCanceledException)
+        {
+            return;
+        }
+        transport.Features.Set<ITlsConnectionFeature>(
+            new TlsConnectionFeature { ClientCertificate = ssl.RemoteCertificate as X509Certificate2 });
+        transport.Transport = new Plaintext(new TlsReader(ssl, records), new TlsWriter(ssl, records.Output));
+        await next(transport);
+    }
+
     // The system's authorities don't count, and revocation lists would have to be fetched.
     private static bool IsTrusted(X509Certificate2 certificate, X509Chain? sent, X509Certificate2Collection trusted)
     {
@@ -83,4 +95,6 @@ internal static class GatewayEncryption
             chain.ChainPolicy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
         return chain.Build(certificate);
     }
+
+    private sealed record Plaintext(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

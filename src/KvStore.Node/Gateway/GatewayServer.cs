@@ -122,7 +122,6 @@ internal sealed class GatewayServer
         var tls = _settings.Tls;
         if (tls is not null)
         {
-            GatewayEncryption.Prepare(options);
             tls.Certificates.Failed = e =>
                 _log.Warning("cannot load the renewed certificate; keeping the old one: {0}", e.Message);
         }
@@ -130,7 +129,7 @@ internal sealed class GatewayServer
         {
             _listen = listen;
             if (tls is { Port: null })
-                listen.Encrypt(tls);
+                listen.Encrypt(tls, _time);
             listen.Run(ServeAsync);
         });
         if (tls is { Port: { } port })
@@ -139,7 +138,7 @@ internal sealed class GatewayServer
             options.Listen(_encryptedAt, listen =>
             {
                 _encrypted = listen;
-                listen.Encrypt(tls);
+                listen.Encrypt(tls, _time);
                 listen.Run(ServeAsync);
             });
         }
