@@ -1,9 +1,10 @@
 using KvStore.Engine.Membership;
+using KvStore.Hocon;
 using static Akka.Actor.CoordinatedShutdown;
 
 namespace KvStore.Engine.Tests.Membership;
 
-/// <summary>Which ends of a membership stop the node. After any other it rejoins.</summary>
+/// <summary>Which ends of a membership stop the node, and where its proxy of the store runs.</summary>
 public sealed class MemberSystemTests
 {
     [Fact]
@@ -23,5 +24,26 @@ public sealed class MemberSystemTests
     {
         MemberSystem.IsLeave(ClusterDowningReason.Instance, wasLeaving: false).ShouldBeFalse();
         MemberSystem.IsLeave(reason: null, wasLeaving: false).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task The_proxy_at_the_stores_path_is_a_carrier_and_starts_no_second_loop()
+    {
+        const string settings = """
+            akka.loglevel = ERROR
+            akka.actor.provider = cluster
+            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+            """;
+        var runtime = await ActorEngine.StartAsync(
+            "kvstore", ConfigurationFactory.ParseString(ActorEngine.Defaults(HoconObject.Empty).Render() + settings));
+        try
+        {
+            var proxy = runtime.Membership.StoreProxy.ShouldBeAssignableTo<ActorRefWithCell>()!;
+            proxy.Underlying.Props.Dispatcher.ShouldBe("akka.actor.carrier-dispatcher");
+        }
+        finally
+        {
+            await runtime.System.Terminate();
+        }
     }
 }
