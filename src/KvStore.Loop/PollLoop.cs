@@ -14,6 +14,9 @@ public sealed class PollLoop
     /// </summary>
     private static readonly TimeSpan MaxRound = TimeSpan.FromMicroseconds(150);
 
+    /// <summary>The limit after <see cref="ExtendRound"/>. Longer rounds save little more, and delay replies.</summary>
+    private static readonly TimeSpan MaxExtendedRound = TimeSpan.FromMicroseconds(500);
+
     [ThreadStatic]
     private static PollLoop? t_current;
 
@@ -26,9 +29,12 @@ public sealed class PollLoop
     private readonly TimeProvider _time;
     private readonly Action<Exception> _onError;
     private readonly Spin _spin;
+    private readonly Spin _roundSpin;
     private readonly Func<bool> _look;
     private long _lastName;
     private long _roundBegan;
+    private TimeSpan _roundLimit = MaxRound;
+    private bool _roundAwaitsInput;
     private int _found;
 
     // 1 from before the loop looks for work the last time until its wait has ended: who posts then has to wake it.
@@ -46,6 +52,7 @@ public sealed class PollLoop
     {
         _time = time;
         _spin = new Spin(time);
+        _roundSpin = new Spin(time);
         _look = Look;
         _onError = onError;
         new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
@@ -92,6 +99,17 @@ public sealed class PollLoop
         _ends.Add(work);
     }
 
+    /// <summary>
+    /// Lets this round go on for longer while sockets are ready, so that more requests share the work at its end.
+    /// Called on the loop.
+    /// </summary>
+    /// <param name="awaitsInput">Whether a loop that <see cref="Spins"/> also waits a moment if none is ready.</param>
+    public void ExtendRound(bool awaitsInput)
+    {
+        _roundLimit = MaxExtendedRound;
+        _roundAwaitsInput |= awaitsInput;
+    }
+
     /// <summary>Keeps the thread running until <see cref="Release"/>. Any thread, while another holds it.</summary>
     public void Hold() => Interlocked.Increment(ref _holders);
 
@@ -126,7 +144,9 @@ public sealed class PollLoop
         t_current = this;
         while (IsHeld || !_posted.IsEmpty || _ends.Count > 0)
         {
-            var ready = _posted.IsEmpty && _ends.Count == 0 ? Sleep() : _epoll.Wait(timeoutMs: 0);
+            var isIdle = _posted.IsEmpty && _ends.Count == 0;
+            var hasMore = !isIdle && _roundAwaitsInput && Spins && _roundSpin.Until(_look);
+            var ready = hasMore ? _found : isIdle ? Sleep() : _epoll.Wait(timeoutMs: 0);
             for (var i = 0; i < ready; i++)
             {
                 // What was forgotten meanwhile has no name any more.
@@ -137,7 +157,7 @@ public sealed class PollLoop
             // What posts itself again waits for the sockets.
             for (var left = _posted.Count; left > 0 && _posted.TryDequeue(out var work); left--)
                 Execute(work);
-            EndRound(isForced: ready == 0);
+            EndRound(isForced: ready == 0 && !hasMore);
         }
         _epoll.Dispose();
     }
@@ -172,9 +192,10 @@ public sealed class PollLoop
 
     private void EndRound(bool isForced)
     {
-        if (_ends.Count == 0 || (!isForced && _time.GetElapsedTime(_roundBegan) < MaxRound))
+        if (_ends.Count == 0 || (!isForced && _time.GetElapsedTime(_roundBegan) < _roundLimit))
             return;
         Rounds++;
+        (_roundLimit, _roundAwaitsInput) = (MaxRound, false);
         // What is asked for meanwhile belongs to the next round.
         var count = _ends.Count;
         for (var i = 0; i < count; i++)

@@ -51,10 +51,10 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     /// <summary>True while writes must wait for a clock reservation. A blocked log refuses them instead.</summary>
     public bool AwaitsClockReservation => replica.Ready && !replica.Persistence.MayStamp && !log.IsBlocked;
 
-    // Only when this node's clients wait for the disk anyway and no coordinator needs an answer. A thread that is not
-    // a loop may be the one that receives heartbeats.
+    // Only when a client or a coordinator waits for the disk anyway. A thread that is not a loop may be the one that
+    // receives heartbeats.
     private bool MayWaitForDisk =>
-        PollLoop.Current is not null && Gate.Count(HoldReason.Sync) > 0 && !replica.Quorum.AwaitsSync;
+        PollLoop.Current is not null && (Gate.Count(HoldReason.Sync) > 0 || replica.Quorum.AwaitsSync);
 
     /// <summary>Begins recovery from the log.</summary>
     public void Start(ITimerScheduler timers)
@@ -132,6 +132,9 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             && (!log.DefersFlush || replica.Quorum.NeedsFlush || replica.Leadership.NeedsFlush
                 || replica.Groups.NeedsFlush))
             QueueFlush();
+        // A quorum phase costs every voter a wake-up, and perhaps a sync, however few commands share it.
+        if (replica.Quorum.NeedsFlush)
+            PollLoop.Current?.ExtendRound(awaitsInput: true);
     }
 
     /// <summary>Sends the leader's replies now, without waiting for the end of another round.</summary>
@@ -169,6 +172,9 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             return;
         _isFlushQueued = true;
         _flush.TellAtEndOfRound();
+        // Where replies wait for a sync, a longer round would only leave the disk idle.
+        if (!log.AnswersOnItsTurn)
+            PollLoop.Current?.ExtendRound(awaitsInput: false);
     }
 
     private void WakeForBallots()
