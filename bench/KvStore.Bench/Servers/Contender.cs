@@ -8,7 +8,7 @@ namespace KvStore.Bench.Servers;
 /// <param name="StartAsync">Starts it, and returns when it serves.</param>
 internal sealed record Contender(string Name, string Program, Func<Launcher, Task<Server>> StartAsync)
 {
-    public static readonly string HostPath = Path.GetFullPath("src/KvStore.Host/bin/Release/net10.0/KvStore.Host");
+    public static readonly string HostPath = Path.GetFullPath("artifacts/bench/KvStore.Host");
 
     /// <summary>The same with another build of KvStore, by the path of its program; null for other servers.</summary>
     public Func<string, Contender>? OnBuild { get; init; }
