@@ -7,11 +7,24 @@ using KvStore.Client;
 
 namespace KvStore.Bench.Parts;
 
-/// <summary>Measures how long commands on a collection of a million members keep another client waiting.</summary>
+/// <summary>
+/// Measures how long commands on a collection of a million members, or on three million keys, keep another client
+/// waiting.
+/// </summary>
 internal static class Stalls
 {
     // Expiry and freeing go on after the reply, so the other client keeps asking for this long.
     private const int AftermathMs = 2000;
+
+    // Order matters: a row that does not fill works on what the previous one has left.
+    private static readonly (string Row, bool MustFill, string[] Commands)[] KeyspaceRows =
+    [
+        ("KEYS and SCAN without a match", true, ["KEYS none*", "SCAN 0 MATCH none* COUNT 100000000"]),
+        ("DBSIZE, INFO and RANDOMKEY", false, ["DBSIZE", "INFO", "RANDOMKEY"]),
+        ("FLUSHDB beside another database", false, ["SET other 1", "MOVE other 1", "FLUSHDB"]),
+        ("FLUSHALL", true, ["FLUSHALL"]),
+        ("FLUSHDB of the only database", true, ["FLUSHDB"]),
+    ];
 
     public static async Task<List<Figure>> RunAsync(Bench bench)
     {
@@ -35,6 +48,16 @@ internal static class Stalls
                         var longestMs = await MeasureAsync(server, commands, aftermath);
                         samples.Add(($"{type.Name}: {row}", server.Name, longestMs));
                     }
+                }
+            }
+            foreach (var server in turns)
+            {
+                foreach (var (row, mustFill, commands) in KeyspaceRows)
+                {
+                    if (mustFill)
+                        await Filler.FillAsync(server.Port, bench.Scaled(3_000_000));
+                    bench.Noise.Sample();
+                    samples.Add(($"keys: {row}", server.Name, await MeasureAsync(server, commands, aftermath)));
                 }
             }
         }

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Text;
+using KvStore.Commands.Removals;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -89,7 +90,8 @@ internal static class Audit
         : (ref CommandContext context) =>
         {
             method(ref context);
-            if (!context.IsSuspended && !IsQuery(in context))
+            // The method of a command that has begun a removal does not run again.
+            if ((!context.IsSuspended || context.Session.Waiting is Removal) && !IsQuery(in context))
                 context.Server.OnAdministered(context.Session, Describe(in context));
         };
 

@@ -1,11 +1,12 @@
 using KvStore.Commands.Sessions;
 using KvStore.Core.Memory;
+using KvStore.Core.Slots;
 
 namespace KvStore.Commands.Removals;
 
 /// <summary>
-/// The removals in progress, which take turns. Each locks the name of its key in all databases, because a transaction
-/// or script may select any of them. Used on the store's turn.
+/// The removals in progress, which take turns. One of members locks the name of its key in all databases, because a
+/// transaction or script may select any of them. Used on the store's turn.
 /// </summary>
 internal sealed class RemovalQueue
 {
@@ -21,9 +22,10 @@ internal sealed class RemovalQueue
     /// <summary>The removal that <see cref="Take"/> returns next.</summary>
     public Removal Next => _turns.Peek();
 
-    public IEnumerable<byte[]> Keys => _byKey.Keys;
+    public bool HasRoom => Count < MaxRemovals;
 
-    public bool HasRoomFor(ReadOnlySpan<byte> key) => Count < MaxRemovals && Find(key) is null;
+    /// <summary>The slot ranges that they write to.</summary>
+    public RangeSet Ranges => _turns.Aggregate(RangeSet.None, static (all, next) => all.With(next.Command.Ranges));
 
     public Removal? Find(ReadOnlySpan<byte> key) =>
         _byKey.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var removal) ? removal : null;
@@ -31,7 +33,8 @@ internal sealed class RemovalQueue
     /// <summary>Queues a removal for its next slice.</summary>
     public void Add(Removal removal)
     {
-        _byKey.Add(removal.Command.Key, removal);
+        if (removal.Command.Key is { } key)
+            _byKey.Add(key, removal);
         _turns.Enqueue(removal);
         Count++;
     }
@@ -40,7 +43,8 @@ internal sealed class RemovalQueue
     public Removal Take()
     {
         var removal = _turns.Dequeue();
-        _byKey.Remove(removal.Command.Key);
+        if (removal.Command.Key is { } key)
+            _byKey.Remove(key);
         Count--;
         return removal;
     }

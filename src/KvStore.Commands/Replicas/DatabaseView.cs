@@ -117,23 +117,6 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
         data.ScanKeys(cursor, budget, database, ref visitor, stops);
 
     /// <inheritdoc/>
-    public byte[]? Random()
-    {
-        if (Count == 0)
-            return null;
-        var found = new FirstKey();
-        // To the end from anywhere, and once more from the beginning.
-        var cursor = data.NextRandom();
-        for (var ends = 0; ends < 2 && found.Key is null;)
-        {
-            cursor = data.ScanKeys(cursor, budget: 1, database, ref found);
-            if (cursor == 0)
-                ends++;
-        }
-        return found.Key;
-    }
-
-    /// <inheritdoc/>
     public ulong NextRandom() => data.NextRandom();
 
     /// <inheritdoc/>
@@ -147,11 +130,4 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
         StorageKey.IsPlain(database, key) ? key : EncodedName(key);
 
     private ReadOnlySpan<byte> EncodedName(ReadOnlySpan<byte> key) => new StorageKey(database, key).In(ref _name);
-
-    private struct FirstKey : IKeyVisitor
-    {
-        public byte[]? Key { get; private set; }
-
-        public void Visit(ReadOnlySpan<byte> key, KeyType type) => Key ??= key.ToArray();
-    }
 }

@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Removals;
 using KvStore.Commands.Views;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Slices;
@@ -27,7 +26,7 @@ public sealed class RemovalRunner
         (_executor, _removals, _slice) = (executor, executor.Removals, AtomicWrites.Around(RemoveSlice));
         _unusedReply = new(new ReplyBuffer(executor.Limits.MaxReplyBytes));
         var groups = executor.Views.Replica.Groups;
-        groups.HoldFenceWhile(() => HasWork && _removals.Keys.Any(k => groups.Map.Fenced.ContainsSlot(Slot.OfKey(k))));
+        groups.HoldFenceWhile(() => HasWork && !_removals.Ranges.Within(groups.Map.Fenced).IsEmpty);
     }
 
     /// <summary>True while a removal is in progress.</summary>
@@ -41,7 +40,7 @@ public sealed class RemovalRunner
         var server = _executor.Views.Server;
         if ((server.Loading ? Errors.Loading : server.WriteRefusal) is { } refusal)
             _removals.Take().End(Interrupted + refusal);
-        else if (!_executor.Views.Replica.Groups.Owned.ContainsSlot(Slot.OfKey(_removals.Next.Command.Key)))
+        else if (!_removals.Next.Command.Ranges.Without(_executor.Views.Replica.Groups.Owned).IsEmpty)
             _removals.Take().End(Interrupted + "its slot has moved to another group");
         else if (_executor.Views.Replica.Data.MayWriteNow)
             Run(_removals.Take());
@@ -67,7 +66,7 @@ public sealed class RemovalRunner
 
     private void Run(Removal removal)
     {
-        var (shape, arguments, session, _, _) = removal.Command;
+        var (shape, arguments, session, _, _, _) = removal.Command;
         var context = new CommandContext(_executor, session, _unusedReply) { Spec = (CommandSpec)shape };
         context.Point(arguments.Take(0, arguments.Count));
         _current = removal;

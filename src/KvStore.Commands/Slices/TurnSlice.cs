@@ -25,6 +25,9 @@ internal struct TurnSlice
         _isEndless = context.IsNested;
     }
 
+    /// <summary>Begins a slice of a removal.</summary>
+    public TurnSlice(TimeProvider time) => _time = time;
+
     /// <summary>What it has taken, in timestamps.</summary>
     public readonly long Taken => _time.GetTimestamp() - _began;
 

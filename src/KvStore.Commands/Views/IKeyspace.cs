@@ -102,9 +102,6 @@ public interface IKeyspace
     ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor, RangeSet stops = default)
         where TVisitor : IKeyVisitor, allows ref struct;
 
-    /// <summary>Any key that clients see; null when there is none.</summary>
-    byte[]? Random();
-
     /// <summary>A number by chance. The same calls on a replica of the same seed give the same.</summary>
     ulong NextRandom();
 

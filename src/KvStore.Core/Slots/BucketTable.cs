@@ -27,6 +27,9 @@ internal unsafe struct BucketTable
     // The table halves when it has this many buckets for each record.
     private const int SparseBucketsPerRecord = 8;
 
+    // Their records fit in the first-level cache.
+    private const int ChainsAtOnce = 128;
+
     private readonly Arena _arena;
     private ulong[] _buckets = [];
 
@@ -126,12 +129,45 @@ internal unsafe struct BucketTable
         return merged;
     }
 
+    /// <summary>
+    /// Visits all records at once, several times as fast as a cursor: it follows many chains in turns, so that their
+    /// cache misses overlap. The table must not change meanwhile.
+    /// </summary>
+    public readonly void ForEach(Action<nint> visit)
+    {
+        Span<ulong> links = stackalloc ulong[ChainsAtOnce];
+        var (bucket, count) = (0, 0);
+        do
+        {
+            for (; count < links.Length && bucket < _buckets.Length; bucket++)
+                count += Enqueue(links, count, _buckets[bucket]);
+            var chains = links[..count];
+            count = 0;
+            foreach (var link in chains)
+            {
+                visit(AddressOf(link));
+                count += Enqueue(links, count, Next(link));
+            }
+        }
+        while (count > 0 || bucket < _buckets.Length);
+    }
+
     /// <summary>Forgets all records.</summary>
     public void Clear()
     {
         Resize(InitialBuckets);
         Array.Clear(_buckets);
         (_used, Count) = (InitialBuckets, 0);
+    }
+
+    // Returns how many links it added, without a branch: whether a chain ends cannot be predicted.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int Enqueue(Span<ulong> links, int count, ulong link)
+    {
+        if (Sse.IsSupported)
+            Sse.Prefetch0((void*)AddressOf(link));
+        links[count] = link;
+        return link != 0 ? 1 : 0;
     }
 
     private void Grow(IRecordHasher hasher)

@@ -1,4 +1,5 @@
 using KvStore.Core.Slots;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 
@@ -18,6 +19,12 @@ public sealed unsafe partial class Keyspace
 
     /// <summary>An expired member also leaves its collection's indexes, at the cost of this many buckets.</summary>
     private const int BucketsPerExpiredMember = 3;
+
+    /// <summary>A flush copies its survivors only if they are at most one in this many entries.</summary>
+    private const int EntriesPerSurvivor = 4;
+
+    /// <summary>Bounds the memory of those copies.</summary>
+    private const long MaxSurvivorBytes = 64 << 20;
 
     // Partitions take turns to be first, so that one busy queue cannot use every budget.
     private int _firstCollected;
@@ -199,4 +206,42 @@ public sealed unsafe partial class Keyspace
         }
         return (within << PartitionBits) | (uint)partition;
     }
+
+    /// <summary>Copies the entries above a version; null if they are too many, or copies would lose state.</summary>
+    private List<Survivor>? TryCopyNewer(VersionStamp version)
+    {
+        // A copy of a corrupt record would get a matching digest.
+        if (_suspects.Count > 0)
+            return null;
+        var (survivors, records) = (new List<Survivor>(), new List<nint>());
+        var (maxCount, bytes) = (Count / EntriesPerSurvivor, 0L);
+        foreach (var partition in _partitions)
+        {
+            records.Clear();
+            partition.FindNewer(version, records);
+            foreach (Record* record in records)
+            {
+                bytes += record->Size + partition.NameOf(record).Length;
+                if (survivors.Count == maxCount || bytes > MaxSurvivorBytes || partition.IsRetired(record))
+                    return null;
+                var entry = Record.View(record, _incarnationIds);
+                var name = partition.NameOf(record).ToArray();
+                survivors.Add(new(name, entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray()));
+            }
+        }
+        return survivors;
+    }
+
+    private long DropAllBut(List<Survivor> survivors)
+    {
+        var (dropped, observer) = (DropAll(), Observer);
+        // For observers these entries have not changed.
+        Observer = null;
+        foreach (var (name, version, kind, expiresAtMs, value) in survivors)
+            Apply(name, new EntryView(version, kind, expiresAtMs, value), out _, out _);
+        Observer = observer;
+        return dropped - Count;
+    }
+
+    private sealed record Survivor(byte[] Name, VersionStamp Version, EntryKind Kind, long ExpiresAtMs, byte[] Value);
 }

@@ -249,15 +249,16 @@ public sealed unsafe partial class Keyspace : IDisposable
             return 0;
         FlushVersion = flushVersion;
         _observer?.OnFlushed();
-        if (_newest > flushVersion)
-        {
-            var dropped = Sum(p => p.DropUpTo(flushVersion));
-            foreach (var partition in _partitions)
-                partition.ReviewAll(_nowMs);
-            return dropped;
-        }
         // The usual FLUSHALL covers everything: millions of records need not be visited to be forgotten.
-        return DropAll();
+        if (_newest <= flushVersion)
+            return DropAll();
+        // A few writes of other nodes overtook it. Writing those again is much cheaper than removing all the others.
+        if (TryCopyNewer(flushVersion) is { } survivors)
+            return DropAllBut(survivors);
+        var dropped = Sum(p => p.DropUpTo(flushVersion));
+        foreach (var partition in _partitions)
+            partition.ReviewAll(_nowMs);
+        return dropped;
     }
 
     /// <summary>

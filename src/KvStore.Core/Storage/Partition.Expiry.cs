@@ -185,6 +185,10 @@ internal sealed unsafe partial class Partition
         return (clock, hasMissing);
     }
 
+    /// <summary>Whether a record is a value that only waits to become a tombstone.</summary>
+    public bool IsRetired(Record* record) =>
+        record->Form == RecordForm.Member && record->Kind == EntryKind.Value && SetOf(record)->IsRetired;
+
     private bool TryRetire(MemberSet* set, long nowMs)
     {
         if (set->IsRetired || set->Live <= MembersPerStep || !set->HasExpiredWhole(MembersOf(set->Key).Rule, nowMs))
@@ -195,10 +199,6 @@ internal sealed unsafe partial class Partition
         Observer?.OnExpired(Record.Key(set->Key));
         return true;
     }
-
-    /// <summary>Whether a record is a value that only waits to become a tombstone.</summary>
-    private bool IsRetired(Record* record) =>
-        record->Form == RecordForm.Member && record->Kind == EntryKind.Value && SetOf(record)->IsRetired;
 
     private void Review(Record* lapsed, in ExpiryRule rule, long nowMs)
     {

@@ -136,6 +136,19 @@ internal sealed unsafe partial class Partition
         return freed + (merged / bucketsPerMember);
     }
 
+    /// <summary>Adds the records of the entries above a version to a list.</summary>
+    public void FindNewer(VersionStamp version, List<nint> found)
+    {
+        void Test(nint address)
+        {
+            var record = (Record*)address;
+            if (record->Clock >= version.Clock && IsEntry(record) && Record.Version(record, _incarnations) > version)
+                found.Add(address);
+        }
+        _keys.ForEach(Test);
+        _members.ForEach(Test);
+    }
+
     /// <summary>
     /// Drops every entry at or below <paramref name="flushVersion"/>; how many.
     /// </summary>

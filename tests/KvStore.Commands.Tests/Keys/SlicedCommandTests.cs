@@ -53,6 +53,22 @@ public sealed class SlicedCommandTests : IDisposable
         reply.ShouldStartWith($"*2\r\n$1\r\n0\r\n*{Keys}\r\n$");
     }
 
+    [Theory]
+    [InlineData(1, "$5\r\nkey:0\r\n")]
+    [InlineData(0, "$-1\r\n")]
+    public void Randomkey_among_expired_keys_is_sliced(int liveKeys, string expected)
+    {
+        for (var i = liveKeys; i < Keys; i++)
+            _store.Replica.Data.Set(Encode($"key:{i}"), "v"u8, TestStore.StartMs + 1);
+        _store.Replica.Advance(TestStore.StartMs + 2);
+        _store.Time.Step = TimeSpan.FromMilliseconds(1);
+        var reply = _store.Resp("RANDOMKEY");
+        _store.IsSuspended.ShouldBeTrue();
+        while (_store.IsSuspended)
+            reply += _store.Resume();
+        reply.ShouldBe(expected);
+    }
+
     [Fact]
     public void Mget_of_many_keys_is_sliced_and_keeps_their_order()
     {

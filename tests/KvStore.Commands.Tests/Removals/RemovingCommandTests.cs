@@ -38,11 +38,11 @@ public sealed class RemovingCommandTests
         sliced.Dispatcher.Run(batch, session).ShouldBe(BatchStatus.Suspended);
         while (sliced.Removals.HasWork)
         {
-            (sliced.Replica.Status.LastNumber - written).ShouldBeLessThanOrEqualTo(Removal.SliceMembers);
+            (sliced.Replica.Status.LastNumber - written).ShouldBeLessThanOrEqualTo(MemberRemoval.SliceMembers);
             written = sliced.Replica.Status.LastNumber;
             sliced.Removals.RunSlice();
         }
-        (sliced.Replica.Status.LastNumber - written).ShouldBeLessThanOrEqualTo(Removal.SliceMembers + 1);
+        (sliced.Replica.Status.LastNumber - written).ShouldBeLessThanOrEqualTo(MemberRemoval.SliceMembers + 1);
         sliced.Dispatcher.Run(batch, session).ShouldBe(BatchStatus.Done);
 
         ("*1\r\n" + Encoding.Latin1.GetString(batch.Output.Written)).ShouldBe(expected);

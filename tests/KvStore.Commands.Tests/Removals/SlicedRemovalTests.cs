@@ -7,7 +7,7 @@ namespace KvStore.Commands.Tests.Removals;
 /// <summary>Large removals among other clients. Node 0 is the leader, and time stands still.</summary>
 public sealed class SlicedRemovalTests : IDisposable
 {
-    private const int Slice = Removal.SliceMembers;
+    private const int Slice = MemberRemoval.SliceMembers;
     private const int Length = 3 * Slice;
 
     private static readonly string KeepLastTen = $"LTRIM k {Length - 10} -1";

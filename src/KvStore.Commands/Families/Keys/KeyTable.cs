@@ -80,6 +80,8 @@ internal static class KeyTable
         {
             Syntax = "[ASYNC | SYNC]",
             Summary = "Remove all keys from the current database",
+            Difference = "Above 10,000 entries on the node, other clients are served meanwhile and may see a part of "
+                + "the keys.",
             Complexity = "O(N) where N is the number of keys in all databases",
         },
         new(WholeGroup, "swapdb", 3, Write | Fast | Dangerous, NoKey, SwapCommand.Swap)
@@ -97,7 +99,7 @@ internal static class KeyTable
             Syntax = "key db",
             Summary = "Move a key to another database",
         },
-        new(Group, "randomkey", 1, ReadOnly, NoKey, KeyspaceCommands.RandomKey)
+        new(Group, "randomkey", 1, ReadOnly, NoKey, WalkCommands.RandomKey)
         {
             Summary = "Return a random key from the keyspace",
         },

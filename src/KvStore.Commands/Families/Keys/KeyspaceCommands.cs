@@ -1,4 +1,6 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Slices;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Keys;
@@ -6,40 +8,31 @@ namespace KvStore.Commands.Families.Keys;
 /// <summary>Commands on databases, and on all keys of one at once.</summary>
 internal static class KeyspaceCommands
 {
-    public static void DbSize(ref CommandContext context) => context.Reply.Integer(context.Keyspace.Count);
+    /// <summary>With up to this many entries in all databases, a flush is one step of about ten milliseconds.</summary>
+    public const int MaxEntriesFlushedAtOnce = 10_000;
 
-    public static void RandomKey(ref CommandContext context)
-    {
-        if (context.Keyspace.Random() is { } key)
-            context.Reply.Bulk(key);
-        else
-            context.Reply.Null();
-    }
+    public static void DbSize(ref CommandContext context) => context.Reply.Integer(context.Keyspace.Count);
 
     public static void FlushAll(ref CommandContext context)
     {
         if (!TryMode(ref context))
             return;
-        // The flush version would also cover the keys that are on their way to or from another group.
-        var groups = context.Replica.Groups;
-        if (groups.Map.Move is { } move && (move.From == groups.Name || move.To == groups.Name))
-        {
-            for (var database = 0; database < context.DatabaseCount; database++)
-                context.Database(database).Flush();
-        }
+        if (IsMoving(context.Replica.Groups))
+            DeleteKeys(ref context, first: 0, last: context.DatabaseCount - 1);
         else
-        {
-            context.Keyspace.FlushAll();
-        }
-        context.Reply.Ok();
+            RaiseFlushVersion(ref context);
     }
 
     public static void FlushDatabase(ref CommandContext context)
     {
         if (!TryMode(ref context))
             return;
-        context.Keyspace.Flush();
-        context.Reply.Ok();
+        // Another replica could be writing to another database, and the flush version would cover that write too.
+        var isEverything = context.Replica.Status.IsOnlyReplica && context.Keyspace.Count == context.KeyCount;
+        if (isEverything && IsLarge(in context) && !IsMoving(context.Replica.Groups))
+            RaiseFlushVersion(ref context);
+        else
+            DeleteKeys(ref context, context.Keyspace.Database, context.Keyspace.Database);
     }
 
     public static void Select(ref CommandContext context)
@@ -85,6 +78,31 @@ internal static class KeyspaceCommands
         }
         index = (int)value;
         return true;
+    }
+
+    // The flush version would also cover the keys that are on their way to or from another group.
+    private static bool IsMoving(Groups groups) =>
+        groups.Map.Move is { } move && (move.From == groups.Name || move.To == groups.Name);
+
+    private static bool IsLarge(ref readonly CommandContext context) =>
+        context.Replica.Data.EntryCount > MaxEntriesFlushedAtOnce;
+
+    private static void RaiseFlushVersion(ref CommandContext context)
+    {
+        context.Keyspace.FlushAll();
+        context.Reply.Ok();
+    }
+
+    private static void DeleteKeys(ref CommandContext context, int first, int last)
+    {
+        if (IsLarge(in context) && context.MayBeginRemoval())
+        {
+            context.BeginFlush(first, last);
+            return;
+        }
+        for (var database = first; database <= last; database++)
+            context.Database(database).Flush();
+        context.Reply.Ok();
     }
 
     private static bool TryMode(ref CommandContext context)

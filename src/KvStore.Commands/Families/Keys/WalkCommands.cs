@@ -9,7 +9,7 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Families.Keys;
 
 /// <summary>
-/// KEYS and SCAN, which walk over all keys, or many: in slices, between which other clients are served.
+/// KEYS, SCAN and RANDOMKEY, which may walk over all keys: in slices, between which other clients are served.
 /// </summary>
 internal static class WalkCommands
 {
@@ -41,6 +41,32 @@ internal static class WalkCommands
             return;
         var isWithinRange = groups.IsActive && next >= RangeSet.Ranges;
         context.Reply.EndDeferredScan(mark, isWithinRange ? CursorTag.Add(next, self) : next, count);
+    }
+
+    /// <summary>Takes the first key after a random cursor. That is a long walk if nearly all have expired.</summary>
+    public static void RandomKey(ref CommandContext context)
+    {
+        var earlier = context.Session.Waiting as SlicedReply;
+        // From anywhere to the end, and once more from the beginning.
+        var passes = earlier?.Left ?? (context.Keyspace.Count == 0 ? 0 : 2);
+        var cursor = earlier?.Next ?? (passes == 0 ? 0 : context.Keyspace.NextRandom());
+        var (found, slice) = (default(FirstKey), new TurnSlice(in context));
+        while (passes > 0)
+        {
+            cursor = context.Keyspace.Scan(cursor, budget: 1, ref found);
+            if (found.Key is not null)
+            {
+                context.Reply.Bulk(found.Key);
+                return;
+            }
+            passes -= cursor == 0 ? 1 : 0;
+            if (!slice.IsOver())
+                continue;
+            earlier ??= new SlicedReply();
+            earlier.Suspend(ref context, context.Reply.BeginDeferred(), count: 0, slice.Taken, cursor, passes);
+            return;
+        }
+        context.Reply.Null();
     }
 
     /// <summary>
@@ -85,6 +111,13 @@ internal static class WalkCommands
             earlier.Suspend(ref context, mark, keys.Count, slice.Taken, cursor, budget);
             return null;
         }
+    }
+
+    private struct FirstKey : IKeyVisitor
+    {
+        public byte[]? Key { get; private set; }
+
+        public void Visit(ReadOnlySpan<byte> key, KeyType type) => Key ??= key.ToArray();
     }
 
     /// <summary>Writes the keys that match as they are visited.</summary>

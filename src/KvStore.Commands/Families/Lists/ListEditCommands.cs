@@ -107,7 +107,8 @@ internal static class ListEditCommands
         context.Reply.Ok();
     }
 
-    private static Removal RemovalOfRest(in MemberList elements, int skipped, byte[] value, long count, int removed)
+    private static MemberRemoval RemovalOfRest(
+        in MemberList elements, int skipped, byte[] value, long count, int removed)
     {
         var limit = count is 0 or long.MinValue ? long.MaxValue : Math.Abs(count) - removed;
         var rest = new MemberRange(

@@ -43,7 +43,7 @@ internal static class AddCommand
         id.WriteTo(context.Reply);
     }
 
-    private static Removal RemovalOf(MemberRange entries, StreamId id) =>
+    private static MemberRemoval RemovalOf(MemberRange entries, StreamId id) =>
         new(KeyType.Stream, (reply, _) => id.WriteTo(reply), entries)
         {
             Events = [StreamType.Added, StreamType.Trimmed],

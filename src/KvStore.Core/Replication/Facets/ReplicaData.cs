@@ -191,6 +191,14 @@ public sealed class ReplicaData
     /// <summary>Deletes all keys of a database, from 0 to 15, one by one.</summary>
     public void FlushDatabase(int database) => _writes.FlushDatabase(database);
 
+    /// <summary>One step of <see cref="FlushDatabase"/>. Returns the next cursor, or 0 after the last key.</summary>
+    /// <param name="database">From 0 to 15.</param>
+    /// <param name="cursor">0, or the result of the last call.</param>
+    /// <param name="budget">About how many keys to delete.</param>
+    /// <param name="ranges">Keys in other ranges stay.</param>
+    public ulong DeleteKeys(int database, ulong cursor, int budget, RangeSet ranges) =>
+        _writes.DeleteKeys(database, cursor, budget, ranges);
+
     /// <summary>Removes everything, by raising the flush version above every version this replica has seen.</summary>
     public void FlushAll() => _writes.FlushAll();
 

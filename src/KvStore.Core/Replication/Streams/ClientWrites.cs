@@ -2,6 +2,7 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -107,17 +108,20 @@ internal sealed class ClientWrites(
     /// <param name="database">From 0 to 15.</param>
     public void FlushDatabase(int database)
     {
-        var keys = new KeyNames(database);
         var cursor = 0UL;
         do
-        {
-            cursor = contents.Keyspace.ScanKeys(
-                cursor, KeysPerWalk, database, Keyspace.Everything, ref keys, contents.Hidden);
-            foreach (var key in keys.Names)
-                Delete(key);
-            keys.Names.Clear();
-        }
+            cursor = DeleteKeys(database, cursor, KeysPerWalk, RangeSet.All);
         while (cursor != 0);
+    }
+
+    public ulong DeleteKeys(int database, ulong cursor, int budget, RangeSet ranges)
+    {
+        var keys = new KeyNames(database);
+        var skipped = RangeSet.All.Without(ranges).With(contents.Hidden);
+        cursor = contents.Keyspace.ScanKeys(cursor, budget, database, Keyspace.Everything, ref keys, skipped);
+        foreach (var key in keys.Names)
+            Delete(key);
+        return cursor;
     }
 
     public void FlushAll()

@@ -75,7 +75,7 @@ internal readonly ref struct ConsumerGroup
     public int CountParts() => StoredStream.RanksOf(_stream.Members, StreamNames.AllParts(Name)).Count;
 
     /// <summary>As <see cref="Destroy"/>. The group is gone at once, and its parts are left to the removal.</summary>
-    public Removal DestroyInSlices()
+    public MemberRemoval DestroyInSlices()
     {
         _stream.Delete(StreamNames.Group(Name));
         var (first, count) = StoredStream.RanksOf(_stream.Members, StreamNames.AllParts(Name));
@@ -140,7 +140,7 @@ internal readonly ref struct ConsumerGroup
     }
 
     /// <summary>A removal that does what <see cref="DeleteConsumer"/> does, with these events.</summary>
-    public Removal DeleteConsumerInSlices(byte[] consumer, KeyEvent[] events)
+    public MemberRemoval DeleteConsumerInSlices(byte[] consumer, KeyEvent[] events)
     {
         var (members, group, generation) = (_stream.Members, Name.ToArray(), _key.Generation);
         var first = members.LowerBound(StreamNames.PendingByConsumer(_key, consumer, StreamId.Zero));

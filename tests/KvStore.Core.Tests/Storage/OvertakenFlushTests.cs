@@ -1,0 +1,72 @@
+using System.Text;
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Tests.Storage;
+
+/// <summary>A flush version that arrives after newer entries.</summary>
+public sealed class OvertakenFlushTests
+{
+    private const int Writes = 20_000;
+
+    [Theory]
+    [InlineData(Writes - 1)]
+    [InlineData(Writes - 500)]
+    [InlineData(Writes / 10)]
+    public void It_leaves_the_same_as_if_it_had_arrived_first(int clock)
+    {
+        var version = new VersionStamp((ulong)clock, new(1));
+        using var early = new Keyspace(hashSeed: 1);
+        using var late = new Keyspace(hashSeed: 2);
+        early.RaiseFlushVersion(version);
+        Write(early);
+        Write(late);
+        var before = late.Count;
+        late.RaiseFlushVersion(version).ShouldBe(before - early.Count);
+        late.Digest().ShouldBe(early.Digest());
+        late.DerivedDigests().ShouldBe(early.KeptDigests());
+        (late.Live, late.CountsOf(0), late.CountsOf(1)).ShouldBe((early.Live, early.CountsOf(0), early.CountsOf(1)));
+    }
+
+    [Fact]
+    public void With_few_newer_entries_it_returns_the_memory_and_reports_no_change_of_them()
+    {
+        using var keyspace = new Keyspace(hashSeed: 1);
+        Write(keyspace);
+        var (reserved, observer) = (keyspace.Memory.Reserved, new CountingObserver());
+        keyspace.Observer = observer;
+        keyspace.RaiseFlushVersion(new VersionStamp(Writes - 100, new(1)));
+        keyspace.Memory.Reserved.ShouldBeLessThan(reserved / 2);
+        observer.Calls.ShouldBe(1);
+        keyspace.Put("k", "v", Writes + 1);
+        observer.Calls.ShouldBe(2);
+    }
+
+    // Strings, hashes and their deletions in two databases.
+    private static void Write(Keyspace keyspace)
+    {
+        var random = new Random(1);
+        for (var clock = 1UL; clock <= Writes; clock++)
+        {
+            var (database, key) = (random.Next(2), Encoding.ASCII.GetBytes($"k{random.Next(4_000)}"));
+            var name = random.Next(3) == 0
+                ? new StorageKey(database, key).ToArray()
+                : new StorageKey(database, key, KeyType.Hash, [(byte)random.Next(4)]).ToArray();
+            var entry = random.Next(5) == 0
+                ? new EntryView(new(clock, new(1)), EntryKind.Deleted, 0, [])
+                : new EntryView(new(clock, new(1)), EntryKind.Value, random.Next(2) * 5_000, key);
+            keyspace.Apply(name, entry, out _, out _);
+        }
+    }
+
+    private sealed class CountingObserver : IKeyspaceObserver
+    {
+        public int Calls { get; private set; }
+
+        public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry) => Calls++;
+
+        public void OnExpired(ReadOnlySpan<byte> key) => Calls++;
+
+        public void OnFlushed() => Calls++;
+    }
+}
