@@ -85,7 +85,10 @@ internal static class Stalls
 
     private static async Task<double> MeasureAsync(Server server, string[] commands, TimeSpan aftermath)
     {
-        await using var client = new KvClient($"127.0.0.1:{server.Port}");
+        var options = KvClientOptions.Parse($"127.0.0.1:{server.Port}");
+        // A large FLUSHDB on a busy machine outlasts the default.
+        options.ReplyTimeout = TimeSpan.FromMinutes(5);
+        await using var client = new KvClient(options);
         using var other = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await other.ConnectAsync("127.0.0.1", server.Port);
         using var end = new CancellationTokenSource();

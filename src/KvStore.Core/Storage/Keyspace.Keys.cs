@@ -237,6 +237,17 @@ public sealed unsafe partial class Keyspace
         return (within << PartitionBits) | (uint)partition;
     }
 
+    /// <summary>Visits all keys of a database that clients see, several times as fast as a scan.</summary>
+    public void VisitKeys<TVisitor>(int database, long nowMs, ref TVisitor visitor, RangeSet skipped)
+        where TVisitor : IKeyVisitor, allows ref struct
+    {
+        for (var range = 0; range < Partitions; range++)
+        {
+            if (_partitions[range].Databases[database].Keys > 0 && !skipped.Contains(range))
+                _partitions[range].VisitAllKeys(database, nowMs, ref visitor);
+        }
+    }
+
     private RangeSet RangesWhere(Func<Partition, bool> holds)
     {
         var ranges = RangeSet.None;

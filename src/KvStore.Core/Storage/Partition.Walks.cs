@@ -43,19 +43,22 @@ internal sealed unsafe partial class Partition
     {
         shown = 0;
         for (var link = _keys[cursor]; link != 0; link = RecordAt(link)->Next)
-        {
-            var record = RecordAt(link);
-            if (StorageKey.DatabaseOf(Record.Key(record)) != database)
-                continue;
-            var collection = MembersOf(record).TypeAt(nowMs);
-            if (collection == KeyType.None && !IsLive(record, nowMs)
-                && !(nowMs == Keyspace.Everything && HasLapsed(record)))
-                continue;
-            var type = collection == KeyType.None ? KeyType.String : collection;
-            visitor.Visit(StorageKey.ClientKey(Record.Key(record)), type);
-            shown++;
-        }
+            shown += VisitKey(RecordAt(link), database, nowMs, ref visitor) ? 1 : 0;
         return BucketCursor.Next(cursor, _keys.MaskAt(cursor));
+    }
+
+    /// <summary>As <see cref="VisitKeys"/>, for all buckets at once.</summary>
+    public void VisitAllKeys<TVisitor>(int database, long nowMs, ref TVisitor visitor)
+        where TVisitor : IKeyVisitor, allows ref struct
+    {
+        var records = new List<nint>();
+        _keys.ForEach(record =>
+        {
+            if (StorageKey.DatabaseOf(Record.Key((Record*)record)) == database)
+                records.Add(record);
+        });
+        foreach (Record* record in records)
+            VisitKey(record, database, nowMs, ref visitor);
     }
 
     /// <summary>
@@ -202,6 +205,20 @@ internal sealed unsafe partial class Partition
             cost += Record.Value(RecordAt(link)).Length / bytesPerBucket;
         }
         return Digests.PassBucket(MaskAt(Digests.ScrubCursor));
+    }
+
+    private bool VisitKey<TVisitor>(Record* record, int database, long nowMs, ref TVisitor visitor)
+        where TVisitor : IKeyVisitor, allows ref struct
+    {
+        if (StorageKey.DatabaseOf(Record.Key(record)) != database)
+            return false;
+        var collection = MembersOf(record).TypeAt(nowMs);
+        if (collection == KeyType.None && !IsLive(record, nowMs)
+            && !(nowMs == Keyspace.Everything && HasLapsed(record)))
+            return false;
+        var type = collection == KeyType.None ? KeyType.String : collection;
+        visitor.Visit(StorageKey.ClientKey(Record.Key(record)), type);
+        return true;
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Types;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -32,7 +33,7 @@ internal static class SwapCommand
         var maxBytes = settings.LongestMessageBytes - (settings.MessageBytes / 2);
         if (Math.Min(first, second) < 0 || Math.Max(first, second) >= context.DatabaseCount)
             context.Reply.Error("ERR DB index is out of range"u8);
-        else if (first == second || TrySwap(context.Database(first), context.Database(second), maxBytes))
+        else if (first == second || TrySwap(in context, first, second, maxBytes))
             context.Reply.Ok();
         else
             context.Reply.Error(TooLarge(maxBytes));
@@ -51,9 +52,10 @@ internal static class SwapCommand
         return isValid;
     }
 
-    private static bool TrySwap(IKeyspace first, IKeyspace second, int maxBytes)
+    private static bool TrySwap(ref readonly CommandContext context, int firstIndex, int secondIndex, int maxBytes)
     {
-        var copies = new Copies(maxBytes);
+        var (first, second) = (context.Database(firstIndex), context.Database(secondIndex));
+        var copies = new Copies(context.Replica.Data, maxBytes);
         if (first.Count + second.Count > MaxEntries || !copies.TryAdd(first) || !copies.TryAdd(second))
             return false;
         foreach (var copy in copies.All)
@@ -79,7 +81,7 @@ internal static class SwapCommand
     }
 
     /// <summary>Copies keys until they exceed a limit.</summary>
-    private sealed class Copies(long maxBytes) : IKeyVisitor
+    private sealed class Copies(ReplicaData data, long maxBytes) : IKeyVisitor
     {
         private IKeyspace? _source;
         private long _entries;
@@ -91,11 +93,9 @@ internal static class SwapCommand
 
         public bool TryAdd(IKeyspace source)
         {
-            var (start, cursor, visitor) = (All.Count, 0UL, this);
+            var (start, visitor) = (All.Count, this);
             _source = source;
-            do
-                cursor = source.Scan(cursor, budget: 256, ref visitor);
-            while (cursor != 0 && Fits);
+            data.VisitKeys(source.Database, ref visitor);
             for (var i = start; i < All.Count && Fits; i++)
                 Read(All[i]);
             return Fits;

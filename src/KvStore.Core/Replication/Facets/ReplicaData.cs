@@ -133,6 +133,11 @@ public sealed class ReplicaData
         where TVisitor : IKeyVisitor, allows ref struct =>
         _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor, _contents.Hidden, stops);
 
+    /// <inheritdoc cref="Keyspace.VisitKeys"/>
+    public void VisitKeys<TVisitor>(int database, ref TVisitor visitor)
+        where TVisitor : IKeyVisitor, allows ref struct =>
+        _contents.Keyspace.VisitKeys(database, NowMs, ref visitor, _contents.Hidden);
+
     /// <summary>
     /// Walks over the entries that clients see, from cursor 0 until it returns 0. An entry that exists throughout is
     /// visited at least once.
