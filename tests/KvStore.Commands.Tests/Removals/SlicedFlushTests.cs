@@ -57,8 +57,8 @@ public sealed class SlicedFlushTests
     {
         using var cluster = FilledCluster();
         cluster.Post(1, "SELECT 1\nSET other 1\n");
-        cluster[0].Replica.Advance(cluster[0].Replica.NowMs + 1);
-        cluster.Send(0, "FLUSHDB");
+        // The two writes take this node's clock past that one's version.
+        cluster.Send(0, "SET a 1", "SET a 2", "FLUSHDB");
         while (cluster[0].Removals.HasWork)
             RunSlice(cluster);
         cluster.Ask(0, "SELECT 1", "GET other").ShouldBe("OK 1");
