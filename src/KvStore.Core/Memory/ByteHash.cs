@@ -57,8 +57,8 @@ public static class ByteHash
     /// </summary>
     public static ulong Copy(ReadOnlySpan<byte> source, Span<byte> destination, ulong seed)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(destination.Length, source.Length);
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(source.Length, 16);
+        if (source.Length <= 16 || source.Length > destination.Length)
+            throw new ArgumentException("The source must be longer than 16 bytes, and must fit.", nameof(source));
         ref var from = ref MemoryMarshal.GetReference(source);
         ref var to = ref MemoryMarshal.GetReference(destination);
         var last = source.Length - 16;

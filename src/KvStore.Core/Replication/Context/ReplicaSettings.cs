@@ -44,6 +44,9 @@ public sealed record ReplicaSettings
     /// <summary>Mutations kept for backfills, in bytes over all origins; <c>kv.replication.backlog</c>.</summary>
     public long BacklogBytes { get; init; } = 16L * 1024 * 1024;
 
+    /// <summary>Keeps the backlog also without peers, for the simulator, which reads accepted writes from it.</summary>
+    internal bool AlwaysKeepsBacklog { get; init; }
+
     /// <summary>
     /// One backfill answer is about this large: the asker asks on when it has applied it, which is the flow control.
     /// </summary>

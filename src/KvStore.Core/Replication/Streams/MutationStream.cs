@@ -54,8 +54,9 @@ internal sealed partial class MutationStream(
     /// <summary>True between <see cref="BeginTransaction"/> and <see cref="EndTransaction"/>.</summary>
     public bool IsInTransaction => _reserved is not null;
 
-    // Nobody can ask it for a backfill: a replica that joins later copies the contents first.
-    private bool IsOnlyReplica => !peers.HasMembers && registrations.Registry.Entries.Count <= 1;
+    // Nobody can ask the only replica for a backfill: one that joins later copies the contents first.
+    private bool NeedsBacklog =>
+        peers.HasMembers || registrations.Registry.Entries.Count > 1 || context.Settings.AlwaysKeepsBacklog;
 
     private bool MayAcknowledge => lifecycle.IsServing
         && _acknowledge.Count > 0
@@ -165,7 +166,7 @@ internal sealed partial class MutationStream(
     {
         if (origins.Pending.Take() is not { } message)
             return;
-        if (!IsOnlyReplica)
+        if (NeedsBacklog)
             _backlog.Add(message);
         log.PersistNow(new MutationsItem(message));
         context.Outbox.PublishAfterWrite(message);
