@@ -74,6 +74,17 @@ public sealed class TlsPipeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_close_notification_that_arrives_with_the_last_request_ends_the_input()
+    {
+        await ConnectAsync();
+        await _client.WriteAsync("last"u8.ToArray());
+        await _client.ShutdownAsync();
+        await _toServer.Writer.WriteAsync(await TakeFromClientAsync());
+        (await ReadAsync(4)).ShouldBe("last");
+        (await _reader.ReadAsync().AsTask().WaitAsync(NodeFixture.Patience)).IsCompleted.ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task A_damaged_record_fails_the_read()
     {
         await ConnectAsync();
