@@ -219,7 +219,8 @@ public sealed unsafe partial class Keyspace
         {
             records.Clear();
             partition.FindNewer(version, records);
-            foreach (Record* record in records)
+            // Members are numbered again. In their old order no number rises, so a running HSCAN misses none.
+            foreach (Record* record in records.OrderBy(SequenceOf))
             {
                 bytes += record->Size + partition.NameOf(record).Length;
                 if (survivors.Count == maxCount || bytes > MaxSurvivorBytes || partition.IsRetired(record))
@@ -231,6 +232,9 @@ public sealed unsafe partial class Keyspace
         }
         return survivors;
     }
+
+    private static uint SequenceOf(nint record) =>
+        ((Record*)record)->Form == RecordForm.Member ? Record.Sequence((Record*)record) : 0;
 
     private long DropAllBut(List<Survivor> survivors)
     {

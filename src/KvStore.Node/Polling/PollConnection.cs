@@ -17,9 +17,10 @@ internal sealed class PollConnection : DefaultConnectionContext, IPolled, IThrea
 {
     /// <summary>
     /// Of what a client has sent, so much is read ahead of the commands. A longer request is taken in nevertheless,
-    /// since its reader examines all there is.
+    /// since its reader examines all there is. One read must not reach it, or the socket would not be watched for its
+    /// end while a command of that read blocks.
     /// </summary>
-    private const int MaxReadAheadBytes = 1024 * 1024;
+    private const int MaxReadAheadBytes = ReadSize.MaxBytes + (256 * 1024);
 
     /// <summary>A flush of replies waits for the client once it has so many still to take.</summary>
     private const int MaxUnsentBytes = 64 * 1024;

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Core.Storage;
+using KvStore.Core.Tests.Collections;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Tests.Storage;
@@ -40,6 +41,19 @@ public sealed class OvertakenFlushTests
         observer.Calls.ShouldBe(1);
         keyspace.Put("k", "v", Writes + 1);
         observer.Calls.ShouldBe(2);
+    }
+
+    [Fact]
+    public void A_scan_of_a_newer_collection_that_is_in_progress_misses_no_member()
+    {
+        using var keyspace = new Keyspace(hashSeed: 1);
+        Write(keyspace);
+        keyspace.Fill(KeyType.Hash, 200, firstClock: Writes + 1);
+        var seen = keyspace.Open().Page(cursor: 0, count: 100, out var cursor).Texts();
+        keyspace.RaiseFlushVersion(new VersionStamp(Writes, new(1)));
+        while (cursor != 0)
+            seen.AddRange(keyspace.Open().Page(cursor, count: 100, out cursor).Texts());
+        seen.Distinct().Count().ShouldBe(200);
     }
 
     // Strings, hashes and their deletions in two databases.
