@@ -92,7 +92,15 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     internal PendingWrites? PendingWrites { get; }
 
     /// <summary>The address at which this client's own connection has reached its node; null without one.</summary>
-    internal string? Address => _connection?.Address;
+    internal string? Address
+    {
+        get
+        {
+            // A command that waited can be answered before Use has stored its connection.
+            lock (_gate)
+                return _connection?.Address;
+        }
+    }
 
     internal KvClientOptions Options => _options;
 
