@@ -33,8 +33,7 @@ public sealed class PollLoop
     private readonly Func<bool> _look;
     private long _lastName;
     private long _roundBegan;
-    private TimeSpan _roundLimit = MaxRound;
-    private bool _roundAwaitsInput;
+    private bool _isRoundExtended;
     private int _found;
 
     // 1 from before the loop looks for work the last time until its wait has ended: who posts then has to wake it.
@@ -100,15 +99,10 @@ public sealed class PollLoop
     }
 
     /// <summary>
-    /// Lets this round go on for longer while sockets are ready, so that more requests share the work at its end.
-    /// Called on the loop.
+    /// Lets this round go on for longer, so that more requests share the work at its end. A loop that
+    /// <see cref="Spins"/> also waits a moment if no socket is ready. Called on the loop.
     /// </summary>
-    /// <param name="awaitsInput">Whether a loop that <see cref="Spins"/> also waits a moment if none is ready.</param>
-    public void ExtendRound(bool awaitsInput)
-    {
-        _roundLimit = MaxExtendedRound;
-        _roundAwaitsInput |= awaitsInput;
-    }
+    public void ExtendRound() => _isRoundExtended = true;
 
     /// <summary>Keeps the thread running until <see cref="Release"/>. Any thread, while another holds it.</summary>
     public void Hold() => Interlocked.Increment(ref _holders);
@@ -145,7 +139,7 @@ public sealed class PollLoop
         while (IsHeld || !_posted.IsEmpty || _ends.Count > 0)
         {
             var isIdle = _posted.IsEmpty && _ends.Count == 0;
-            var hasMore = !isIdle && _roundAwaitsInput && Spins && _roundSpin.Until(_look);
+            var hasMore = !isIdle && _isRoundExtended && Spins && _roundSpin.Until(_look);
             var ready = hasMore ? _found : isIdle ? Sleep() : _epoll.Wait(timeoutMs: 0);
             for (var i = 0; i < ready; i++)
             {
@@ -192,10 +186,11 @@ public sealed class PollLoop
 
     private void EndRound(bool isForced)
     {
-        if (_ends.Count == 0 || (!isForced && _time.GetElapsedTime(_roundBegan) < _roundLimit))
+        var limit = _isRoundExtended ? MaxExtendedRound : MaxRound;
+        if (_ends.Count == 0 || (!isForced && _time.GetElapsedTime(_roundBegan) < limit))
             return;
         Rounds++;
-        (_roundLimit, _roundAwaitsInput) = (MaxRound, false);
+        _isRoundExtended = false;
         // What is asked for meanwhile belongs to the next round.
         var count = _ends.Count;
         for (var i = 0; i < count; i++)

@@ -134,7 +134,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             QueueFlush();
         // A quorum phase costs every voter a wake-up, and perhaps a sync, however few commands share it.
         if (replica.Quorum.NeedsFlush)
-            PollLoop.Current?.ExtendRound(awaitsInput: true);
+            PollLoop.Current?.ExtendRound();
     }
 
     /// <summary>Sends the leader's replies now, without waiting for the end of another round.</summary>
@@ -172,9 +172,6 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             return;
         _isFlushQueued = true;
         _flush.TellAtEndOfRound();
-        // Where replies wait for a sync, a longer round would only leave the disk idle.
-        if (!log.AnswersOnItsTurn)
-            PollLoop.Current?.ExtendRound(awaitsInput: false);
     }
 
     private void WakeForBallots()

@@ -31,7 +31,8 @@ public sealed class RoundTests
         var begin = new Work(() =>
         {
             loop.AtEndOfRound(new Work(() => ended.SetResult(hasInput)));
-            loop.ExtendRound(awaitsInput);
+            if (awaitsInput)
+                loop.ExtendRound();
             clock.After(afterMicroseconds, () => loop.Post(new Work(() => hasInput = true)));
         });
         // A round that posted work begins on an idle loop would end at once.
