@@ -23,21 +23,20 @@ internal static class Resp
         (await InfoAsync(port, "all")).Split($"\n{field}:")[1].Split('\r')[0], CultureInfo.InvariantCulture);
 
     /// <summary>Sends SAVE, and waits for longer than KvClient would: ten million keys take many seconds.</summary>
-    public static async Task<bool> TrySaveAsync(int port)
+    public static async Task<bool> TrySaveAsync(int port) => await ReadLineAsync(port, "SAVE") == "+OK";
+
+    /// <summary>Waits until the server serves. KvClient would back off, which rounds the time of a start up.</summary>
+    public static Task AwaitServingAsync(int port) => Launcher.AwaitAsync(
+        "the server answers PING", async () => await ReadLineAsync(port, "PING") == "+PONG");
+
+    private static async Task<string?> ReadLineAsync(int port, string command)
     {
         using var client = new System.Net.Sockets.TcpClient();
         using var timeout = new CancellationTokenSource(Launcher.Patience);
         await client.ConnectAsync(System.Net.IPAddress.Loopback, port, timeout.Token);
-        await client.GetStream().WriteAsync("*1\r\n$4\r\nSAVE\r\n"u8.ToArray(), timeout.Token);
+        var request = System.Text.Encoding.ASCII.GetBytes($"*1\r\n${command.Length}\r\n{command}\r\n");
+        await client.GetStream().WriteAsync(request, timeout.Token);
         using var reader = new StreamReader(client.GetStream());
-        return await reader.ReadLineAsync(timeout.Token) == "+OK";
+        return await reader.ReadLineAsync(timeout.Token);
     }
-
-    /// <summary>Waits until the server answers.</summary>
-    public static Task AwaitServingAsync(int port) => Launcher.AwaitAsync("the server answers PING", async () =>
-    {
-        using var probe = new System.Net.Sockets.TcpClient();
-        await probe.ConnectAsync(System.Net.IPAddress.Loopback, port);
-        return !(await CallAsync(port, "PING")).IsError;
-    });
 }
