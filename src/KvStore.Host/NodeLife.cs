@@ -114,8 +114,12 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
             _placed = NodeGroup.AfterPlacement(config, await node.Placed, node, web?.EndPoint.Port);
     }
 
-    private static NodeSettings SettingsOf(Config config) =>
-        DescriptorLimit.Fit(NodeSettings.From(config), Console.Out);
+    private static NodeSettings SettingsOf(Config config)
+    {
+        var read = DescriptorLimit.Fit(NodeSettings.From(config), Console.Out);
+        // This process has no actors of a user that could subscribe to the mutations.
+        return read with { Replica = read.Replica with { PublishesAlone = false } };
+    }
 
     private string Reload(StoreNode node)
     {

@@ -34,6 +34,36 @@ public sealed class GapTests
         cluster.Replicas[0].Status.BacklogBytes.ShouldBe(0);
     }
 
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public void The_only_replica_encodes_a_write_only_for_its_log(bool isDurable, int messages)
+    {
+        using var cluster = new ReplicaCluster(1, new ReplicaSettings { Durable = isDurable, PublishesAlone = false });
+        cluster.Run(1_500);
+        cluster.Turn(cluster.Replicas[0], r => ReplicaCluster.Set(r, "key", "value"));
+        cluster.Replicas[0].Status.LastNumber.ShouldBe(1);
+        cluster.Replicas[0].Status.Counters.MessagesPublished.ShouldBe(messages);
+    }
+
+    [Fact]
+    public void A_joiner_gets_the_writes_that_were_never_published_and_all_that_follow()
+    {
+        using var cluster = new ReplicaCluster(1, new ReplicaSettings { PublishesAlone = false });
+        cluster.Run(1_500);
+        var first = cluster.Replicas[0];
+        for (var i = 0; i < 40; i++)
+        {
+            if (i == 10)
+                cluster.Start();
+            cluster.Turn(first, r => ReplicaCluster.Set(r, "key:" + i, "value"));
+            cluster.Run(100);
+        }
+        cluster.Replicas[1].Data.Count.ShouldBe(40);
+        first.Status.Counters.MessagesPublished.ShouldBe(30);
+        cluster.CheckIdentical();
+    }
+
     [Fact]
     public void A_replica_whose_only_peer_has_died_keeps_a_backlog_for_its_return()
     {

@@ -48,6 +48,12 @@ public sealed record ReplicaSettings
     internal bool AlwaysKeepsBacklog { get; init; }
 
     /// <summary>
+    /// Whether a replica without peers or a log publishes its mutations, which only an actor in its own process could
+    /// receive. False saves encoding them.
+    /// </summary>
+    public bool PublishesAlone { get; init; } = true;
+
+    /// <summary>
     /// One backfill answer is about this large: the asker asks on when it has applied it, which is the flow control.
     /// </summary>
     public int BackfillBytes { get; init; } = 1024 * 1024;

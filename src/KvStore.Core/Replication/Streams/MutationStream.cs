@@ -58,6 +58,8 @@ internal sealed partial class MutationStream(
     private bool NeedsBacklog =>
         peers.HasMembers || registrations.Registry.Entries.Count > 1 || context.Settings.AlwaysKeepsBacklog;
 
+    private bool HasReaders => context.Settings.Durable || context.Settings.PublishesAlone || NeedsBacklog;
+
     private bool MayAcknowledge => lifecycle.IsServing
         && _acknowledge.Count > 0
         && (_isAsked || context.ElapsedMs >= _acknowledgeAtMs);
@@ -65,8 +67,14 @@ internal sealed partial class MutationStream(
     /// <summary>Queues what was accepted here.</summary>
     public void Queue(in EntryRecord record)
     {
-        origins.Pending.Add(record);
         context.Counters.Published++;
+        // A transaction is encoded in any case, to enforce its size limit.
+        if (!HasReaders && !IsInTransaction && origins.Pending.Count == 0)
+        {
+            origins.Pending.Skip();
+            return;
+        }
+        origins.Pending.Add(record);
         // A large record is not copied again if it ends its message.
         var isFull = origins.Pending.Length >= context.Settings.MessageBytes
             || record.Value.Length >= RecordBuffer.LargeRecordBytes;

@@ -29,6 +29,9 @@ internal sealed class PendingMutations(IncarnationId origin)
         Last++;
     }
 
+    /// <summary>Uses up a number for a mutation that nobody will read. No record may be waiting.</summary>
+    public void Skip() => Last++;
+
     /// <summary>What waits, as one message; null when nothing does.</summary>
     public Mutations? Take() => Count == 0 ? null : new Mutations(origin, Last - Count + 1, Count, _records.Take());
 }
