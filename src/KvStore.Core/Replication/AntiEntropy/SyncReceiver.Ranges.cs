@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
@@ -258,7 +259,7 @@ internal sealed partial class SyncReceiver
     private void MergeEntries(SyncSession session, SyncRange range, TransferChunk chunk)
     {
         var all = chunk.Records.Span;
-        var records = all;
+        var records = new RecordsAhead(contents.Keyspace, all, chunk.Count, IncarnationId.None);
         // Those that changed something. They are a copy only where others lie between them.
         var changed = chunk.Records;
         var copy = Span<byte>.Empty;
@@ -266,11 +267,11 @@ internal sealed partial class SyncReceiver
         var hasSuspects = chunk.Suspects.Count > 0 || contents.Keyspace.SuspectSlots.Count > 0;
         for (var i = 0; i < chunk.Count; i++)
         {
-            var from = all.Length - records.Length;
-            var record = EntryRecord.Read(ref records, IncarnationId.None);
+            var from = all.Length - records.Rest.Length;
+            var record = records.Read();
             if (!(hasSuspects ? suspects.Merge(session, range, chunk, record) : stream.Merge(record)))
                 continue;
-            var to = all.Length - records.Length;
+            var to = all.Length - records.Rest.Length;
             if (from != length && copy.IsEmpty)
             {
                 var bytes = new byte[all.Length];

@@ -121,10 +121,10 @@ internal sealed class ReplicaRecovery(
 
     private void Restore(EntriesItem entries)
     {
-        var records = entries.Records.Span;
+        var records = new RecordsAhead(contents.Keyspace, entries.Records.Span, entries.Count, IncarnationId.None);
         for (var i = 0; i < entries.Count; i++)
         {
-            var record = EntryRecord.Read(ref records, IncarnationId.None);
+            var record = records.Read();
             if (!contents.IsPossible(record.Version.Clock))
                 continue;
             if (FirstFormat.IsUnconverted(record.Key))
@@ -132,7 +132,7 @@ internal sealed class ReplicaRecovery(
             origins.Of(record.Version.Incarnation).Saw(record.Version.Clock);
             contents.Apply(record, out _);
         }
-        if (!records.IsEmpty)
+        if (!records.Rest.IsEmpty)
             throw new FormatException("Malformed log item: bytes behind the last entry.");
     }
 }

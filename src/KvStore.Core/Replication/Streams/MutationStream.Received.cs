@@ -1,6 +1,6 @@
+using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Streams;
 
@@ -71,12 +71,12 @@ internal sealed partial class MutationStream
     public void Restore(Mutations message)
     {
         var progress = origins.Of(message.Origin);
-        var records = message.Records.Span;
+        var records = RecordsOf(message);
         ulong clock = 0;
         var isWhole = true;
         for (var i = 0; i < message.Count; i++)
         {
-            var record = EntryRecord.Read(ref records, message.Origin);
+            var record = records.Read();
             if (!contents.IsPossible(record.Version.Clock))
             {
                 isWhole = false;
@@ -179,13 +179,11 @@ internal sealed partial class MutationStream
     // Returns the clock of the last one.
     private ulong Apply(Mutations message, OriginProgress progress)
     {
-        var records = message.Records.Span;
+        var records = RecordsOf(message);
         ulong clock = 0;
         for (var number = message.First; number <= message.Last; number++)
         {
-            if ((number - message.First) % Keyspace.MaxAhead == 0 && number < message.Last)
-                FetchAhead(message, records, (int)Math.Min(message.Last - number + 1, Keyspace.MaxAhead));
-            var record = EntryRecord.Read(ref records, message.Origin);
+            var record = records.Read();
             clock = record.Version.Clock;
             if (progress.Holds(number))
                 context.Counters.Superseded++;
@@ -199,12 +197,8 @@ internal sealed partial class MutationStream
         return clock;
     }
 
-    private void FetchAhead(Mutations message, ReadOnlySpan<byte> records, int count)
-    {
-        for (var i = 0; i < count; i++)
-            contents.Keyspace.FetchAhead(EntryRecord.Read(ref records, message.Origin).Key);
-        contents.Keyspace.FetchRecordsAhead();
-    }
+    private RecordsAhead RecordsOf(Mutations message) =>
+        new(contents.Keyspace, message.Records.Span, message.Count, message.Origin);
 
     private void NoteBelowCollected()
     {
