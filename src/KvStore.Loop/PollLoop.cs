@@ -12,10 +12,7 @@ public sealed class PollLoop
     /// <summary>
     /// A round with something to do at its end does not go on for longer: those that came first wait for it.
     /// </summary>
-    private static readonly TimeSpan MaxRound = TimeSpan.FromMicroseconds(150);
-
-    /// <summary>The limit after <see cref="ExtendRound"/>. Longer rounds save little more, and delay replies.</summary>
-    private static readonly TimeSpan MaxExtendedRound = TimeSpan.FromMicroseconds(500);
+    private static readonly TimeSpan MaxRound = TimeSpan.FromMicroseconds(500);
 
     [ThreadStatic]
     private static PollLoop? t_current;
@@ -69,6 +66,9 @@ public sealed class PollLoop
     /// <summary>Whether the loop asks again for a moment before it sleeps. Set by any thread.</summary>
     public bool Spins { get; set; }
 
+    /// <summary>True while the work of <see cref="AtEndOfRound"/> runs. Read on the loop.</summary>
+    public bool IsEndingRound { get; private set; }
+
     private bool IsHeld => Volatile.Read(ref _holders) > 0;
 
     /// <summary>Has something done on the loop. Any thread; what one posts is done in that order.</summary>
@@ -99,8 +99,8 @@ public sealed class PollLoop
     }
 
     /// <summary>
-    /// Lets this round go on for longer, so that more requests share the work at its end. A loop that
-    /// <see cref="Spins"/> also waits a moment if no socket is ready. Called on the loop.
+    /// Has a loop that <see cref="Spins"/> wait a moment in this round if no socket is ready, so that more requests
+    /// share the work at its end. Called on the loop.
     /// </summary>
     public void ExtendRound() => _isRoundExtended = true;
 
@@ -186,15 +186,16 @@ public sealed class PollLoop
 
     private void EndRound(bool isForced)
     {
-        var limit = _isRoundExtended ? MaxExtendedRound : MaxRound;
-        if (_ends.Count == 0 || (!isForced && _time.GetElapsedTime(_roundBegan) < limit))
+        if (_ends.Count == 0 || (!isForced && _time.GetElapsedTime(_roundBegan) < MaxRound))
             return;
         Rounds++;
         _isRoundExtended = false;
         // What is asked for meanwhile belongs to the next round.
         var count = _ends.Count;
+        IsEndingRound = true;
         for (var i = 0; i < count; i++)
             Execute(_ends[i]);
+        IsEndingRound = false;
         _ends.RemoveRange(0, count);
         _roundBegan = _time.GetTimestamp();
     }

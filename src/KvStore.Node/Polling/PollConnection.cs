@@ -240,9 +240,13 @@ internal sealed class PollConnection : DefaultConnectionContext, IPolled, IThrea
 
     private async Task SendAsync()
     {
+        var roundEnd = new RoundEnd(_loop);
         while (true)
         {
             var read = await _output.Reader.ReadAsync();
+            // Waking a client costs more than a short reply. Replies that leave together share the wake-up.
+            if (read.Buffer.Length < BlockPool.BlockBytes)
+                await roundEnd;
             if (!await TrySendAsync(read.Buffer))
             {
                 await _output.Reader.CompleteAsync(new ConnectionResetException("The client takes no more."));

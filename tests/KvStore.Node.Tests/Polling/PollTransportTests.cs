@@ -181,6 +181,37 @@ public sealed class PollTransportTests : IAsyncLifetime
         await connection.DisposeAsync();
     }
 
+    [LinuxFact]
+    public async Task A_short_reply_leaves_at_the_end_of_the_round()
+    {
+        var (client, connection) = await ConnectAsync();
+        (await WriteOnLoopAsync(connection, "short"u8.ToArray(), () => client.Available)).ShouldBe(0);
+        await connection.DisposeAsync();
+        (await ReadToEndAsync(client)).ShouldBe("short");
+    }
+
+    [LinuxFact]
+    public async Task A_long_reply_leaves_while_the_round_goes_on()
+    {
+        var (client, connection) = await ConnectAsync();
+        var reply = new byte[BlockPool.BlockBytes];
+        (await WriteOnLoopAsync(connection, reply, () => client.Poll(Patience, SelectMode.SelectRead))).ShouldBeTrue();
+        await connection.DisposeAsync();
+        (await ReadToEndAsync(client)).Length.ShouldBe(reply.Length);
+    }
+
+    // Returns what the observer sees right after the flush, in the same round.
+    private static async Task<T> WriteOnLoopAsync<T>(ConnectionContext connection, byte[] bytes, Func<T> observe)
+    {
+        var seen = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        connection.Features.Get<PollLoop>().ShouldNotBeNull().Post(new Work(() =>
+        {
+            _ = connection.Transport.Output.WriteAsync(bytes).AsTask();
+            seen.SetResult(observe());
+        }));
+        return await seen.Task.WaitAsync(2 * Patience);
+    }
+
     private static async Task<string> ReadToEndAsync(Socket client)
     {
         var text = new StringBuilder();
