@@ -15,6 +15,7 @@ internal sealed class TlsRecordStream(IDuplexPipe transport) : Stream
     // A read of the transport that has not been advanced yet.
     private ReadOnlySequence<byte> _received;
     private bool _hasReceived;
+    private bool _hasSkippedBytes;
 
     private int _headerBytesSeen;
     private ushort _payloadBytesLeft;
@@ -47,14 +48,22 @@ internal sealed class TlsRecordStream(IDuplexPipe transport) : Stream
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Takes a result of <see cref="Input"/> for the next read; false if it was cancelled.</summary>
+    /// <summary>
+    /// Takes a result of <see cref="Input"/> for the next read; false to report a cancellation instead. Cancellations
+    /// and bytes take turns, because every read of a busy subscriber is cancelled.
+    /// </summary>
     public bool TryAccept(in ReadResult read)
     {
-        if (read.IsCanceled)
+        if (read.IsCanceled && (!_hasSkippedBytes || read.Buffer.IsEmpty))
+        {
+            _hasSkippedBytes = !read.Buffer.IsEmpty;
             Input.AdvanceTo(read.Buffer.Start);
-        else
-            (_received, _hasReceived) = (read.Buffer, true);
-        return !read.IsCanceled;
+            return false;
+        }
+        if (read.IsCanceled)
+            Input.CancelPendingRead();
+        (_received, _hasReceived, _hasSkippedBytes) = (read.Buffer, true, false);
+        return true;
     }
 
     /// <inheritdoc/>

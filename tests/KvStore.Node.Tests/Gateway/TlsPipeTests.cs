@@ -73,6 +73,29 @@ public sealed class TlsPipeTests : IDisposable
         (await ReadAsync(4).WaitAsync(NodeFixture.Patience)).ShouldBe("next");
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_subscriber_whose_every_read_is_cancelled_still_gets_its_input(int earlierRecords)
+    {
+        await ConnectAsync();
+        await _toServer.Writer.WriteAsync(await EncryptAsync([.. Enumerable.Repeat("a", earlierRecords)]));
+        await ReadAsync(earlierRecords);
+        await _toServer.Writer.WriteAsync(await EncryptAsync("next"));
+
+        var reads = new List<string>();
+        for (var i = 0; i < 3; i++)
+        {
+            // The third read must report the cancellation that the second has put off.
+            if (i < 2)
+                _reader.CancelPendingRead();
+            var read = await _reader.ReadAsync().AsTask().WaitAsync(NodeFixture.Patience);
+            reads.Add(read.IsCanceled ? "cancelled" : Encoding.ASCII.GetString(read.Buffer));
+            _reader.AdvanceTo(read.Buffer.End);
+        }
+        reads.ShouldBe(["cancelled", "next", "cancelled"]);
+    }
+
     [Fact]
     public async Task A_close_notification_that_arrives_with_the_last_request_ends_the_input()
     {
