@@ -34,7 +34,7 @@ internal sealed class ClientConnection(
     // Messages are sent in portions of about this size: what the client does not take stays where it is counted.
     private const int MaxUnsentBytes = 64 * 1024;
 
-    // Behind so many bytes of messages the client is read too: as many may go on coming as are sent.
+    // The most that is written in one go. The client is read in between messages, which may come as fast as they go.
     private const int MaxRoundBytes = 1024 * 1024;
 
     // What Redis takes of a client that has yet to log in: ten arguments of 16 KiB. Few of them could else hold all
@@ -227,9 +227,29 @@ internal sealed class ClientConnection(
 
     private ValueTask<bool> SendAsync()
     {
+        if (Commands.Output.Length > MaxRoundBytes)
+            return SendInPortionsAsync();
         Write(Commands.Output.Written);
         Commands.Output.Clear();
         return FlushAsync();
+    }
+
+    // Copying or encrypting a long reply at once would keep other clients waiting, and hold it in memory twice.
+    private async ValueTask<bool> SendInPortionsAsync()
+    {
+        // Only once: the write timeout applies to the whole reply.
+        WaitFor(Phase.Output);
+        var isOpen = true;
+        for (var rest = Commands.Output.Bytes.AsMemory(0, Commands.Output.Length); isOpen && !rest.IsEmpty;)
+        {
+            var portion = rest[..Math.Min(rest.Length, MaxRoundBytes)];
+            rest = rest[portion.Length..];
+            clients.CountSent(portion.Length);
+            transport.Transport.Output.Write(portion.Span);
+            isOpen = !(await transport.Transport.Output.FlushAsync()).IsCompleted;
+        }
+        Commands.Output.Clear();
+        return isOpen;
     }
 
     /// <summary>A read has ended without input: the connection is to end, or there are messages to send.</summary>
