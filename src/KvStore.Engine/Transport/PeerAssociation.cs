@@ -115,7 +115,10 @@ internal sealed class PeerAssociation(
     {
         if (context.IsUntrustedMode)
             PduSequence.RequireInRange(bytes);
-        var pdu = ByteString.CopyFrom(bytes);
+        // ByteString.CopyFrom would clear the array first.
+        var copy = GC.AllocateUninitializedArray<byte>(bytes.Length);
+        bytes.CopyTo(copy);
+        var pdu = UnsafeByteOperations.UnsafeWrap(copy);
         var isFirst = !Answered.IsCompleted;
         if (isFirst && isInbound)
             AssociatePdu.RequireOrigin(pdu, RemoteAddress);
