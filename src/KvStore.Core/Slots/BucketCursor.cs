@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 
 namespace KvStore.Core.Slots;
@@ -16,6 +17,10 @@ internal static class BucketCursor
 {
     /// <summary>The cursor behind the bucket at <paramref name="cursor"/>; 0 behind the last.</summary>
     public static ulong Next(ulong cursor, ulong mask) => Reverse(Reverse(cursor | ~mask) + 1);
+
+    /// <summary>The cursor so many buckets later in a table of this size, wrapping around at its end.</summary>
+    public static ulong Skip(ulong cursor, int buckets, int tableSize) =>
+        Reverse(Reverse(cursor) + ((ulong)buckets << (BitOperations.LeadingZeroCount((ulong)tableSize) + 1)));
 
     /// <summary>
     /// True when a walk that goes on at <paramref name="cursor"/> is done with the bucket of <paramref name="hash"/>.

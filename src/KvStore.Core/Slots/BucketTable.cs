@@ -30,6 +30,14 @@ internal unsafe struct BucketTable
     // Their records fit in the first-level cache.
     private const int ChainsAtOnce = 128;
 
+    // Together these steps of a walk take about as long as a cache miss.
+    private const int StepsAhead = 6;
+
+    // Smaller tables stay in the cache.
+    private const int PrefetchedBuckets = 512;
+
+    private const int CacheLineBytes = 64;
+
     private readonly Arena _arena;
     private ulong[] _buckets = [];
 
@@ -77,6 +85,20 @@ internal unsafe struct BucketTable
         var mask = (ulong)_buckets.Length - 1;
         var upper = (cursor & mask) | ((ulong)_buckets.Length >> 1);
         return Count == 0 ? 0 : upper < _used ? mask : mask >> 1;
+    }
+
+    /// <summary>
+    /// Prefetches for a walk that is at this cursor: a bucket, the first record of a nearer one, and the second record
+    /// of a still nearer one. Each reads only what an earlier call has fetched.
+    /// </summary>
+    public readonly void FetchAhead(ulong cursor)
+    {
+        if (!Sse.IsSupported || _buckets.Length < PrefetchedBuckets)
+            return;
+        Sse.Prefetch0(Unsafe.AsPointer(ref Ahead(cursor, 3 * StepsAhead)));
+        Prefetch(Ahead(cursor, 2 * StepsAhead));
+        if (Ahead(cursor, StepsAhead) is not 0 and var first)
+            Prefetch(Next(first));
     }
 
     /// <summary>The link that leads to a record, which must be in the table.</summary>
@@ -169,6 +191,18 @@ internal unsafe struct BucketTable
         links[count] = link;
         return link != 0 ? 1 : 0;
     }
+
+    // The header, the key and a short value.
+    private static void Prefetch(ulong link)
+    {
+        if (link == 0)
+            return;
+        Sse.Prefetch0((byte*)AddressOf(link));
+        Sse.Prefetch0((byte*)AddressOf(link) + CacheLineBytes);
+    }
+
+    private readonly ref ulong Ahead(ulong cursor, int steps) =>
+        ref this[BucketCursor.Skip(cursor, steps, _buckets.Length)];
 
     private void Grow(IRecordHasher hasher)
     {

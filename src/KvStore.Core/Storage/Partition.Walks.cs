@@ -42,6 +42,7 @@ internal sealed unsafe partial class Partition
         where TVisitor : IKeyVisitor, allows ref struct
     {
         shown = 0;
+        _keys.FetchAhead(cursor);
         for (var link = _keys[cursor]; link != 0; link = RecordAt(link)->Next)
             shown += VisitKey(RecordAt(link), database, nowMs, ref visitor) ? 1 : 0;
         return BucketCursor.Next(cursor, _keys.MaskAt(cursor));
@@ -71,6 +72,7 @@ internal sealed unsafe partial class Partition
     {
         visited = 0;
         ref var table = ref isOfMembers ? ref _members : ref _keys;
+        table.FetchAhead(cursor);
         for (var link = table[cursor]; link != 0; link = RecordAt(link)->Next)
         {
             visited++;
@@ -347,7 +349,12 @@ internal sealed unsafe partial class Partition
 
     private ref BucketTable TableAt(ulong cursor) => ref (cursor & 1) == 0 ? ref _members : ref _keys;
 
-    private ref ulong BucketAt(ulong cursor) => ref TableAt(cursor)[cursor >> 1];
+    private ref ulong BucketAt(ulong cursor)
+    {
+        ref var table = ref TableAt(cursor);
+        table.FetchAhead(cursor >> 1);
+        return ref table[cursor >> 1];
+    }
 
     private ulong MaskAt(ulong cursor) => (TableAt(cursor).MaskAt(cursor >> 1) << 1) | 1;
 
