@@ -19,6 +19,9 @@ internal unsafe struct BucketTable
 {
     public const int InitialBuckets = 16;
 
+    /// <summary>A record's stripe is its hash modulo this number. A set of stripes is a mask of as many bits.</summary>
+    public const int Stripes = 64;
+
     private const ulong AddressMask = (1UL << 48) - 1;
 
     // A few microseconds for one insertion.
@@ -155,14 +158,22 @@ internal unsafe struct BucketTable
     /// Visits all records at once, several times as fast as a cursor: it follows many chains in turns, so that their
     /// cache misses overlap. The table must not change meanwhile.
     /// </summary>
-    public readonly void ForEach(Action<nint> visit)
+    /// <param name="visit">Gets the address of each record.</param>
+    /// <param name="stripes">Records of other stripes may be left out.</param>
+    public readonly void ForEach(Action<nint> visit, ulong stripes = ulong.MaxValue)
     {
+        // In a smaller table, a bucket may have records of several stripes.
+        if (_buckets.Length / 2 < Stripes)
+            stripes = ulong.MaxValue;
         Span<ulong> links = stackalloc ulong[ChainsAtOnce];
         var (bucket, count) = (0, 0);
         do
         {
             for (; count < links.Length && bucket < _buckets.Length; bucket++)
-                count += Enqueue(links, count, _buckets[bucket]);
+            {
+                if (((stripes >> (bucket % Stripes)) & 1) != 0)
+                    count += Enqueue(links, count, _buckets[bucket]);
+            }
             var chains = links[..count];
             count = 0;
             foreach (var link in chains)

@@ -150,8 +150,11 @@ internal sealed unsafe partial class Partition
             if (record->Clock >= version.Clock && IsEntry(record) && Record.Version(record, _incarnations) > version)
                 found.Add(address);
         }
-        _keys.ForEach(Test);
-        _members.ForEach(Test);
+        var stripes = 0UL;
+        for (var i = 0; i < BucketTable.Stripes; i++)
+            stripes |= _newestClocks[i] >= version.Clock ? 1UL << i : 0;
+        _keys.ForEach(Test, stripes);
+        _members.ForEach(Test, stripes);
     }
 
     /// <summary>

@@ -19,6 +19,9 @@ internal sealed unsafe partial class Partition : IRecordHasher
     private readonly ulong _seed;
     private readonly int _first;
     private readonly DatabaseCounts[] _databases = new DatabaseCounts[StorageKey.Databases];
+
+    // No record of a stripe has a later clock, so a flush need look for survivors only in recently written stripes.
+    private readonly ulong[] _newestClocks = new ulong[BucketTable.Stripes];
     private BucketTable _keys;
     private BucketTable _members;
 
@@ -255,6 +258,8 @@ internal sealed unsafe partial class Partition : IRecordHasher
 
     private void AddTerm(Record* record, int slot, ulong hash, UInt128 term)
     {
+        ref var newest = ref _newestClocks[hash % BucketTable.Stripes];
+        newest = Math.Max(newest, record->Clock);
         Digests.Add(slot, (hash << 1) | (record->IsMember ? 0 : Keyspace.AfterMembers), term);
         if (record->Form == RecordForm.Member)
             SetOf(record)->Digest += term;

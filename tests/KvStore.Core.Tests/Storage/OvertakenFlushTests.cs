@@ -30,6 +30,24 @@ public sealed class OvertakenFlushTests
     }
 
     [Fact]
+    public void It_finds_each_newer_entry_at_every_size_of_the_tables()
+    {
+        var random = new Random(1);
+        for (var keys = 10; keys < 1_200; keys += random.Next(1, 40))
+        {
+            using var keyspace = new Keyspace(hashSeed: (ulong)keys);
+            // One slot, so that one table has them all and is often in the middle of doubling.
+            for (var i = 0; i < keys; i++)
+                keyspace.Put($"{{a}}{i}", "old", clock: 1);
+            string[] newer = [$"{{a}}{random.Next(keys)}", "{a}new"];
+            foreach (var key in newer)
+                keyspace.Put(key, "new", clock: 3);
+            keyspace.RaiseFlushVersion(new VersionStamp(2, new(1)));
+            keyspace.Count.ShouldBe(newer.Length, $"{keys} keys");
+        }
+    }
+
+    [Fact]
     public void With_few_newer_entries_it_returns_the_memory_and_reports_no_change_of_them()
     {
         using var keyspace = new Keyspace(hashSeed: 1);
