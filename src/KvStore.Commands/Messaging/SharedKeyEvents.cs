@@ -100,7 +100,8 @@ public sealed class SharedKeyEvents : ISharedState
     /// <summary>Queues an event until this node's mutation with that number is published.</summary>
     internal void Add(long number, KeyEvent keyEvent, int database, ReadOnlySpan<byte> key)
     {
-        if ((Wanted & keyEvent.Class) == KeyspaceEventClasses.None)
+        // Nodes of other groups want events too, but only a published message would take them out of the queue.
+        if ((Wanted & keyEvent.Class) == KeyspaceEventClasses.None || !_replica.Status.PublishesMutations)
             return;
         _queued.Enqueue((number, new NamedEvent((int)keyEvent.Class, keyEvent.Name, database, key.ToArray())));
         _queuedBytes += key.Length + EventBytes;

@@ -88,6 +88,17 @@ public sealed class NamedEventTests : IDisposable
     }
 
     [Fact]
+    public void Events_of_mutations_that_are_never_published_are_not_kept()
+    {
+        using var alone = new TestStore(settings: new ReplicaSettings { PublishesAlone = false });
+        alone.KeyEvents.Apply(Peer, _reader.KeyEvents.Read(SharedKind.KeyspaceEvents, [])!.Value);
+        alone.Send("SET a 1\n");
+
+        var later = new Mutations(alone.Replica.Incarnation, 2, 1, new byte[1]);
+        alone.KeyEvents.Attach(later).ShouldBeOfType<NamedMutations>().Events.ShouldBeEmpty();
+    }
+
+    [Fact]
     public void A_key_in_a_range_that_the_group_does_not_own_has_no_events()
     {
         using var receiver = new TestStore(settings: new ReplicaSettings { Group = new() { Name = "g2" } });

@@ -95,6 +95,9 @@ public sealed class Status
     /// <summary>The number of the last mutation accepted here.</summary>
     public long LastNumber => _origins.Pending.Last;
 
+    /// <summary>False while mutations may get a number without being published, since nobody could read them.</summary>
+    public bool PublishesMutations => _stream.HasReaders;
+
     /// <summary>The number up to which this replica's own mutations are on its disk; null without a log.</summary>
     public long? SyncedNumber =>
         _context.Settings.Durable ? _origins.Synced[_context.Identity.Incarnation].Number : null;

@@ -54,11 +54,12 @@ internal sealed partial class MutationStream(
     /// <summary>True between <see cref="BeginTransaction"/> and <see cref="EndTransaction"/>.</summary>
     public bool IsInTransaction => _reserved is not null;
 
+    /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
+    public bool HasReaders => context.Settings.Durable || context.Settings.PublishesAlone || NeedsBacklog;
+
     // Nobody can ask the only replica for a backfill: one that joins later copies the contents first.
     private bool NeedsBacklog =>
         peers.HasMembers || registrations.Registry.Entries.Count > 1 || context.Settings.AlwaysKeepsBacklog;
-
-    private bool HasReaders => context.Settings.Durable || context.Settings.PublishesAlone || NeedsBacklog;
 
     private bool MayAcknowledge => lifecycle.IsServing
         && _acknowledge.Count > 0
