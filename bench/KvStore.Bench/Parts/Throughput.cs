@@ -33,7 +33,7 @@ internal static class Throughput
                 Contender.KvStore("KvStore × 3", 3, NoLog),
                 Contender.KvStore("KvStore × 3, interval", 3),
             ],
-            AtDepths("set"))),
+            [.. AtDepths("set"), new RedisLoad("set") { ValueBytes = 102_400, Requests = 3000, Keys = 1000 }])),
         new("nodes", "One, three and five nodes", static bench => bench.CompareAsync(
             "nodes",
             [Contender.KvStore("KvStore"), Contender.KvStore("KvStore × 3", 3), Contender.KvStore("KvStore × 5", 5)],

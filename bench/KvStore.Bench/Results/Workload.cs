@@ -22,6 +22,7 @@ internal sealed record Workload(string Label, string Part, string? Row, string O
         new("SET on three nodes, P=1", "replicas", "SET P=1", ThreeLogs),
         new("SET on three nodes, P=16", "replicas", "SET P=16", ThreeLogs),
         new("SET on three nodes, P=64", "replicas", "SET P=64", ThreeLogs),
+        new("SET of 100 KB on three nodes", "replicas", "SET P=1, 102,400 bytes, 1,000 keys", ThreeLogs),
         new("SET at quorum, against etcd", "levels", "write P=1", "KvStore, quorum"),
         new("p99 of SET on three nodes, P=16", "replicas", "SET P=16", ThreeLogs) { IsP99 = true },
         new("p99 of replication lag", "lag", "p99", "KvStore × 3"),
