@@ -48,6 +48,25 @@ public sealed class OvertakenFlushTests
     }
 
     [Fact]
+    public void It_finds_a_newer_entry_at_every_step_of_a_shrinking_table()
+    {
+        for (var seed = 0; seed < 200; seed++)
+        {
+            using var keyspace = new Keyspace(hashSeed: (ulong)seed);
+            for (var i = 0; i < 200; i++)
+                keyspace.Put($"{{a}}{i}", "old", clock: 1);
+            for (var i = 5; i < 200; i++)
+                keyspace.Delete($"{{a}}{i}", clock: 2);
+            var collected = 0;
+            keyspace.Collect(cursor: 0, buckets: int.MaxValue, upToClock: 2, expiredByMs: 0, ref collected);
+            keyspace.Reclaim(budget: seed % 30);
+            keyspace.Put("{a}new", "new", clock: 4);
+            keyspace.RaiseFlushVersion(new VersionStamp(3, new(1)));
+            keyspace.Count.ShouldBe(1, $"seed {seed}");
+        }
+    }
+
+    [Fact]
     public void With_few_newer_entries_it_returns_the_memory_and_reports_no_change_of_them()
     {
         using var keyspace = new Keyspace(hashSeed: 1);
