@@ -61,6 +61,7 @@ internal sealed record CommandEvents(KeyEvent? Written, KeyEvent? Removed)
             ["flushall"] = new(null, null),
             ["flushdb"] = new(null, null),
             ["swapdb"] = new(null, null),
+            ["pfdebug"] = new(null, null),
             ["copy"] = new(new(Classes.Generic, "copy_to"), null) { Moves = true },
             ["move"] = new(new(Classes.Generic, "move_to"), new(Classes.Generic, "move_from")) { Moves = true },
         };

@@ -193,6 +193,7 @@ public sealed class KeyspaceEventRedisTests
         SORT s LIMIT 0 0 STORE l ->
 
         PFADD h a -> new h, pfadd h
+        PFDEBUG TODENSE h ->
         PFADD h a ->
         PFCOUNT h ->
         PFMERGE g h -> new g, pfadd g
