@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.TestKit;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Tests.Sharding;
 
@@ -77,8 +78,9 @@ public sealed class MoveChaosTests
         if (cluster.Serving(key) is not { Count: > 0 } serving)
             return;
         var replica = serving[random.Next(serving.Count)];
-        // Of two writes the later wins only if their clocks differ.
-        cluster.Net.NowMs += 2;
+        // The later write must have the later clock, and a restart has put some clocks ahead of the time.
+        var newestMs = (long)(serving.Max(r => ClockOf(r, key)) >> HybridClock.CounterBits);
+        cluster.Net.NowMs = Math.Max(cluster.Net.NowMs, newestMs) + 2;
         // A deletion is written only if the replica has the key.
         cluster.Net.Turn(replica, r =>
         {
@@ -86,6 +88,9 @@ public sealed class MoveChaosTests
             expected[key] = random.Next(4) == 0 && r.Data.Delete(GroupCluster.Bytes(key)) ? null : $"v{step}";
         });
     }
+
+    private static ulong ClockOf(Replica replica, string key) =>
+        replica.Data.NewestVersion(GroupCluster.Bytes(key)).Clock;
 
     private static void CheckOwnership(GroupCluster cluster, Dictionary<long, string> maps)
     {
