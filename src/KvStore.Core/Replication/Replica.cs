@@ -128,7 +128,8 @@ public sealed class Replica : IDisposable
         Quorum = new(
             _context, _lifecycle, log, _clock, durability, registrations, _peers, watermark, _contents, _origins,
             _stream, writes);
-        Leadership = new(_context, _lifecycle, registrations, _peers, _guard, watermark, _origins, _backfills, _stream);
+        Leadership = new(
+            _context, _lifecycle, registrations, _peers, _guard, watermark, _origins, _backfills, _stream, _scheduler);
         var maps = new MapStore(_context, log, _contents);
         Groups = new(_lifecycle, registrations, _peers, _users, _status, MovePartsOf(registrations, writes, maps));
         var voters = Quorum.Electorate;

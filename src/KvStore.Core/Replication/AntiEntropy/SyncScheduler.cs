@@ -113,6 +113,11 @@ internal sealed class SyncScheduler(
             peer.ScheduleSync(SyncSessionReason.Returned);
     }
 
+    /// <summary>Whether values are missing here, and a session that may bring them from a peer is yet to end.</summary>
+    public bool MayFetchMissing(Peer peer) =>
+        contents.Keyspace.Missing is { Now: > 0, Ever: var ever }
+        && (ever != _missed || peer.DueSync != SyncSessionReason.None || receiver.SyncSession?.Donor == peer.Replica);
+
     /// <summary>Begins the session that is due, where none is under way.</summary>
     public void StartDue()
     {

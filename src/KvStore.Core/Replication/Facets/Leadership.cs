@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using KvStore.Core.Replication.AntiEntropy;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Leading;
 using KvStore.Core.Replication.Membership;
@@ -30,11 +31,12 @@ public sealed class Leadership
         Watermark watermark,
         Origins origins,
         Backfills backfills,
-        MutationStream stream)
+        MutationStream stream,
+        SyncScheduler scheduler)
     {
         (_context, _peers, _origins) = (context, peers, origins);
         Causality = new(context, watermark, origins, backfills);
-        _election = new(context, lifecycle, peers, guard, Causality);
+        _election = new(context, lifecycle, peers, guard, Causality, scheduler);
         _outgoing = new(context, peers, _election, Causality);
         _incoming = new(context, registrations, peers, _election, Causality);
         _recent = new(context, origins, stream);

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.AntiEntropy;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
@@ -16,7 +17,12 @@ namespace KvStore.Core.Replication.Leading;
 /// </list>
 /// </summary>
 internal sealed class Election(
-    ReplicaContext context, Lifecycle lifecycle, Peers peers, ClockGuard guard, Causality causality)
+    ReplicaContext context,
+    Lifecycle lifecycle,
+    Peers peers,
+    ClockGuard guard,
+    Causality causality,
+    SyncScheduler scheduler)
 {
     /// <summary>The most that one tick adds to <see cref="RunningMs"/>.</summary>
     private const long MaxTickMs = 200;
@@ -156,10 +162,13 @@ internal sealed class Election(
         var missing = _targets.Where(t => IsAlive(peers.Find(t.Key)) && !causality.Covers(t.Value)).ToList();
         foreach (var (_, target) in missing)
             causality.Fetch(target);
+        // A key that had expired here when its renewal arrived looks absent until a session brings its value.
+        var awaitsValues = waitedMs < 2 * TimeoutMs && Live.Any(scheduler.MayFetchMissing);
         // Far behind, it would lose increments by starting and block commands by waiting.
         if (waitedMs >= 2 * TimeoutMs && missing.FindIndex(t => IsCandidate(peers.Find(t.Key))) is >= 0 and var ahead)
             Follow(missing[ahead].Key, term: 0);
         else if ((hasHeardAll || waitedMs >= TimeoutMs)
+            && !awaitsValues
             && (missing.Count == 0 || waitedMs >= context.Settings.SilenceMs))
             Report(View with { IsActive = true });
     }

@@ -106,6 +106,44 @@ public sealed class ElectionTests : IDisposable
     }
 
     [Fact]
+    public void A_successor_first_fetches_a_value_that_had_expired_on_it_when_the_renewal_arrived()
+    {
+        RenewTooLateFor(_n2);
+        _cluster.Turn(_n1, static r => r.Leadership.MoveTo("n2"));
+        for (var step = 0; step < 1_000 && !_n2.Leadership.IsLeading; step++)
+        {
+            if (_cluster.UnderWay.Count > 0)
+                _cluster.Deliver(0);
+            else
+                _cluster.Tick();
+        }
+
+        Leaders().ShouldBe([_n2]);
+        ReplicaCluster.Get(_n2, "lock").ShouldBe("mine");
+    }
+
+    [Fact]
+    public void A_successor_does_not_wait_for_a_renewed_value_that_no_live_replica_has()
+    {
+        RenewTooLateFor(_n2, _n3);
+        _cluster.Crash(_n1);
+        _cluster.Run(2_500);
+
+        Leaders().ShouldBe([_n2]);
+    }
+
+    [Fact]
+    public void A_successor_that_cannot_fetch_a_renewed_value_leads_without_it_in_the_end()
+    {
+        RenewTooLateFor(_n2);
+        _cluster.Loses = (_, to, message) => message is TransferChunk && to == _n2.Incarnation;
+        _cluster.Turn(_n1, static r => r.Leadership.MoveTo("n2"));
+        _cluster.Run(4_500);
+
+        Leaders().ShouldBe([_n2]);
+    }
+
+    [Fact]
     public void A_leader_that_says_it_is_busy_keeps_the_role()
     {
         for (var second = 0; second < 5; second++)
@@ -186,6 +224,18 @@ public sealed class ElectionTests : IDisposable
     }
 
     private List<Replica> Leaders() => [.. _cluster.Replicas.Where(static r => r.Leadership.IsLeading)];
+
+    /// <summary>The leader renews a key in time, but the renewal reaches these replicas after it has expired.</summary>
+    private void RenewTooLateFor(params Replica[] late)
+    {
+        _cluster.Turn(_n1, r => ReplicaCluster.Set(r, "lock", "mine", _cluster.NowMs + 50));
+        _cluster.DeliverAll();
+        _cluster.Turn(_n1, r => r.Data.SetExpiry("lock"u8, _cluster.NowMs + 60_000));
+        _cluster.NowMs += 50;
+        foreach (var replica in late)
+            _cluster.Turn(replica, static r => r.Data.TryGet("lock"u8, out _).ShouldBeFalse());
+        _cluster.DeliverAll();
+    }
 
     private void CutOff(Replica replica) =>
         _cluster.Loses = (from, to, _) => (from == replica.Incarnation) != (to == replica.Incarnation);
