@@ -65,10 +65,11 @@ public sealed class Leadership
     }
 
     /// <summary>
-    /// True if no live peer depends on this replica as its leader, so that it can stop without errors.
+    /// True if no live peer depends on this replica as its leader, so that it can stop without errors. A successor
+    /// depends on it until it is active, because it may be fetching values that only this replica has.
     /// </summary>
-    public bool HasHandedOver => !_peers.All.Any(
-        p => _election.IsAlive(p) && (p.Leader.HasOldCalls || (p.Leader.IsEligible && p.Leader.Leader == Self)));
+    public bool HasHandedOver => !_peers.All.Where(_election.IsAlive).Any(p => p.Leader.HasOldCalls
+        || (p.Leader.IsEligible && (p.Leader.Leader == Self || (p.Leader.Leader == p.Replica && !p.Leader.IsActive))));
 
     /// <summary>
     /// True while this replica has writes of a live peer out of order, from beyond a gap or from anti-entropy. A read

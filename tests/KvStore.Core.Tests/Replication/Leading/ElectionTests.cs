@@ -123,6 +123,25 @@ public sealed class ElectionTests : IDisposable
     }
 
     [Fact]
+    public void A_stopping_leader_stays_until_its_successor_has_fetched_a_renewed_value()
+    {
+        RenewTooLateFor(_n2, _n3);
+        _n1.Leadership.Declines = true;
+        for (var step = 0; step < 1_000 && !_n1.Leadership.HasHandedOver; step++)
+        {
+            if (_cluster.UnderWay.Count > 0)
+                _cluster.Deliver(0);
+            else
+                _cluster.Tick();
+        }
+        _n1.Leadership.HasHandedOver.ShouldBeTrue();
+        _cluster.Crash(_n1);
+        _cluster.Run(8_000);
+
+        (ReplicaCluster.Get(_n2, "lock"), ReplicaCluster.Get(_n3, "lock")).ShouldBe(("mine", "mine"));
+    }
+
+    [Fact]
     public void A_successor_does_not_wait_for_a_renewed_value_that_no_live_replica_has()
     {
         RenewTooLateFor(_n2, _n3);
