@@ -33,9 +33,12 @@ public sealed class ColdStartTests
         var before = SynchronizationContext.Current;
         var queue = new EventQueue();
         SynchronizationContext.SetSynchronizationContext(new QueueContext(queue));
-        var plan = PlanGenerator.Draw(seed) with
+        var drawn = PlanGenerator.Draw(seed);
+        var plan = drawn with
         {
             Nodes = 3,
+            // A seed may draw more voters than three nodes are a majority of, or too little memory for any write.
+            Replica = drawn.Replica with { LeastVoters = Math.Min(drawn.Replica.LeastVoters, 3), MemoryLimitBytes = 0 },
             Durability = new DurabilitySettings { Folder = "data" },
             Skews = [TimeSpan.Zero, TimeSpan.Zero, TimeSpan.Zero],
             Links = LinkFaults.None,
@@ -63,7 +66,8 @@ public sealed class ColdStartTests
         }
         // The others may still be loading: what is written meanwhile comes with what they load, or behind it.
         var awaited = random.Next(1, 4);
-        Pass(TimeSpan.FromSeconds(60), () => Ready().Count >= awaited).ShouldBeTrue("no node became ready");
+        if (!Pass(TimeSpan.FromSeconds(60), () => Ready().Count >= awaited))
+            return $"{Ready().Count} of {awaited} awaited nodes became ready";
         Pass(TimeSpan.FromMilliseconds(random.Next(500)), () => Ready().Count > awaited);
         var ready = Ready();
         ready[random.Next(ready.Count)].Process!.Tell(queue, "SET name john\n");
@@ -71,7 +75,8 @@ public sealed class ColdStartTests
             return $"the first write was on {ready.Count(Holds)} of {ready.Count} nodes";
         for (; ready.Count < 3; ready = Ready())
         {
-            Pass(TimeSpan.FromSeconds(60), () => Ready().Count > ready.Count).ShouldBeTrue("a node never became ready");
+            if (!Pass(TimeSpan.FromSeconds(60), () => Ready().Count > ready.Count))
+                return "a node never became ready";
             if (!Pass(AtOnce, () => Ready().TrueForAll(Holds)))
                 return $"of {Ready().Count} nodes, one that has begun to answer lacks what {ready.Count} had";
         }
