@@ -120,9 +120,9 @@ internal sealed class PlanGenerator(long seed)
 
     private ReplicaSettings Replica(WorkloadPlan workload) => new()
     {
-        // An empty keyspace takes some 275,000 bytes for what finds and digests entries. What a node evicts would look
+        // An empty keyspace takes some 283,000 bytes for what finds and digests entries. What a node evicts would look
         // to clients of one node as if another client deleted it.
-        MemoryLimitBytes = Pick(0, 0, 0, 0, 278_000, 300_000),
+        MemoryLimitBytes = Pick(0, 0, 0, 0, 286_000, 300_000),
         Eviction = workload.OneNode
             ? EvictionPolicy.NoEviction
             : Pick(EvictionPolicy.NoEviction, EvictionPolicy.AllKeysLru),
