@@ -340,10 +340,14 @@ public sealed class Replica : IDisposable
 
     private void OnStatus(ReplicaStatus status)
     {
+        var isFirst = _peers.Find(status.Replica) is null;
         if (!_statuses.Receive(status))
             return;
         if (!Ready)
             _bootstrap.Load();
+        // The peer has dropped any status that came before it saw this member.
+        if (isFirst)
+            _status.Send();
         _backfills.RequestAll();
     }
 

@@ -37,6 +37,24 @@ public sealed class JoinTests
         replica.Ready.ShouldBeTrue();
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_joiner_waits_for_no_periodic_status_whichever_side_sees_the_other_first(bool isDonorFirst)
+    {
+        using var cluster = ReplicaCluster.Filled(replicas: 1, keys: 10);
+        var (donor, joiner) = (cluster.Replicas[0], cluster.StartUnseen());
+        cluster.Turn(joiner, static r => r.MemberUp(r.Member));
+        var (first, second) = isDonorFirst ? (donor, joiner) : (joiner, donor);
+
+        cluster.Turn(first, r => r.MemberUp(second.Member));
+        cluster.DeliverAll();
+        cluster.Turn(second, r => r.MemberUp(first.Member));
+        cluster.DeliverAll();
+
+        joiner.Data.Count.ShouldBe(10);
+    }
+
     [Fact]
     public void A_joiner_ends_identical_though_writes_go_on_and_every_fifth_message_is_lost()
     {
