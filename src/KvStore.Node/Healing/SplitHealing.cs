@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine.Seam;
 using KvStore.Node.Replication;
+using KvStore.Node.Shards;
 
 namespace KvStore.Node.Healing;
 
@@ -160,6 +161,24 @@ internal sealed class SplitHealing(
         };
     }
 
+    private PicturedMember Self()
+    {
+        var self = current().SelfUniqueAddress;
+        return new PicturedMember(self.Address.ToString(), self.Uid);
+    }
+
+    // Such a member may have lost its Welcome. If the node that admitted it has died, it has nobody left to ask.
+    private IEnumerable<Address> SilentMembers()
+    {
+        var heard = replica.Status.Peers.Select(static p => p.Member)
+            .Concat(replica.Groups.Nodes.Select(static n => n.Member))
+            .Append(replica.Member)
+            .ToHashSet(StringComparer.Ordinal);
+        return current().State.Members
+            .Where(m => !heard.Contains(PeerDirectory.Key(m.UniqueAddress)))
+            .Select(static m => m.Address);
+    }
+
     private IEnumerable<NodeCard> LiveNodes() => replica.Groups.Nodes.Where(n => replica.Groups.IsAlive(n.Replica));
 
     private bool IsRecognised(ClusterPicture theirs) =>
@@ -180,7 +199,7 @@ internal sealed class SplitHealing(
             Send(mine, theirs);
         else if (mine.Members.Count > 0)
             _watch.OnPicture(mine, theirs, isRecognised, nowMs);
-        else if (theirs.Members.Count > 0 && isRecognised)
+        else if (theirs.Members.Count > 0 && (isRecognised || theirs.Members.Contains(Self())))
             line.JoinInstead(AddressesOf(theirs.Members.Select(static m => m.Address)));
         if (!sighting.IsAnswer)
             Tell(from, new Sighting(mine with { Sees = _watch.Seen }, IsAnswer: true));
@@ -197,8 +216,7 @@ internal sealed class SplitHealing(
 
     private void OnMove(Move move, Address from)
     {
-        var self = current().SelfUniqueAddress;
-        if (!move.Who.Contains(new PicturedMember(self.Address.ToString(), self.Uid)))
+        if (!move.Who.Contains(Self()))
             return;
         var to = AddressesOf(move.To);
         if (to.Count == 0)
@@ -224,7 +242,8 @@ internal sealed class SplitHealing(
             .Concat(seeds)
             .Concat(AddressesOf(_watch.Others.SelectMany(static o => o.Picture.Members).Select(static m => m.Address)))
             .Distinct()
-            .Where(address => !mine.Members.Any(m => m.Address == address.ToString()))];
+            .Where(address => !mine.Members.Any(m => m.Address == address.ToString()))
+            .Concat(SilentMembers())];
         var count = Math.Min(targets.Length, MaxProbes);
         for (var i = 0; i < count; i++)
             Tell(targets[(_nextTarget + i) % targets.Length], new Sighting(mine, IsAnswer: false));
