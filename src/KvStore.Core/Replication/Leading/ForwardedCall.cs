@@ -6,9 +6,6 @@ namespace KvStore.Core.Replication.Leading;
 /// <summary>A request to the leader, as the gateway that sends it sees it.</summary>
 public sealed class ForwardedCall
 {
-    /// <summary>The most leaders that one call tries.</summary>
-    internal const int MaxAttempts = 4;
-
     internal ForwardedCall(ReadOnlyMemory<byte> payload) => Payload = payload;
 
     /// <summary>
@@ -52,7 +49,8 @@ public sealed class ForwardedCall
     /// <summary>The claim of <see cref="Leader"/> that the gateway followed when it sent the call.</summary>
     internal long Term { get; set; }
 
-    internal int Attempts { get; set; }
+    /// <summary>When it first had to look for another leader; null if it has not since it was last parked.</summary>
+    internal long? RequeuedAtMs { get; set; }
 
     internal VersionVector Position { get; set; } = VersionVector.Empty;
 

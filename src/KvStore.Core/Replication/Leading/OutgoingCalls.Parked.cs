@@ -39,7 +39,7 @@ internal sealed partial class OutgoingCalls
         if (call.Observer is null || !_sent.ContainsKey(call.Id))
             return;
         _parked.Add(call.Id, Take(call));
-        call.Attempts = 0;
+        call.RequeuedAtMs = null;
         call.Observer.OnParked(note);
     }
 

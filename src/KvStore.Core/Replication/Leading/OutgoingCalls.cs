@@ -246,9 +246,10 @@ internal sealed partial class OutgoingCalls(ReplicaContext context, Peers peers,
     private void Requeue(ForwardedCall call)
     {
         (call.SinceMs, call.Pieces) = (election.RunningMs, null);
+        call.RequeuedAtMs ??= election.RunningMs;
         if (call.IsWithdrawn)
             call.Outcome = ForwardOutcome.NotApplied;
-        else if (++call.Attempts < ForwardedCall.MaxAttempts)
+        else if (election.RunningMs - call.RequeuedAtMs < context.Settings.ForwardTimeoutMs)
             _unsent.Enqueue(call);
         else
             Fail(call, ForwardOutcome.NotApplied);

@@ -100,6 +100,31 @@ public sealed class ForwardingTests : IDisposable
         _runs["1"].ShouldBe(1);
     }
 
+    [Theory]
+    [InlineData(10, ForwardOutcome.Answered)]
+    [InlineData(40, ForwardOutcome.NotApplied)]
+    public void A_request_follows_a_moving_leader_until_the_timeout(int moves, ForwardOutcome outcome)
+    {
+        var call = Forward(_gateway, "1");
+        for (var move = 0; move < moves; move++)
+        {
+            var late = _cluster.UnderWay.FindAll(static m => m.Message is ForwardRequests);
+            _cluster.UnderWay.RemoveAll(late.Contains);
+            var (from, to) = move % 2 == 0 ? (_leader, "n2") : (_next, "n1");
+            _cluster.Turn(from, r => r.Leadership.MoveTo(to));
+            Run(200);
+            _cluster.UnderWay.AddRange(late);
+            for (var i = 0; i < late.Count; i++)
+                _cluster.Deliver(0);
+            while (_cluster.UnderWay.FindIndex(static m => m.Message is ForwardReplies) is >= 0 and var refusal)
+                _cluster.Deliver(refusal);
+        }
+        Run(200);
+
+        call.Outcome.ShouldBe(outcome);
+        _runs.GetValueOrDefault("1").ShouldBe(outcome == ForwardOutcome.Answered ? 1 : 0);
+    }
+
     [Fact]
     public void A_leader_that_never_gets_the_gateways_writes_says_that_nothing_was_applied()
     {
