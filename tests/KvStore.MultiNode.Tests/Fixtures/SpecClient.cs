@@ -63,8 +63,9 @@ internal sealed class SpecMessages() : PushQueue(maxBytes: 1 << 30)
     /// <summary>Completes as soon as the next message has been delivered.</summary>
     public Task NextAsync()
     {
-        Read();
+        // In this order, since only the first message after a read wakes anybody.
         _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Read();
         return _next.Task.WaitAsync(SpecNode.Patience);
     }
 
