@@ -4,7 +4,6 @@ using KvStore.Core.Replication.Control;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Replication.Streams;
 
@@ -42,7 +41,7 @@ namespace KvStore.Core.Replication;
 /// <see cref="Persistence.CompleteSetAside"/>.</item>
 /// </list>
 /// </remarks>
-public sealed class Replica : IDisposable
+public sealed partial class Replica : IDisposable
 {
     private readonly ReplicaContext _context;
     private readonly Lifecycle _lifecycle = new();
@@ -244,79 +243,6 @@ public sealed class Replica : IDisposable
     /// <summary>Collects another slice of tombstones if <see cref="HasTombstonesToCollect"/>.</summary>
     public void CollectTombstones() => _collector.CatchUp();
 
-    /// <summary>Takes in a message of a peer.</summary>
-    public void Receive(PeerMessage message)
-    {
-        switch (message)
-        {
-            case Mutations mutations:
-                _stream.Receive(mutations);
-                break;
-            case Acknowledge acknowledge:
-                _stream.OnAcknowledge(acknowledge);
-                break;
-            case AcknowledgeRequest request:
-                _stream.OnAcknowledgeRequest(request);
-                break;
-            case ReplicaStatus status:
-                OnStatus(status);
-                break;
-            case BackfillRequest request:
-                _stream.OnBackfillRequest(request);
-                break;
-            case BackfillEnd end:
-                if (_backfills.OnEnd(end) is { } holder)
-                    _scheduler.OnGap(holder);
-                break;
-            case RegistryUpdate update:
-                OnRegistryUpdate(update);
-                break;
-            case GenerationClaim claim:
-                _generations.OnClaim(claim);
-                break;
-            case UsersUpdate update:
-                _users.OnUpdate(update);
-                break;
-            case QuorumRead or QuorumReport or QuorumHold or QuorumHeld:
-                Quorum.Receive(message);
-                break;
-            case ForwardRequests or ForwardReplies or LeaderMove or StillBusy or GroupMessage:
-                break;
-            default:
-                OnSyncMessage(message);
-                break;
-        }
-        Leadership.Receive(message);
-        _status.SendIfLeaderChanged();
-        Groups.Receive(message);
-    }
-
-    /// <summary>The cluster has a member, this process or another, that is up and reachable.</summary>
-    public void MemberUp(string member)
-    {
-        _peers.MemberUp(member);
-        _context.NeedsTick |= !Ready;
-        _status.Send();
-        _status.Publish();
-    }
-
-    /// <summary>The cluster cannot reach a member; it may come back.</summary>
-    public void MemberUnreachable(string member) => _peers.MemberUnreachable(member);
-
-    /// <summary>
-    /// The cluster removed this process and has admitted it again as another member. Data, incarnation and readiness
-    /// stay. <see cref="MemberUp"/> with the new name follows.
-    /// </summary>
-    public void Rename(string member) => _peers.Rename(member);
-
-    /// <summary>A member is gone from the cluster and does not come back as the same.</summary>
-    public void MemberRemoved(string member)
-    {
-        foreach (var replica in _peers.MemberRemoved(member))
-            _origins.RemoveUnwritten(replica);
-        Groups.MemberRemoved(member);
-    }
-
     /// <summary>
     /// Puts what has collected into the outbox: pending mutations as one message, and one acknowledgement for each
     /// origin.
@@ -337,39 +263,4 @@ public sealed class Replica : IDisposable
     private MoveParts MovePartsOf(Registrations registrations, ClientWrites writes, MapStore maps) => new(
         _context, _contents, writes, new(_context, _clock, _peers, _origins, _stream), Leadership.Causality,
         new(_context, registrations, _origins, Leadership.Causality), new(_context, _peers), maps);
-
-    private void OnStatus(ReplicaStatus status)
-    {
-        var isFirst = _peers.Find(status.Replica) is null;
-        if (!_statuses.Receive(status))
-            return;
-        if (!Ready)
-            _bootstrap.Load();
-        // The peer has dropped any status that came before it saw this member.
-        if (isFirst)
-            _status.Send();
-        _backfills.RequestAll();
-    }
-
-    private void OnRegistryUpdate(RegistryUpdate update)
-    {
-        if (!_registrar.OnUpdate(update))
-            return;
-        if (!Ready)
-            _bootstrap.Load();
-        // Little goes on between replicas until each has said that it knows the same registry.
-        _status.Send();
-    }
-
-    private void OnSyncMessage(PeerMessage message)
-    {
-        _syncs.Receive(message);
-        if (_receiver.TakeCompleted() is not { } session)
-            return;
-        Quorum.Electorate.OnCompleted(session);
-        _bootstrap.BecomeReady();
-        _receiver.InviteIfMore(session);
-        _backfills.RequestAll();
-        _scheduler.StartDue();
-    }
 }
