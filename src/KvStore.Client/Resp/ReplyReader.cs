@@ -100,7 +100,7 @@ public sealed class ReplyReader : IBufferWriter<byte>
                 var isOk = head.SequenceEqual("OK"u8);
                 return Take(end + 2, isOk ? Reply.Ok : new Reply(ReplyKind.Simple, head.ToArray()), out value);
             case (byte)'-':
-                return Take(end + 2, new Reply(ReplyKind.Error, head.ToArray()), out value);
+                return Take(end + 2, new Reply(ReplyKind.Error, CauseOf(head).ToArray()), out value);
             case (byte)':':
                 return Take(end + 2, new Reply(ReplyKind.Integer, Number(head)), out value);
             case (byte)',':
@@ -119,6 +119,15 @@ public sealed class ReplyReader : IBufferWriter<byte>
             default:
                 throw new ReplyFormatException($"a reply begins with '{(char)line[0]}'");
         }
+    }
+
+    // UNAVAILABLE hides an error's code from clients that would repeat a whole pipeline. This one never does.
+    private static ReadOnlySpan<byte> CauseOf(ReadOnlySpan<byte> error)
+    {
+        var cause = error.StartsWith("UNAVAILABLE "u8) ? error["UNAVAILABLE "u8.Length..] : [];
+        return cause.StartsWith("CLUSTERDOWN "u8) || cause.StartsWith("TRYAGAIN "u8) || cause.StartsWith("LOADING "u8)
+            ? cause
+            : error;
     }
 
     private bool TryReadBulk(ReadOnlySpan<byte> line, int headEnd, out Reply? value)

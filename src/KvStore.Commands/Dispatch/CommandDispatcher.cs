@@ -125,7 +125,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
             if (request.Command is null)
                 RejectUnknown(ref context, request.Error?.Message ?? Errors.UnknownCommand(in context), request.Error);
             else
-                Dispatch(batch, (CommandSpec)request.Command, ref context, in state);
+                Dispatch(batch, (CommandSpec)request.Command, ref context, ref state);
             if (context.IsSuspended)
                 return Suspend(batch, ref context);
             // Above level leader, the write phase must start before anything else writes the keys.
@@ -146,8 +146,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         return BatchStatus.Done;
     }
 
-    private void Dispatch(
-        CommandBatch batch, CommandSpec spec, ref CommandContext context, ref readonly NodeState state)
+    private void Dispatch(CommandBatch batch, CommandSpec spec, ref CommandContext context, ref NodeState state)
     {
         if (spec.Subcommands.Count > 0 && context.Count > 1)
         {
@@ -184,9 +183,12 @@ public sealed class CommandDispatcher(CommandExecutor executor)
                 break;
             case VerdictKind.Refuse:
                 executor.Statistics[spec.Ordinal].Rejected++;
+                // Clients take LOADING to mean that the commands which follow did not run either.
+                if (verdict.Error is Errors.Loading or Errors.Stopping)
+                    state = state with { Closed = verdict.Error };
                 if (WorkerDrain.LeavesUnanswered(verdict.Error!, in context))
                     context.Session.Replies = ReplyMode.Off;
-                Refuse(ref context, verdict.Error!, verdict.Role);
+                Refuse(ref context, PipelineErrors.Guard(verdict.Error!, batch, in context), verdict.Role);
                 break;
             default:
                 break;

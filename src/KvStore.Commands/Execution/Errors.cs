@@ -116,6 +116,13 @@ internal static class Errors
 
     public static string GroupDown(string group) => $"CLUSTERDOWN no node of group {group} is serving; not applied";
 
+    /// <summary>True for <see cref="SlotMoving"/> and <see cref="GroupDown"/>.</summary>
+    public static bool IsOfGroups(string error) =>
+        error == SlotMoving || error.StartsWith("CLUSTERDOWN ", StringComparison.Ordinal);
+
+    /// <summary>Precedes an error whose own code would make a client repeat commands that have run.</summary>
+    public const string UnavailablePrefix = "UNAVAILABLE ";
+
     public static string AppliedInPart(string error) =>
         $"TIMEOUT the command was applied in some groups, and another answered: {error}";
 

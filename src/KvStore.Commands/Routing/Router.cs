@@ -24,6 +24,8 @@ internal sealed class Router
     /// <summary>The reply to a command that may have run on a node whose link was lost.</summary>
     public static readonly ReadOnlyMemory<byte> HostLost = Encoding.ASCII.GetBytes($"-{Errors.HostLost}\r\n");
 
+    private static readonly byte[] SlotMoving = Encoding.ASCII.GetBytes($"-{Errors.SlotMoving}\r\n");
+
     private readonly CommandExecutor _executor;
     private readonly Groups _groups;
     private readonly Placement _placement;
@@ -56,6 +58,9 @@ internal sealed class Router
     /// <summary>Has a command wait for a live node of its group, unless the group counts as down.</summary>
     public static Verdict AwaitGroup(string group, Hosts hosts, MapWaits waits, ref CommandContext context) =>
         hosts.IsDown(group) ? Verdict.Refuse(Errors.GroupDown(group), context.Spec.Role) : waits.Wait(ref context);
+
+    /// <summary>Whether a guest has refused a command because its slot is moving.</summary>
+    public static bool IsSlotMoving(ReadOnlyMemory<byte> reply) => reply.Span.SequenceEqual(SlotMoving);
 
     /// <summary>Ends a guest's run before its current command. Its gateway routes the rest again.</summary>
     public static Verdict HandBack(ref CommandContext context)
@@ -208,6 +213,9 @@ internal sealed class Router
     {
         var (spec, session) = (context.Spec, context.Session);
         session.Bounces = default;
+        // Only the gateway knows whether the command is part of a pipeline.
+        if (IsSlotMoving(reply))
+            return Verdict.Refuse(Errors.SlotMoving, spec.Role);
         if (spec.Role == TransactionRole.Executes)
             RelayTransaction(reply, ref context);
         else

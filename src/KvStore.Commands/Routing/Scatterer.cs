@@ -75,7 +75,7 @@ internal sealed class Scatterer(CommandExecutor executor, Hosts hosts, RequestWr
 
     private static Verdict Fail(Gather gather, ref CommandContext context)
     {
-        if (gather.HasRun && context.Spec.Writes)
+        if ((gather.HasRun && context.Spec.Writes) || Router.IsSlotMoving(gather.Error))
             return Verdict.Refuse(Encoding.Latin1.GetString(gather.Error.Span[1..^2]));
         context.Reply.Relay(gather.Error.Span);
         context.Executor.CountError(context.Reply);

@@ -119,6 +119,12 @@ public sealed class CommandBatch
     public bool IsFull =>
         Count >= RequestLimits.MaxCommandsPerBatch || ArgumentTotal >= RequestLimits.MaxCommandsPerBatch * 16;
 
+    /// <summary>True if the parser has seen the start of a request that follows these.</summary>
+    public bool HasMoreInput { get; internal set; }
+
+    /// <summary>True if the previous batch had <see cref="HasMoreInput"/>, so that both are one pipeline.</summary>
+    public bool IsContinuation { get; private set; }
+
     internal int ArgumentTotal { get; private set; }
 
     /// <summary>The request at <paramref name="index"/>.</summary>
@@ -163,6 +169,8 @@ public sealed class CommandBatch
     /// <summary>Forgets the requests, executed or not, and lets go of their buffers. The output stays.</summary>
     public void Reset()
     {
+        if (Count > 0)
+            IsContinuation = HasMoreInput;
         Array.Clear(_commands, 0, Count);
         Count = 0;
         Next = 0;

@@ -96,6 +96,7 @@ public sealed partial class RequestParser
                 continue;
             position = Assemble(segment.Array, position, end, batch);
         }
+        batch.HasMoreInput = position < end || _state != State.Start;
         return position - start;
     }
 

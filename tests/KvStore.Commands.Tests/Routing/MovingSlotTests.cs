@@ -32,6 +32,8 @@ public sealed class MovingSlotTests : RoutingSpec
     {
         RunUntilFenced();
         Client.Lines($"SET {Far} 1", "DBSIZE", $"INCR {Near}").ShouldMatch("^(ERR TRYAGAIN .*not applied ){2}1$");
+        Client.Resp($"SET {Far} 1").ShouldStartWith("-TRYAGAIN ");
+        Client.Resp($"SET {Far} 1", $"INCR {Near}").ShouldMatch("^-UNAVAILABLE TRYAGAIN .*not applied :2$");
     }
 
     [Fact]

@@ -12,6 +12,7 @@ internal sealed class TestClient
     private readonly TestHost _host;
     private readonly CommandBatch _batch = new(RequestLimits.Default);
     private readonly StringBuilder _output = new();
+    private RequestParser? _parser;
 
     public TestClient(TestGroups groups, TestHost host)
     {
@@ -31,6 +32,9 @@ internal sealed class TestClient
     /// <summary>Sends commands in RESP as one pipeline, and returns the replies with blanks for line ends.</summary>
     public string Resp(params string[] commands) =>
         Send(string.Concat(commands.Select(static command => TestStore.Encode(command.Split(' '))))).AwaitLines();
+
+    /// <summary>Sends bytes, which may end in the middle of a request, without waiting for the replies.</summary>
+    public TestClient BeginRaw(string input) => Send(input);
 
     /// <summary>Sends lines of text without waiting for the replies.</summary>
     public TestClient Begin(params string[] commands) => Send(string.Join('\n', commands) + "\n");
@@ -68,7 +72,9 @@ internal sealed class TestClient
         IsWaiting.ShouldBeFalse();
         _batch.Reset();
         var bytes = Encoding.Latin1.GetBytes(input);
-        new RequestParser(RequestLimits.Default, StoreCommands.Table).Parse(bytes, _batch).ShouldBe(bytes.Length);
+        (_parser ??= new(RequestLimits.Default, StoreCommands.Table)).Parse(bytes, _batch).ShouldBe(bytes.Length);
+        // A parser that has seen RESP answers lines of text in RESP too.
+        _parser = _batch.HasMoreInput ? _parser : null;
         IsWaiting = true;
         _host.Turn(() => _host.Execute(_batch, Session, OnExecuted));
         return this;

@@ -48,6 +48,9 @@ public sealed partial class ErrorPageTests
             + "From SESSION: this node has not yet received all that the token covers.",
             "**Only reads, SESSION and idempotent writes**"),
         ("TRYAGAIN", "The key's slot has been moving for too long. The command did not run.", NotApplied + ", later"),
+        ("UNAVAILABLE", "Precedes `CLUSTERDOWN`, `TRYAGAIN` or `LOADING` where that code would make a client "
+            + "[repeat a pipeline](../guide/clients.md#retries). The command did not run, but others of its pipeline "
+            + "may have.", NotApplied + ", later, and only this command"),
         ("UNBLOCKED", "CLIENT UNBLOCK with ERROR ended a waiting command, or the stream that XREADGROUP waited for "
             + "was deleted. Earlier writes are not undone.", NotApplied),
         ("WRONGPASS", "The user name or password is wrong, or the user is disabled.", Permanent),
