@@ -1,47 +1,79 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Checks;
 
 /// <summary>
 /// Notices when the faults have gone beyond what the slot map can survive: a group that was in use is founded again, a
-/// replica serves although its group has forgotten it, or a majority of the keepers lose their data. From then on only
-/// the invariants within each group are promised.
+/// replica serves although its group has forgotten it, or a majority of the keepers lose their data. Such a fork
+/// affects that group and the slots that it has had. It affects all groups if that group has kept the map.
 /// </summary>
 internal sealed class ForkWatch(RunView view)
 {
     private readonly Dictionary<string, ulong> _generations = [];
+    private readonly Dictionary<string, HashSet<RangeSet>> _ranges = new() { [SlotMap.DefaultGroup] = [RangeSet.All] };
+    private readonly HashSet<string> _keeperGroups = [SlotMap.DefaultGroup];
+    private readonly HashSet<string> _forked = [];
     private ulong _lineage;
-    private string? _cause;
-    private bool _hasExcused;
+    private bool _hasTwoClusters;
 
-    /// <summary>Whether a violation is excused by a fork. The first of a run is counted.</summary>
-    public bool Excuses(string invariant)
+    /// <summary>The cause of the first fork; null if there was none.</summary>
+    public string? Cause { get; private set; }
+
+    /// <summary>When the first fork was noticed.</summary>
+    public TimeSpan At { get; private set; } = TimeSpan.MaxValue;
+
+    /// <summary>Whether a fork affects a group; for null, whether there was any.</summary>
+    public bool Affects(string? group) => Cause is not null
+        && (group is null || _hasTwoClusters || _forked.Contains(group) || _forked.Overlaps(_keeperGroups));
+
+    /// <summary>The groups that have owned or imported a slot, by any map.</summary>
+    public IEnumerable<string> HoldersOf(int slot) =>
+        _ranges.Where(group => group.Value.Any(ranges => ranges.ContainsSlot(slot))).Select(static group => group.Key);
+
+    public void OnMapChanged(SlotMap map)
+    {
+        _keeperGroups.Add(map.FirstGroup);
+        foreach (var group in map.Groups)
+            Hold(group.Name, group.Owned);
+        if (map.Move is { } move)
+            Hold(move.To, move.Ranges);
+    }
+
+    public void Look()
     {
         foreach (var machine in view.Running)
             Look(machine);
-        if (_cause is not null && !_hasExcused)
-            view.Coverage.Hit($"check runs in which a fork excused '{invariant}'");
-        _hasExcused = _cause is not null;
-        return _cause is not null;
     }
 
     public void Look(Machine machine)
     {
-        if (view.Plan.Groups > 1 && !view.Plan.IsCalm && _cause is null && machine.Process!.Replica is { } replica)
-        {
-            _cause = CauseAt(machine, replica, replica.Groups.Map);
-            if (_cause is not null)
-                view.Coverage.Hit($"check runs with a fork: {_cause}");
-        }
+        if (view.Plan.Groups == 1
+            || view.Plan.IsCalm
+            || machine.Process!.Replica is not { } replica
+            || CauseAt(machine, replica, replica.Groups.Map) is not { } cause)
+            return;
+        _forked.Add(machine.Group);
+        if (Cause is null)
+            (Cause, At) = ($"fork: {cause}", view.Now);
+    }
+
+    private void Hold(string group, RangeSet ranges)
+    {
+        _ranges.TryAdd(group, []);
+        _ranges[group].Add(ranges);
     }
 
     private string? CauseAt(Machine machine, Replica replica, SlotMap map)
     {
         _lineage = _lineage == 0 ? map.Lineage : _lineage;
         if (map.Lineage != 0 && (map.Lineage != _lineage || map.Founder != SlotMap.DefaultGroup))
+        {
+            _hasTwoClusters = true;
             return "a second cluster was founded";
+        }
         if (!replica.Ready)
             return null;
         var registry = replica.Status.Registry;

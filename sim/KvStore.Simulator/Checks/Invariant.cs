@@ -12,11 +12,25 @@ namespace KvStore.Simulator.Checks;
 /// </summary>
 internal abstract class Invariant(RunView view)
 {
+    private bool _hasChecked;
+    private string? _excuse;
+
     /// <summary>What it is called in a violation.</summary>
     public abstract string Name { get; }
 
     /// <summary>The run.</summary>
     public RunView View => view;
+
+    /// <summary>Whether the run's mode promises it. If not, none of its methods is called.</summary>
+    public virtual bool Applies => true;
+
+    /// <summary>Whether it is excused, and <see cref="AtEnd"/> is left out, if the run does not come to rest.</summary>
+    public virtual bool NeedsRest => false;
+
+    /// <summary>How far it has judged the run.</summary>
+    public Judgement Judgement => !Applies ? new(Name, Standing.NotApplicable)
+        : _excuse is not null ? new(Name, Standing.Excused, _excuse)
+        : new(Name, _hasChecked ? Standing.Judged : Standing.Idle);
 
     /// <summary>A mutation was accepted somewhere; called once for each.</summary>
     public virtual void OnAccepted(Written written)
@@ -69,6 +83,11 @@ internal abstract class Invariant(RunView view)
     {
     }
 
+    /// <summary>A client has sent a command.</summary>
+    public virtual void OnCalled(ClientOperation operation)
+    {
+    }
+
     /// <summary>An operation was answered, or given up.</summary>
     public virtual void OnReturned(ClientOperation operation)
     {
@@ -86,19 +105,38 @@ internal abstract class Invariant(RunView view)
     /// </summary>
     public virtual string? WhatIsUnsettled() => null;
 
-    /// <summary>The faults are long over, and everything has come to rest.</summary>
+    /// <summary>The faults are long over. Everything has come to rest, unless groups have forked.</summary>
     public virtual void AtEnd()
     {
     }
+
+    /// <summary>Records why a part of the run is not checked. The first reason counts, and null is none.</summary>
+    public void Excuse(string? reason) => _excuse ??= reason;
+
+    /// <summary>Records that something was checked which could have failed.</summary>
+    protected void Checked() => _hasChecked = true;
 
     /// <summary>Ends the run.</summary>
     [DoesNotReturn]
     protected void Fail(string message) => throw new InvariantViolationException(new Violation(Name, message));
 
-    /// <summary>Ends the run, unless the groups have forked (<see cref="ForkWatch"/>).</summary>
-    protected void FailUnlessForked(string message)
+    /// <summary>Ends the run, unless a fork affects one of these groups (<see cref="ForkWatch"/>).</summary>
+    protected void FailUnlessForked(string message, params IEnumerable<string> groups)
     {
-        if (!view.Forks.Excuses(Name))
+        view.Forks.Look();
+        if (!groups.Any(view.Forks.Affects))
             Fail(message);
+    }
+
+    /// <summary>Checks that the history of a key is linearizable.</summary>
+    protected void Check(KeySegments segments)
+    {
+        if (segments.Check() is { } violation)
+            Fail(violation);
+        if (segments.Checked > 0)
+            Checked();
+        if (segments.Undecided > 0)
+            Excuse("a history was too expensive to decide");
+        view.Coverage.Hit($"check calls on keys: {Name}", segments.Checked);
     }
 }

@@ -40,6 +40,12 @@ internal sealed class RunView(
 
     public IEnumerable<Machine> Running => cluster.Running.Where(Includes);
 
+    /// <summary>The running machines whose store has read its data folder.</summary>
+    public IEnumerable<Machine> Recovered => Running.Where(static m => m.Process!.HasRecovered);
+
+    /// <summary>Set before the last checks. It stays false only if a fork has kept the nodes from settling.</summary>
+    public bool IsAtRest { get; set; }
+
     /// <summary>Where each origin's mutations were accepted.</summary>
     public Dictionary<IncarnationId, (Machine Machine, NodeProcess Process)> Origins { get; private init; } = [];
 

@@ -13,6 +13,9 @@ internal sealed class ClientHistory(EventQueue queue, Trace trace)
     /// <summary>All of them.</summary>
     public IReadOnlyList<ClientOperation> Operations => _operations;
 
+    /// <summary>Called when a client sends a command.</summary>
+    public Action<ClientOperation>? Called { get; set; }
+
     /// <summary>Called when an operation has been answered, or given up.</summary>
     public Action<ClientOperation>? Returned { get; set; }
 
@@ -35,6 +38,7 @@ internal sealed class ClientHistory(EventQueue queue, Trace trace)
             trace.Note(argument);
         if (trace.IsRead)
             trace.Say($"client {client}", $"-> {machine.Name} {string.Join(' ', arguments)}");
+        Called?.Invoke(operation);
         return operation;
     }
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Streams;
 using KvStore.Core.Storage;
 using KvStore.Node.Log;
 using KvStore.Node.Replication;
@@ -35,9 +34,6 @@ internal static class NodeInspection
 
     /// <summary>The membership events that a store has seen.</summary>
     public static ClusterEventLog EventsOf(StoreActor store) => ClusterOf(store).Events;
-
-    /// <summary>The mutations that a replica keeps for backfills.</summary>
-    public static Backlog BacklogOf(Replica replica) => replica.Status.Backlog;
 
     /// <summary>
     /// The mutations that a replica has accepted and not published yet; the span is good until its next turn.

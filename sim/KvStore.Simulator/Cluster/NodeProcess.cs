@@ -53,6 +53,7 @@ internal sealed class NodeProcess
         _time = time;
         Incarnation = identity.Incarnation;
         _system = ActorSystem.Create(SystemName, setup);
+        settings = settings with { Replica = settings.Replica with { MutationTap = OnAccepted } };
         _node = new StoreNode(_system, settings, identity, time, disk);
         Store = _system.ActorSelection("/user/node/store");
     }
@@ -91,6 +92,9 @@ internal sealed class NodeProcess
     /// can't.
     /// </summary>
     public Replica? LastReplica => _store is { } store ? NodeInspection.ReplicaOf(store) : null;
+
+    /// <summary>Its own mutations of the current turn, which the ledger has not taken yet.</summary>
+    public Queue<Mutations> Unseen { get; } = new();
 
     /// <summary>Receives all mutations that this process publishes, before any peer does.</summary>
     public Action<Mutations>? Published { get; set; }
@@ -213,6 +217,13 @@ internal sealed class NodeProcess
 
     /// <summary>Frees the memory that the collector does not know of. The replica can't be read any more.</summary>
     public void Dispose() => Replica?.Dispose();
+
+    // The scratch replica that warms up the code has the same settings.
+    private void OnAccepted(Mutations message)
+    {
+        if (message.Origin == LastReplica?.Incarnation)
+            Unseen.Enqueue(message);
+    }
 
     private void OnMapChanged(Replica replica)
     {

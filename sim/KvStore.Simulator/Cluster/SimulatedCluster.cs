@@ -111,7 +111,7 @@ internal sealed class SimulatedCluster
         if (isFounder)
             seeds.Insert(0, AddressOf(machine));
         var config = ConfigurationFactory.ParseString(Configuration(machine, seeds)).WithFallback(s_reference);
-        var replica = _plan.Replica with { Name = machine.Name, AlwaysKeepsBacklog = true };
+        var replica = _plan.Replica with { Name = machine.Name };
         var settings = new NodeSettings { Gateway = null, Durability = _plan.Durability, Replica = replica };
         var engine = EngineSetup.Create()
             .WithDispatcher(new SimulatedDispatcher(_queue, _streams.Turns, lifetime))

@@ -62,7 +62,11 @@ internal static class ReplayCommand
             CultureInfo.InvariantCulture,
             $"seed {plan.Seed} hash {result.Hash:x16}: {result.Simulated.TotalSeconds:F0} s, {result.Events} events, {result.Operations} operations, {result.Coverage.Faults} faults, {(result.Violation is null ? "all invariants hold" : "a violation:")}"));
         if (result.Violation is not { } violation)
+        {
+            foreach (var judgement in result.Judgements.Where(static j => j.Excuse is not null))
+                output.WriteLine($"excused: {judgement.Invariant}: {judgement.Excuse}");
             return 0;
+        }
         output.WriteLine($"{violation.Invariant}: {violation.Message}");
         return 1;
     }

@@ -199,28 +199,15 @@ internal static class CoverageTargets
         new("operation Unknown", "A command was not answered, or so that it may or may not have been applied."),
     ];
 
-    /// <summary>Of the checks: one that never looks at anything finds nothing.</summary>
+    /// <summary>Of the rarer paths of the checks.</summary>
     public static IReadOnlyList<CoverageTarget> Checks { get; } =
     [
-        new(
-            "check session went on at another node",
-            "A node said that it has all that a client has seen on another, and was held to it."),
         new(
             "check promised keys looked for after a recovery",
             "What a machine had acknowledged was looked for when it came back."),
         new(
-            "check promised keys looked for in the end",
-            "What had been acknowledged was looked for when all had come to rest."),
-        new("check discarded data found set aside", "A rebuilt node's earlier values were all in a synced backup."),
-        new(
             "check promises ended by a rebuild",
             "A replica that gave up what it had was not held to what it had acknowledged."),
-        new(
-            "check writes that were refused and have left nothing",
-            "A write that was refused was looked for, everywhere."),
-        new(
-            "check keys of one node found linearizable",
-            "The history of a key that one node alone served was searched to the end."),
     ];
 
     /// <summary>Of what the faults lead to.</summary>

@@ -35,6 +35,9 @@ internal sealed record KeyCall(int Client, string[] Arguments, TimeSpan Call, Ti
         _ => false,
     };
 
+    /// <summary>The call in a history that ends at a time: a later reply is not known.</summary>
+    public KeyCall Until(TimeSpan end) => Return < end ? this : this with { Return = null };
+
     /// <summary>
     /// What an operation did, key by key, but for a flush, which does it to every key. Left out is what says nothing of
     /// any key: what was refused, what walks over all of them, and a read without a reply.

@@ -24,7 +24,7 @@ internal sealed class KeySegments(string key, IReadOnlyList<KeyCall> calls, long
     /// <summary>Calls that were checked.</summary>
     public int Checked { get; private set; }
 
-    /// <summary>Segments that took too much work.</summary>
+    /// <summary>Segments that took too much work, or were too long to check whole.</summary>
     public int Undecided { get; private set; }
 
     /// <summary>Checks all segments up to the first violation; what it is, or null.</summary>
@@ -34,6 +34,7 @@ internal sealed class KeySegments(string key, IReadOnlyList<KeyCall> calls, long
         for (var from = 0; from < calls.Count;)
         {
             var to = EndOf(from);
+            Undecided += to - from > MostCalls ? 1 : 0;
             if (CheckOne([.. unknown, .. Bounded(from, to)]) is { } violation)
                 return violation;
             unknown.AddRange(calls.Skip(from).Take(to - from).Where(static c => !c.IsKnown));
@@ -46,8 +47,7 @@ internal sealed class KeySegments(string key, IReadOnlyList<KeyCall> calls, long
     private IEnumerable<KeyCall> Bounded(int from, int to)
     {
         var cutAt = to - from > MostCalls ? calls[from + MostCalls].Call : TimeSpan.MaxValue;
-        return calls.Skip(from).Take(Math.Min(to - from, MostCalls))
-            .Select(call => call.Return < cutAt ? call : call with { Return = null });
+        return calls.Skip(from).Take(Math.Min(to - from, MostCalls)).Select(call => call.Until(cutAt));
     }
 
     private int EndOf(int from)

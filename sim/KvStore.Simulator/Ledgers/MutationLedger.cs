@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Core;
-using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
@@ -37,7 +36,7 @@ internal sealed record Written(
 /// <summary>Every mutation that any process ever accepted, taken down at once.</summary>
 internal sealed class MutationLedger
 {
-    private readonly Dictionary<IncarnationId, List<Written?>> _byOrigin = [];
+    private readonly Dictionary<IncarnationId, List<Written>> _byOrigin = [];
 
     /// <summary>Called for each new one.</summary>
     public Action<Written>? Accepted { get; set; }
@@ -45,87 +44,47 @@ internal sealed class MutationLedger
     /// <summary>Called when a number comes again and is something else; with what it was, and what it is.</summary>
     public Action<Written, Written>? Contradicted { get; set; }
 
-    /// <summary>
-    /// How many it has not seen: the backlog had let go of them in the turn in which they were accepted.
-    /// </summary>
-    public long Missed { get; private set; }
-
-    /// <summary>What an origin has numbered, from 1 on; null where it was missed.</summary>
-    public IReadOnlyList<Written?> Of(IncarnationId origin) => _byOrigin.GetValueOrDefault(origin) ?? [];
+    /// <summary>What an origin has numbered, from 1 on.</summary>
+    public IReadOnlyList<Written> Of(IncarnationId origin) => _byOrigin.GetValueOrDefault(origin) ?? [];
 
     /// <summary>All origins that have accepted anything.</summary>
-    public IEnumerable<IncarnationId> Origins =>
-        _byOrigin.Where(static o => o.Value.Count > 0).Select(static o => o.Key);
+    public IEnumerable<IncarnationId> Origins => _byOrigin.Keys;
 
-    /// <summary>
-    /// Takes down what is new in a message. One that comes again, or was taken from a backlog before, adds nothing.
-    /// </summary>
+    /// <summary>Takes down what is new in a message. One that comes again adds nothing.</summary>
+    /// <exception cref="InvalidOperationException">Earlier mutations of its origin are missing.</exception>
     public void Add(Mutations message)
     {
-        var written = WrittenOf(message.Origin);
-        Miss(written, message.First - 1);
+        if (message.First > Of(message.Origin).Count + 1)
+            throw new InvalidOperationException($"The ledger lacks mutation {message.First - 1} of {message.Origin}.");
+        if (!_byOrigin.TryGetValue(message.Origin, out var written))
+            _byOrigin.Add(message.Origin, written = []);
         foreach (var entry in Read(message))
             Add(written, entry);
     }
 
     /// <summary>
-    /// Takes down what a replica has accepted under an incarnation id, be it published, logged or neither: clients may
-    /// have read it already, and the chunks of its keyspace that it gives others may hold it.
+    /// Takes down what a process has accepted, be it published, logged or neither: clients may have read it already,
+    /// and the chunks of its keyspace that it gives others may hold it.
     /// </summary>
-    public void TakeDown(Replica replica, IncarnationId incarnation)
+    public void TakeDown(NodeProcess process)
     {
-        var backlog = NodeInspection.BacklogOf(replica);
-        // Where the backlog has let go of the first, those behind them are there still.
-        var last = incarnation == replica.Incarnation ? replica.Status.LastNumber : Of(incarnation).Count + 1;
-        var first = Of(incarnation).Count + 1L;
-        for (var number = first; number <= last; number = Math.Max(number + 1, Of(incarnation).Count + 1L))
-        {
-            foreach (var message in backlog.From(incarnation, number).ToList())
-                Add(message);
-        }
-        var (records, count) = NodeInspection.PendingOf(replica);
-        if (incarnation != replica.Incarnation)
-            return;
-        if (count > 0)
-            Add(new Mutations(incarnation, replica.Status.LastNumber - count + 1, count, records));
-        Miss(WrittenOf(incarnation), replica.Status.LastNumber);
+        while (process.Unseen.TryDequeue(out var message))
+            Add(message);
+        if (process.LastReplica is { } replica && NodeInspection.PendingOf(replica) is (var records, > 0 and var count))
+            Add(new Mutations(replica.Incarnation, replica.Status.LastNumber - count + 1, count, records));
     }
 
-    private void Add(List<Written?> written, Written entry)
+    private void Add(List<Written> written, Written entry)
     {
         if (entry.Number > written.Count)
         {
             written.Add(entry);
             Accepted?.Invoke(entry);
-            return;
         }
-        var known = written[(int)entry.Number - 1];
-        if (known is null)
-        {
-            Missed--;
-            written[(int)entry.Number - 1] = entry;
-            Accepted?.Invoke(entry);
-        }
-        else if (known != entry)
+        else if (written[(int)entry.Number - 1] is var known && known != entry)
         {
             Contradicted?.Invoke(known, entry);
         }
-    }
-
-    private void Miss(List<Written?> written, long upTo)
-    {
-        while (written.Count < upTo)
-        {
-            written.Add(null);
-            Missed++;
-        }
-    }
-
-    private List<Written?> WrittenOf(IncarnationId origin)
-    {
-        if (!_byOrigin.TryGetValue(origin, out var written))
-            _byOrigin.Add(origin, written = []);
-        return written;
     }
 
     private static List<Written> Read(Mutations message)

@@ -17,9 +17,10 @@ internal sealed class Invariants
 {
     private readonly RunView _view;
     private readonly Invariant[] _all;
+    private readonly Invariant[] _applied;
     private readonly CoverageProbe _probe;
 
-// What was found in the middle of an actor's turn, whose supervisor takes the exception for the actor's own.
+    // What was found in the middle of an actor's turn, whose supervisor takes the exception for the actor's own.
     private InvariantViolationException? _found;
 
     public Invariants(RunView view, Func<RunView, Invariant>? another = null)
@@ -29,7 +30,9 @@ internal sealed class Invariants
         _all = All(view);
         if (another is not null)
             _all = [.. _all, another(view)];
+        _applied = Array.FindAll(_all, static i => i.Applies);
         view.Ledger.Accepted = OnAccepted;
+        view.History.Called = operation => Each(i => i.OnCalled(operation));
         view.History.Returned = operation => Each(i => i.OnReturned(operation));
         view.Ledger.Contradicted = (known, other) => Each(i => i.OnContradicted(known, other));
         view.Cluster.Started = OnStarted;
@@ -37,6 +40,7 @@ internal sealed class Invariants
         view.Cluster.Accepted = TakeDown;
         view.Cluster.Recovered = machine => Each(machine, i => i.OnRecovered(machine));
         view.Cluster.RebuildBegun = machine => Each(machine, i => i.OnRebuildBegun(machine));
+        view.Cluster.MapChanged += (_, map) => view.Forks.OnMapChanged(map);
         view.Cluster.MapChanged += (machine, map) => Each(machine, i => i.OnMapChanged(machine, map));
     }
 
@@ -55,11 +59,40 @@ internal sealed class Invariants
     }
 
     /// <summary>What has not come to rest yet; null when everything has.</summary>
-    public string? WhatIsUnsettled() =>
-        _all.Select(static i => i.WhatIsUnsettled()).FirstOrDefault(static what => what is not null);
+    public string? WhatIsUnsettled() => WhatIsUnsettled(static _ => true);
 
-    /// <summary>The last checks.</summary>
-    public void AtEnd() => Each(static i => i.AtEnd());
+    /// <summary>As <see cref="WhatIsUnsettled()"/>, within the groups that no fork affects.</summary>
+    public string? WhatIsUnsettledBesideForks() => WhatIsUnsettled(view => !_view.Forks.Affects(view.Group));
+
+    /// <summary>The last checks. Those that need rest are made in the groups that have come to it.</summary>
+    public void AtEnd(bool isAtRest)
+    {
+        _view.Forks.Look();
+        foreach (var group in _view.Groups)
+            group.IsAtRest = isAtRest || WhatIsUnsettled(view => view == group) is null;
+        _view.IsAtRest = isAtRest;
+        Each(i =>
+        {
+            if (i.NeedsRest && !i.View.IsAtRest)
+                i.Excuse(_view.Forks.Cause);
+            else
+                i.AtEnd();
+        });
+    }
+
+    /// <summary>How far each invariant has judged the run.</summary>
+    /// <param name="hasFailed">Whether a violation has ended the run before its last checks.</param>
+    public IReadOnlyList<Judgement> Judgements(bool hasFailed)
+    {
+        foreach (var invariant in _applied)
+            invariant.Excuse(hasFailed ? "a violation ended the run" : null);
+        return
+        [
+            .. _all.Select(static i => i.Judgement)
+                .GroupBy(static judgement => judgement.Invariant, StringComparer.Ordinal)
+                .Select(static groups => groups.MaxBy(static judgement => judgement.Standing)!),
+        ];
+    }
 
     /// <summary>Takes what has been counted into the coverage.</summary>
     public void Count() => _probe.Count();
@@ -103,6 +136,10 @@ internal sealed class Invariants
         new CollectionsAtRest(view),
     ];
 
+    private string? WhatIsUnsettled(Func<RunView, bool> isAsked) => _applied.Where(i => isAsked(i.View))
+        .Select(static i => i.WhatIsUnsettled())
+        .FirstOrDefault(static what => what is not null);
+
     private void OnAccepted(Written written)
     {
         var group = _view.Of(written);
@@ -134,7 +171,7 @@ internal sealed class Invariants
     private void TakeDown(Machine machine, IncarnationId incarnation)
     {
         _view.Origins.TryAdd(incarnation, (machine, machine.Process!));
-        _view.Ledger.TakeDown(machine.Process!.LastReplica!, incarnation);
+        _view.Ledger.TakeDown(machine.Process!);
     }
 
     private void OnStarted(Machine machine)
@@ -143,6 +180,7 @@ internal sealed class Invariants
         process.Published = mutations =>
         {
             _view.Origins.TryAdd(mutations.Origin, (machine, process));
+            _view.Ledger.TakeDown(process);
             _view.Ledger.Add(mutations);
         };
         Each(machine, i => i.OnStarted(machine));
@@ -167,7 +205,7 @@ internal sealed class Invariants
     {
         try
         {
-            foreach (var invariant in _all)
+            foreach (var invariant in _applied)
             {
                 if (machine is null || invariant.View.Includes(machine))
                     look(invariant);

@@ -18,7 +18,7 @@ internal sealed class Simulation
     /// <summary>Within this much simulated time after the last fault, everything that can agree has to.</summary>
     private static readonly TimeSpan SettleLimit = TimeSpan.FromMinutes(5);
 
-    /// <summary>Groups that have forked and not healed by then need an operator, and the run ends.</summary>
+    /// <summary>Groups that have forked and not healed by then need an operator, and are not waited for.</summary>
     private static readonly TimeSpan ForkLimit = TimeSpan.FromSeconds(100);
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -97,7 +97,10 @@ internal sealed class Simulation
             _trace.Say("CHECK", $"{violation.Invariant}: {violation.Message}");
         _invariants.Count();
         return new RunResult(
-            _plan, violation, _trace.Hash, _queue.Now, _queue.Executed, _history.Operations.Count, Coverage);
+            _plan, violation, _trace.Hash, _queue.Now, _queue.Executed, _history.Operations.Count, Coverage)
+        {
+            Judgements = _invariants.Judgements(hasFailed: violation is not null),
+        };
     }
 
     private void Play()
@@ -125,8 +128,15 @@ internal sealed class Simulation
         var end = _queue.Now + SettleLimit + TimeSpan.FromMilliseconds(lead);
         while (_invariants.WhatIsUnsettled() is { } unsettled)
         {
-            if (_queue.Now >= end - SettleLimit + ForkLimit && _view.Forks.Excuses("progress"))
-                return;
+            if (_queue.Now >= end - SettleLimit + ForkLimit && _view.Forks.Cause is not null)
+            {
+                if (_invariants.WhatIsUnsettledBesideForks() is not { } besideForks)
+                {
+                    _invariants.AtEnd(isAtRest: false);
+                    return;
+                }
+                unsettled = besideForks;
+            }
             if (_queue.Now >= end)
                 throw new InvariantViolationException(
                     new Violation(
@@ -136,7 +146,7 @@ internal sealed class Simulation
                             $"{(end - _plan.Faulty).TotalSeconds:0} s after the last fault {unsettled}")));
             Advance(_queue.Now + CheckInterval);
         }
-        _invariants.AtEnd();
+        _invariants.AtEnd(isAtRest: true);
     }
 
     private void Advance(TimeSpan until)
@@ -181,4 +191,11 @@ internal sealed record RunResult(
     TimeSpan Simulated,
     long Events,
     int Operations,
-    CoverageCounts Coverage);
+    CoverageCounts Coverage)
+{
+    /// <summary>How far each invariant has judged it.</summary>
+    public IReadOnlyList<Judgement> Judgements { get; init; } = [];
+
+    /// <summary>Whether no invariant that applies to it was excused.</summary>
+    public bool GotEveryCheck => Judgements.All(static judgement => judgement.Standing != Standing.Excused);
+}

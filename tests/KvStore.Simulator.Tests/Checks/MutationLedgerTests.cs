@@ -31,16 +31,8 @@ public sealed class MutationLedgerTests
     }
 
     [Fact]
-    public void What_was_missed_is_known_to_be_and_may_come_later()
-    {
-        _ledger.Add(Message(2, "b"));
-        _ledger.Missed.ShouldBe(1);
-        _ledger.Of(Ledgers.Origin)[0].ShouldBeNull();
-
-        _ledger.Add(Message(1, "a"));
-        _ledger.Missed.ShouldBe(0);
-        _ledger.Of(Ledgers.Origin)[0].ShouldNotBeNull().Value.ShouldBe("a");
-    }
+    public void A_missed_mutation_ends_the_run() =>
+        Should.Throw<InvalidOperationException>(() => _ledger.Add(Message(2, "b"))).Message.ShouldContain("mutation 1");
 
     private static Mutations Message(long number, string value)
     {

@@ -29,7 +29,7 @@ internal sealed class ObservedRun : IDisposable
         _cluster = new SimulatedCluster(plan, new Streams(plan.Seed), _queue, trace);
         _history = new ClientHistory(_queue, trace);
         View = new RunView(plan, _cluster, _history, _queue, new Random(1), new CoverageCounts());
-        _cluster.Accepted = (machine, incarnation) => View.Ledger.TakeDown(machine.Process!.LastReplica!, incarnation);
+        _cluster.Accepted = (machine, _) => View.Ledger.TakeDown(machine.Process!);
     }
 
     public RunView View { get; }
@@ -44,6 +44,7 @@ internal sealed class ObservedRun : IDisposable
             View.Values.Add(written);
             _found ??= (InvariantViolationException?)Record.Exception(() => check.OnAccepted(written));
         };
+        _history.Called = check.OnCalled;
         _history.Returned = check.OnReturned;
         _cluster.Start(Machine);
         check.OnStarted(Machine);

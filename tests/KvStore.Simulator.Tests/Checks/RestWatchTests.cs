@@ -48,11 +48,11 @@ public sealed class RestWatchTests
     }
 
     [Fact]
-    public void Where_values_go_on_expiring_nothing_is_counted()
+    public void The_count_waits_until_values_have_stopped_expiring()
     {
         for (var i = 0; i < 17; i++)
-            Look(changes: true).ShouldBeNull();
-        _watch.IsOver.ShouldBeTrue();
+            Look(changes: true, sent: 50).ShouldBeNull();
+        LookUntilCounted().Sent["D"].ShouldBe(20);
     }
 
     private RestTraffic LookUntilCounted(bool compares = false, int sent = 2)

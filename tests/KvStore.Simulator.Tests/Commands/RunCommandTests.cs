@@ -28,6 +28,18 @@ public sealed class RunCommandTests
     }
 
     [Fact]
+    public async Task The_summary_says_how_many_runs_each_invariant_judged()
+    {
+        var output = (await Run("--seeds", "6")).Output;
+        output.ShouldContain("""
+            invariant                        judged  share   idle    n/a  excused
+            expiry                                2   33 %      2      1        1  (1 a fork)
+            not in this mode: one leader
+            every check 5 of 6 runs, 83 %
+            """);
+    }
+
+    [Fact]
     public async Task A_failing_seed_prints_the_command_that_replays_it_and_the_run_goes_on()
     {
         _failing = 2;
@@ -121,7 +133,14 @@ public sealed class RunCommandTests
         var violation = plan.Seed == _failing
             ? new Violation("digest equality", $"n1 and n2 differ{new string('.', 5_000)}")
             : null;
-        return new RunResult(plan, violation, Hash: 1, TimeSpan.FromMinutes(1), Events: 100, Operations: 7, coverage);
+        return new RunResult(plan, violation, Hash: 1, TimeSpan.FromMinutes(1), Events: 100, Operations: 7, coverage)
+        {
+            Judgements =
+            [
+                new("one leader", Standing.NotApplicable),
+                new("expiry", (Standing)(plan.Seed % 4), plan.Seed % 4 == 3 ? "a fork" : null),
+            ],
+        };
     }
 
     private sealed class WallTime : TimeProvider

@@ -125,24 +125,18 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Running.Where(static m => !m.IsDamaged))
-        {
-            View.Coverage.Hit("check promised keys looked for in the end", _holdings[machine].Promises.Count);
+        foreach (var machine in View.Recovered.Where(static m => !m.IsDamaged))
             Look(machine, machine.Process!.Replica!, $"{machine} lacks in the end");
-        }
     }
 
     private void Promise(ClientOperation operation, string key, string value)
     {
         if (ValueText.LastNumber(value) is not { } number)
             return;
-        if (View.Values.MutationOf(number) is not { } written)
-        {
-            if (View.Ledger.Missed == 0)
-                Fail($"{operation} is in no mutation that was accepted: {key}");
-            return;
-        }
-        Promise(written);
+        if (View.Values.MutationOf(number) is { } written)
+            Promise(written);
+        else
+            Fail($"{operation} is in no mutation that was accepted: {key}");
     }
 
     private void Promise(Written written)
@@ -156,22 +150,20 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
     {
         var all = View.Ledger.Of(origin);
         for (var number = from; number < to; number++)
-        {
-            if (all[(int)number] is { } written)
-                promises.Add(written);
-        }
+            promises.Add(all[(int)number]);
         return to;
     }
 
     private void Look(Machine machine, Replica replica, string how)
     {
+        if (_holdings[machine].Promises.Count > 0)
+            Checked();
         if (_holdings[machine].Promises.WhatIsMissing(replica, IsGone) is { } missing)
             Fail($"{how} {missing}");
     }
 
     private bool IsGone(Written written) =>
-        View.Ledger.Missed > 0
-        || written.Rule.Exists
+        written.Rule.Exists
         || View.Keys.Of(written.Key).Rules.Exists(
             rule => rule.DeadlineMs != 0 || rule.FromClock > written.Version.Clock)
         || _taken.GetValueOrDefault(written.Key) >= written.Version

@@ -18,9 +18,11 @@ internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
 
     public override string Name => "no failure without a fault";
 
+    public override bool Applies => View.Plan.IsCalm;
+
     public override void AtCheckpoint(Machine machine)
     {
-        if (View.Plan.IsCalm && _formedAt == TimeSpan.MaxValue && HasFormed())
+        if (_formedAt == TimeSpan.MaxValue && HasFormed())
             _formedAt = View.Now;
     }
 
@@ -37,13 +39,14 @@ internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
             ? reply.IsError && Array.Exists(Failures, code => reply.ToString().Contains(code, StringComparison.Ordinal))
             : View.Plan.Workload.Level != ConsistencyLevel.One
                 && !CollectionCommands.BlocksForever(operation.Arguments);
+        Checked();
         if (hasFailed)
             Fail($"a command failed in a cluster without faults: {operation}");
     }
 
     public override void AtEnd()
     {
-        if (View.Plan.IsCalm && _formedAt > View.Plan.Faulty)
+        if (_formedAt > View.Plan.Faulty)
             Fail("the cluster did not form while its clients ran");
     }
 

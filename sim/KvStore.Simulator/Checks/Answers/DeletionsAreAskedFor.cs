@@ -14,8 +14,8 @@ namespace KvStore.Simulator.Checks.Answers;
 
 /// <summary>
 /// A node deletes a key when a client has it do so, and not otherwise: above all not since the key has expired, for a
-/// deletion has a version of its own, and would win over one who has given the key more time. Where memory is limited
-/// nodes evict, and nothing is checked.
+/// deletion has a version of its own, and would win over one who has given the key more time. A node may
+/// delete one more key for each eviction that it counts.
 /// </summary>
 internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
 {
@@ -23,6 +23,7 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
 
     // Of each machine, the operations that may be executed yet: those that it has not answered.
     private readonly Dictionary<int, List<ClientOperation>> _open = [];
+    private readonly Dictionary<NodeProcess, long> _unasked = [];
     private int _seen;
 
     public override string Name => "deletions are asked for";
@@ -49,12 +50,15 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written)
     {
-        if (written.Kind != RecordKind.Deleted
-            || View.Plan.Replica.MemoryLimitBytes > 0
-            || !_machines.TryGetValue(written.Origin, out var machine))
+        if (written.Kind != RecordKind.Deleted || !_machines.TryGetValue(written.Origin, out var machine))
             return;
         TakeCalls();
-        if (!_open[machine].Exists(operation => IsAskedFor(operation, written.Key)))
+        Checked();
+        if (_open[machine].Exists(operation => IsAskedFor(operation, written.Key)))
+            return;
+        var process = View.Cluster.Machines[machine].Process!;
+        _unasked[process] = _unasked.GetValueOrDefault(process) + 1;
+        if (_unasked[process] > process.LastReplica!.Status.Counters.Evicted)
             Fail($"n{machine + 1} has deleted a key, and no client has asked for it: {written}");
     }
 

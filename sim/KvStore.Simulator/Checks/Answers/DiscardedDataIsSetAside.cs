@@ -20,6 +20,8 @@ internal sealed class DiscardedDataIsSetAside(RunView view) : Invariant(view)
 
     public override string Name => "discarded data is set aside";
 
+    public override bool Applies => View.Plan.Durability is not null;
+
     public override void OnRebuildBegun(Machine machine)
     {
         if (machine.Process!.WasComplete && DiskPast.Of(machine) is { } disk)
@@ -53,7 +55,7 @@ internal sealed class DiscardedDataIsSetAside(RunView view) : Invariant(view)
             Read(left, name, discarded.Entries);
         if (discarded.Entries.FindLost(View.LatestClockMs) is { } lost)
             Fail($"{machine} has discarded {lost}");
-        View.Coverage.Hit("check discarded data found set aside");
+        Checked();
     }
 
     private static void Read(IDisk disk, string name, DiscardedEntries entries)

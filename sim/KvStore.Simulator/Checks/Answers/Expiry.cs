@@ -22,20 +22,31 @@ internal sealed class Expiry(RunView view) : Invariant(view)
 
     private readonly ReadValues _values = new();
     private readonly List<Read> _unknown = [];
+    private readonly Dictionary<ClientOperation, long> _slowestAtCall = [];
 
     public override string Name => "expiry";
 
-    public override void OnAccepted(Written written) => _values.Add(written);
+    public override void OnAccepted(Written written)
+    {
+        _values.Add(written);
+        if (written.ExpiresAtMs != 0)
+            Checked();
+    }
 
     public override void OnMoved(Written written, SlotMap map) => _values.Add(written);
 
+    public override void OnCalled(ClientOperation operation)
+    {
+        if (View.Plan.Forwards)
+            _slowestAtCall[operation] = View.Cluster.Machines.Min(static m => m.Clock.NowMs);
+    }
+
     public override void OnReturned(ClientOperation operation)
     {
-        var clockMs =
-            View.Cluster.Machines[operation.Machine].Clock.EarliestMs(operation.Call, operation.MachineMsAtCall);
-        // A forwarded command runs by the leader's clock, which the history does not record.
-        if (View.Plan is { Forwards: true, IsCalm: false })
-            return;
+        // A forwarded command may run on any node, so the slowest clock counts.
+        var clockMs = _slowestAtCall.Remove(operation, out var slowestMs)
+            ? View.Cluster.Machines.Min(m => m.Clock.EarliestMs(operation.Call, slowestMs))
+            : View.Cluster.Machines[operation.Machine].Clock.EarliestMs(operation.Call, operation.MachineMsAtCall);
         foreach (var (key, value) in ReadValues.Of(operation))
         {
             var read = new Read(operation, key, value, clockMs);
@@ -56,7 +67,7 @@ internal sealed class Expiry(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Cluster.Running)
+        foreach (var machine in View.Recovered.Where(static m => m.Process!.Replica!.Ready))
             LookAtKeyspace(machine);
     }
 

@@ -38,7 +38,7 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        var replicas = View.Groups.Select(static group => group.Running.FirstOrDefault()?.Process!.Replica);
+        var replicas = View.Groups.Select(static group => group.Recovered.FirstOrDefault()?.Process!.Replica);
         foreach (var entry in replicas.OfType<Replica>().SelectMany(DigestsTellTheTruth.Contents))
         {
             if (entry.Value.Length > 0 && entry.Key != Covering.ExpiryOf(entry.Key))
@@ -52,6 +52,7 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
         if (StorageKey.Parse(Encoding.Latin1.GetBytes(key)).Collection
             is KeyType.Set or KeyType.SortedSet or KeyType.List or KeyType.Stream)
             return;
+        Checked();
         var rest = value.AsSpan();
         var count = ValueText.TakeCount(ref rest);
         if (Math.Abs(count) > View.Values.CountedOn(key))

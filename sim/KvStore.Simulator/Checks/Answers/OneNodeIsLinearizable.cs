@@ -30,9 +30,11 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
 
     public override string Name => "one node is linearizable";
 
+    public override bool Applies => View.Plan.Workload.OneNode;
+
     public override void OnStarted(Machine machine)
     {
-        if (machine.Index != 0 || !View.Plan.Workload.OneNode)
+        if (machine.Index != 0)
             return;
         var disk = DiskPast.Of(machine);
         var isAlwaysSynced = View.Plan.Durability?.Fsync == Node.Disk.FsyncPolicy.Always;
@@ -48,28 +50,24 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
     }
 
     public override void OnReturned(ClientOperation operation) =>
-        _hasAnswered = _hasAnswered
-            || (View.Plan.Workload.OneNode && operation.Outcome != Outcome.Failed && KeyCall.Of(operation).Any());
+        _hasAnswered = _hasAnswered || (operation.Outcome != Outcome.Failed && KeyCall.Of(operation).Any());
 
     public override void AtEnd()
     {
-        if (!View.Plan.Workload.OneNode)
-            return;
+        if (_soundUntil < TimeSpan.MaxValue)
+            Excuse("the node lost its data");
         Split();
         var clockGoesBack = ClockGoesBack();
         foreach (var (key, calls) in _keys)
         {
             var end = _expiring.Contains(key) && clockGoesBack < _soundUntil ? clockGoesBack : _soundUntil;
-            var segments = new KeySegments(
+            if (calls[^1].Call >= end)
+                Excuse("a clock went back under keys that expire");
+            Check(new KeySegments(
                 key,
-                [.. calls.Where(c => c.Call < end).Select(c => c.Return < end ? c : c with { Return = null })],
+                [.. calls.Where(c => c.Call < end).Select(c => c.Until(end))],
                 BeginningMs,
-                EarlyMs(View.Plan));
-            if (segments.Check() is { } violation)
-                Fail(violation);
-            View.Coverage.Hit("check keys of one node found linearizable");
-            View.Coverage.Hit("check calls on keys of one node", segments.Checked);
-            View.Coverage.Hit("check segments of keys undecided", segments.Undecided);
+                EarlyMs(View.Plan)));
         }
     }
 

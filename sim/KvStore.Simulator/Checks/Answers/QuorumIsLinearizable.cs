@@ -20,49 +20,46 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
 
     public override string Name => "a quorum is linearizable";
 
-    private bool IsWanted => View.Plan.Workload.Level > ConsistencyLevel.Leader;
+    public override bool Applies => View.Plan.Workload.Level > ConsistencyLevel.Leader;
 
     public override void OnRebuildBegun(Machine machine) => _majorities[View.Of(machine.Group)].OnRebuildBegun(machine);
 
-    public override void AtCheckpoint(Machine machine)
-    {
-        if (IsWanted)
-            _majorities[View.Of(machine.Group)].Look();
-    }
-
-    public override string? WhatIsUnsettled() =>
-        View.Running.FirstOrDefault(
-            static m => m.Process?.Replica is not { } r || !MajorityWatch.HasItsVote(r)) is { } machine
-            ? $"{machine} does not vote"
-            : null;
+    public override void AtCheckpoint(Machine machine) => _majorities[View.Of(machine.Group)].Look();
 
     public override void AtEnd()
     {
-        if (!IsWanted)
-            return;
-        var end = _majorities.Values.Min(static majority => majority.SoundUntil);
-        View.Coverage.Hit(
-            end < TimeSpan.MaxValue ? "check quorums up to the loss of a majority" : "check quorums to the end");
-        foreach (var (key, calls) in Split(View, end, IsConditional))
+        foreach (var (key, calls) in Split(View, IsConditional))
         {
-            var segments = new KeySegments(key, calls, MachineMs, OneNodeIsLinearizable.EarlyMs(View.Plan));
-            if (segments.Check() is { } violation)
-                Fail(violation);
-            View.Coverage.Hit("check keys of quorums found linearizable");
-            View.Coverage.Hit("check calls on keys of quorums", segments.Checked);
-            View.Coverage.Hit("check segments of keys undecided", segments.Undecided);
+            var end = EndOf(key);
+            List<KeyCall> judged = [.. calls.Where(c => c.Call < end).Select(c => c.Until(end))];
+            Check(new KeySegments(key, judged, MachineMs, OneNodeIsLinearizable.EarlyMs(View.Plan)));
         }
+    }
+
+    // A key depends on the groups that have had its slot, and after their fork on all groups.
+    private TimeSpan EndOf(string key)
+    {
+        var holders = View.Forks.HoldersOf(Covering.SlotOf(key)).ToList();
+        var isForked = holders.Exists(View.Forks.Affects);
+        var end = (isForked ? View.Groups : holders.Select(View.Of)).Min(group => _majorities[group].SoundUntil);
+        if (isForked && !View.IsAtRest && View.Forks.At < end)
+        {
+            Excuse(View.Forks.Cause);
+            return View.Forks.At;
+        }
+        if (end < TimeSpan.MaxValue)
+            Excuse("a majority lost its data");
+        return end;
     }
 
     private bool IsConditional => View.Plan.Workload.Level == ConsistencyLevel.Linearizable;
 
     private static long MachineMs => MachineClock.Beginning.ToUnixTimeMilliseconds();
 
-    /// <summary>The calls on each key and field, up to a time.</summary>
-    public static IEnumerable<(string Key, List<KeyCall> Calls)> Split(
-        RunView view, TimeSpan end, bool isConditional)
+    /// <summary>The calls on each key and field.</summary>
+    public static IEnumerable<(string Key, List<KeyCall> Calls)> Split(RunView view, bool isConditional)
     {
-        var operations = view.History.Operations.Where(o => o.Call < end).ToList();
+        var operations = view.History.Operations;
         // A group that gains a range during a flush is flushed again.
         var flushes = operations.Where(static o => o.Command is "FLUSHALL" or "FLUSHDB")
             .SelectMany(flush => Enumerable.Repeat(flush, view.Plan.Groups > 1 ? RepeatedFlushes : 1))
@@ -73,7 +70,6 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
             .GroupBy(static c => c.Key, StringComparer.Ordinal)
             .Select(group => (group.Key, Calls: group
                 .Concat(flushes.SelectMany(flush => KeyCall.OfFlush(flush, group.Key)))
-                .Select(c => c.Return < end ? c : c with { Return = null })
                 .OrderBy(static c => c.Call)
                 .ToList()));
     }

@@ -26,14 +26,11 @@ internal sealed class TruthfulErrors(RunView view) : Invariant(view)
             return;
         if (operation.Reply!.ToString() is "ERR internal error")
             Fail($"a command has thrown: {operation}");
-        var refused = 0;
+        Checked();
         foreach (var (_, value) in Writes.Of(operation))
         {
-            refused++;
             if (ValueText.LastNumber(value) is { } number && View.Values.MutationOf(number) is { } written)
                 Fail($"{written} was accepted, and its writer is told that nothing was changed: {operation}");
         }
-        if (refused > 0)
-            View.Coverage.Hit("check writes that were refused and have left nothing");
     }
 }

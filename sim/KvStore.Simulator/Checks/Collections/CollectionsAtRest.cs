@@ -21,6 +21,10 @@ internal sealed class CollectionsAtRest(RunView view) : Invariant(view)
 
     public override string Name => "collections at rest";
 
+    public override bool Applies => View.Plan.Workload.Collections;
+
+    public override bool NeedsRest => true;
+
     public override void OnReturned(ClientOperation operation)
     {
         if (operation is { Command: "ZRANGE", Reply: { } reply })
@@ -29,8 +33,6 @@ internal sealed class CollectionsAtRest(RunView view) : Invariant(view)
 
     public override string? WhatIsUnsettled()
     {
-        if (!View.Plan.Workload.Collections)
-            return null;
         if (View.History.Operations.FirstOrDefault(static operation => operation.Return is null) is { } open)
             return $"{open} has not returned";
         if (_questions is null)
@@ -47,12 +49,11 @@ internal sealed class CollectionsAtRest(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        if (_questions is null)
-            return;
         var (first, expected) = _answers.First();
         var present = new HashSet<long>();
-        foreach (var (i, question) in _questions.Index())
+        foreach (var (i, question) in _questions!.Index())
         {
+            Checked();
             foreach (var (machine, answers) in _answers)
             {
                 if (Text(question, answers[i]) != Text(question, expected[i]))
@@ -63,9 +64,10 @@ internal sealed class CollectionsAtRest(RunView view) : Invariant(view)
             if (question[0] != "XPENDING" && ElementCalls.IsFollowed(question[1]))
                 present.UnionWith(expected[i].Items.Select(item => NumberOf(question, item)).OfType<long>());
         }
-        // The group that accepted an element still covers it after the group that it moved to has lost its data.
-        if (View.Ledger.Missed == 0 && LostElements.Find(View, present) is { } lost)
-            FailUnlessForked(lost);
+        if (View.Elements.Last.Values.Any(last => LostElements.IsForked(View, last)))
+            Excuse(View.Forks.Cause);
+        if (LostElements.Find(View, present) is { } lost)
+            Fail(lost);
     }
 
     private static string[][] About(string key) =>

@@ -17,10 +17,10 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
 
     public override string Name => "elements are delivered once";
 
+    public override bool Applies => View.Plan.Workload.Collections;
+
     public override void OnAccepted(Written written)
     {
-        if (!View.Plan.Workload.Collections)
-            return;
         var earlier = View.Elements.At(written.Key);
         if (written.Kind == RecordKind.Deleted && earlier is not null)
             earlier.RemovedAt ??= View.Now;
@@ -41,7 +41,7 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
             var isStored = View.Elements.Last.ContainsKey(ValueText.LastNumber(pushed)!.Value);
             if (isStored && operation.Outcome == Outcome.Failed)
                 Fail($"a refused push was stored: {operation}");
-            if (!isStored && operation.Outcome == Outcome.Ok && View.Ledger.Missed == 0)
+            if (!isStored && operation.Outcome == Outcome.Ok)
                 Fail($"an acknowledged push is in no mutation: {operation}");
         }
         foreach (var (key, element) in ElementCalls.Delivered(operation))
@@ -51,7 +51,7 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
                 Fail($"{operation} has a damaged element of {pusher}");
             if (!_delivered.TryAdd((key, element), operation) && View.Plan.IsCalm)
                 Fail($"an element was delivered twice: {_delivered[(key, element)]} and {operation}");
-            View.Coverage.Hit("check elements delivered");
+            Checked();
         }
     }
 

@@ -32,6 +32,7 @@ internal static class LostElements
             .ToList();
         var missing = view.Elements.Last.Values
             .Where(last => !present.Contains(last.Element) && !popped.Contains(last.Element))
+            .Where(last => !IsForked(view, last))
             .Where(last => Covers(view.Of(last.Written).Running.First().Process!.Replica!, last.Written));
         foreach (var last in missing.OrderBy(static last => last.RemovedAt))
         {
@@ -44,6 +45,10 @@ internal static class LostElements
         }
         return null;
     }
+
+    /// <summary>The group that accepted an element still covers it after a later owner has lost its data.</summary>
+    public static bool IsForked(RunView view, Placement placement) =>
+        view.Forks.Cause is not null && view.Forks.HoldersOf(Covering.SlotOf(placement.Key)).Any(view.Forks.Affects);
 
     private static bool MayTakeUnseen(ClientOperation operation, bool isCalm) =>
         ElementCalls.Sources(operation).Count > 0

@@ -12,11 +12,13 @@ internal sealed class WaitersAreServed(RunView view) : Invariant(view)
 
     public override string Name => "waiters are served";
 
+    public override bool Applies => View.Plan is { IsCalm: true, Workload.Collections: true };
+
     public override void OnReturned(ClientOperation operation)
     {
-        if (!View.Plan.IsCalm || !CollectionCommands.Blocks(operation.Arguments) || View.Now - operation.Call < Limit)
+        if (!CollectionCommands.Blocks(operation.Arguments) || View.Now - operation.Call < Limit)
             return;
-        View.Coverage.Hit("check long waits");
+        Checked();
         var keys = ElementCalls.Sources(operation).Keys;
         foreach (var placement in View.Elements.Last.Values.Where(placement => keys.Contains(placement.Key)))
         {

@@ -23,6 +23,8 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
 
     public override string Name => "moves keep keys";
 
+    public override bool Applies => View.Plan.Groups > 1;
+
     public override void OnMapChanged(Machine machine, SlotMap map)
     {
         if (map.Move is not { Phase: MovePhase.Committed } move || !_committed.Add((map.Lineage, move.Attempt)))
@@ -41,7 +43,10 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
             CheckCopy(sender, importer, key, map);
         }
         CheckReceiver(receiver, importer, move);
-        View.Coverage.Hit("check entries of committed moves", names.Count);
+        if (names.Count > 0)
+            Checked();
+        if (View.Forks.Affects(move.From))
+            Excuse(View.Forks.Cause);
     }
 
     public override void OnAccepted(Written written)
@@ -69,7 +74,8 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
         {
             if (NodeInspection.KeyspaceOf(replica).TryGet(key.Bytes, out var entry)
                 && !Dominance.Holds(donor, sender, key.Text, entry.Version))
-                FailUnlessForked($"a move left {donor.Keys.Find(entry.Version)} behind on {machine}");
+                FailUnlessForked(
+                    $"a move left {donor.Keys.Find(entry.Version)} behind on {machine}", machine.Group);
         }
     }
 
@@ -114,7 +120,7 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
     private void CheckReceiver(RunView receiver, Replica importer, SlotMove move)
     {
         var last = View.Ledger.Of(move.Importer).LastOrDefault(
-            w => w is { Key.Length: > 0 } && move.Ranges.ContainsSlot(Covering.SlotOf(w.Key)));
+            w => w.Key.Length > 0 && move.Ranges.ContainsSlot(Covering.SlotOf(w.Key)));
         foreach (var (machine, replica) in Registered(receiver, importer))
         {
             var status = replica.Status;

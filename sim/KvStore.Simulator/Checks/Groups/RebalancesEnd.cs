@@ -7,10 +7,14 @@ internal sealed class RebalancesEnd(RunView view) : Invariant(view)
 {
     public override string Name => "rebalances end";
 
+    public override bool Applies => View.Plan.Groups > 1;
+
+    public override bool NeedsRest => true;
+
+    public override void AtEnd() => Checked();
+
     public override string? WhatIsUnsettled()
     {
-        if (View.Plan.Groups == 1)
-            return null;
         var nodes = View.Running.Select(static m => (m.Name, m.Process!.Replica!.Groups)).ToList();
         var (first, map) = (nodes[0].Name, MapText.Of(nodes[0].Groups.Map));
         foreach (var (name, groups) in nodes)

@@ -14,22 +14,24 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
 
     public override string Name => "slots have one owner";
 
+    public override bool Applies => View.Plan.Groups > 1;
+
     public override void OnMapChanged(Machine machine, SlotMap map)
     {
         var text = MapText.Of(map);
         if (_maps.TryAdd((map.Lineage, map.Epoch), text))
             View.Coverage.Hit($"check maps with a move that is {map.Move?.Phase.ToString() ?? "over"}");
         else if (_maps[(map.Lineage, map.Epoch)] is var known && known != text)
-            FailUnlessForked($"{machine} has {text}, and another node had {known}");
+            FailUnlessForked($"{machine} has {text}, and another node had {known}", map.FirstGroup);
         Look(machine);
     }
 
     public override void AtCheckpoint(Machine machine) => Look(machine);
 
+    public override void AtEnd() => Excuse(View.Forks.Cause);
+
     public override void OnAccepted(Written written)
     {
-        if (View.Plan.Groups == 1)
-            return;
         var (machine, process) = View.Origins[written.Origin];
         Look(machine);
         if (written.Kind == RecordKind.Flush
@@ -53,21 +55,25 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
 
     private bool IsCopy(Written written, RunView donor) =>
         written.Kind == RecordKind.Deleted
-        || View.Ledger.Missed > 0
         || donor.Keys.Find(written.Key)?.Writes.Any(w => w.ValueHash == written.ValueHash) == true;
 
     private void Look(Machine machine)
     {
-        if (View.Plan.Groups == 1 || !machine.IsRunning || machine.Process!.Replica is not { Ready: true } replica)
+        if (!machine.IsRunning || machine.Process!.Replica is not { Ready: true } replica)
             return;
         View.Forks.Look(machine);
+        if (replica.Groups.Map.Epoch > 0)
+            Checked();
         foreach (var other in View.Running.Where(m => m.Group != machine.Group))
         {
             if (other.Process!.Replica is { Ready: true } rival
                 && !rival.Groups.Served.Within(replica.Groups.Served).IsEmpty)
             {
-                FailUnlessForked($"{machine} of {machine.Group} serves by {MapText.Of(replica.Groups.Map)}, "
-                    + $"and {other} of {other.Group} by {MapText.Of(rival.Groups.Map)}");
+                FailUnlessForked(
+                    $"{machine} of {machine.Group} serves by {MapText.Of(replica.Groups.Map)}, "
+                    + $"and {other} of {other.Group} by {MapText.Of(rival.Groups.Map)}",
+                    machine.Group,
+                    other.Group);
             }
         }
     }

@@ -1,7 +1,10 @@
 using System.Text;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Ledgers;
 using KvStore.Simulator.Linearizability;
 
 namespace KvStore.Simulator.Checks.Leading;
@@ -13,23 +16,43 @@ namespace KvStore.Simulator.Checks.Leading;
 internal sealed class ClientsSeeTheirWrites(RunView view) : Invariant(view)
 {
     private readonly Dictionary<int, TimeSpan> _rebuiltAt = [];
+    private readonly List<ClientOperation> _flushes = [];
+    private VersionStamp _flushVersion;
 
     public override string Name => "clients see their writes";
 
+    public override bool Applies => View.Plan.Workload is { UsesLeader: true, Collections: false };
+
     public override void OnRebuildBegun(Machine machine) => _rebuiltAt[machine.Index] = View.Now;
+
+    public override void OnAccepted(Written written)
+    {
+        if (written.Kind == RecordKind.Flush && written.Version > _flushVersion)
+            _flushVersion = written.Version;
+    }
+
+    public override void OnCalled(ClientOperation operation)
+    {
+        if (operation.Command == "FLUSHDB" || (operation.Command == "FLUSHALL" && View.Plan.Groups > 1))
+            _flushes.Add(operation);
+    }
 
     public override void OnReturned(ClientOperation operation)
     {
         if (operation is not { Outcome: Outcome.Ok, Arguments: ["GET", var key] }
             || !key.StartsWith(LeaderCommands.Private, StringComparison.Ordinal)
-            || View.Plan.Workload.FlushRarity > 0
             || _rebuiltAt.GetValueOrDefault(operation.Machine) >= operation.Call)
             return;
         var (set, append) = (View.History.Operations[operation.Id - 2], View.History.Operations[operation.Id - 1]);
-        if (set.Outcome != Outcome.Ok || append.Outcome != Outcome.Ok)
+        if (set.Outcome != Outcome.Ok || append.Outcome != Outcome.Ok || MayBeFlushed(set))
             return;
-        View.Coverage.Hit("check clients saw their writes");
+        Checked();
         if (Encoding.UTF8.GetString(operation.Reply!.Bytes.Span) != set.Arguments[2] + append.Arguments[2])
             Fail($"a write is missing from {operation}, after {set} and {append}");
     }
+
+    // A flush may also delete key by key, and one without a reply may do so at any later time.
+    private bool MayBeFlushed(ClientOperation set) =>
+        _flushVersion > View.Values.MutationOf(ValueText.LastNumber(set.Arguments[2])!.Value)!.Version
+        || _flushes.Exists(flush => flush.Outcome == Outcome.Unknown || flush.Return >= set.Call);
 }

@@ -18,14 +18,14 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
 
     public override string Name => "failover is quick";
 
+    public override bool Applies => View.Plan is { Workload.UsesLeader: true, IsCalm: false, Groups: 1 };
+
     public override void OnReturned(ClientOperation operation)
     {
-        if (!View.Plan.Workload.UsesLeader
-            || View.Plan.Groups > 1
-            || CollectionCommands.Blocks(operation.Arguments)
-            || (!_hasFailoversOnly && !WasCutOff(operation)))
+        if (CollectionCommands.Blocks(operation.Arguments) || (!_hasFailoversOnly && !WasCutOff(operation)))
             return;
         var waited = View.Now - operation.Call;
+        Checked();
         if (waited > Limit)
             Fail($"a command waited for {waited.TotalMilliseconds:0} ms: {operation}");
         if (waited > Limit / 3)

@@ -19,17 +19,15 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 
     public override string Name => "the leader is linearizable";
 
-    private bool IsWanted => View.Plan is { IsCalm: true, Workload.UsesLeader: true };
+    public override bool Applies => View.Plan is { IsCalm: true, Workload.UsesLeader: true };
 
     // A history shows a missed write only if a client uses that key in time, so each handover is also checked directly.
     public override void OnAccepted(Written written)
     {
-        if (!IsWanted)
-            return;
         var group = View.Of(written);
         if (_last.TryGetValue(group, out var last) && last.Origin != written.Origin)
         {
-            View.Coverage.Hit("check handovers");
+            Checked();
             var status = View.Cluster.Running.Select(static m => m.Process!.Replica)
                 .First(replica => replica?.Incarnation == written.Origin)!.Status;
             if (Math.Max(status.Vector()[last.Origin].Number, status.Collected[last.Origin].Number) < last.Number)
@@ -40,7 +38,7 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 
     public override void OnReturned(ClientOperation operation)
     {
-        if (!IsWanted || operation is not { Outcome: Outcome.Ok, Arguments: [var command, var key, ..] })
+        if (operation is not { Outcome: Outcome.Ok, Arguments: [var command, var key, ..] })
             return;
         if (key.StartsWith(LeaderCommands.Twin, StringComparison.Ordinal))
             CheckTwins(operation);
@@ -52,16 +50,12 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        if (!IsWanted || View.Plan.Workload.Collections)
+        if (View.Plan.Workload.Collections)
             return;
-        foreach (var (key, calls) in QuorumIsLinearizable.Split(View, TimeSpan.MaxValue, isConditional: true))
+        foreach (var (key, calls) in QuorumIsLinearizable.Split(View, isConditional: true))
         {
-            var segments = new KeySegments(
-                key, calls, MachineClock.Beginning.ToUnixTimeMilliseconds(), OneNodeIsLinearizable.EarlyMs(View.Plan));
-            if (segments.Check() is { } violation)
-                Fail(violation);
-            View.Coverage.Hit("check calls on keys of the leader", segments.Checked);
-            View.Coverage.Hit("check segments of keys undecided", segments.Undecided);
+            Check(new KeySegments(
+                key, calls, MachineClock.Beginning.ToUnixTimeMilliseconds(), OneNodeIsLinearizable.EarlyMs(View.Plan)));
         }
     }
 

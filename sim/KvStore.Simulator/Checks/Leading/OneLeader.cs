@@ -5,6 +5,10 @@ internal sealed class OneLeader(RunView view) : Invariant(view)
 {
     public override string Name => "one leader";
 
+    public override bool NeedsRest => true;
+
+    public override void AtEnd() => Checked();
+
     public override string? WhatIsUnsettled()
     {
         var nodes = View.Running.Select(static m => (m.Name, m.Process!.Replica!.Leadership)).ToList();

@@ -16,10 +16,11 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
 
     public override string Name => "replies wait for the log";
 
+    public override bool Applies => View.Plan is { Workload.UsesLeader: true, Durability.Fsync: FsyncPolicy.Always };
+
     public override void OnAccepted(Written written)
     {
-        if (View.Plan is not { Workload.UsesLeader: true, Durability.Fsync: FsyncPolicy.Always }
-            || ValueText.LastNumber(written.Value) is not { } number)
+        if (ValueText.LastNumber(written.Value) is not { } number)
             return;
         var origin = View.Cluster.Running.FirstOrDefault(m => m.Process!.Replica?.Incarnation == written.Origin);
         if (origin?.Process!.Disk is { } log)
@@ -30,9 +31,10 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
     {
         foreach (var (_, value) in Writes.Done(operation))
         {
-            if (ValueText.LastNumber(value) is { } number
-                && _unanswered.Remove(number, out var before)
-                && before.Log.Answerable == before.Synced)
+            if (ValueText.LastNumber(value) is not { } number || !_unanswered.Remove(number, out var before))
+                continue;
+            Checked();
+            if (before.Log.Answerable == before.Synced)
                 Fail($"no sync has completed since this write: {operation}");
         }
     }

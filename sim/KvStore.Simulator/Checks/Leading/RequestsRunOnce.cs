@@ -1,26 +1,58 @@
-using KvStore.Simulator.Clients.Generators;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Simulator.Clients;
 using KvStore.Simulator.Ledgers;
+using KvStore.Simulator.Linearizability;
 
 namespace KvStore.Simulator.Checks.Leading;
 
 /// <summary>
-/// No request runs twice, on one leader or on two. Clients send each value once, so only one mutation may end with it.
+/// No forwarded or routed request runs twice, on one node or on two. Clients send each value once, so no value has a
+/// piece twice, and only one mutation may end with it. A command that changes a deadline may write it again, and at
+/// level linearizable every ballot may. <see cref="Collections.ElementsAreDeliveredOnce"/> checks pushes.
 /// </summary>
 internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
 {
+    // The commands on deadlines that may still run.
+    private readonly HashSet<ClientOperation> _renewals = [];
+
     public override string Name => "requests run once";
+
+    public override bool Applies => View.Plan.Forwards;
+
+    public override void OnCalled(ClientOperation operation)
+    {
+        if (operation.Arguments is ["EXPIRE" or "PEXPIRE" or "EXPIREAT" or "PEXPIREAT" or "PERSIST", _, ..])
+            _renewals.Add(operation);
+    }
+
+    public override void OnReturned(ClientOperation operation)
+    {
+        if (operation.Outcome != Outcome.Unknown)
+            _renewals.Remove(operation);
+    }
 
     public override void OnAccepted(Written written)
     {
-        // A move repeats an element, so collections have a check of their own.
-        if (View.Plan.Workload.Collections)
+        if (written.Rule.Exists
+            || ValueText.LastNumber(written.Value) is not { } number
+            || View.Values.WriterOf(number) is not { } writer)
             return;
-        // A new expiry may repeat the value.
-        if (!View.Plan.Workload.UsesLeader || written.Key.StartsWith(LeaderCommands.Lease, StringComparison.Ordinal))
-            return;
-        if (ValueText.LastNumber(written.Value) is { } number
+        Checked();
+        if (writer.Command == "APPEND" && HasTwice(written.Value, number))
+            Fail($"{writer} ran twice: {written}");
+        if (View.Plan.Workload.Level != ConsistencyLevel.Linearizable
             && View.Values.MutationOf(number) is { } first
-            && first.Version != written.Version)
-            Fail($"{View.Values.WriterOf(number)} ran twice: {first} and {written}");
+            && first.Version != written.Version
+            && !_renewals.Any(renewal => renewal.Arguments[1] == Covering.KeyOf(written.Key)))
+            Fail($"{writer} ran twice: {first} and {written}");
+    }
+
+    private static bool HasTwice(ReadOnlySpan<char> value, long number)
+    {
+        ValueText.TakeCount(ref value);
+        var times = 0;
+        while (ValueText.TryTake(ref value, out _, out var piece))
+            times += piece == number ? 1 : 0;
+        return times > 1;
     }
 }

@@ -11,6 +11,8 @@ internal sealed class DigestsTellTheTruth(RunView view) : Invariant(view)
 {
     public override string Name => "digest equality";
 
+    public override bool NeedsRest => true;
+
     public override void AtEnd()
     {
         var replicas = View.Running.Select(static m => (Machine: m, m.Process!.Replica!))
@@ -18,6 +20,7 @@ internal sealed class DigestsTellTheTruth(RunView view) : Invariant(view)
             .ToList();
         foreach (var other in replicas.Skip(1))
         {
+            Checked();
             var first = replicas[0];
             var differing =
                 first.Contents.Except(other.Contents).Concat(other.Contents.Except(first.Contents)).Take(3).ToList();

@@ -18,8 +18,6 @@ internal static class Dominance
         var key = view.Keys.Of(name);
         if (NodeInspection.KeyspaceOf(replica).TryGet(key.Bytes, out var entry))
             return entry.Version >= version;
-        // What the ledger has missed may be what deleted the key.
-        return key.MayBeForgotten(version, replica.Status.CollectedClock, view.LatestClockMs)
-            || (view.Ledger.Missed > 0 && version.Clock <= replica.Status.CollectedClock);
+        return key.MayBeForgotten(version, replica.Status.CollectedClock, view.LatestClockMs);
     }
 }

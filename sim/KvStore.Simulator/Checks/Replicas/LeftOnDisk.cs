@@ -32,6 +32,8 @@ internal sealed class LeftOnDisk(RunView view, Action<string, Machine, Replica> 
 
     public override string Name => "recovery";
 
+    public override bool Applies => View.Plan.Durability is not null;
+
     public override void AtCheckpoint(Machine machine)
     {
         if (machine.Disk is not { } disk || View.Random.Next(Rarity) != 0)
@@ -115,7 +117,7 @@ internal sealed class LeftOnDisk(RunView view, Action<string, Machine, Replica> 
         {
             Fail($"{what} would be refused: {refused.Message}");
         }
-        View.Coverage.Hit("looked at what a crash would leave");
+        Checked();
         if (!machine.IsDamaged)
             left(what, machine, replica);
     }

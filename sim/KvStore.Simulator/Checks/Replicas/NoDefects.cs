@@ -17,6 +17,7 @@ internal sealed class NoDefects(RunView view) : Invariant(view)
 
     private void Look(Machine machine)
     {
+        Checked();
         if (Judge(machine.Process!.Replica!.Status.Counters, View.Ledger.Origins.Count()) is { } objection)
             Fail($"{machine} {objection}");
     }

@@ -57,7 +57,7 @@ internal sealed class NoResurrection(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Running)
+        foreach (var machine in View.Recovered)
             LookAtAll(machine);
     }
 
@@ -87,9 +87,7 @@ internal sealed class NoResurrection(RunView view) : Invariant(view)
         var replica = machine.Process!.Replica!;
         var key = View.Keys.All[index];
         var isThere = NodeInspection.KeyspaceOf(replica).TryGet(key.Bytes, out var entry);
-        // Where the ledger has missed something, that may be what deleted the key.
-        if (!isThere && View.Ledger.Missed > 0)
-            return;
+        Checked();
         if (memory.Keys.Look(
             key,
             entry,

@@ -18,6 +18,7 @@ internal sealed class NodesRun(RunView view) : Invariant(view)
 
     private void Look()
     {
+        Checked();
         foreach (var machine in View.Cluster.Machines)
         {
             if (machine.Process is not { HasFailed: true } process)

@@ -28,6 +28,9 @@ internal sealed class SessionHonesty(RunView view) : Invariant(view)
 
     public override string Name => "session honesty";
 
+    // Until then, a replica that gave a token may still discard its contents.
+    public override bool NeedsRest => true;
+
     public override void OnRebuildBegun(Machine machine)
     {
         _seen.RemoveAll(s => s.HeldBy[0] == machine);
@@ -51,7 +54,7 @@ internal sealed class SessionHonesty(RunView view) : Invariant(view)
             if (seen.HeldBy.Contains(machine) || replica.Quorum.StandingOf(seen.Token) != SessionStanding.Held)
                 continue;
             seen.HeldBy.Add(machine);
-            View.Coverage.Hit("check session went on at another node");
+            Checked();
             if (replica.Data.FlushVersion < seen.FlushVersion)
                 Object(
                     seen,

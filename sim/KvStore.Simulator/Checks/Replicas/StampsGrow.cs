@@ -16,6 +16,8 @@ internal sealed class StampsGrow(RunView view) : Invariant(view)
 
     public override string Name => "stamps grow";
 
+    public override bool Applies => View.Plan.Durability is not null;
+
     public override void OnStarted(Machine machine) => _machines[machine.Process!.Incarnation] = machine;
 
     public override void OnRebuildBegun(Machine machine) => _machines[machine.Process!.Replica!.Incarnation] = machine;
@@ -29,9 +31,8 @@ internal sealed class StampsGrow(RunView view) : Invariant(view)
             return;
         var key = (machine.Index, replica.Status.ReplicaId);
         var isFirst = !_last.TryGetValue(key, out var before);
-        // The ledger may come by a mutation later than by those behind it.
-        if (!isFirst && before!.Origin == written.Origin && written.Number < before.Number)
-            return;
+        if (!isFirst)
+            Checked();
         if (!isFirst && written.Version.Clock <= before!.Version.Clock)
             Fail($"{machine} stamps {written} after {before}");
         _last[key] = written;

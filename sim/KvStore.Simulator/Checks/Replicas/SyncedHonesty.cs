@@ -47,12 +47,14 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Running.Where(static m => !m.IsDamaged))
+        foreach (var machine in View.Recovered.Where(static m => !m.IsDamaged))
             Look(machine.ToString(), machine, machine.Process!.Replica!);
     }
 
     private void Look(string what, Machine machine, Replica replica)
     {
+        if (machine.ReportedSynced.Any())
+            Checked();
         if (!Covers(replica.Status.Vector(), machine.ReportedSynced))
             Fail($"{machine} has said that it synced {machine.ReportedSynced}, "
                 + $"and {what} holds {replica.Status.Vector()}");

@@ -39,7 +39,7 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Running)
+        foreach (var machine in View.Recovered)
             LookAtAll(machine.ToString(), machine.Process!.Replica!);
     }
 
@@ -61,8 +61,8 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
             {
                 if (written[number] is { Kind: RecordKind.Flush } flushVersion)
                     Require(who, replica, flushVersion);
-                else if (written[number] is { } covered)
-                    NoteNewest(covered);
+                else
+                    NoteNewest(written[number]);
             }
         }
         foreach (var covered in _newest.Values)
@@ -83,15 +83,13 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
         // What waits to be flushed is not in the ledger yet.
         to = Math.Min(to, written.Count);
         for (var number = from; number < to; number++)
-        {
-            if (written[(int)number] is { } covered)
-                Require(machine.ToString(), replica, covered);
-        }
+            Require(machine.ToString(), replica, written[(int)number]);
         return Math.Max(from, to);
     }
 
     private void Require(string who, Replica replica, Written covered)
     {
+        Checked();
         if (!Holds(replica, covered))
             Fail(
                 $"{who} claims {covered.Origin:x} up to {replica.Status.Vector()[covered.Origin].Number}, and lacks {covered}; it holds {Describe(replica, covered.Key)}, its flush version is {replica.Data.FlushVersion}, collected up to {replica.Status.CollectedClock >> 16}");

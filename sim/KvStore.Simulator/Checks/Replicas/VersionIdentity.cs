@@ -24,6 +24,7 @@ internal sealed class VersionIdentity(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written)
     {
+        Checked();
         if (View.Keys.Find(written.Version) is { } known && known != written)
             Fail($"{written} has the version of {known}");
     }
@@ -45,7 +46,7 @@ internal sealed class VersionIdentity(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Running)
+        foreach (var machine in View.Recovered)
             LookAtAll(machine.ToString(), machine.Process!.Replica!);
     }
 
@@ -79,7 +80,7 @@ internal sealed class VersionIdentity(RunView view) : Invariant(view)
             if (view.Keys.Find(entry.Version) is { } written)
                 Objection ??= EntryIdentity.Judge(
                     written, key, entry, _latestMs, view.Keys.Find(written.Key)?.DeadlinesOf(written));
-            else if (view.Ledger.Missed == 0)
+            else
                 Objection ??= $"the version {entry.Version} of {Encoding.Latin1.GetString(key)} was never accepted";
         }
     }

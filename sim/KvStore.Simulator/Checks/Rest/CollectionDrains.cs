@@ -9,6 +9,10 @@ internal sealed class CollectionDrains(RunView view) : Invariant(view)
 {
     public override string Name => "collection";
 
+    public override bool NeedsRest => true;
+
+    public override void AtEnd() => Checked();
+
     public override string? WhatIsUnsettled()
     {
         var replicas = View.Running.Select(static m => (Machine: m, m.Process!.Replica!)).ToList();

@@ -6,6 +6,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Ledgers;
 
 namespace KvStore.Simulator.Checks.Rest;
 
@@ -32,6 +33,10 @@ internal sealed class OperationsSucceed(RunView view) : Invariant(view)
 
     public override string Name => "operations succeed";
 
+    public override bool NeedsRest => true;
+
+    public override void AtEnd() => Checked();
+
     public override string? WhatIsUnsettled()
     {
         _began ??= View.Now;
@@ -43,18 +48,23 @@ internal sealed class OperationsSucceed(RunView view) : Invariant(view)
             if (probe.IsDone)
                 continue;
             open = $"{machine} has not carried out a write and a deletion: {string.Join(", ", probe.Replies)}";
-            if (View.Now - _began > Limit && View.Forks.Excuses(Name))
-                return null;
-            if (View.Now - _began > Limit)
-                Fail($"{open}, within {Limit.TotalSeconds} s after everything had come to rest");
+            if (View.Now - _began <= Limit)
+                continue;
+            FailUnlessForked(
+                $"{open}, within {Limit.TotalSeconds} s after everything had come to rest",
+                View.Forks.HoldersOf(Covering.SlotOf(KeyOf(machine))).Append(machine.Group));
+            Excuse(View.Forks.Cause);
+            return null;
         }
         return open;
     }
 
+    private static string KeyOf(Machine machine) => $"probe:{machine.Index}";
+
     // They are in the history as a client's are, since a client must have written whatever is in a keyspace.
     private Probe Send(Machine machine)
     {
-        var key = $"probe:{machine.Index}";
+        var key = KeyOf(machine);
         string[][] commands = [
             ["SET", key, string.Create(CultureInfo.InvariantCulture, $"v{Client}.{FirstValue + _values++}")],
             ["DEL", key]];

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Simulator.Checks.Answers;
 using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Cluster;
 
@@ -12,6 +13,10 @@ internal sealed class Progress(RunView view) : Invariant(view)
 {
     public override string Name => "progress";
 
+    public override bool NeedsRest => true;
+
+    public override void AtEnd() => Checked();
+
     public override string? WhatIsUnsettled()
     {
         foreach (var machine in View.Machines.Where(static m => m.IsWanted))
@@ -22,6 +27,8 @@ internal sealed class Progress(RunView view) : Invariant(view)
                 return $"{machine} does not serve: {Describe(View)}";
             if (replica.Status.OriginsWithGaps > 0)
                 return $"{machine} has gaps: {Describe(View)}";
+            if (!MajorityWatch.HasItsVote(replica))
+                return $"{machine} does not vote";
         }
         var replicas = View.Running.Select(static m => m.Process!.Replica!).ToList();
         if (replicas.Exists(r => r.Status.Peers.Count != replicas.Count - 1))

@@ -7,22 +7,27 @@ namespace KvStore.Simulator.Checks.Rest;
 internal sealed class QuietAtRest(RunView view) : Invariant(view)
 {
     private readonly RestWatch _watch = new();
+    private long _expiring;
 
     public override string Name => "quiet at rest";
+
+    public override bool NeedsRest => true;
 
     public override string? WhatIsUnsettled()
     {
         if (_watch.IsOver)
             return null;
         var replicas = View.Cluster.Running.Select(static m => m.Process!.Replica!).ToList();
+        var expiringBefore = _expiring;
+        _expiring = replicas.Sum(static r => r.Data.ExpiringCount);
         var traffic = _watch.Look(
             View.Now,
-            changes: replicas.Exists(static r => r.Data.ExpiringCount > 0 || r.Data.Tombstones > 0),
+            changes: _expiring != expiringBefore || replicas.Exists(static r => r.Data.Tombstones > 0),
             compares: replicas.Exists(static r => r.Status.CurrentSyncSession is not null),
             View.Cluster.Network.StoreMessages());
         if (traffic is not null)
         {
-            View.Coverage.Hit("watched at rest");
+            Checked();
             Judge(replicas.Count, traffic);
         }
         return _watch.IsOver ? null : "replicas come to rest, and are watched there";

@@ -8,9 +8,6 @@ internal sealed class RestWatch
 {
     private static readonly TimeSpan Watched = TimeSpan.FromSeconds(10);
 
-    /// <summary>For this long it waits for the last values to expire; behind that it does not look.</summary>
-    private static readonly TimeSpan ChangePatience = TimeSpan.FromSeconds(15);
-
     /// <summary>
     /// For this long it waits for the end of sessions that have met tombstones. Behind that it counts what they send:
     /// replicas that repaired each other without end would else never be counted.
@@ -20,7 +17,6 @@ internal sealed class RestWatch
     /// <summary>Asked less often than this, something else was unsettled in between.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1.5);
 
-    private TimeSpan? _first;
     private TimeSpan _asked;
     private TimeSpan? _unchangedSince;
     private Dictionary<string, long>? _before;
@@ -31,22 +27,18 @@ internal sealed class RestWatch
 
     /// <summary>Looks once more; returns what was sent at rest when that was watched long enough, else null.</summary>
     /// <param name="now">Simulated time.</param>
-    /// <param name="changes">Whether a value is still to expire somewhere, or a tombstone to be collected.</param>
+    /// <param name="changes">Whether a value has just expired somewhere, or a tombstone is to be collected.</param>
     /// <param name="compares">Whether a session is under way.</param>
     /// <param name="sent">What stores have sent each other so far, by kind.</param>
     public RestTraffic? Look(TimeSpan now, bool changes, bool compares, IReadOnlyDictionary<string, long> sent)
     {
         if (IsOver)
             return null;
-        _first ??= now;
         if (changes || now - _asked > Pause)
             (_unchangedSince, _before) = (null, null);
         _asked = now;
         if (changes)
-        {
-            IsOver = now - _first > ChangePatience;
             return null;
-        }
         _unchangedSince ??= now;
         if (_before is null)
         {

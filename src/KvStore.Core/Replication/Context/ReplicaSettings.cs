@@ -44,8 +44,8 @@ public sealed record ReplicaSettings
     /// <summary>Mutations kept for backfills, in bytes over all origins; <c>kv.replication.backlog</c>.</summary>
     public long BacklogBytes { get; init; } = 16L * 1024 * 1024;
 
-    /// <summary>Keeps the backlog also without peers, for the simulator, which reads accepted writes from it.</summary>
-    internal bool AlwaysKeepsBacklog { get; init; }
+    /// <summary>Gives the simulator each message of this replica's own mutations, before the log has it.</summary>
+    internal Action<Mutations>? MutationTap { get; init; }
 
     /// <summary>
     /// Whether a replica without peers or a log publishes its mutations, which only an actor in its own process could

@@ -150,9 +150,6 @@ public sealed class Status
     /// <summary>The number of anti-entropy sessions queued after the current one.</summary>
     internal int SyncSessionsDue => _scheduler.Due;
 
-    /// <summary>The mutations kept for backfills, for the simulator's invariants.</summary>
-    internal Backlog Backlog => _stream.Backlog;
-
     /// <summary>The mutations accepted but not yet published, for the simulator's invariants.</summary>
     internal PendingMutations Pending => _origins.Pending;
 

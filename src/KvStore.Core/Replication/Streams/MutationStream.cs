@@ -55,11 +55,11 @@ internal sealed partial class MutationStream(
     public bool IsInTransaction => _reserved is not null;
 
     /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
-    public bool HasReaders => context.Settings.Durable || context.Settings.PublishesAlone || NeedsBacklog;
+    public bool HasReaders =>
+        context.Settings is { Durable: true } or { PublishesAlone: true } or { MutationTap: not null } || NeedsBacklog;
 
     // Nobody can ask the only replica for a backfill: one that joins later copies the contents first.
-    private bool NeedsBacklog =>
-        peers.HasMembers || registrations.Registry.Entries.Count > 1 || context.Settings.AlwaysKeepsBacklog;
+    private bool NeedsBacklog => peers.HasMembers || registrations.Registry.Entries.Count > 1;
 
     private bool MayAcknowledge => lifecycle.IsServing
         && _acknowledge.Count > 0
@@ -177,6 +177,7 @@ internal sealed partial class MutationStream(
             return;
         if (NeedsBacklog)
             _backlog.Add(message);
+        context.Settings.MutationTap?.Invoke(message);
         log.PersistNow(new MutationsItem(message));
         context.Outbox.PublishAfterWrite(message);
         context.Counters.MessagesPublished++;
