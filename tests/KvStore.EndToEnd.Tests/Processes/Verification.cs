@@ -6,7 +6,7 @@ internal static class Verification
     /// <summary>
     /// All nodes that this one knows have the same data, slot by slot. What is still on its way is waited for.
     /// </summary>
-    public static async Task ShouldBeIdenticalAsync(this NodeUnderTest node, int nodes = 1)
+    public static async Task ShouldBeIdenticalAsync(this NodeUnderTest node, int nodes = 1, int groups = 1)
     {
         var output = "";
         await Eventually.AreTrueAsync(
@@ -16,9 +16,10 @@ internal static class Verification
                 await kv.WaitForExitAsync();
                 output = kv.Output;
                 var lines = output.Split('\n');
-                return lines.Length == nodes + 1 && lines[^1] == (nodes == 1
-                    ? "identical: there is one node"
-                    : "identical");
+                // With several groups, each has its own verdict, and every line begins with the group.
+                var verdict = nodes == 1 ? "identical: there is one node" : "identical";
+                return lines.Length == nodes + groups
+                    && lines.Count(line => line.Split(" | ")[^1] == verdict) == groups;
             },
             () => $"kv verify says:\n{output}\n{node.Output}");
     }

@@ -9,7 +9,7 @@ namespace KvStore.EndToEnd.Tests.Upgrade;
 internal sealed record ExpectedContents(
     IReadOnlyList<ExpectedContents.Entry> Keys,
     IReadOnlyList<ExpectedContents.AbsentKey> Absent,
-    IReadOnlyList<string> AclList,
+    IReadOnlyList<string>? AclList,
     IReadOnlyDictionary<string, string> Passwords)
 {
     private const int Databases = 16;
@@ -17,8 +17,13 @@ internal sealed record ExpectedContents(
     private static readonly JsonSerializerOptions Json =
         new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
-    public static ExpectedContents Read(string file) =>
-        JsonSerializer.Deserialize<ExpectedContents>(File.ReadAllText(file), Json)!;
+    public static ExpectedContents Read(string file)
+    {
+        var root = JsonElement.Parse(File.ReadAllBytes(file));
+        return root.GetProperty("keys").ValueKind == JsonValueKind.Object
+            ? KeyListing.Read(root)
+            : root.Deserialize<ExpectedContents>(Json)!;
+    }
 
     /// <summary>Asserts that a node has exactly these keys, in every database.</summary>
     public async Task ShouldMatchKeysAsync(int port)
@@ -41,7 +46,10 @@ internal sealed record ExpectedContents(
     public async Task ShouldMatchUsersAsync(int port)
     {
         await using var connection = await ConnectAsync(port);
-        (await connection.ExecuteAsync("ACL", "LIST")).Items.Select(Text).ShouldBe(AclList);
+        if (AclList is not null)
+            (await connection.ExecuteAsync("ACL", "LIST")).Items.Select(Text).ShouldBe(AclList);
+        (await connection.ExecuteAsync("ACL", "USERS")).Items.Select(Text)
+            .ShouldBe(Passwords.Keys.Append("default"), ignoreOrder: true);
         foreach (var (user, password) in Passwords)
         {
             var refusal = await Should.ThrowAsync<KvErrorException>(connection.ExecuteAsync("AUTH", user, "wrong"));
@@ -61,6 +69,8 @@ internal sealed record ExpectedContents(
         var where = $"'{entry.Key}' in database {entry.Db} at {connection.Endpoint}";
         Text(await connection.ExecuteAsync("TYPE", key)).ShouldBe(entry.Type, where);
         (await connection.ExecuteAsync("PEXPIRETIME", key)).Integer.ShouldBe(entry.ExpiresAtMs, where);
+        if (entry.Groups is not null)
+            (await ReadGroupsAsync(connection, key)).ShouldBe(entry.Groups, where);
         if (entry.Reads is not null)
         {
             foreach (var read in entry.Reads)
@@ -81,6 +91,21 @@ internal sealed record ExpectedContents(
         fields.ShouldBe(entry.Fields, ignoreOrder: true, where);
     }
 
+    private static async Task<List<string>> ReadGroupsAsync(KvConnection connection, byte[] key)
+    {
+        var words = new List<string>();
+        foreach (var group in (await connection.ExecuteAsync("XINFO", "GROUPS", key)).Items)
+        {
+            foreach (var field in (string[])["name", "consumers", "pending", "last-delivered-id"])
+                words.AddRange([field, .. Flatten(group.Find(field)!)]);
+            var name = Bytes(Text(group.Find("name")!));
+            var pending = await connection.ExecuteAsync("XPENDING", key, name, "-", "+", int.MaxValue);
+            // The third item is the idle time, which grows.
+            words.AddRange(pending.Items.SelectMany(static p => Flatten(p).Where(static (_, index) => index != 2)));
+        }
+        return words;
+    }
+
     private static byte[] Bytes(string text) => Encoding.Latin1.GetBytes(text);
 
     private static string Text(Reply reply) => Encoding.Latin1.GetString(reply.Bytes.Span);
@@ -94,7 +119,7 @@ internal sealed record ExpectedContents(
 
     /// <summary>
     /// A string, whose value is repeated <c>Repeat</c> times, a hash, or another type, which <c>Reads</c> describes.
-    /// An expiry of -1 is none.
+    /// An expiry of -1 is none. <c>Groups</c> lists a stream's groups, each followed by its pending entries.
     /// </summary>
     internal sealed record Entry(
         int Db,
@@ -104,7 +129,8 @@ internal sealed record ExpectedContents(
         string? Value = null,
         int Repeat = 1,
         IReadOnlyDictionary<string, string>? Fields = null,
-        IReadOnlyList<ExpectedRead>? Reads = null);
+        IReadOnlyList<ExpectedRead>? Reads = null,
+        IReadOnlyList<string>? Groups = null);
 
     /// <summary>A command and its reply, with nested arrays flattened.</summary>
     internal sealed record ExpectedRead(IReadOnlyList<string> Command, IReadOnlyList<string> Reply);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Upgrade;
@@ -42,8 +43,15 @@ public sealed class ReleasedNodeTests
         await using var node = await NodeUnderTest.StartAsync("n1");
         await node.WaitUntilReadyAsync(members: 1);
         using var client = new HttpClient { BaseAddress = new Uri($"http://{node.Web}") };
-        var served = new List<string>();
-        foreach (var route in ReleasedList.Read("routes.txt"))
+        // RouteListTests checks that the description lists exactly the API's routes.
+        var paths = JsonElement.Parse(await client.GetStringAsync("/api/v1/openapi.json")).GetProperty("paths");
+        List<string> served =
+        [
+            .. from path in paths.EnumerateObject()
+               from method in path.Value.EnumerateObject()
+               select $"{method.Name.ToUpperInvariant()} {path.Name}",
+        ];
+        foreach (var route in ReleasedList.Read("routes.txt").Where(static route => route.StartsWith('/')))
         {
             using var response = await client.GetAsync(route);
             // The status behind the health checks is refreshed periodically, so it may still say "not ready".

@@ -8,11 +8,12 @@ namespace KvStore.EndToEnd.Tests.Upgrade;
 /// <summary>This build reads the data folders and backups of released builds, which are in <c>Fixtures</c>.</summary>
 public sealed class UpgradeTests : IAsyncLifetime
 {
-    private static readonly string[] Names = ["n1", "n2", "n3"];
+    private const int GroupSize = 3;
 
     private readonly List<NodeUnderTest> _nodes = [];
 
-    public static TheoryData<string> Releases => ["9f5f7db", "934514a", "format3", "format4"];
+    public static TheoryData<string> Releases =>
+        ["9f5f7db", "934514a", "format3", "format4", "307deecd", "307deecd-groups"];
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -41,7 +42,7 @@ public sealed class UpgradeTests : IAsyncLifetime
             Keys =
             [
                 .. expected.Keys.Where(static entry => entry is not { Db: 0, Key: "snap:plain" or "tail:hash" }),
-                .. Names.Select(static name => new Entry(0, $"new:{name}", "string", Value: "upgraded")),
+                .. _nodes.Select(static node => new Entry(0, $"new:{node.Name}", "string", Value: "upgraded")),
                 new(0, "snap:plain", "string", Value: "overwritten"),
             ],
         });
@@ -74,22 +75,24 @@ public sealed class UpgradeTests : IAsyncLifetime
 
     private async Task StartAllAsync(string data)
     {
-        foreach (var name in Names)
+        var count = Directory.GetDirectories(data).Length;
+        for (var i = 0; i < count; i++)
         {
+            string[] group = count > GroupSize ? ["--group", $"g{(i / GroupSize) + 1}"] : [];
             _nodes.Add(await NodeUnderTest.StartAsync(
-                name,
+                $"n{i + 1}",
                 seeds: [.. _nodes.Take(1).Select(static first => first.Remoting)],
                 dataFolder: data,
-                more: ["--set", $"kv.consistency.voters={Names.Length}"]));
+                more: ["--set", $"kv.consistency.voters={GroupSize}", .. group]));
         }
         foreach (var node in _nodes)
-            await node.WaitUntilReadyAsync(Names.Length);
+            await node.WaitUntilReadyAsync(count);
     }
 
     private async Task ShouldAllMatchAsync(ExpectedContents expected)
     {
         // A node serves what its folder has while it fetches the writes that it missed.
-        await _nodes[0].ShouldBeIdenticalAsync(Names.Length);
+        await _nodes[0].ShouldBeIdenticalAsync(_nodes.Count, groups: _nodes.Count / GroupSize);
         foreach (var node in _nodes)
         {
             await expected.ShouldMatchKeysAsync(node.GatewayPort);

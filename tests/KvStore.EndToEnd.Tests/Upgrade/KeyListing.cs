@@ -1,0 +1,41 @@
+using System.Text.Json;
+using Entry = KvStore.EndToEnd.Tests.Upgrade.ExpectedContents.Entry;
+
+namespace KvStore.EndToEnd.Tests.Upgrade;
+
+/// <summary>Reads the form of <c>expected.json</c> in which <c>keys</c> maps "database name" to a value.</summary>
+internal static class KeyListing
+{
+    public static ExpectedContents Read(JsonElement root) => new(
+        [.. root.GetProperty("keys").EnumerateObject().Select(EntryOf)],
+        Absent: [],
+        AclList: null,
+        root.GetProperty("passwords").Deserialize<Dictionary<string, string>>()!);
+
+    private static Entry EntryOf(JsonProperty listed)
+    {
+        var (name, value) = (listed.Name.Split(' ', 2), listed.Value.GetProperty("value"));
+        var entry = new Entry(
+            int.Parse(name[0]),
+            name[1],
+            listed.Value.GetProperty("type").GetString()!,
+            listed.Value.GetProperty("expires_at_ms").GetInt64());
+        Entry ReadBy(params string[] command) => entry with { Reads = [new(command, [.. Flatten(value)])] };
+        return entry.Type switch
+        {
+            "string" => entry with { Value = value.GetString() },
+            "hash" => entry with { Fields = value.Deserialize<Dictionary<string, string>>() },
+            "list" => ReadBy("LRANGE", entry.Key, "0", "-1"),
+            "set" => ReadBy("SMEMBERS", entry.Key),
+            "zset" => ReadBy("ZRANGE", entry.Key, "0", "-1", "WITHSCORES"),
+            "stream" => ReadBy("XRANGE", entry.Key, "-", "+") with
+            {
+                Groups = [.. Flatten(listed.Value.GetProperty("groups"))],
+            },
+            _ => throw new InvalidDataException($"'{listed.Name}' has the unknown type {entry.Type}"),
+        };
+    }
+
+    private static IEnumerable<string> Flatten(JsonElement value) =>
+        value.ValueKind == JsonValueKind.Array ? value.EnumerateArray().SelectMany(Flatten) : [value.ToString()];
+}
