@@ -6,11 +6,12 @@ groups:
   - name: kvstore
     rules:
       - alert: KvStoreDown
-        expr: up{job="kvstore"} == 0
+        # A pod that cannot be scheduled has no address, and so is no target.
+        expr: up{job="kvstore"} == 0 or absent(up{job="kvstore"})
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is down or cannot be scraped."
+          summary: '{{ or $labels.instance "Every node" }} is down or cannot be scraped.'
       - alert: KvStoreLoadingForLong
         expr: kvstore_loading == 1 unless on (job, instance) kvstore_group_info{kv_group="spare"}
         for: 10m
