@@ -19,7 +19,14 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["restore"] =
             new(1, 1, "DIR|FILE.kvb", ["--replace", "--merge", "--newer"], ["--plain-keys", "--encoded-keys"]),
         ["import"] = new(
-            1, 1, "FILE|URL", ["--dry-run"], ["--replace"], ["--header", "--no-header"], ["--trim", "--no-trim"])
+            1,
+            1,
+            "FILE|URL",
+            ["--dry-run"],
+            ["--replace"],
+            ["--header", "--no-header"],
+            ["--trim", "--no-trim"],
+            ["--quotes", "--no-quotes"])
         {
             Options = ["--format", "--db", "--delimiter", "--skip-lines", "--encoding"],
         },

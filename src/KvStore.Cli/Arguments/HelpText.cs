@@ -57,7 +57,7 @@ internal static class HelpText
             --db N                         put all keys into this database
             --format rdb|jsonl|csv         if the content and the file's name do not show it
             --encoding NAME                of a text file that is neither UTF-8 nor UTF-16, such as windows-1252
-            --header, --no-header, --trim, --no-trim, --delimiter CHARACTER|tab, --skip-lines N
+            --header, --no-header, --trim, --no-trim, --quotes, --no-quotes, --delimiter CHARACTER|tab, --skip-lines N
                                            the layout of a CSV file; use them if import asks for them
           export [FILE]                    write keys as JSON Lines to a new file, or to standard output
             --match PATTERN, --db N        only the keys that match, or only one database

@@ -31,7 +31,7 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
         using var file = ImportSources.IsServer(_argument) ? null : await OpenFileAsync();
         using var source = file is null
             ? ImportSources.ForServer(_argument, line)
-            : ImportSources.ForFile(file, _argument, line, Note);
+            : ImportSources.ForFile(file, _argument, line, Notify);
         using var connection = await NodeConnection.OpenAsync(line);
         // In cluster mode the node would redirect. Other servers refuse this, and do not need it.
         await connection.SendAsync("KVCLUSTER", "FORWARD");
@@ -137,9 +137,9 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
         _progress.Show(total > 0 ? $"{activity}: {Math.Min(100, 100 * done / total)} %" : $"{activity}: {done}");
     }
 
-    private void Note(string text)
+    private void Notify(string text)
     {
         _progress.Clear();
-        terminal.WriteError($"kv: note: {text}");
+        terminal.WriteError($"kv: {text}");
     }
 }

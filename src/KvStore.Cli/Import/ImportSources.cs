@@ -12,7 +12,7 @@ internal static class ImportSources
     private const int SniffedBytes = 9;
 
     private static readonly string[] CsvOnly =
-        ["--header", "--no-header", "--trim", "--no-trim", "--delimiter", "--skip-lines"];
+        ["--header", "--no-header", "--trim", "--no-trim", "--quotes", "--no-quotes", "--delimiter", "--skip-lines"];
 
     /// <summary>True for a URL of any scheme, so that no error quotes its password as the name of a file.</summary>
     public static bool IsServer(string source) =>
@@ -25,7 +25,7 @@ internal static class ImportSources
         line.Timeout);
 
     /// <summary>The source for a seekable file, which the caller closes.</summary>
-    public static IImportSource ForFile(Stream file, string path, CommandLine line, Action<string> onNote)
+    public static IImportSource ForFile(Stream file, string path, CommandLine line, Action<string> onNotice)
     {
         var data = line.Data!;
         var text = new TextFile(file, data.Options["--encoding"].LastOrDefault());
@@ -33,7 +33,7 @@ internal static class ImportSources
         if (format is not ("rdb" or "jsonl" or "csv"))
             throw new UsageException($"--format takes rdb, jsonl or csv, not '{format}'");
         if (format == "csv")
-            return new CsvSource(text, CsvOptionsOf(data, path), onNote);
+            return new CsvSource(text, CsvOptionsOf(data, path), onNotice);
         if (Array.Find(CsvOnly, name => data.Flags.Contains(name) || data.Options.Contains(name)) is { } option)
             throw new UsageException($"{option} is an option for CSV, but the format is {format}");
         file.Position = 0;
@@ -77,6 +77,7 @@ internal static class ImportSources
         };
         bool? Choice(string name) =>
             data.Flags.Contains($"--{name}") ? true : data.Flags.Contains($"--no-{name}") ? false : null;
-        return new CsvOptions(delimiter, Choice("header"), Choice("trim"), data.Number("--skip-lines") ?? 0);
+        return new CsvOptions(
+            delimiter, Choice("header"), Choice("trim"), Choice("quotes"), data.Number("--skip-lines") ?? 0);
     }
 }

@@ -74,6 +74,7 @@ public sealed class CsvTests : IDisposable
     [InlineData("sep=,\na:1,1\na:2\n", "line 3: expected 2 columns", "found 1")]
     [InlineData("a:1,1\na:2,5\" disk\na:3,3\" disk\n", "line 2: misplaced or unclosed quote", "double each quote")]
     [InlineData("a:1,1\na:2,\"cut\na:3,3\n", "line 2: misplaced or unclosed quote", "double each quote")]
+    [InlineData("a:1\t\"x\"\na:2\t5\" disk\n", "line 2: misplaced or unclosed quote", "--no-quotes")]
     [InlineData("a:1,1\n,2\n", "line 2: ", "the key is empty")]
     [InlineData("", "standard input", "is empty")]
     public async Task An_ambiguous_or_damaged_file_is_refused_with_the_cause(string text, string place, string advice)
@@ -109,6 +110,50 @@ public sealed class CsvTests : IDisposable
         _server.Contents().Count.ShouldBe(2);
     }
 
+    [Theory]
+    [InlineData("key, value\na:1, 1\na:2,\"2, b\"\n", "line 2", "a:1= 1|a:2=2, b")]
+    [InlineData("a:1,1\na:2 ,2\na:3,3 \n", "2 rows, first in line 2", "a:1=1|a:2 =2|a:3=3 ")]
+    [InlineData("a:1\t1\na:2\t \"2\"\n", "line 2", "a:1=1|a:2= \"2\"")]
+    public async Task Spaces_around_some_cells_are_kept_with_one_warning(string text, string place, string keys)
+    {
+        var warning = $"kv: warning: spaces around a key or value are kept in {place}; "
+            + "add --trim to remove them, or --no-trim if they are data";
+
+        (await _server.ImportAsync(text, "--dry-run")).ShouldBe(0);
+        _server.Kv.Error.TrimEnd().ShouldBe(warning);
+
+        (await _server.ImportAsync(text)).ShouldBe(0);
+        _server.Kv.Error.TrimEnd().ShouldBe(warning);
+        Pairs().ShouldBe(keys);
+    }
+
+    [Fact]
+    public async Task Quotes_around_tab_separated_cells_are_removed_with_a_warning()
+    {
+        (await _server.ImportAsync("a:1\t1\na:2\t\"x\"\n")).ShouldBe(0);
+
+        _server.Kv.Error.ShouldContain("warning: quotes around a key or value are removed in line 2; add --no-quotes");
+        Pairs().ShouldBe("a:1=1|a:2=x");
+    }
+
+    [Theory]
+    [InlineData("key, value\na:1, 1\na:2,\" 2\"\n", "a:1=1|a:2= 2", "--trim")]
+    [InlineData("key, value\na:1, 1\na:2,2\n", "a:1= 1|a:2=2", "--no-trim")]
+    [InlineData("key , value\na:1,\" 1\"\n", "a:1= 1")]
+    [InlineData("a:1\t5\" disk\na:2\t3\" disk\na:3\t8\"\n", "a:1=5\" disk|a:2=3\" disk|a:3=8\"")]
+    [InlineData("a:1\t\"x\"\na:2\t5\" disk\na:3\t\"\"\n", "a:1=\"x\"|a:2=5\" disk|a:3=\"\"", "--no-quotes")]
+    [InlineData("a:1,\"x\na:2,y\"\n", "a:1=\"x|a:2=y\"", "--no-quotes")]
+    [InlineData("a:1\t\"5\"\" disk\"\na:2\t\"x\ty\"\n", "a:1=5\" disk|a:2=x\ty", "--quotes")]
+    [InlineData("a:1,\"x\ty\"\na:2,\"z\tw\"\n", "a:1=x\ty|a:2=z\tw")]
+    public async Task Spaces_and_quotes_with_one_reading_need_no_warning(
+        string text, string keys, params string[] options)
+    {
+        (await _server.ImportAsync(text, options)).ShouldBe(0, _server.Kv.Error);
+
+        _server.Kv.Error.ShouldBeEmpty();
+        Pairs().ShouldBe(keys);
+    }
+
     [Fact]
     public async Task A_key_with_a_hash_tag_is_not_taken_for_JSON()
     {
@@ -116,4 +161,7 @@ public sealed class CsvTests : IDisposable
 
         _server.Contents().ShouldBe(["0 {user}:1 string -1 007"]);
     }
+
+    private string Pairs() => string.Join(
+        '|', _server.Contents().Select(static line => line[2..].Replace(" string -1 ", "=", StringComparison.Ordinal)));
 }

@@ -6,7 +6,7 @@ namespace KvStore.Cli.Tests.Import;
 public sealed class LargeKeyTests : IDisposable
 {
     private const long ExpiresAtMs = 4_102_444_800_000;
-    private const int DumpFooterBytes = 10;
+    internal const int DumpFooterBytes = 10;
 
     private static readonly string Members = string.Join(',', Enumerable.Range(0, 400));
     private static readonly string List = $$"""{"key":"large","type":"list","value":[{{Members}}]}""";

@@ -1,4 +1,3 @@
-using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
 using KvStore.Commands.Rdb;
@@ -9,7 +8,7 @@ namespace KvStore.Cli.Import.Redis;
 /// Reads keys of one database of a server. Small values come from pipelined DUMPs, each of which is atomic. A large
 /// one would block the server and fill this process, so a <see cref="PagedKeyReader"/> reads it.
 /// </summary>
-internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink sink) : IByteSource
+internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink sink)
 {
     /// <summary>Redis dumps a value of this size in a few milliseconds.</summary>
     private const long MaxDumpBytes = 1024 * 1024;
@@ -25,6 +24,7 @@ internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink 
     private const long NoKey = -2;
 
     private readonly RdbValueReader _values = new(sink);
+    private readonly RdbValueReader _checker = new(new CheckingSink(sink.MaxValueBytes, static () => { }));
 
     public async Task ReadAsync(byte[][] keys)
     {
@@ -49,14 +49,6 @@ internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink 
             }
         }
     }
-
-    ReadOnlySpan<byte> IByteSource.Refill(int unread, ulong length) => throw Malformed();
-
-    ReadOnlySpan<byte> IByteSource.Skip(int unread, ulong length) => throw Malformed();
-
-    void IByteSource.OnMalformed(int unread) => throw Malformed();
-
-    private FailedException Malformed() => new($"the source {node.Endpoint} sent an invalid reply to DUMP");
 
     private async Task<long[]> EstimateBytesAsync(byte[][] keys)
     {
@@ -93,7 +85,7 @@ internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink 
         }
     }
 
-    // False if the payload's encoding is unknown here. The commands of its type can still read the key.
+    // False if the payload's encoding is unknown here, or malformed. The commands of its type can still read the key.
     private bool TryPass(RecordKey key, ReadOnlySpan<byte> payload)
     {
         if (payload.Length <= DumpPayload.FooterBytes || !DumpPayload.IsSound(payload))
@@ -101,7 +93,12 @@ internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink 
         var format = new DumpFormat(payload[0], DumpPayload.VersionOf(payload));
         if (!RdbValueReader.CanRead(format))
             return false;
-        var input = new ByteCursor(payload[1..^DumpPayload.FooterBytes], this);
+        // The sink cannot take back members, so the payload is checked first.
+        var input = new ByteCursor(payload[1..^DumpPayload.FooterBytes]);
+        var trial = input;
+        _checker.Read(key, format, ref trial);
+        if (trial.HasFailed)
+            return false;
         _values.Read(key, format, ref input);
         return true;
     }

@@ -8,15 +8,21 @@ namespace KvStore.Cli.Import.Redis;
 /// <summary>
 /// Reads the records of an RDB file. Numbers are RDB lengths unless a size is given.
 /// <code>
-/// file   = header, { record }, FF, CRC-64 of all before it (8 bytes; 0 for none)
+/// file   = header, { record }, FF, CRC-64 of all before it (8 bytes; 0 for none), [ 40 hexadecimal digits ]
 /// record = type, key, value
 ///        | FC expiry in ms (8 bytes) | FD in s (4) | F8 idle time | F9 frequency (1) | F3 key data    for the next key
 ///        | FE database | FB keys, expiring keys | F4 slot, keys, expiring keys
 ///        | FA name, value | F5 a library's code | F7 module ID, module data
+///        | 6B idle time | 79 slot                                                                  Redis Enterprise
 /// </code>
 /// </summary>
 internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink sink)
 {
+    /// <summary>A diskless transfer ends with such a mark, which <c>redis-cli --rdb -</c> passes on.</summary>
+    private const int TransferMarkBytes = 40;
+
+    private const byte EnterpriseIdleTime = 0x6B;
+    private const byte EnterpriseSlot = 0x79;
     private const byte KeyData = 0xF3;
     private const byte SlotSizes = 0xF4;
     private const byte Library = 0xF5;
@@ -34,6 +40,8 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
     // Valkey gives the number of KeyData another meaning.
     private const byte SlotImport = 0xF3;
     private const byte EarlyModuleType = 6;
+
+    private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdefABCDEF"u8);
 
     private readonly RdbValueReader _values = new(sink);
 
@@ -63,7 +71,9 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
             throw DamagedInputException.AtByte(
                 end - sizeof(ulong), "the checksum does not match; the file is damaged at or before this byte");
         }
-        if (end < fileLength)
+        var hasMark = fileLength - end == TransferMarkBytes
+            && !input.Take(TransferMarkBytes).ContainsAnyExcept(HexDigits);
+        if (end < fileLength && !hasMark)
             throw DamagedInputException.AtByte(end, $"the snapshot ends here, but the file has {fileLength} bytes");
     }
 
@@ -101,6 +111,9 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
             case IdleTime or DatabaseSizes or SlotSizes:
                 for (var left = format.Type switch { IdleTime => 1, DatabaseSizes => 2, _ => 3 }; left > 0; left--)
                     RdbText.ReadLength(ref input);
+                break;
+            case EnterpriseIdleTime or EnterpriseSlot:
+                RdbText.ReadLength(ref input);
                 break;
             case Property:
                 ReadProperty(ref input);
@@ -146,6 +159,7 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
             + RdbHeader.UseServer,
         EarlyModuleType => "a module's value in the format of Redis 4.0's release candidates cannot be skipped; "
             + RdbHeader.UseServer,
-        _ => $"unknown record type {type}; if the file is not damaged, {RdbHeader.UseServer}",
+        _ => $"unknown record type {type}; if the file is not damaged, import from the server that wrote it, "
+            + "at redis://HOST:PORT",
     };
 }

@@ -3,7 +3,7 @@ using KvStore.Cli.Import.Records;
 namespace KvStore.Cli.Import.Text;
 
 /// <summary>What the user said about a CSV file; null where it is to be detected.</summary>
-internal sealed record CsvOptions(char? Delimiter, bool? HasHeader, bool? Trims, int SkippedLines);
+internal sealed record CsvOptions(char? Delimiter, bool? HasHeader, bool? Trims, bool? HasQuoting, int SkippedLines);
 
 /// <summary>
 /// The delimiter of a CSV file and where its data begins, found from its first rows. Where two readings are plausible,
@@ -11,10 +11,12 @@ internal sealed record CsvOptions(char? Delimiter, bool? HasHeader, bool? Trims,
 /// </summary>
 /// <param name="Delimiter">The character between cells.</param>
 /// <param name="SkippedLines">Lines that are not parsed: those of --skip-lines, and a <c>sep=</c> line.</param>
+/// <param name="HasQuoting">Whether quotes enclose cells, or are data.</param>
 /// <param name="LastHeadingLine">Rows that begin up to this line are titles or the header; 0 if there are none.</param>
 /// <param name="KeyColumn">0, or 1 if the header puts the value first.</param>
 /// <param name="Note">An assumption that the user should hear of.</param>
-internal sealed record CsvLayout(char Delimiter, int SkippedLines, long LastHeadingLine, int KeyColumn, string? Note)
+internal sealed record CsvLayout(
+    char Delimiter, int SkippedLines, bool HasQuoting, long LastHeadingLine, int KeyColumn, string? Note)
 {
     private const int SampleRows = 100;
 
@@ -36,9 +38,10 @@ internal sealed record CsvLayout(char Delimiter, int SkippedLines, long LastHead
     {
         var declared = DeclaredDelimiter(file, options.SkippedLines);
         var skipped = options.SkippedLines + (declared is null ? 0 : 1);
-        var delimiter = options.Delimiter ?? declared ?? DetectDelimiter(file, skipped);
-        var layout = new CsvLayout(delimiter, skipped, LastHeadingLine: 0, KeyColumn: 0, Note: null);
-        var rows = Sample(file, delimiter, skipped);
+        var delimiter = options.Delimiter ?? declared ?? DetectDelimiter(file, skipped, options.HasQuoting ?? true);
+        var hasQuoting = options.HasQuoting ?? (delimiter != '\t' || HasQuotedCell(file, skipped));
+        var layout = new CsvLayout(delimiter, skipped, hasQuoting, LastHeadingLine: 0, KeyColumn: 0, Note: null);
+        var rows = Sample(file, delimiter, skipped, hasQuoting);
         var filled = rows.FindAll(static row => row.UsedCells > 1);
         if (options.Trims is null && filled.Count > 0 && filled.TrueForAll(static row => row.IsPadded))
         {
@@ -98,12 +101,27 @@ internal sealed record CsvLayout(char Delimiter, int SkippedLines, long LastHead
             : null;
     }
 
-    private static char DetectDelimiter(TextFile file, int skippedLines)
+    // A tab-separated file in which no cell begins with a quote has no quoting, so 5" is a value like any other.
+    private static bool HasQuotedCell(TextFile file, int skippedLines)
+    {
+        using var rows = new CsvRows(file, '\t', skippedLines, hasQuoting: false) { Trims = true };
+        while (rows.MoveNext())
+        {
+            for (var i = 0; i < rows.Cells; i++)
+            {
+                if (rows.IsQuoted(i))
+                    return true;
+            }
+        }
+        return false;
+    }
+
+    private static char DetectDelimiter(TextFile file, int skippedLines, bool hasQuoting)
     {
         // A delimiter fits if it splits every row below a possible title.
         (char Delimiter, int Rows, bool Fits) Score(char delimiter)
         {
-            using var rows = new CsvRows(file, delimiter, skippedLines);
+            using var rows = new CsvRows(file, delimiter, skippedLines, hasQuoting);
             var splits = new List<bool>();
             while (splits.Count < SampleRows && rows.MoveNext())
                 splits.Add(rows.Cells > 1);
@@ -117,7 +135,7 @@ internal sealed record CsvLayout(char Delimiter, int SkippedLines, long LastHead
         if (best.Rows == 0)
             return Score('|').Rows > 0 ? '|' : ',';
         var rival = ranking.FindIndex(1, c => c.Fits || c.Rows == best.Rows);
-        if (rival < 0 || Sample(file, best.Delimiter, skippedLines, count: 1)[0].IsHeader)
+        if (rival < 0 || Sample(file, best.Delimiter, skippedLines, hasQuoting, count: 1)[0].IsHeader)
             return best.Delimiter;
         var (one, other) = (CsvSource.NameOf(best.Delimiter), CsvSource.NameOf(ranking[rival].Delimiter));
         throw DamagedInputException.AtLine(
@@ -125,10 +143,11 @@ internal sealed record CsvLayout(char Delimiter, int SkippedLines, long LastHead
             $"both {one} and {other} could separate the columns; choose with --delimiter {one} or --delimiter {other}");
     }
 
-    private static List<Row> Sample(TextFile file, char delimiter, int skippedLines, int count = SampleRows)
+    private static List<Row> Sample(
+        TextFile file, char delimiter, int skippedLines, bool hasQuoting, int count = SampleRows)
     {
         static string Start(ReadOnlySpan<char> cell) => cell[..Math.Min(cell.Length, MaxSampleChars)].ToString();
-        using var rows = new CsvRows(file, delimiter, skippedLines) { Trims = true };
+        using var rows = new CsvRows(file, delimiter, skippedLines, hasQuoting) { Trims = true };
         var sample = new List<Row>();
         while (sample.Count < count && rows.MoveNext())
             sample.Add(new Row(rows.Line, Start(rows.Cell(0)), Start(rows.Cell(1)), rows.UsedCells, rows.IsPadded));

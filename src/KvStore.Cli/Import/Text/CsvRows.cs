@@ -11,20 +11,29 @@ namespace KvStore.Cli.Import.Text;
 /// </summary>
 internal sealed class CsvRows : IDisposable
 {
+    private const string NoQuotes = "--no-quotes reads quotes as data";
+
     private readonly StreamReader _text;
     private readonly SepReader _reader;
     private readonly int _skippedLines;
+    private readonly bool _hasQuoting;
     private long _nextLine;
 
-    public CsvRows(TextFile file, char delimiter, int skippedLines)
+    public CsvRows(TextFile file, char delimiter, int skippedLines, bool hasQuoting)
     {
+        _hasQuoting = hasQuoting;
         _text = file.OpenText();
         _skippedLines = skippedLines;
         for (var left = skippedLines; left > 0 && !_text.EndOfStream; left--)
             _text.ReadLine();
         _nextLine = skippedLines + 1L;
         _reader = Sep.New(delimiter)
-            .Reader(static options => options with { HasHeader = false, DisableColCountCheck = true })
+            .Reader(options => options with
+            {
+                HasHeader = false,
+                DisableColCountCheck = true,
+                DisableQuotesParsing = !hasQuoting,
+            })
             .From(_text);
     }
 
@@ -43,6 +52,12 @@ internal sealed class CsvRows : IDisposable
     /// <summary>Whether a space follows the first delimiter of the current row.</summary>
     public bool IsPadded => Cells > 1 && _reader.Current[1].Span.StartsWith(' ');
 
+    /// <summary>Whether a cell of the current row begins or ends with a space that is not inside quotes.</summary>
+    public bool HasOuterSpace(int index) => RawCell(index) is [' ', ..] or [.., ' '];
+
+    /// <summary>Whether a cell of the current row begins with a quote, after any spaces that are removed.</summary>
+    public bool IsQuoted(int index) => TrimmedCell(index).StartsWith('"');
+
     public bool MoveNext()
     {
         do
@@ -53,7 +68,7 @@ internal sealed class CsvRows : IDisposable
             var row = _reader.Current;
             _nextLine = (long)row.LineNumberToExcl + _skippedLines;
             UsedCells = row.ColCount;
-            while (UsedCells > 0 && row[UsedCells - 1].Span.Trim() is "" or "\"\"")
+            while (UsedCells > 0 && IsBlank(row[UsedCells - 1].Span.Trim()))
                 UsedCells--;
         }
         while (UsedCells == 0);
@@ -64,17 +79,16 @@ internal sealed class CsvRows : IDisposable
     /// <exception cref="DamagedInputException">Its quotes are not balanced.</exception>
     public ReadOnlySpan<char> Cell(int index)
     {
-        var cell = index < Cells ? _reader.Current[index].Span : [];
-        if (Trims)
-            cell = cell.Trim(' ');
-        if (!cell.Contains('"'))
+        var cell = TrimmedCell(index);
+        if (!_hasQuoting || !cell.Contains('"'))
             return cell;
         if (cell[0] != '"' && cell.Count('"') % 2 == 0 && !cell.ContainsAny('\r', '\n'))
             return cell;
         if (cell is ['"', .. var inner, '"'] && inner.Count('"') == 2 * inner.Count("\"\""))
             return inner.Contains('"') ? inner.ToString().Replace("\"\"", "\"", StringComparison.Ordinal) : inner;
         throw DamagedInputException.AtLine(
-            Line, "misplaced or unclosed quote; put the whole cell in quotes, and double each quote inside it");
+            Line,
+            $"misplaced or unclosed quote; put the whole cell in quotes, and double each quote inside it; {NoQuotes}");
     }
 
     /// <summary>A cell as UTF-8, which stays in <paramref name="bytes"/>.</summary>
@@ -92,6 +106,12 @@ internal sealed class CsvRows : IDisposable
         _text.Dispose();
     }
 
+    private ReadOnlySpan<char> RawCell(int index) => index < Cells ? _reader.Current[index].Span : [];
+
+    private ReadOnlySpan<char> TrimmedCell(int index) => Trims ? RawCell(index).Trim(' ') : RawCell(index);
+
+    private bool IsBlank(ReadOnlySpan<char> cell) => cell.IsEmpty || (_hasQuoting && cell is "\"\"");
+
     private bool TryAdvance()
     {
         try
@@ -100,7 +120,9 @@ internal sealed class CsvRows : IDisposable
         }
         catch (NotSupportedException)
         {
-            throw DamagedInputException.AtLine(Line, "the row exceeds 16 million characters; is a quote not closed?");
+            throw DamagedInputException.AtLine(
+                Line,
+                "the row exceeds 16 million characters" + (_hasQuoting ? $"; is a quote not closed? {NoQuotes}" : ""));
         }
     }
 }

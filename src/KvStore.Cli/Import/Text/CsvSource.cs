@@ -5,7 +5,7 @@ using KvStore.Cli.Import.Records;
 namespace KvStore.Cli.Import.Text;
 
 /// <summary>Reads strings from CSV with two columns, key and value. Numbers and dates stay as they are.</summary>
-internal sealed class CsvSource(TextFile file, CsvOptions options, Action<string> onNote) : IImportSource
+internal sealed class CsvSource(TextFile file, CsvOptions options, Action<string> onNotice) : IImportSource
 {
     private readonly ArrayBufferWriter<byte> _key = new();
     private readonly ArrayBufferWriter<byte> _value = new();
@@ -32,15 +32,22 @@ internal sealed class CsvSource(TextFile file, CsvOptions options, Action<string
         {
             var isFirstPass = _layout is null;
             _layout ??= CsvLayout.Detect(file, options);
-            using var rows =
-                new CsvRows(file, _layout.Delimiter, _layout.SkippedLines) { Trims = options.Trims == true };
+            using var rows = new CsvRows(file, _layout.Delimiter, _layout.SkippedLines, _layout.HasQuoting)
+            {
+                Trims = options.Trims == true,
+            };
+            var doubts = isFirstPass ? new CsvDoubts(options, _layout) : null;
             while (rows.MoveNext())
             {
-                if (rows.Line > _layout.LastHeadingLine)
-                    Read(rows, _layout, sink);
+                if (rows.Line <= _layout.LastHeadingLine)
+                    continue;
+                Read(rows, _layout, sink);
+                doubts?.Check(rows);
             }
             if (isFirstPass && _layout.Note is { } note)
-                onNote(note);
+                onNotice($"note: {note}");
+            foreach (var warning in doubts?.Warnings() ?? [])
+                onNotice($"warning: {warning}");
         }
         catch (DecoderFallbackException)
         {

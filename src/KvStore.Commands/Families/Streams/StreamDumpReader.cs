@@ -61,7 +61,8 @@ internal ref struct StreamDumpReader
     {
         for (var left = Number(); HasMore(left); left--)
             ReadNode();
-        Require(Number() == (ulong)_length || _budget.IsTooLong);
+        // Redis loads the stored length unchecked, and early versions could save a wrong one. The entries count.
+        Number();
         var state = new StreamState(Id(), StreamId.Zero, _length);
         if (_type >= WithCounters)
         {

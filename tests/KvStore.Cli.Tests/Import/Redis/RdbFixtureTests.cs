@@ -131,6 +131,18 @@ public sealed class RdbFixtureTests
             .ShouldBe($"byte {file.Length}: the snapshot ends here, but the file has {file.Length + 1} bytes");
     }
 
+    [Theory]
+    [InlineData("0123456789abcdef0123456789abcdef01234567", true)]
+    [InlineData("0123456789abcdef0123456789abcdef0123456", false)]
+    [InlineData("0123456789abcdef0123456789abcdef012345678", false)]
+    [InlineData("0123456789abcdef0123456789abcdef0123456*", false)]
+    public async Task Only_the_mark_of_a_diskless_transfer_may_follow_the_checksum(string rest, bool isAccepted)
+    {
+        var refusal = await RefusalAsync([.. Fixture("redis-7.0.15"), .. rest.Select(static digit => (byte)digit)]);
+
+        (refusal is null).ShouldBe(isAccepted, refusal);
+    }
+
     internal static string PathOf(string server) =>
         Path.Combine(Repository.Root, "tests", "KvStore.Cli.Tests", "Import", "Redis", "Fixtures", $"{server}.rdb");
 

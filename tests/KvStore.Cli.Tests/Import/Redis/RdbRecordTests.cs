@@ -69,6 +69,31 @@ public sealed class RdbRecordTests
     }
 
     [Fact]
+    public async Task The_records_of_Redis_Enterprise_are_skipped_and_leave_the_expiry_with_its_key()
+    {
+        var lines = await RecordedKeys.OfFileAsync(
+            FileOf($"\u0079\u007F\u00FF\u00FD\u0002\0\0\0\u006B\u0080\0\u0001\0\0{Key}\u006B\u0005{Key}"));
+
+        lines.ShouldBe(["0/k@2000 String v", "0/k String v"]);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public async Task A_stream_with_a_wrong_stored_length_has_the_entries_that_it_contains(int storedLength)
+    {
+        var payload = LargeKeyTests.StreamWithRepeatedId(2, repeated: 1);
+        var value = payload[1..^LargeKeyTests.DumpFooterBytes];
+        // Three IDs, the entries added and the number of groups follow the length: eight numbers of nine bytes.
+        value[^73].ShouldBe<byte>(3);
+        value[^73] = (byte)storedLength;
+
+        var lines = await RecordedKeys.OfFileAsync(FileOf($"\u0013\u0001x{Encoding.Latin1.GetString(value)}"));
+
+        lines.ShouldBe(["0/x Stream 1-0 f v,1-0 f v,2-0 f v,last 2-0 added 3 deleted 0-0"]);
+    }
+
+    [Fact]
     public async Task Keys_and_values_survive_the_refills_of_the_buffer()
     {
         var values = Enumerable.Range(0, 6).Select(static i => new string((char)('a' + i), i * 0x8000)).ToList();

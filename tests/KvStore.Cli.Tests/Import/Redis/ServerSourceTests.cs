@@ -1,8 +1,10 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Cli.Import.Redis;
+using KvStore.Cli.Import.Writing;
 using KvStore.Client;
 using KvStore.Core;
 
@@ -126,6 +128,19 @@ public sealed partial class ServerSourceTests : IDisposable
         (await ReadAsync()).ShouldBe(
             ["0/a String 1", $"0/secret skipped: {RedisSkipReason.Forbidden}", "1/b String 3"], ignoreOrder: true);
         _server.Commands.ShouldContain("DUMP b");
+    }
+
+    [Fact]
+    public async Task A_key_with_a_malformed_dump_is_read_in_pages()
+    {
+        await RunAsync(_node, "XADD x 1-1 f a", "SET s v");
+        // Its entry is above its last ID.
+        var dump = Encoding.Latin1.GetString(
+            StreamPayload.Of([(new EntryId(9, 0), [[1], [2]])], new StreamCounters(new EntryId(1, 1), 1, default), []));
+        _server.Replies["DUMP x"] = $"${dump.Length}\r\n{dump}\r\n";
+
+        (await ReadAsync()).ShouldBe(
+            ["0/x Stream 1-1 f a,last 1-1 added 1 deleted 0-0", "0/s String v"], ignoreOrder: true);
     }
 
     [Fact]
