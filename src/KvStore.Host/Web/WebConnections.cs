@@ -11,12 +11,12 @@ namespace KvStore.Host.Web;
 internal sealed class WebConnections(int limit)
 {
     private readonly Lock _gate = new();
-    private readonly LinkedList<ConnectionContext> _byLastUse = new();
+    private readonly LinkedList<Entry> _byLastUse = new();
 
     /// <summary>Connection middleware: counts the connection while <paramref name="serve"/> runs.</summary>
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serve)
     {
-        var entry = new LinkedListNode<ConnectionContext>(connection);
+        var entry = new LinkedListNode<Entry>(new(connection));
         connection.Features.Set(entry);
         Add(entry)?.Abort();
         try
@@ -30,30 +30,51 @@ internal sealed class WebConnections(int limit)
         }
     }
 
-    /// <summary>Marks a connection as used just now.</summary>
+    /// <summary>Marks a connection as used, and as busy while <paramref name="answer"/> runs.</summary>
     /// <param name="features">The features of a request, which include those of its connection.</param>
-    public void Touch(IFeatureCollection features)
+    /// <param name="answer">Answers the request.</param>
+    public async Task UseAsync(IFeatureCollection features, Func<Task> answer)
+    {
+        var entry = features.Get<LinkedListNode<Entry>>();
+        Touch(entry, isBusy: true);
+        try
+        {
+            await answer();
+        }
+        finally
+        {
+            Touch(entry, isBusy: false);
+        }
+    }
+
+    private void Touch(LinkedListNode<Entry>? entry, bool isBusy)
     {
         lock (_gate)
         {
-            if (features.Get<LinkedListNode<ConnectionContext>>() is not { List: not null } entry)
+            if (entry?.List is null)
                 return;
+            entry.ValueRef.IsBusy = isBusy;
             _byLastUse.Remove(entry);
             _byLastUse.AddLast(entry);
         }
     }
 
     // Returns the connection that has to be closed to make room, if any.
-    private ConnectionContext? Add(LinkedListNode<ConnectionContext> entry)
+    private ConnectionContext? Add(LinkedListNode<Entry> entry)
     {
         lock (_gate)
         {
             _byLastUse.AddLast(entry);
             if (_byLastUse.Count <= limit)
                 return null;
-            var evicted = _byLastUse.First!.Value;
-            _byLastUse.RemoveFirst();
-            return evicted;
+            // Idle connections go before a long download. The newer half is spared, because a health check that has
+            // just connected is idle too.
+            var older = _byLastUse.Take((limit / 2) + 1);
+            var evicted = older.FirstOrDefault(static other => !other.IsBusy, _byLastUse.First!.Value);
+            _byLastUse.Remove(evicted);
+            return evicted.Connection;
         }
     }
+
+    private record struct Entry(ConnectionContext Connection, bool IsBusy = false);
 }

@@ -8,8 +8,10 @@ using KvStore.Node.Observation;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace KvStore.Host.Web;
 
@@ -25,8 +27,14 @@ internal sealed class WebServer : IAsyncDisposable
     /// <summary>Room for a percent-encoded key of 64 KiB.</summary>
     private const int MaxRequestLineBytes = 200 * 1024;
 
-    /// <summary>How long a connection may wait before a request, and how long its headers may take.</summary>
-    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
+    /// <summary>How long a request's headers may take, and the first byte on a port that also speaks TLS.</summary>
+    private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// Load balancers keep idle connections for 60 to 600 s, and answer 502 if the server closes one as they reuse it.
+    /// <see cref="WebConnections"/> bounds the idle connections.
+    /// </summary>
+    private static readonly TimeSpan KeepAliveTimeout = TimeSpan.FromSeconds(620);
 
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
 
@@ -50,21 +58,21 @@ internal sealed class WebServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(options =>
         {
             options.AddServerHeader = false;
-            options.Limits.KeepAliveTimeout = IdleTimeout;
-            options.Limits.RequestHeadersTimeout = IdleTimeout;
+            options.Limits.KeepAliveTimeout = KeepAliveTimeout;
+            options.Limits.RequestHeadersTimeout = HeadersTimeout;
             options.Limits.MaxRequestBodySize = 0;
             options.Limits.MaxRequestLineSize = MaxRequestLineBytes;
             options.Listen(settings.EndPoint, port =>
             {
                 port.Use(next => connection => _connections.ServeAsync(connection, next));
                 if (node.Local is { Tls: not null } gateway)
-                    port.AlsoSpeakTls(gateway.HandshakeOptions, IdleTimeout, time);
+                    port.AlsoSpeakTls(gateway.HandshakeOptions, HeadersTimeout, time);
             });
         });
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         _application = builder.Build();
-        _application.Use(GuardAsync);
+        _application.Use((context, next) => _connections.UseAsync(context.Features, () => GuardAsync(context, next)));
         foreach (var file in WebPage.Files)
             Map(file.Path, context => file.WriteAsync(context.Response));
         var api = new ApiRouter(_application, new ApiAccess(settings.Api, node, time));
@@ -88,6 +96,10 @@ internal sealed class WebServer : IAsyncDisposable
 
     /// <summary>The routes of the API, as <c>METHOD path</c>.</summary>
     public IReadOnlyList<string> Routes { get; }
+
+    /// <summary>The limits that Kestrel applies.</summary>
+    internal KestrelServerLimits Limits =>
+        _application.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits;
 
     private TimeSpan Silence =>
         _node.Status is { } status ? _time.GetElapsedTime(status.Timestamp) : TimeSpan.Zero;
@@ -176,7 +188,6 @@ internal sealed class WebServer : IAsyncDisposable
     // The answers are for the page itself and for programs: no other site's page may read, frame or keep them.
     private Task GuardAsync(HttpContext context, RequestDelegate next)
     {
-        _connections.Touch(context.Features);
         var headers = context.Response.Headers;
         headers.CacheControl = "no-store";
         headers.XContentTypeOptions = "nosniff";

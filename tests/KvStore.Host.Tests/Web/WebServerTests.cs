@@ -14,11 +14,7 @@ public sealed class WebServerTests
     public async Task Idle_connections_do_not_lock_out_a_health_check(string sent)
     {
         using var instruments = new NodeInstruments(static () => null);
-        await using var server = (await WebServer.TryStartAsync(
-            new WebSettings(new IPEndPoint(IPAddress.Loopback, 0), []),
-            new NodeEndpoints(),
-            instruments,
-            TimeProvider.System)).ShouldNotBeNull();
+        await using var server = await StartAsync(instruments);
         var idle = new List<TcpClient>();
         try
         {
@@ -48,12 +44,45 @@ public sealed class WebServerTests
         var third = connections.ServeAsync(all[2], _ => end.Task);
         all.ShouldAllBe(static connection => !connection.IsAborted, "a connection that has ended does not count");
 
-        connections.Touch(all[0].Features);
+        await connections.UseAsync(all[0].Features, static () => Task.CompletedTask);
         var fourth = connections.ServeAsync(all[3], _ => end.Task);
         all.Select(static connection => connection.IsAborted).ShouldBe([false, false, true, false]);
         end.SetResult();
         await Task.WhenAll(first, third, fourth);
     }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(3, 0)]
+    public async Task An_idle_connection_is_closed_before_a_busy_one_unless_it_is_new(int busy, int closed)
+    {
+        var connections = new WebConnections(limit: 4);
+        var end = new TaskCompletionSource();
+        Connection[] all = [new(), new(), new(), new(), new()];
+        var running = new List<Task>();
+        foreach (var (index, connection) in all.Index())
+        {
+            running.Add(connections.ServeAsync(
+                connection, _ => index < busy ? connections.UseAsync(connection.Features, () => end.Task) : end.Task));
+        }
+        all.Where(static connection => connection.IsAborted).ShouldBe([all[closed]]);
+        end.SetResult();
+        await Task.WhenAll(running);
+    }
+
+    [Fact]
+    public async Task An_idle_connection_outlasts_the_ten_minutes_for_which_a_load_balancer_may_reuse_it()
+    {
+        using var instruments = new NodeInstruments(static () => null);
+        await using var server = await StartAsync(instruments);
+        server.Limits.KeepAliveTimeout.ShouldBeGreaterThan(TimeSpan.FromMinutes(10));
+    }
+
+    private static async Task<WebServer> StartAsync(NodeInstruments instruments) => (await WebServer.TryStartAsync(
+        new WebSettings(new IPEndPoint(IPAddress.Loopback, 0), []),
+        new NodeEndpoints(),
+        instruments,
+        TimeProvider.System)).ShouldNotBeNull();
 
     private sealed class Connection : DefaultConnectionContext
     {

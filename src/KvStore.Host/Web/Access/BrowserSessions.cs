@@ -21,13 +21,15 @@ internal sealed class BrowserSessions(TimeProvider time)
 
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(12);
 
+    // Every token starts with this, so that the error can tell another node's session from one that has ended.
+    private readonly string _issuer = RandomNumberGenerator.GetHexString(8, lowercase: true);
     private readonly Lock _gate = new();
     private readonly OrderedDictionary<string, Session> _byCookie = new(StringComparer.Ordinal);
 
     /// <summary>Starts a session, sets its cookie, and returns its token.</summary>
     public string Start(HttpContext context, Credentials credentials)
     {
-        var (cookie, token) = (NewSecret(), NewSecret());
+        var (cookie, token) = (NewSecret(), _issuer + NewSecret()[_issuer.Length..]);
         lock (_gate)
         {
             // The browser is about to lose its old cookie, and expired sessions should not keep their passwords.
@@ -59,7 +61,10 @@ internal sealed class BrowserSessions(TimeProvider time)
                     Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes(session.Token)))
                 return session.Credentials;
         }
-        throw new ApiException("NOAUTH", "the session has ended; log in again");
+        throw new ApiException("NOAUTH", token.StartsWith(_issuer, StringComparison.Ordinal)
+            ? "the session has ended; log in again"
+            : "the login was made at another node, or before this one restarted; log in again. "
+                + "A load balancer must keep each browser with one node");
     }
 
     /// <summary>Ends the request's session, if it has one.</summary>
@@ -78,7 +83,7 @@ internal sealed class BrowserSessions(TimeProvider time)
     {
         HttpOnly = true,
         SameSite = SameSiteMode.Strict,
-        Secure = context.Request.IsHttps,
+        Secure = ProxySigns.ClientUsesHttps(context.Request),
         Path = "/api/",
     };
 

@@ -29,8 +29,6 @@ internal enum ApiMode
 internal sealed record RequestPolicy(
     ApiMode Mode, IPAddress GatewayAddress, bool NeedsLogin, bool IsTlsOnly, ClientCertificates Certificates)
 {
-    private static readonly string[] ProxyHeaders = ["Forwarded", "X-Forwarded-For", "X-Real-IP", "Via"];
-
     /// <summary>Checks where a request comes from.</summary>
     /// <exception cref="ApiException">The request is refused.</exception>
     public void Check(HttpContext context)
@@ -38,46 +36,45 @@ internal sealed record RequestPolicy(
         var request = context.Request;
         if (Mode == ApiMode.Off)
             throw new ApiException("FORBIDDEN", "the console and its API are turned off by kv.web.api");
-        if (IsFromAnotherSite(request))
-            throw new ApiException("FORBIDDEN", "requests from the pages of other sites are refused");
+        RefuseOtherSites(request);
         if (IsTlsOnly && !request.IsHttps)
             throw new ApiException("HTTPSREQUIRED", $"the gateway requires TLS; use https://{request.Host}/");
-        if (Mode == ApiMode.Open || IsLocal(context))
+        var isLoopback = context.Connection.RemoteIpAddress is { } remote && IPAddress.IsLoopback(Unmapped(remote));
+        var proxySign = isLoopback ? ProxySigns.Find(request) : null;
+        if (Mode == ApiMode.Open || (isLoopback && proxySign is null))
             return;
+        var cause = proxySign is null ? "" : $"; this request counts as a proxy's, because {proxySign}";
         if (!IsGatewayAt(context.Connection.LocalIpAddress))
         {
             throw new ApiException("FORBIDDEN", $"the gateway listens only on {GatewayAddress}, so the console is "
-                + "not served at this address; set kv.web.api = open to allow it");
+                + "not served at this address; set kv.web.api = open to allow it" + cause);
         }
         if (!NeedsLogin && !(IsTlsOnly && Certificates == ClientCertificates.Required))
         {
             throw new ApiException("FORBIDDEN", "the gateway has no password, so the console is served only on the "
-                + "node's own machine; set kv.clients.password, or kv.web.api = open");
+                + "node's own machine; set kv.clients.password, or kv.web.api = open" + cause);
         }
     }
 
-    // Browsers send Sec-Fetch-Site only to secure origins and localhost. Elsewhere, every request that can write or
-    // whose answer can be read has an Origin. Another port of the same host is another site here, and so is its
-    // HTTP page for an HTTPS request, which may carry a client certificate. A proxy may have removed TLS, though.
-    private static bool IsFromAnotherSite(HttpRequest request) =>
-        request.Headers["Sec-Fetch-Site"].ToString() is not ("" or "same-origin" or "none")
-        || (request.Headers.Origin.ToString() is { Length: > 0 } origin
-            && !origin.Equals($"{request.Scheme}://{request.Host.Value}", StringComparison.OrdinalIgnoreCase)
-            && !origin.Equals($"https://{request.Host.Value}", StringComparison.OrdinalIgnoreCase));
-
-    // A reverse proxy on this machine connects from loopback for clients that are elsewhere.
-    private static bool IsLocal(HttpContext context)
+    // Browsers send Sec-Fetch-Site only to secure origins and localhost, and it holds whatever a proxy does to Host.
+    // Elsewhere, every request that can write or whose answer can be read has an Origin. Another port of the same host
+    // is another site here, and so is its HTTP page for an HTTPS request, which may carry a client certificate. A proxy
+    // may have removed TLS, though.
+    private static void RefuseOtherSites(HttpRequest request)
     {
-        var host = context.Request.Host.Host;
-        return context.Connection.RemoteIpAddress is { } remote
-            && IPAddress.IsLoopback(Unmapped(remote))
-            && !ProxyHeaders.Any(context.Request.Headers.ContainsKey)
-            && (host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
-                || (IPAddress.TryParse(host.Trim('[', ']'), out var named) && IsThisMachine(named)));
+        const string refused = "requests from the pages of other sites are refused";
+        var site = request.Headers["Sec-Fetch-Site"].ToString();
+        if (site is not ("" or "same-origin" or "none"))
+            throw new ApiException("FORBIDDEN", refused);
+        if (site != "same-origin"
+            && request.Headers.Origin.ToString() is { Length: > 0 } origin
+            && !origin.Equals($"{request.Scheme}://{request.Host.Value}", StringComparison.OrdinalIgnoreCase)
+            && !origin.Equals($"https://{request.Host.Value}", StringComparison.OrdinalIgnoreCase))
+        {
+            throw new ApiException("FORBIDDEN", $"{refused}: Origin is {origin}, but the request is for "
+                + $"{request.Scheme}://{request.Host.Value}; a proxy must pass on Host with its port");
+        }
     }
-
-    private static bool IsThisMachine(IPAddress address) =>
-        IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     private static IPAddress Unmapped(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 

@@ -63,7 +63,7 @@ internal static class KeyRoutes
         var (key, count) = (KeyOf(request), request.Number("count", DefaultCount, 1, MaxCount));
         var store = await request.ConnectToDatabaseAsync();
         var response = request.Http.Response;
-        if (request.Http.Request.Headers.Accept == RawType)
+        if (PrefersRaw(request.Http.Request))
         {
             var value = await store.AskAsync("GET", key);
             response.ContentType = value.Kind == ReplyKind.Null ? throw NotFound() : RawType;
@@ -92,6 +92,22 @@ internal static class KeyRoutes
         var key = KeyOf(request);
         var deleted = await (await request.ConnectToDatabaseAsync()).AskAsync("DEL", key);
         request.Http.Response.StatusCode = deleted.Integer == 0 ? throw NotFound() : StatusCodes.Status204NoContent;
+    }
+
+    // The most specific range that matches a type gives its quality (RFC 9110, section 12.5.1). Of two equally good
+    // types, the one that is named more exactly wins, and then JSON.
+    private static bool PrefersRaw(HttpRequest request)
+    {
+        var ranges = request.GetTypedHeaders().Accept;
+        (double Quality, int Exactness) Rank(string type) => ranges
+            .Select(range => (
+                Quality: range.Quality ?? 1,
+                Exactness: Array.IndexOf(["*/*", "application/*", type], $"{range.MediaType}".ToLowerInvariant())))
+            .Where(static rank => rank.Exactness >= 0)
+            .DefaultIfEmpty()
+            .MaxBy(static rank => rank.Exactness);
+        var raw = Rank(RawType);
+        return raw.Quality > 0 && raw.CompareTo(Rank("application/json")) > 0;
     }
 
     private static ApiException NotFound() => new("NOTFOUND", "no such key");

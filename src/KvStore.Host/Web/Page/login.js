@@ -14,7 +14,7 @@ export function loginView() {
     "section",
     { class: "panel" },
     h("h2", {}, "Log in"),
-    h("p", { class: "soft" }, "Keys, commands and operations need a user of this cluster."),
+    h("p", { class: "soft" }, session.endReason ?? "Keys, commands and operations need a user of this cluster."),
     form(logIn, field("User", user), field("Password", password), submit("Log in")),
   );
 }

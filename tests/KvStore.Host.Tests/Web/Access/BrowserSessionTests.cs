@@ -55,6 +55,30 @@ public sealed class BrowserSessionTests
         ShouldHaveEnded(bob);
     }
 
+    [Fact]
+    public void The_session_of_another_node_is_told_from_one_that_has_ended()
+    {
+        var request = LogIn("ann");
+        Should.Throw<ApiException>(() => new BrowserSessions(_time).Find(request)).Message
+            .ShouldStartWith("the login was made at another node");
+        _sessions.End(request);
+        Should.Throw<ApiException>(() => UserOf(request)).Message.ShouldStartWith("the session has ended");
+    }
+
+    [Theory]
+    [InlineData("Origin", "https://kv.example", true)]
+    [InlineData("X-Forwarded-Proto", "https", true)]
+    [InlineData("Forwarded", "for=192.0.2.9;proto=https", true)]
+    [InlineData("Origin", "http://kv.example", false)]
+    [InlineData("X-Forwarded-Proto", "http", false)]
+    public void The_cookie_is_Secure_behind_a_proxy_that_ends_TLS(string header, string value, bool isSecure)
+    {
+        var login = new DefaultHttpContext();
+        login.Request.Headers[header] = value;
+        _sessions.Start(login, new Credentials([], []));
+        login.Response.GetTypedHeaders().SetCookie.ShouldHaveSingleItem().Secure.ShouldBe(isSecure);
+    }
+
     // Returns the browser's next request.
     private DefaultHttpContext LogIn(string user)
     {

@@ -38,6 +38,7 @@ public sealed class RequestPolicyTests
     [InlineData("127.0.0.1", "kv.example", "", Forbidden)]
     [InlineData("127.0.0.1", "localhost:8080", "X-Forwarded-For", Forbidden)]
     [InlineData("127.0.0.1", "localhost:8080", "Forwarded", Forbidden)]
+    [InlineData("127.0.0.1", "localhost:8080", "x-forwarded-proto", Forbidden)]
     public void Without_a_password_only_this_machine_is_admitted_and_a_proxy_is_not(
         string remote, string host, string header, string verdict)
     {
@@ -64,6 +65,36 @@ public sealed class RequestPolicyTests
         var context = Request(scheme, "localhost:8080", "127.0.0.1", "127.0.0.1");
         context.Request.Headers[name] = value;
         Verdict("open", "127.0.0.1", context).ShouldBe(verdict);
+    }
+
+    [Theory]
+    [InlineData("HTTP/1.0", "Connection: close", Forbidden)]
+    [InlineData("HTTP/1.1", "Connection: upgrade", Forbidden)]
+    [InlineData("HTTP/1.1", "Sec-Fetch-Site: same-origin|Origin: https://kv.example", Forbidden)]
+    [InlineData("HTTP/1.1", "Referer: http://kv.example/", Forbidden)]
+    [InlineData("HTTP/1.0", "Accept: */*", Allowed)]
+    [InlineData("HTTP/1.0", "Connection: Keep-Alive", Allowed)]
+    [InlineData("HTTP/1.1", "Connection: close", Allowed)]
+    [InlineData("HTTP/1.1", "Connection: Upgrade|Upgrade: h2c", Allowed)]
+    [InlineData("HTTP/1.1", "Sec-Fetch-Site: same-origin|Referer: http://[::1]:8080/", Allowed)]
+    public void A_proxy_that_rewrites_Host_and_adds_no_header_needs_a_password_but_a_direct_client_does_not(
+        string protocol, string headers, string verdict)
+    {
+        var context = Request("http", "127.0.0.1:8080", "127.0.0.1", "127.0.0.1");
+        context.Request.Protocol = protocol;
+        foreach (var header in headers.Split('|').Select(static line => line.Split(": ")))
+            context.Request.Headers[header[0]] = header[1];
+        (Verdict("", "127.0.0.1", context), Verdict("login", "127.0.0.1", context)).ShouldBe((verdict, Allowed));
+    }
+
+    [Fact]
+    public void An_Origin_that_differs_from_Host_is_named_in_the_refusal()
+    {
+        var context = Request("http", "kv.example", "127.0.0.1", "127.0.0.1");
+        context.Request.Headers.Origin = "http://kv.example:81";
+        var policy = new RequestPolicy(ApiMode.Open, IPAddress.Loopback, true, false, ClientCertificates.None);
+        Should.Throw<ApiException>(() => policy.Check(context)).Message
+            .ShouldContain("Origin is http://kv.example:81, but the request is for http://kv.example;");
     }
 
     private static DefaultHttpContext Request(string scheme, string host, string remote, string local) => new()

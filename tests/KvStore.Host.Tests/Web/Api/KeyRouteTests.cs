@@ -43,6 +43,23 @@ public sealed class KeyRouteTests(SharedNode shared)
     }
 
     [Theory]
+    [InlineData("application/octet-stream, */*;q=0.1", true)]
+    [InlineData("Application/Octet-Stream, */*", true)]
+    [InlineData("application/json;q=0.5, application/*", true)]
+    [InlineData("application/octet-stream;q=0.5, */*", false)]
+    [InlineData("application/octet-stream;q=0", false)]
+    [InlineData("application/octet-stream, application/json", false)]
+    [InlineData("text/html, */*;q=0.8", false)]
+    [InlineData("not a type", false)]
+    public async Task The_qualities_in_Accept_choose_between_bytes_and_JSON(string accept, bool isRaw)
+    {
+        await Api.PutAsync("keys/negotiated", "bytes");
+        using var client = shared.Node.Client(":secret");
+        client.Headers.TryAddWithoutValidation("Accept", accept);
+        (await client.GetAsync("keys/negotiated")).Text.ShouldStartWith(isRaw ? "bytes" : "{\"key\":");
+    }
+
+    [Theory]
     [InlineData("/api/v1/keys/a/b%2Fc", "a/b/c")]
     [InlineData("/api/v1/keys/a+b%20c%2541", "a+b c%41")]
     [InlineData("/api/v1/keys/100%zz%", "100%zz%")]

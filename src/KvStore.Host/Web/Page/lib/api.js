@@ -2,6 +2,7 @@
 import { percentEncoded } from "./bytes.js";
 
 const storageKey = "kvstore-session";
+const endKey = "kvstore-session-end";
 const stored = () => JSON.parse(localStorage.getItem(storageKey));
 
 /** An error of the API or of a command. */
@@ -17,7 +18,12 @@ export const session = {
   get user() {
     return stored()?.user;
   },
+  /** Why the node ended the last session. It is stored, because the page reloads then. */
+  get endReason() {
+    return sessionStorage.getItem(endKey);
+  },
   async start(user, password) {
+    sessionStorage.removeItem(endKey);
     localStorage.setItem(storageKey, JSON.stringify(await call("/session", { json: { user, password } })));
   },
   async end() {
@@ -46,8 +52,12 @@ export async function send(path, { query = {}, json, method = json ? "POST" : "G
   });
   if (response.ok) return response;
   const error = await response.json().catch(() => ({ code: "HTTP", message: `HTTP status ${response.status}` }));
-  if (error.code === "NOAUTH" && token === stored()?.token) localStorage.removeItem(storageKey);
-  throw new ApiError(error.code, error.message);
+  const failure = new ApiError(error.code, error.message);
+  if (error.code === "NOAUTH" && token && token === stored()?.token) {
+    localStorage.removeItem(storageKey);
+    sessionStorage.setItem(endKey, failure.message);
+  }
+  throw failure;
 }
 
 /** Returns the JSON of a response. Integers beyond 2^53 become BigInts. */
