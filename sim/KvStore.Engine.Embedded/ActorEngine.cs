@@ -32,6 +32,9 @@ public static class ActorEngine
         return chosen;
     }
 
+    /// <summary>None: <see cref="Translate"/> refuses the settings that this engine does not read.</summary>
+    public static IEnumerable<string> Warnings(Config config) => [];
+
     /// <summary>The transport that the user chose.</summary>
     /// <exception cref="HoconException">This engine does not have it.</exception>
     public static TransportFeatures Transport(HoconObject chosen)

@@ -40,6 +40,14 @@ public static class ActorEngine
     /// <exception cref="HoconException">One is unknown or wrong.</exception>
     public static HoconObject Translate(HoconObject chosen) => AkkaSettings.Translate(chosen, Defaults(chosen));
 
+    /// <summary>A sentence for each setting that is accepted and has no effect.</summary>
+    /// <param name="config">With <see cref="Defaults"/> as a fallback.</param>
+    public static IEnumerable<string> Warnings(Config config)
+    {
+        ArgumentNullException.ThrowIfNull(config);
+        return IgnoredSettings.Describe(config, IsOwnTransport(config.GetString(TransportClass, "")));
+    }
+
     /// <summary>The transport that the user chose.</summary>
     /// <exception cref="HoconException">There is none of that name.</exception>
     public static TransportFeatures Transport(HoconObject chosen)

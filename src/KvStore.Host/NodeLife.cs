@@ -56,6 +56,8 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
             var runtime = await ActorEngine.StartAsync(
                 NodeArguments.SystemName, NodeGroup.WithRole(config, group), logsJson);
             system = runtime.System;
+            foreach (var warning in ActorEngine.Warnings(config))
+                system.Log.Warning("{0}", warning);
             var node = recovery is null
                 ? new StoreNode(runtime, nodeSettings, identity, TimeProvider.System)
                 : new StoreNode(recovery, runtime, nodeSettings, identity, TimeProvider.System);

@@ -1,4 +1,5 @@
 using System.Collections;
+using KvStore.Engine;
 using KvStore.Hocon;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
@@ -17,8 +18,12 @@ internal static class SettingsReport
     {
         try
         {
-            foreach (var line in Lines(arguments, Environment.GetEnvironmentVariables()))
+            var environment = Environment.GetEnvironmentVariables();
+            foreach (var line in Lines(arguments, environment))
                 await Console.Out.WriteLineAsync(line);
+            var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, environment));
+            foreach (var warning in ActorEngine.Warnings(config))
+                await Console.Error.WriteLineAsync("warning: " + warning);
             return ExitCodes.Ok;
         }
         catch (Exception error) when (ExitReason.Explain(error, arguments) is { } explanation)

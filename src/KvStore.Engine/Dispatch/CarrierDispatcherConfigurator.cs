@@ -9,14 +9,29 @@ namespace KvStore.Engine.Dispatch;
 /// </summary>
 public sealed class CarrierDispatcherConfigurator : MessageDispatcherConfigurator
 {
-    private readonly CarrierDispatcher _dispatcher;
+    private const string Mediator = "/system/distributedPubSubMediator/";
+
+    private readonly MessageDispatcher _dispatcher;
 
     /// <summary>Called by Akka.NET.</summary>
     public CarrierDispatcherConfigurator(Config config, IDispatcherPrerequisites prerequisites)
-        : base(config, prerequisites) => _dispatcher = new CarrierDispatcher(this);
+        : base(config, prerequisites)
+    {
+        _dispatcher = WantsStock(Config)
+            ? new DispatcherConfigurator(Config, prerequisites).Dispatcher()
+            : new CarrierDispatcher(this);
+    }
 
     /// <inheritdoc/>
     public override MessageDispatcher Dispatcher() => _dispatcher;
+
+    // Every dispatcher without a type inherits that of the default dispatcher. A user's own must get Akka.NET's, and so
+    // must the default dispatcher if it names an executor.
+    private static bool WantsStock(Config config) =>
+        config.GetString("only-below") == Mediator
+        && (config.GetString("id") == Dispatchers.DefaultDispatcherId
+            ? config.GetString("executor") != "default-executor"
+            : !config.GetString("id").StartsWith("akka.", StringComparison.Ordinal));
 
     private sealed class CarrierDispatcher(MessageDispatcherConfigurator configurator)
         : ThreadlessDispatcher(configurator)

@@ -131,7 +131,7 @@ internal sealed class PeerListener : IDisposable
                 ? new NetworkStream(socket, ownsSocket: true)
                 : new PolledStream(socket, _controlLoop);
             stream = plain;
-            stream = await TcpStreams.AcceptAsync(plain, _context.Settings.Tls, patience.Token);
+            stream = await TcpStreams.AcceptAsync(plain, _context.Settings, patience.Token);
             var handshake = new HandshakeStream(stream, reader, _context.Settings.Secret);
             var hello = await AuthenticateAsync(handshake, patience.Token);
             if (hello.Channel == Channel.Data && plain is PolledStream polled)

@@ -15,7 +15,7 @@ internal sealed record PeerCall(Socket Socket, Stream Stream, FrameReader Reader
     public static async Task<PeerCall> OpenAsync(
         TransportSettings settings, Hello hello, CancellationToken dialling, CancellationToken cancellation)
     {
-        var (socket, stream) = await TcpStreams.ConnectAsync(hello.Target, settings.Tls, dialling, cancellation);
+        var (socket, stream) = await TcpStreams.ConnectAsync(hello.Target, settings, dialling, cancellation);
         var reader = new FrameReader(Frames.MaxHandshakeBytes);
         try
         {

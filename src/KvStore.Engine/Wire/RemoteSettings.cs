@@ -11,6 +11,10 @@ internal static class RemoteSettings
     /// <summary>Two such frames must fit into a buffer whose size is an int.</summary>
     private const int MaxFrameBytes = 512 * 1024 * 1024;
 
+    // Akka.NET's defaults cannot be told from a user's choice, so they stand for this transport's own.
+    private const int AkkaBufferBytes = 256_000;
+    private static readonly TimeSpan AkkaConnectionTimeout = TimeSpan.FromSeconds(15);
+
     /// <summary>Reads and checks it; what stands there says nothing of system and uid.</summary>
     /// <exception cref="ConfigurationException">A value is out of its range, or asks for what is not there.</exception>
     internal static TransportSettings Read(Config config, string system, int uid)
@@ -27,8 +31,18 @@ internal static class RemoteSettings
         if (message < frame || message > MaxFrameBytes)
             throw new ConfigurationException(
                 $"{Section}.maximum-message-size is {message}; it must be maximum-frame-size ({frame}) to {MaxFrameBytes} bytes.");
+        var timeout = config.GetTimeSpan($"{Section}.connection-timeout", AkkaConnectionTimeout);
+        if (timeout != AkkaConnectionTimeout && timeout.TotalMilliseconds is > 0 and <= int.MaxValue)
+            defaults = defaults with { ConnectTimeout = timeout, DialTimeout = timeout };
         return defaults with
         {
+            Socket = new()
+            {
+                NoDelay = config.GetBoolean($"{Section}.tcp-nodelay", @default: true),
+                KeepAlive = config.GetBoolean($"{Section}.tcp-keepalive", @default: true),
+                SendBufferBytes = BufferBytes(config, "send-buffer-size"),
+                ReceiveBufferBytes = BufferBytes(config, "receive-buffer-size"),
+            },
             Protocol = tls is null ? defaults.Protocol : TransportSettings.TlsProtocol,
             Tls = tls,
             Secret = TextOrNull(config, "secret") is { } secret ? new ClusterSecret(secret) : null,
@@ -44,6 +58,11 @@ internal static class RemoteSettings
             ControlBufferBytes = Math.Max(defaults.ControlBufferBytes, (int)frame),
         };
     }
+
+    private static int? BufferBytes(Config config, string key) =>
+        config.GetByteSize($"{Section}.{key}", 0) is { } bytes and > 0 and not AkkaBufferBytes
+            ? (int)Math.Min(bytes, int.MaxValue)
+            : null;
 
     private static string? TextOrNull(Config config, string key) =>
         config.GetString($"{Section}.{key}") is { Length: > 0 } text ? text : null;

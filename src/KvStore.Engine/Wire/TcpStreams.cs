@@ -47,18 +47,18 @@ internal static class TcpStreams
 
     /// <summary>Connects, and encrypts where there are settings for it.</summary>
     /// <param name="remote">The node to call.</param>
-    /// <param name="tls">How to encrypt; null for not at all.</param>
+    /// <param name="settings">The socket's options, and how to encrypt.</param>
     /// <param name="dialling">Ends the wait for the peer's host.</param>
     /// <param name="cancellation">Ends the wait for the peer.</param>
     /// <exception cref="TlsFailedException">The peer has no TLS, or one of the two does not trust the
     /// other.</exception>
     public static async ValueTask<(Socket Socket, Stream Stream)> ConnectAsync(
-        Address remote, TlsSettings? tls, CancellationToken dialling, CancellationToken cancellation)
+        Address remote, TransportSettings settings, CancellationToken dialling, CancellationToken cancellation)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            Configure(socket);
+            Configure(socket, settings.Socket);
             await socket.ConnectAsync(remote.Host!, remote.Port ?? 0, dialling);
         }
         catch
@@ -67,7 +67,7 @@ internal static class TcpStreams
             throw;
         }
         var plain = new NetworkStream(socket, ownsSocket: true);
-        if (tls is null)
+        if (settings.Tls is not { } tls)
             return (socket, plain);
         var verdict = new TlsVerdict();
         return (socket, await EncryptAsync(
@@ -80,10 +80,10 @@ internal static class TcpStreams
     /// <exception cref="TlsFailedException">The peer has no TLS, or one of the two does not trust the
     /// other.</exception>
     public static async ValueTask<Stream> AcceptAsync(
-        NetworkStream plain, TlsSettings? tls, CancellationToken cancellation)
+        NetworkStream plain, TransportSettings settings, CancellationToken cancellation)
     {
-        Configure(plain.Socket);
-        if (tls is null)
+        Configure(plain.Socket, settings.Socket);
+        if (settings.Tls is not { } tls)
             return plain;
         var verdict = new TlsVerdict();
         return await EncryptAsync(
@@ -111,11 +111,14 @@ internal static class TcpStreams
     private static string Innermost(Exception e) =>
         e.InnerException is { } inner ? $"{e.Message} {inner.Message}" : e.Message;
 
-    private static void Configure(Socket socket)
+    private static void Configure(Socket socket, SocketSettings settings)
     {
-        // Frames are batched here already; the system should not wait for more.
-        socket.NoDelay = true;
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
+        socket.NoDelay = settings.NoDelay;
+        if (settings.SendBufferBytes is { } sendBytes)
+            socket.SendBufferSize = sendBytes;
+        if (settings.ReceiveBufferBytes is { } receiveBytes)
+            socket.ReceiveBufferSize = receiveBytes;
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, settings.KeepAlive);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveTimeSeconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveIntervalSeconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveRetries);

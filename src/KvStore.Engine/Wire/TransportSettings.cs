@@ -26,6 +26,8 @@ internal sealed record TransportSettings
     /// </summary>
     public PollLoop? DataLoop { get; init; }
 
+    public SocketSettings Socket { get; init; } = new();
+
     /// <summary>The actor system's name; nodes of another are refused.</summary>
     public required string System { get; init; }
 

@@ -22,6 +22,21 @@ public sealed class DispatcherTests() : TestKit(ActorEngine.Defaults(HoconObject
 
     private PollLoop Loop => LoopDispatcherConfigurator.LoopOf(Sys)!;
 
+    [Theory]
+    [InlineData("own { executor = fork-join-executor }", "own")]
+    [InlineData("akka.actor.default-dispatcher.executor = fork-join-executor", "akka.actor.default-dispatcher")]
+    public async Task A_dispatcher_without_a_type_runs_on_the_executor_that_it_names(string settings, string id)
+    {
+        var config = ConfigurationFactory.ParseString(settings + "\nakka.actor.provider = local");
+        var system = ActorSystem.Create("executors", config.WithFallback(Sys.Settings.Config));
+        var isOnPool = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        system.Dispatchers.Lookup(id).Schedule(() => isOnPool.SetResult(Thread.CurrentThread.IsThreadPoolThread));
+
+        (await isOnPool.Task).ShouldBeFalse();
+        await system.Terminate();
+    }
+
     [LinuxFact]
     public async Task The_store_runs_only_on_the_loop_whoever_tells_it()
     {

@@ -109,6 +109,13 @@ public sealed class AkkaSettingTests
         Load(setting).GetString(setting.Split('=')[0]).ShouldBe(expected);
 
     [Theory]
+    [InlineData($"{Tcp}.batching.enabled=off", $"{Tcp}.batching has no effect with kv.cluster.transport = kvstore")]
+    [InlineData("akka.scheduler.tick-duration=50ms", "akka.scheduler.tick-duration has no effect with KvStore's scheduler")]
+    [InlineData($"{Tcp}.tcp-keepalive=off", "")]
+    public void A_setting_without_effect_is_accepted_with_a_warning(string setting, string warning) =>
+        string.Concat(ActorEngine.Warnings(SetOption.Load(setting))).ShouldBe(warning);
+
+    [Theory]
     [MemberData(nameof(References))]
     public void Every_default_of_Akka_NET_keeps_its_meaning(Type inAssembly, string resource)
     {
