@@ -9,9 +9,12 @@ namespace KvStore.Node.Healing;
 /// the resolver acts. Both sides may do so: <see cref="SplitHealing"/> merges them again. Used on the store's turn.
 /// </summary>
 /// <param name="stableAfterMs">The resolver's <c>stable-after</c>.</param>
+/// <param name="longestUnstableMs">See <see cref="LongestUnstableMs"/>.</param>
 /// <param name="log">The node's.</param>
-internal sealed class GroupDowning(long stableAfterMs, ILoggingAdapter log)
+internal sealed class GroupDowning(long stableAfterMs, long longestUnstableMs, ILoggingAdapter log)
 {
+    private const string Resolver = "akka.cluster.split-brain-resolver";
+
     private HashSet<UniqueAddress> _unreachable = [];
     private long _beganMs;
     private long _changedMs;
@@ -20,8 +23,23 @@ internal sealed class GroupDowning(long stableAfterMs, ILoggingAdapter log)
     public static GroupDowning? Create(Config config, ILoggingAdapter log) =>
         config.GetString("akka.cluster.downing-provider-class", "")!
             .Contains("SplitBrainResolverProvider", StringComparison.Ordinal)
-            ? new((long)config.GetTimeSpan("akka.cluster.split-brain-resolver.stable-after").TotalMilliseconds, log)
+            ? new(Milliseconds(config, "stable-after"), LongestUnstableMs(config), log)
             : null;
+
+    /// <summary>
+    /// How long reachability may keep changing before this side acts. It is at least a seventh below the time after
+    /// which the resolver downs all nodes: <c>stable-after</c> plus <c>down-all-when-unstable</c>.
+    /// </summary>
+    public static long LongestUnstableMs(Config config)
+    {
+        var stableMs = Milliseconds(config, "stable-after");
+        var usualMs = stableMs * 3 / 2;
+        // With "on", the resolver adds at least three quarters of stable-after.
+        var isSwitch = char.IsAsciiLetter(config.GetString($"{Resolver}.down-all-when-unstable", "on")![0]);
+        return !isSwitch && Milliseconds(config, "down-all-when-unstable") is > 0 and var unstableMs
+            ? Math.Min(usualMs, (stableMs + unstableMs) * 6 / 7)
+            : usualMs;
+    }
 
     /// <summary>A group that this side must keep running; null if the resolver may decide.</summary>
     public static string? GroupToKeep(SlotMap map, IEnumerable<(string Group, bool IsReachable)> members)
@@ -50,8 +68,10 @@ internal sealed class GroupDowning(long stableAfterMs, ILoggingAdapter log)
         _unreachable = [];
     }
 
-    // The resolver acts when nothing has changed for stable-after, and downs all nodes if changes go on for 1.75 times
-    // as long.
+    private static long Milliseconds(Config config, string key) =>
+        (long)config.GetTimeSpan($"{Resolver}.{key}").TotalMilliseconds;
+
+    // The resolver acts when nothing has changed for stable-after, and downs all nodes if changes go on.
     private bool IsDue(ClusterEvent.CurrentClusterState state, long nowMs)
     {
         HashSet<UniqueAddress> unreachable =
@@ -65,6 +85,6 @@ internal sealed class GroupDowning(long stableAfterMs, ILoggingAdapter log)
         if (!unreachable.SetEquals(_unreachable))
             (_unreachable, _changedMs) = (unreachable, nowMs);
         return unreachable.Count > 0
-            && (nowMs - _changedMs >= stableAfterMs * 3 / 4 || nowMs - _beganMs >= stableAfterMs * 3 / 2);
+            && (nowMs - _changedMs >= stableAfterMs * 3 / 4 || nowMs - _beganMs >= longestUnstableMs);
     }
 }

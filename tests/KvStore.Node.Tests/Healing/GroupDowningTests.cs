@@ -24,6 +24,17 @@ public sealed class GroupDowningTests
             Map, [.. here.Select(static g => ($"g{g}", true)), .. there.Select(static g => ($"g{g}", false))])
             .ShouldBe(kept);
 
+    [Theory]
+    [InlineData("on", 30_000)]
+    [InlineData("off", 30_000)]
+    [InlineData("0s", 30_000)]
+    [InlineData("60s", 30_000)]
+    [InlineData("2s", 18_857)]
+    public void A_side_acts_before_the_resolver_downs_all_nodes(string whenUnstable, long expectedMs) =>
+        GroupDowning.LongestUnstableMs(ConfigurationFactory.ParseString(
+            $"akka.cluster.split-brain-resolver {{ stable-after = 20s, down-all-when-unstable = {whenUnstable} }}"))
+            .ShouldBe(expectedMs);
+
     [Fact]
     public void A_picture_carries_its_lineage()
     {
