@@ -19,7 +19,7 @@ internal static class AbsentCommands
         geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore hexpire
         hexpireat hexpiretime hgetdel hgetex hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop
         hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl increx migrate module|load module|loadex
-        module|unload msetex pfselftest psync replconf restore-asking script|show sync trimslots vadd vcard vdim vemb
+        module|unload msetex pfselftest psync replconf script|show sync trimslots vadd vcard vdim vemb
         vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim xackdel xcfgset xdelex xidmprecord xnack
         """;
 

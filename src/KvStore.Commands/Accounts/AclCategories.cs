@@ -29,7 +29,7 @@ internal static class AclCategories
         "admin" => spec.Has(CommandFlags.Admin) || spec.Name is "lastsave" or "role",
         "dangerous" => spec.Has(CommandFlags.Admin | CommandFlags.Dangerous)
             || spec.Name is "role" or "restore" or "sort" or "sort_ro" or "swapdb",
-        "keyspace" => spec.Name is "dbsize" or "flushall" or "flushdb" or "swapdb"
+        "keyspace" => spec.Name is "dbsize" or "flushall" or "flushdb" or "swapdb" or "restore-asking"
             || (IsOf(spec, "generic") && spec.Name is not ("wait" or "waitaof" or "sort" or "sort_ro")),
         "connection" => IsOf(spec, "connection")
             || spec.Name is "wait" or "waitaof" or "asking" or "readonly" or "readwrite"

@@ -21,6 +21,7 @@ internal static class FlagNames
         ("stale", static c => c.Has(CommandFlags.Stale)),
         ("skip_monitor", IsScript),
         ("skip_slowlog", static c => c.Name == "exec"),
+        ("asking", static c => c.Name == "restore-asking"),
         ("fast", static c => c.Has(CommandFlags.Fast)),
         ("no_auth", static c => c.Has(CommandFlags.NoAuth)),
         ("no_mandatory_keys", IsScript),

@@ -22,7 +22,7 @@ internal static class KeyAccess
     private static readonly (string[] Access, string Commands)[] Listed =
     [
         (["OW insert"], "msetnx setnx"),
-        ([Overwrites], "mset psetex restore setex"),
+        ([Overwrites], "mset psetex restore restore-asking setex"),
         ([Overwrites, "RO access"], "bitop sdiffstore sunionstore zdiffstore zinterstore zrangestore zunionstore"),
         (["RM delete"], "del unlink"),
         (["RO"],

@@ -183,9 +183,13 @@ public sealed class CommandDispatcher(CommandExecutor executor)
                 break;
             case VerdictKind.Refuse:
                 executor.Statistics[spec.Ordinal].Rejected++;
-                // Clients take LOADING to mean that the commands which follow did not run either.
                 if (verdict.Error is Errors.Loading or Errors.Stopping)
+                {
+                    // Clients take LOADING to mean that the commands which follow did not run either.
                     state = state with { Closed = verdict.Error };
+                    if (Redirection.TryAvoidThisNode(ref context))
+                        break;
+                }
                 if (WorkerDrain.LeavesUnanswered(verdict.Error!, in context))
                     context.Session.Replies = ReplyMode.Off;
                 Refuse(ref context, PipelineErrors.Guard(verdict.Error!, batch, in context), verdict.Role);

@@ -26,7 +26,7 @@ internal static class PipelineErrors
         var session = context.Session;
         // A refusal discards a transaction as a whole, and cluster clients repeat only the refused commands.
         if (session.Transaction is not null || session.Guest is not null || context.Reply.Format == ReplyFormat.Text
-            || context.Executor.Placement.IsClusterClient(session))
+            || context.IsClusterClient)
             return error;
         var isUnsafe = error is Errors.Loading or Errors.Stopping
             ? IsLoadingUnsafe(batch, in context)

@@ -86,6 +86,13 @@ public ref struct CommandContext
     /// </summary>
     public bool IsNested { get; internal init; }
 
+    /// <summary>See <see cref="Placement.IsClusterClient"/>.</summary>
+    internal readonly bool IsClusterClient => Executor.Placement.IsClusterClient(Session);
+
+    /// <summary>The node whose replica this one is, as the client must see it; null if this one is a master.</summary>
+    internal readonly TopologyNode? MasterForClient =>
+        IsClusterClient ? ClusterTopology.OwnMaster(Replica.Groups) : null;
+
     /// <summary>True for a nested command that a follower has forwarded outside of any transaction or script.</summary>
     internal bool IsForwardedAlone { get; init; }
 

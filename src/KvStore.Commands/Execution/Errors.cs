@@ -60,17 +60,14 @@ internal static class Errors
 
     public static string NotAtThisLevel(CommandSpec spec) =>
         $"ERR '{spec.Name}' is not supported at this consistency level; "
-        + (CommandLevels.IsLinearizable(spec) ? "use CONSISTENCY linearizable, or " : "use CONSISTENCY ")
-        + (spec.Has(CommandFlags.Leader) || spec.Group is "set" or "sorted-set" or "list" or "stream"
-            ? "leader"
-            : "one for single-node guarantees");
+        + (CommandLevels.IsLinearizable(spec) ? "use CONSISTENCY linearizable, or leader" : "use CONSISTENCY leader");
 
     public static string TooManyKeysForVoters(CommandSpec spec) =>
         $"ERR '{spec.Name}' names more than {QuorumRound.MaxKeys} keys, the maximum at level linearizable";
 
     public static string SeveralKeysInTransaction =>
         "ERR a transaction at level linearizable can use only one key, but this one names or watches others; "
-        + "CONSISTENCY one allows it, with single-node guarantees";
+        + "CONSISTENCY leader allows it";
 
     public static string MembersInTransaction(CommandSpec spec) =>
         $"ERR a transaction at level linearizable can use only one string key; send '{spec.Name}' outside it";
@@ -80,11 +77,10 @@ internal static class Errors
 
     public static string OtherKeyInScript =>
         "ERR a script at level linearizable can use only one string key, passed in KEYS; "
-        + "CONSISTENCY one allows it, with single-node guarantees";
+        + "CONSISTENCY leader allows it";
 
     public static string NoCollectionAtThisLevel(CommandSpec spec, string type) =>
-        $"ERR '{spec.Name}' on a {type} is not supported at level linearizable; use CONSISTENCY one "
-        + "for single-node guarantees";
+        $"ERR '{spec.Name}' on a {type} is not supported at level linearizable; use CONSISTENCY leader";
 
     public static string OnlyLinearizable(CommandSpec spec) =>
         $"ERR '{spec.Name}' requires level linearizable: send CONSISTENCY WRITE linearizable first";

@@ -33,7 +33,7 @@ public sealed class GroupRelay(
     public void Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
     {
         foreach (var node in _nodes.Keys)
-            Add(node, isSharded, channel, message);
+            Add(node, new(isSharded, channel, message));
     }
 
     /// <summary>Sends the queued messages.</summary>
@@ -47,14 +47,15 @@ public sealed class GroupRelay(
     }
 
     /// <summary>Queues a message for one node, if it has a subscriber for it.</summary>
-    internal void Add(IncarnationId node, bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
+    internal void Add(IncarnationId node, PublishedMessage message)
     {
-        if (!subscriptions.Peers.HasReceiver(node, isSharded, channel))
+        if (!subscriptions.Peers.HasReceiver(node, message.IsSharded, message.Channel))
             return;
         var messages = _nodes[node];
-        if (messages.Length > 0 && messages.Length + PublishedMessages.Collector.SizeOf(channel, message) > maxBytes)
+        var sizeBytes = PublishedMessages.Collector.SizeOf(message.Channel, message.Content);
+        if (messages.Length > 0 && messages.Length + sizeBytes > maxBytes)
             send(node, messages.Take());
-        messages.Add(isSharded, channel, message);
+        messages.Add(message);
         queued();
     }
 }

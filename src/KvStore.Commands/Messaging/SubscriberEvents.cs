@@ -79,9 +79,9 @@ internal sealed class SubscriberEvents(Subscriptions subscriptions, SharedKeyEve
                 continue;
             var name = Encoding.ASCII.GetBytes(keyEvent.Name);
             if (events.Has(KeyspaceEventClasses.ByKey))
-                relay.Add(node, isSharded: false, KeyChannel(database, key), name);
+                relay.Add(node, new(isSharded: false, KeyChannel(database, key), name) { IsKeyEvent = true });
             if (events.Has(KeyspaceEventClasses.ByEvent))
-                relay.Add(node, isSharded: false, Channel("keyevent", database, name), key);
+                relay.Add(node, new(isSharded: false, Channel("keyevent", database, name), key) { IsKeyEvent = true });
         }
     }
 

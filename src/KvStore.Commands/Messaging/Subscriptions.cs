@@ -52,18 +52,25 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     }
 
     /// <summary>Sends a message to subscribers of this node only; how many get it.</summary>
-    public int Deliver(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
+    /// <param name="isSharded">Whether it is a shard channel.</param>
+    /// <param name="channel">The channel.</param>
+    /// <param name="message">The message.</param>
+    /// <param name="skipsClusterClients">True for only the connections that have asked for forwarding.</param>
+    public int Deliver(
+        bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message, bool skipsClusterClients = false)
     {
         var kind = isSharded ? SubscriptionKind.ShardChannel : SubscriptionKind.Channel;
         var receivers = 0;
         _encoder.Begin();
         foreach (var session in Of(kind).Of(channel))
         {
+            if (skipsClusterClients && !session.WantsForwarding)
+                continue;
             Push(session, _encoder.Message(session.PushFormat, kind, channel, message));
             receivers++;
         }
         if (!isSharded)
-            receivers += DeliverByPattern(channel, message);
+            receivers += DeliverByPattern(channel, message, skipsClusterClients);
         CloseOverrun();
         return receivers;
     }
@@ -162,11 +169,12 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     public long CountSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name) =>
         CountLocalSubscribers(kind, name) + Peers.CountSubscribers(kind, name);
 
-    internal int CountLocalSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name) => Of(kind).Of(name).Count;
+    /// <inheritdoc/>
+    public int CountLocalSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name) => Of(kind).Of(name).Count;
 
     private SubscriptionIndex Of(SubscriptionKind kind) => _kinds[(int)kind];
 
-    private int DeliverByPattern(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
+    private int DeliverByPattern(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message, bool skipsClusterClients)
     {
         var receivers = 0;
         foreach (var (pattern, subscribers) in Of(SubscriptionKind.Pattern).All)
@@ -175,8 +183,12 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
                 continue;
             _encoder.Begin();
             foreach (var session in subscribers)
+            {
+                if (skipsClusterClients && !session.WantsForwarding)
+                    continue;
                 Push(session, _encoder.PatternMessage(session.PushFormat, pattern, channel, message));
-            receivers += subscribers.Count;
+                receivers++;
+            }
         }
         return receivers;
     }

@@ -79,6 +79,7 @@ internal sealed record CommandEvents(KeyEvent? Written, KeyEvent? Removed)
             table[name] = new(new(Classes.Strings, "pfadd"), KeyEvent.Delete);
         foreach (var name in (string[])["persist", "restore"])
             table[name] = new(new(Classes.Generic, name), KeyEvent.Delete);
+        table["restore-asking"] = table["restore"];
         return table;
     }
 }

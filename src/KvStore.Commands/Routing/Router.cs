@@ -100,7 +100,7 @@ internal sealed class Router
             return Verdict.Refuse(spec.Name == "swapdb" ? Errors.NoSwapInGroups : Errors.CrossSlot, spec.Role);
         if (!scope.Ranges.Within(_groups.Map.Fenced).IsEmpty)
             return _waits.AwaitFence(ref context);
-        if (_placement.IsClusterClient(session) && Redirection.TryAnswer(scope, ref context))
+        if (Redirection.TryAnswer(ref context))
             return Verdict.Answered;
         var (client, reach) = (RoutedClient.Of(session, _executor), _placement.ReachOf(spec));
         if (reach == Reach.Session && context.Count > 1 && !SessionGather.IsValid(context[1], _groups.Map))

@@ -25,21 +25,33 @@ internal sealed record TopologyShard(RangeSet Ranges, IReadOnlyList<TopologyNode
 /// <summary>Presents groups as Redis Cluster's shards, in which the leader is the master.</summary>
 internal static class ClusterTopology
 {
-    /// <summary>The groups that have a node with a gateway, by name.</summary>
+    /// <summary>The groups that have a node with a gateway. A dead group that owns slots keeps its last node.</summary>
     public static List<TopologyShard> Shards(Groups groups) =>
     [
-        .. groups.Nodes
+        .. groups.Nodes.Concat(groups.LastNodesOfDeadGroups)
             .Where(card => card.Gateway.Contains(':', StringComparison.Ordinal) && card.Lineage == groups.Map.Lineage)
             .Where(static card => card.Group != SlotMap.SpareGroup)
             .GroupBy(static card => card.Group, card => NodeOf(card, groups), StringComparer.Ordinal)
             .Select(group => new TopologyShard(groups.Map[group.Key].Owned, MasterFirst(group))),
     ];
 
-    /// <summary>The node to which clients should send the commands for a slot; null if its group is down.</summary>
-    public static TopologyNode? MasterOf(int slot, Groups groups) =>
-        Shards(groups).Find(shard => shard.Ranges.ContainsSlot(slot))?.Nodes[0] is { IsOnline: true } node
-            ? node
-            : null;
+    /// <summary>The best node for a slot other than this one; null if none serves.</summary>
+    public static TopologyNode? OtherNodeFor(int slot, Groups groups)
+    {
+        var self = groups.Self;
+        // Two nodes of a group that both stop must not name each other.
+        return Shards(groups).Find(shard => shard.Ranges.ContainsSlot(slot))?.Nodes.FirstOrDefault(
+            node => node.IsOnline && node.Card.ReplicaId != self.ReplicaId
+                && (node.Card.Group != self.Group || node.Card.Is(NodeTraits.Eligible)));
+    }
+
+    /// <summary>This node's group; null if no node of it is listed.</summary>
+    public static TopologyShard? OwnShard(Groups groups) =>
+        Shards(groups).Find(shard => shard.Nodes[0].Card.Group == groups.Name);
+
+    /// <summary>The master of this node's group; null if that is this node.</summary>
+    public static TopologyNode? OwnMaster(Groups groups) =>
+        OwnShard(groups)?.Nodes[0] is { } master && master.Card.ReplicaId != groups.Self.ReplicaId ? master : null;
 
     public static string IdOf(ReplicaId replica) => $"{replica.Value:x16}{replica.Value:x16}{replica.Value >> 32:x8}";
 

@@ -63,4 +63,7 @@ public interface ISubscriptions
 
     /// <summary>How many connections have subscribed to a name, here and on reachable peers.</summary>
     long CountSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name);
+
+    /// <summary>How many connections of this node have subscribed to a name.</summary>
+    int CountLocalSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name);
 }

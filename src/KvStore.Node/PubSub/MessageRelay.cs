@@ -21,13 +21,14 @@ internal sealed class MessageRelay : ISubscriptionsHost
     private readonly OperatorLog _log;
     private readonly CausalInbox _inbox;
     private readonly PublishedMessages.Collector _collector = new();
+    private readonly bool _isClusterMode;
     private long _lastBatch;
     private bool _isForwardQueued;
     private bool _isRetryQueued;
 
-    public MessageRelay(IActorRef store, Shard shard, OperatorLog log)
+    public MessageRelay(IActorRef store, Shard shard, OperatorLog log, bool isClusterMode)
     {
-        (_store, _shard, _replica, _log) = (store, shard, shard.Replica, log);
+        (_store, _shard, _replica, _log, _isClusterMode) = (store, shard, shard.Replica, log, isClusterMode);
         Subscriptions = new Subscriptions(this);
         OtherGroups = new(Subscriptions, _replica.Administration.Settings.MessageBytes, SendOutside, QueueForward);
         var causality = _replica.Leadership.Causality;
@@ -116,9 +117,13 @@ internal sealed class MessageRelay : ISubscriptionsHost
         _store.Tell(ForwardMessages.Instance, _store);
     }
 
+    // Cluster clients subscribe to keyspace events in every group.
     private void Deliver(PublishedBatch batch)
     {
         foreach (var message in PublishedMessages.Read(batch.Messages.Span))
-            Subscriptions.Deliver(message.IsSharded, message.Channel, message.Content);
+        {
+            Subscriptions.Deliver(
+                message.IsSharded, message.Channel, message.Content, _isClusterMode && message.IsKeyEvent);
+        }
     }
 }

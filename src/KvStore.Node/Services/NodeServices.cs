@@ -36,7 +36,7 @@ internal sealed class NodeServices : IDisposable
         _info = new NodeInfo(
             settings, node.Identity, node.Time, node.Clients, node.Endpoints, _replica, shard.Peers, log,
             cluster.Administration, node.Runtime, shard.Log, shard.Gate);
-        Messages = new MessageRelay(store, shard, log);
+        Messages = new MessageRelay(store, shard, log, _info.IsClusterMode);
         _links = new LinkDriver(store, shard, Messages.OtherGroups);
         SharedSubscriptions.Connect(Messages.Subscriptions, Links);
         var keyEvents = new SharedKeyEvents(Links, _replica);

@@ -20,18 +20,26 @@ public readonly ref struct PublishedMessage(bool isSharded, ReadOnlySpan<byte> c
 
     /// <summary>What it says.</summary>
     public ReadOnlySpan<byte> Content { get; } = content;
+
+    /// <summary>True if no client has published it, and it is a keyspace event of another group.</summary>
+    public bool IsKeyEvent { get; init; }
 }
 
 /// <summary>
 /// The messages of a <see cref="PublishedBatch"/>.
 /// <code>
 /// messages := message*                                               little-endian
-/// message  := u8 sharded: 0 or 1 | string channel | string content
+/// message  := u8 kind | string channel | string content
+/// kind     := 0 channel | 1 shard channel | 2 keyspace event
 /// string   := i32 length | byte*
 /// </code>
 /// </summary>
 public static class PublishedMessages
 {
+    private const byte ChannelKind = 0;
+    private const byte ShardChannelKind = 1;
+    private const byte KeyEventKind = 2;
+
     /// <summary>Checks every message.</summary>
     /// <exception cref="FormatException">The bytes are something else.</exception>
     public static void Validate(ReadOnlySpan<byte> messages)
@@ -68,14 +76,9 @@ public static class PublishedMessages
         {
             if (_rest.IsEmpty)
                 return false;
-            var isSharded = _rest[0] switch
-            {
-                0 => false,
-                1 => true,
-                _ => throw Malformed(),
-            };
+            var kind = _rest[0] <= KeyEventKind ? _rest[0] : throw Malformed();
             _rest = _rest[1..];
-            Current = new PublishedMessage(isSharded, Take(), Take());
+            Current = new(kind == ShardChannelKind, Take(), Take()) { IsKeyEvent = kind == KeyEventKind };
             return true;
         }
 
@@ -109,11 +112,15 @@ public static class PublishedMessages
             1 + sizeof(int) + channel.Length + sizeof(int) + content.Length;
 
         /// <summary>Adds a message behind the others.</summary>
-        public void Add(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
+        public void Add(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content) =>
+            Add(new PublishedMessage(isSharded, channel, content));
+
+        /// <summary>Adds a message or keyspace event behind the others.</summary>
+        public void Add(PublishedMessage message)
         {
-            _bytes.Write([isSharded ? (byte)1 : (byte)0]);
-            Write(channel);
-            Write(content);
+            _bytes.Write([message.IsKeyEvent ? KeyEventKind : message.IsSharded ? ShardChannelKind : ChannelKind]);
+            Write(message.Channel);
+            Write(message.Content);
         }
 
         /// <summary>Gives them away, and begins anew.</summary>

@@ -6,9 +6,7 @@ public sealed class ConsistencyTests
 {
     private const string Levels = "one, leader, quorum, all or linearizable";
 
-    private const string Refusal =
-        "is not supported at this consistency level; "
-        + "use CONSISTENCY one for single-node guarantees";
+    private const string Refusal = "is not supported at this consistency level; use CONSISTENCY leader";
 
     [Fact]
     public void A_connection_says_how_many_nodes_stand_behind_what_it_reads_and_writes()
@@ -50,8 +48,7 @@ public sealed class ConsistencyTests
     {
         using var store = new TestStore();
         store.Send("CONSISTENCY quorum\n").ShouldBe("OK\n");
-        store.Send(line + "\n").ShouldEndWith(
-            "use CONSISTENCY linearizable, or one for single-node guarantees\n");
+        store.Send(line + "\n").ShouldEndWith("use CONSISTENCY linearizable, or leader\n");
         store.Replica.Data.EntryCount.ShouldBe(0);
     }
 

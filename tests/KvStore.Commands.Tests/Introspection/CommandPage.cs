@@ -48,7 +48,6 @@ internal static class CommandPage
         ["pfselftest"] = Internal,
         ["psync"] = Peers,
         ["replconf"] = Peers,
-        ["restore-asking"] = Internal,
         ["sync"] = Peers,
     };
 

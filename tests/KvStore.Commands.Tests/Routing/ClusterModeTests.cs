@@ -1,3 +1,5 @@
+using KvStore.Commands.Tests.Streams;
+
 namespace KvStore.Commands.Tests.Routing;
 
 /// <summary>Two groups of two nodes with <c>kv.gateway.cluster-mode</c> on. Key a is in g2, and key b in g1.</summary>
@@ -39,14 +41,106 @@ public sealed class ClusterModeTests : IDisposable
     }
 
     [Fact]
-    public void Another_groups_key_gets_MOVED_to_a_live_node_and_ends_a_transaction()
+    public void Another_groups_key_gets_MOVED_to_a_live_node()
     {
         _client.Resp("SET b 1", "GET a", "BLPOP a 0").ShouldBe("+OK -MOVED 15495 ::1:7003 -MOVED 15495 ::1:7003");
-        _client.Resp("MULTI", "SET a 1", "EXEC", "GET b").ShouldBe("+OK +QUEUED -MOVED 15495 ::1:7003 $1 1");
 
         _groups.Net.Crash(_groups["g2-1"].Replica);
         _groups.Run(3_000);
         _client.Resp("GET a").ShouldBe("-MOVED 15495 ::1:7004");
+    }
+
+    [Fact]
+    public void A_transaction_runs_in_the_group_that_owns_its_slot_at_EXEC()
+    {
+        _client.Resp("MULTI", "INCR a", "EXEC").ShouldBe("+OK +QUEUED *1 :1");
+        _client.Resp("MULTI", "INCR b").ShouldBe("+OK +QUEUED");
+        _groups.Rebalance("g1");
+
+        _client.Resp("EXEC", "GET b").ShouldBe("*1 :1 -MOVED 3300 ::1:7003");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_that_stops_or_loads_names_one_that_serves(bool isStopping)
+    {
+        var (leader, server) = (_groups.Connect("g1-1"), _groups["g1-1"].Store.ServerInfo);
+        (server.Stopping, server.Loading) = (isStopping, !isStopping);
+
+        leader.Resp("INCR b", "GET a").ShouldBe("-MOVED 3300 ::1:7002 -MOVED 15495 ::1:7003");
+        leader.Resp("MULTI", "INCR b", "EXEC").ShouldStartWith("+OK -MOVED 3300 ::1:7002 -EXECABORT ");
+        leader.Resp("PING").ShouldStartWith("-LOADING ");
+        leader.Resp("KVCLUSTER FORWARD", "INCR b").ShouldStartWith("+OK -LOADING ");
+    }
+
+    [Fact]
+    public void A_blocked_command_follows_when_its_node_stops_unless_the_whole_group_does()
+    {
+        var leader = _groups.Connect("g1-1").Begin("BLPOP b 0");
+        _groups["g1-1"].Store.ServerInfo.Stopping = true;
+        leader.AwaitLines().ShouldBe("ERR MOVED 3300 ::1:7002");
+
+        _groups["g1-2"].Replica.Leadership.Declines = true;
+        _groups.Run(1_000);
+        leader.Resp("INCR b").ShouldStartWith("-LOADING ");
+    }
+
+    [Fact]
+    public void A_group_whose_members_were_all_removed_keeps_its_last_node_in_the_topology()
+    {
+        RemoveSecondGroup();
+
+        _client.Resp("CLUSTER SLOTS").ShouldMatch(@" \*3 :8192 :16383 \*4 \$3 ::1 :7004 \$40 \w+ \*0$");
+        _client.Lines("CLUSTER NODES").ShouldMatch(@"::1:7004@0 master,fail - 0 0 \d+ disconnected 8192-16383$");
+        _client.Resp("GET a", "INCR b").ShouldMatch("^-CLUSTERDOWN .* :1$");
+    }
+
+    [Fact]
+    public void A_node_that_never_heard_of_a_dead_group_lists_its_own_group_for_those_slots()
+    {
+        RemoveSecondGroup();
+        var replica = _groups.Cluster.Start("g1-3", "g1");
+        _groups.Net.Run(10_000);
+        using var store = new TestStore(replica: replica);
+
+        store.Resp("KVCLUSTER", "SLOTS").ReplaceLineEndings(" ").ShouldContain(":8192 :16383 *4 $3 ::1 :7001 ");
+    }
+
+    [Fact]
+    public void A_follower_has_the_role_that_the_topology_gives_it()
+    {
+        _client.Lines("INFO replication").ShouldContain("role:slave master_host:::1 master_port:7001 ");
+        _client.Resp("HELLO").ShouldContain("role $7 replica");
+        _client.Resp("ROLE").ShouldStartWith("*5 $5 slave $3 ::1 :7001 $9 connected :");
+
+        _client.Resp("KVCLUSTER FORWARD");
+        foreach (var client in (TestClient[])[_client, _groups.Connect("g1-1")])
+        {
+            client.Lines("INFO replication").ShouldContain("role:master ");
+            client.Resp("HELLO").ShouldContain("role $6 master");
+            client.Resp("ROLE").ShouldStartWith("*3 $6 master ");
+        }
+    }
+
+    [Fact]
+    public void The_keyspace_section_counts_the_same_keys_as_DBSIZE()
+    {
+        _client.Lines("MSET a 1 b 2");
+        _groups.Run(2_000);
+
+        _client.Lines("INFO keyspace", "DBSIZE").ShouldMatch("db0:keys=1,.* 1$");
+        _client.Lines("KVCLUSTER FORWARD", "INFO keyspace", "DBSIZE").ShouldMatch("db0:keys=2,.* 2$");
+    }
+
+    [Fact]
+    public void RESTORE_ASKING_is_forwarded_because_MIGRATE_does_not_follow_MOVED()
+    {
+        _client.Lines("SET b 7");
+        var payload = _groups["g1-2"].Store.Dump("b");
+
+        _client.BeginRaw(TestStore.Encode("RESTORE-ASKING", "a", "0", payload)).AwaitLines().ShouldBe("+OK");
+        _client.Lines("KVCLUSTER FORWARD", "GET a").ShouldBe("OK 7");
     }
 
     [Fact]
@@ -82,4 +176,6 @@ public sealed class ClusterModeTests : IDisposable
         _client.Resp("CLUSTER NODES").ShouldBe("-ERR This instance has cluster support disabled");
         _client.Resp("KVCLUSTER SLOTS").ShouldBe(slots);
     }
+
+    private void RemoveSecondGroup() => _groups.Cluster.Of("g2").ToList().ForEach(_groups.Net.Kill);
 }

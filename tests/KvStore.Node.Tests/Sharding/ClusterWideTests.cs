@@ -36,6 +36,34 @@ public sealed class ClusterWideTests : NodeSpec
         await AwaitReplyAsync(follower, "ACL USERS\n", "ann\ndefault\n\n");
     }
 
+    [Fact]
+    public async Task A_cluster_client_gets_only_the_events_of_its_group_and_the_subscribers_of_its_node()
+    {
+        const string mode = "kv.gateway.cluster-mode = on, kv.notify-keyspace-events = EA\n";
+        const string subscribe = "SUBSCRIBE news __keyevent@0__:set\nPSUBSCRIBE *:set\nSSUBSCRIBE part\n";
+        const string subscribed =
+            "subscribe news 1\nsubscribe __keyevent@0__:set 2\npsubscribe *:set 3\nssubscribe part 1\n";
+        const string count = "PUBSUB NUMSUB news\nPUBSUB NUMPAT\nPUBSUB CHANNELS n*\nPUBSUB SHARDNUMSUB part\n";
+        const string counted = "news\n2\n\n1\nnews\n\npart\n2\n\n";
+        await using var owner = await StartNodeAsync(mode);
+        await using var outside = await StartNodeAsync(SecondGroup + mode, join: owner);
+        using var direct = await outside.ConnectAsync();
+        using var forwarded = await outside.ConnectAsync();
+        await direct.GetStream().WriteAsync(Encoding.ASCII.GetBytes(subscribe));
+        await forwarded.GetStream().WriteAsync(Encoding.ASCII.GetBytes("KVCLUSTER FORWARD\n" + subscribe));
+        await ExpectAsync(direct, subscribed);
+        await ExpectAsync(forwarded, "OK\n" + subscribed);
+
+        await AwaitReplyAsync(owner, "KVCLUSTER FORWARD\n" + count, "OK\n" + counted);
+        (await owner.TalkAsync(count)).ShouldBe("news\n0\n\n0\n\npart\n0\n\n");
+        (await outside.TalkAsync(count)).ShouldBe(counted);
+
+        (await owner.TalkAsync("SET a 1\nPUBLISH news last\n")).ShouldBe("OK\n2\n");
+        await ExpectAsync(direct, "message news last\n");
+        await ExpectAsync(
+            forwarded, "message __keyevent@0__:set a\npmessage *:set __keyevent@0__:set a\nmessage news last\n");
+    }
+
     private static async Task ExpectAsync(TcpClient client, string expected) =>
         (await NodeFixture.ReadAsync(client, expected.Length)).ShouldBe(expected);
 }

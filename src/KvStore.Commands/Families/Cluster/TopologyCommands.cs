@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
@@ -15,7 +16,7 @@ internal static class TopologyCommands
 
     public static void Slots(ref CommandContext context)
     {
-        var runs = ClusterTopology.Shards(context.Replica.Groups)
+        var runs = CoveringShards(context.Replica.Groups)
             .SelectMany(static shard => shard.Ranges.SlotRuns().Select(run => (run.First, run.Last, shard.Nodes)))
             .OrderBy(static run => run.First).ToList();
         var reply = context.Reply;
@@ -123,6 +124,17 @@ internal static class TopologyCommands
         info.Field("cluster_size", groups.Map.Groups.Count(static group => !group.Owned.IsEmpty));
         info.Field("cluster_current_epoch", groups.Map.Epoch);
         info.Field("cluster_my_epoch", groups.Map.Epoch);
+    }
+
+    // Clients reject a map with holes. A node that started after a group had died knows no node of it, so its own
+    // group stands in, and answers CLUSTERDOWN or, once that group is back, MOVED.
+    private static List<TopologyShard> CoveringShards(Groups groups)
+    {
+        var shards = ClusterTopology.Shards(groups);
+        var unlisted = shards.Aggregate(RangeSet.All, static (rest, shard) => rest.Without(shard.Ranges));
+        if (!unlisted.IsEmpty && ClusterTopology.OwnShard(groups) is { } own)
+            shards.Add(own with { Ranges = unlisted });
+        return shards;
     }
 
     private static void WriteNode(ReplyWriter reply, TopologyNode node, bool isMaster)

@@ -69,7 +69,7 @@ internal static class HelloCommand
         reply.Field("proto", context.Session.RespVersion);
         reply.Field("id", context.Session.Id);
         reply.Field("mode", context.Server.IsClusterMode ? "cluster" : "standalone");
-        reply.Field("role", "master");
+        reply.Field("role", context.MasterForClient is null ? "master" : "replica");
         reply.Bulk("modules"u8);
         reply.Array(0);
     }

@@ -34,7 +34,7 @@ internal static class WalkCommands
         var mark = context.Reply.BeginDeferred();
         var (groups, self) = (context.Replica.Groups, context.Replica.Incarnation);
         cursor = groups.IsActive ? CursorTag.Remove(cursor, self, start: (ulong)CursorTag.RangeOf(cursor)) : cursor;
-        var covered = context.Executor.Placement.IsClusterClient(context.Session) ? groups.Owned : RangeSet.All;
+        var covered = context.IsClusterClient ? groups.Owned : RangeSet.All;
         var stops = covered.Without(groups.Served);
         var walked = Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops);
         if (walked is not var (next, count))

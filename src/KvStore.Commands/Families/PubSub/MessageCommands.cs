@@ -5,7 +5,10 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.PubSub;
 
-/// <summary>PUBLISH and SPUBLISH, and PUBSUB, which says who in the cluster would receive a message.</summary>
+/// <summary>
+/// PUBLISH and SPUBLISH, and PUBSUB, which says who in the cluster would receive a message. Cluster clients add up the
+/// answers of all nodes, so they are told only of this node's subscribers.
+/// </summary>
 internal static class MessageCommands
 {
     public static void Publish(ref CommandContext context) => Publish(ref context, isSharded: false);
@@ -22,7 +25,7 @@ internal static class MessageCommands
         Counts(ref context, SubscriptionKind.ShardChannel);
 
     public static void CountPatterns(ref CommandContext context) =>
-        context.Reply.Integer(context.Subscriptions.NamesInCluster(SubscriptionKind.Pattern).Count());
+        context.Reply.Integer(NamesFor(in context, SubscriptionKind.Pattern).Count());
 
     private static void Publish(ref CommandContext context, bool isSharded)
     {
@@ -42,7 +45,7 @@ internal static class MessageCommands
         if (context.Count == 3 && !context.IsPattern(2))
             return;
         var names = new List<byte[]>();
-        foreach (var name in context.Subscriptions.NamesInCluster(kind))
+        foreach (var name in NamesFor(in context, kind))
         {
             if (context.Count == 2 || GlobPattern.IsMatch(context[2], name))
                 names.Add(name);
@@ -58,7 +61,12 @@ internal static class MessageCommands
         for (var i = 2; i < context.Count; i++)
         {
             context.Reply.Bulk(context[i]);
-            context.Reply.Integer(context.Subscriptions.CountSubscribers(kind, context[i]));
+            context.Reply.Integer(context.IsClusterClient
+                ? context.Subscriptions.CountLocalSubscribers(kind, context[i])
+                : context.Subscriptions.CountSubscribers(kind, context[i]));
         }
     }
+
+    private static IEnumerable<byte[]> NamesFor(ref readonly CommandContext context, SubscriptionKind kind) =>
+        context.IsClusterClient ? context.Subscriptions.Names(kind) : context.Subscriptions.NamesInCluster(kind);
 }

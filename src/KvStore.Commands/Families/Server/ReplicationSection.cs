@@ -14,7 +14,7 @@ internal static class ReplicationSection
     public static void Write(ref readonly CommandContext context, InfoText info)
     {
         var status = context.Replica.Status;
-        info.Field("role", "master");
+        WriteRole(context.MasterForClient, info);
         // Replicas here are peers, none of which is the slave of another.
         info.Field("connected_slaves", 0);
         info.Field("master_failover_state", "no-failover");
@@ -29,6 +29,16 @@ internal static class ReplicationSection
         WriteBallots(context.Replica, info);
         info.Field("last_mutation", status.LastNumber);
         WritePeers(status, info);
+    }
+
+    private static void WriteRole(TopologyNode? master, InfoText info)
+    {
+        info.Field("role", master is null ? "master" : "slave");
+        if (master is null)
+            return;
+        info.Field("master_host", master.Host);
+        info.Field("master_port", master.Port);
+        info.Field("master_link_status", master.IsOnline ? "up" : "down");
     }
 
     private static void WriteLeader(Replica replica, InfoText info)

@@ -17,9 +17,19 @@ internal static class ServerCommands
         context.Reply.Bulk($"{micros}");
     }
 
-    // Every node takes writes, and none has another for its replica.
+    // Every node takes writes, so only cluster clients are told of replicas.
     public static void Role(ref CommandContext context)
     {
+        if (context.MasterForClient is { } master)
+        {
+            context.Reply.Array(5);
+            context.Reply.Bulk("slave"u8);
+            context.Reply.Bulk(master.Host);
+            context.Reply.Integer(master.Port);
+            context.Reply.Bulk(master.IsOnline ? "connected" : "connect");
+            context.Reply.Integer(context.Replica.Status.LastNumber);
+            return;
+        }
         context.Reply.Array(3);
         context.Reply.Bulk("master"u8);
         context.Reply.Integer(context.Replica.Status.LastNumber);

@@ -95,8 +95,10 @@ internal static class ServerSections
 
     public static void Keyspace(ref readonly CommandContext context, InfoText info)
     {
-        // As DBSIZE, it covers all groups. The counts of the others are those that they last reported.
-        var others = context.Replica.Groups.IsRouting ? ShardStatus.Of(context.Replica).OtherGroups.ToList() : [];
+        // It covers the same groups as DBSIZE. The counts of the others are those that they last reported.
+        var others = context.Replica.Groups.IsRouting && !context.IsClusterClient
+            ? ShardStatus.Of(context.Replica).OtherGroups.ToList()
+            : [];
         // By number; those without keys are left out.
         for (var i = 0; i < context.DatabaseCount; i++)
         {

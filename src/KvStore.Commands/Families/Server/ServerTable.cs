@@ -29,7 +29,8 @@ internal static class ServerTable
         {
             Summary = "Return the role of the instance in the context of replication",
             Since = "2.8.12",
-            Difference = "Every node is a master without replicas; the offset counts the mutations that it accepted.",
+            Difference = "Every node is a master without replicas, except for a follower in cluster mode. The offset "
+                + "counts the mutations that it accepted.",
         },
         new(Group, "lolwut", -1, ReadOnly | Fast, NoKey, ServerCommands.Lolwut)
         {

@@ -48,5 +48,13 @@ internal static class TransferTable
             Since = "2.6.0",
             Complexity = "O(N) where N is the size of the value.",
         },
+        new("server", "restore-asking", -4, Write | DenyOom | Dangerous, OneKey, DumpCommands.Restore)
+        {
+            Syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
+            Summary = "RESTORE, as MIGRATE on a node of Redis Cluster sends it",
+            Difference = "Is forwarded to the key's group, also in cluster mode.",
+            Since = "3.0.0",
+            Complexity = "O(N) where N is the size of the value.",
+        },
     ];
 }

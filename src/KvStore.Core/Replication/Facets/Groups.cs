@@ -87,6 +87,12 @@ public sealed class Groups
             .OrderBy(static n => n.Group, StringComparer.Ordinal).ThenBy(static n => n.Name, StringComparer.Ordinal),
     ];
 
+    /// <summary>For each group that owns slots and has none of <see cref="Nodes"/>: its last card, if known.</summary>
+    public IEnumerable<NodeCard> LastNodesOfDeadGroups => Map.Groups
+        .Where(group => !group.Owned.IsEmpty && group.Name != Name && _directory.Others.All(n => n.Group != group.Name))
+        .Select(group => _directory.LastRemovedFrom(group.Name))
+        .OfType<NodeCard>();
+
     /// <summary>The live nodes of other groups that have this cluster's map, and so its users.</summary>
     public IEnumerable<IncarnationId> LiveOutsiders => Map.Lineage == 0
         ? []
@@ -169,7 +175,7 @@ public sealed class Groups
         Decide();
     }
 
-    internal void MemberRemoved(string member) => _directory.Remove(member);
+    internal void MemberRemoved(string member) => _directory.Remove(member, Map);
 
     internal void Tick()
     {

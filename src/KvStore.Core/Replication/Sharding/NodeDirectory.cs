@@ -9,6 +9,7 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
 {
     private readonly Dictionary<string, (string Group, long SinceMs)> _foreign = new(StringComparer.Ordinal);
     private readonly Dictionary<IncarnationId, (NodeCard Card, long HeardMs)> _cards = [];
+    private readonly Dictionary<string, NodeCard> _lastRemoved = new(StringComparer.Ordinal);
     private long _tickedMs;
 
     /// <summary>Milliseconds in which this replica was running. Its own pauses are not a peer's silence.</summary>
@@ -48,8 +49,16 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
 
     public void AddForeign(string member, string group) => _foreign.TryAdd(member, (group, RunningMs));
 
-    public void Remove(string member)
+    /// <summary>The card of the member that a group has lost last; null if it has lost none.</summary>
+    public NodeCard? LastRemovedFrom(string group) => _lastRemoved.GetValueOrDefault(group);
+
+    /// <summary>Forgets a member. One card is kept for each group that owns slots in the map.</summary>
+    public void Remove(string member, SlotMap map)
     {
+        if (Others.FirstOrDefault(card => card.Member == member) is { } last)
+            _lastRemoved[last.Group] = last;
+        foreach (var group in _lastRemoved.Keys.Where(group => map[group].Owned.IsEmpty).ToList())
+            _lastRemoved.Remove(group);
         _foreign.Remove(member);
         RemoveCardsOf(member);
     }
