@@ -88,7 +88,7 @@ internal sealed class TcpInbound
         Hello hello;
         try
         {
-            _stream = await TcpStreams.AcceptAsync(plain, _transport.Settings.Tls, either.Token);
+            _stream = await TcpStreams.AcceptAsync(plain, _transport.Settings, either.Token);
             handshake = new HandshakeStream(_stream, _reader, _transport.Settings.Secret);
             hello = await handshake.ListenAsync(either.Token);
         }
