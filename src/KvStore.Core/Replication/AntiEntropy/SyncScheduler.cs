@@ -63,6 +63,7 @@ internal sealed class SyncScheduler(
     /// <summary>No backlog reaches what is missing here, and the peer holds it.</summary>
     public void OnGap(Peer peer)
     {
+        receiver.SyncSession?.DelaysGap = true;
         if (lifecycle.IsServing)
             peer.ScheduleSync(SyncSessionReason.Gap);
         else if (receiver.SyncSession is null && registrations.IsAgreed(peer.Replica))

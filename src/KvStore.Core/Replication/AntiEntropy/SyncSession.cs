@@ -49,7 +49,10 @@ internal sealed class SyncSession(IncarnationId donor, ulong id, SyncSessionReas
     public VoteState DonorVote { get; init; }
 
     /// <summary>No replica waits for it: it may take its time, and leaves the time to clients.</summary>
-    public bool IsBackground => Reason < SyncSessionReason.Gap;
+    public bool IsBackground => Reason < SyncSessionReason.Gap && !DelaysGap;
+
+    /// <summary>A session for a gap waits for its end, and forwarded commands may wait for that one.</summary>
+    public bool DelaysGap { get; set; }
 
     public List<SyncRange> Ranges { get; } = [];
 

@@ -89,6 +89,23 @@ public sealed class SyncSchedulerTests
     }
 
     [Fact]
+    public void A_background_session_stops_resting_when_a_gap_waits_for_it()
+    {
+        using var cluster =
+            ReplicaCluster.Filled(
+                2, 1_000, new ReplicaSettings { MessageBytes = 512, RepairPauseMs = 300, BacklogBytes = 2_000 });
+        cluster.Loses = static (_, _, m) => m is Mutations;
+        for (var i = 0; i < 1_000; i++)
+            cluster.Turn(cluster.Replicas[0], r => ReplicaCluster.Set(r, "more:" + i, new string('v', 100)));
+        cluster.Turn(cluster.Replicas[1], static r => r.Administration.Repair());
+        cluster.Loses = static (_, _, _) => false;
+
+        cluster.Run(2_000);
+
+        cluster.CheckIdentical();
+    }
+
+    [Fact]
     public void A_repair_on_demand_has_a_session_with_every_peer_and_says_how_far_it_is()
     {
         using var cluster =
