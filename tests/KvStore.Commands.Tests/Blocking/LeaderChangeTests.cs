@@ -6,6 +6,8 @@ namespace KvStore.Commands.Tests.Blocking;
 
 public sealed class LeaderChangeTests : IDisposable
 {
+    private const string LeaderLost = "TIMEOUT the leader failed";
+
     private readonly BlockingCluster _cluster = new(new ReplicaSettings { MessageBytes = 4096 });
 
     private ReplicaCluster Network => _cluster.Nodes.Cluster;
@@ -45,23 +47,54 @@ public sealed class LeaderChangeTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Waiters_survive_a_crash_of_the_leader_and_keep_their_deadline(int node)
+    public void A_waiter_keeps_its_deadline_across_a_handover(int node)
     {
-        var (served, timed) = (_cluster.Send(node, "BLPOP q 0"), _cluster.Send(node, "BLPOP other 7"));
+        var waiter = _cluster.Send(node, "BLPOP q 7");
 
-        Network.Crash(_cluster[0].Replica);
+        _cluster[0].Replica.Leadership.Declines = true;
         _cluster.Pass(7_000);
-        _cluster.Send(2, "RPUSH q a");
-        (served.Replies, timed.Replies).ShouldBe(("q a", ""));
+        waiter.Replies.ShouldBe("");
         _cluster.Pass(100);
 
-        timed.Replies.ShouldBe("(nil)");
+        waiter.Replies.ShouldBe("(nil)");
     }
 
     [Theory]
-    [InlineData(typeof(ForwardReplies), "", "b")]
-    [InlineData(typeof(Mutations), "q a", "")]
-    public void A_pop_of_a_crashed_leader_is_delivered_if_its_reply_arrived(Type lost, string first, string rest)
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_waiter_of_a_crashed_leader_gets_TIMEOUT_and_takes_nothing_from_the_next(int node)
+    {
+        var waiter = _cluster.Send(node, "BLPOP q 0");
+
+        Network.Crash(_cluster[0].Replica);
+        _cluster.Pass(3_000);
+
+        waiter.Replies.ShouldContain(LeaderLost);
+        _cluster.Ask(2, "RPUSH q a", "LLEN q").ShouldBe("1 1");
+    }
+
+    [Theory]
+    [InlineData("RPUSH q a b", "BLPOP q 0", "LLEN q")]
+    [InlineData("RPUSH q a b", "BLMOVE q r LEFT LEFT 0", "LLEN q")]
+    [InlineData("ZADD q 1 a 2 b", "BZPOPMIN q 0", "ZCARD q")]
+    public void A_pop_whose_leader_falls_silent_is_not_run_again(string push, string pop, string count)
+    {
+        _cluster.Send(0, push);
+        Network.Loses = static (_, _, message) => message is ForwardReplies;
+        var waiter = _cluster.Send(1, pop);
+        Network.Crash(_cluster[0].Replica);
+        Network.Loses = static (_, _, _) => false;
+
+        _cluster.Pass(5_000);
+
+        waiter.Replies.ShouldContain(LeaderLost);
+        _cluster.Ask(2, count).ShouldBe("1");
+    }
+
+    [Theory]
+    [InlineData(typeof(ForwardReplies), LeaderLost)]
+    [InlineData(typeof(Mutations), "q a")]
+    public void A_pop_of_a_crashed_leader_is_delivered_if_its_reply_arrived(Type lost, string reply)
     {
         var waiter = _cluster.Send(2, "BLPOP q 0");
         Network.Loses = (_, _, message) => message.GetType() == lost;
@@ -71,9 +104,7 @@ public sealed class LeaderChangeTests : IDisposable
 
         _cluster.Pass(5_000);
 
-        waiter.Replies.ShouldBe(first);
-        _cluster.Send(1, "RPUSH q b");
-        waiter.Replies.ShouldBe(rest == "" ? first : "q " + rest);
+        waiter.Replies.ShouldContain(reply);
     }
 
     [Fact]

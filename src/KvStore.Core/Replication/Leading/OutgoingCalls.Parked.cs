@@ -77,14 +77,4 @@ internal sealed partial class OutgoingCalls
         foreach (var call in lost)
             Abandon(Take(call));
     }
-
-    // The leader is lost, or its mutations are overdue. Its reply is delivered even without them, because a job that
-    // runs twice is better than one that is lost. Without a reply, the call waits again at the next leader.
-    private void Survive(ForwardedCall call)
-    {
-        if (call.Reply.IsEmpty)
-            Requeue(call);
-        else
-            call.Outcome = ForwardOutcome.Answered;
-    }
 }

@@ -232,12 +232,14 @@ internal sealed partial class OutgoingCalls(ReplicaContext context, Peers peers,
         return call;
     }
 
+    // The leader is lost or overdue. It may have served even a parked call, so only a barrier is repeated. A blocking
+    // command's reply is delivered without its mutations: a job that runs twice is better than one that is lost.
     private void Abandon(ForwardedCall call)
     {
         if (call.IsBarrier)
             Requeue(call);
-        else if (call.Observer is not null && (!call.Reply.IsEmpty || !election.IsAlive(peers.Find(call.Leader))))
-            Survive(call);
+        else if (call.Observer is not null && !call.Reply.IsEmpty)
+            call.Outcome = ForwardOutcome.Answered;
         else
             Fail(call, ForwardOutcome.Unknown);
     }
