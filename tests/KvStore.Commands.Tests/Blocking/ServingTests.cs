@@ -84,14 +84,14 @@ public sealed class ServingTests : IDisposable
     }
 
     [Theory]
-    [InlineData("BLPOP q 0")]
-    [InlineData("BLMOVE q r LEFT LEFT 0")]
-    [InlineData("BZMPOP 0 1 q MIN")]
-    public void A_blocking_command_does_not_wait_in_a_script(string command)
+    [InlineData("BLPOP q 0", "*-1")]
+    [InlineData("BLMOVE q r LEFT LEFT 0", "$-1")]
+    [InlineData("BZMPOP 0 1 q MIN", "*-1")]
+    public void A_blocking_command_does_not_wait_in_a_script(string command, string reply)
     {
         using var store = new TestStore();
 
-        store.Resp("EVAL", command, "0").ShouldBeOneOf("+*-1\r\n", "+$-1\r\n");
+        store.Resp("EVAL", command, "0").ShouldBe($"+{reply}\r\n");
     }
 
     [Theory]

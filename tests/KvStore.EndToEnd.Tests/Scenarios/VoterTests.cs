@@ -18,15 +18,26 @@ public sealed class VoterTests
         await cluster.Nodes[2].KillAsync();
 
         foreach (var node in cluster.Nodes.Where(static n => n.Name != "n3"))
-            await UntilAsync(node, "CONSISTENCY linearizable\nGET k\n", "OK\n1\n");
+        {
+            // Only an error may be waited out: the first value must be the right one.
+            var replies = await UntilAsync(
+                node,
+                "CONSISTENCY linearizable\nGET k\n",
+                static replies => !replies.StartsWith("OK\nERR ", StringComparison.Ordinal));
+            replies.ShouldBe("OK\n1\n");
+        }
     }
 
-    private static async Task UntilAsync(NodeUnderTest node, string requests, string expected)
+    private static Task<string> UntilAsync(NodeUnderTest node, string requests, string expected) =>
+        UntilAsync(node, requests, replies => replies == expected);
+
+    private static async Task<string> UntilAsync(NodeUnderTest node, string requests, Func<string, bool> isAwaited)
     {
         var replies = "";
         await Eventually.AreTrueAsync(
-            async () => (replies = await node.TalkAsync(requests)) == expected,
+            async () => isAwaited(replies = await node.TalkAsync(requests)),
             () => $"{node.Name} answers {replies}\n{node.Output}",
             interval: TimeSpan.FromMilliseconds(5));
+        return replies;
     }
 }
