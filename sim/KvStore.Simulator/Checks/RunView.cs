@@ -82,6 +82,9 @@ internal sealed class RunView(
     /// <summary>Of the whole cluster's view.</summary>
     public ForkWatch Forks => field ??= new(this);
 
+    /// <summary>Of the whole cluster's view.</summary>
+    public StablePeriods Periods => field ??= new(this);
+
     public bool Includes(Machine machine) => Group is null || machine.Group == Group;
 
     public RunView Of(string group) => Groups.First(view => (view.Group ?? group) == group);

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Storage;
 using KvStore.Node.Log;
 using KvStore.Node.Replication;
@@ -41,11 +42,17 @@ internal static class NodeInspection
     public static (ReadOnlyMemory<byte> Records, int Count) PendingOf(Replica replica) =>
         (replica.Status.Pending.Records, replica.Status.Pending.Count);
 
+    /// <summary>The hybrid clock of a replica. Its next version is above this.</summary>
+    public static ulong ClockOf(Replica replica) => ContextOf(replica).Clock.Last;
+
     /// <summary>The keyspace of a replica.</summary>
     public static Keyspace KeyspaceOf(Replica replica) => replica.Data.Keyspace;
 
     /// <summary>The actor that a store tells what is to be published.</summary>
     public static ClusterLink LinkOf(StoreActor store) => ClusterOf(store).Link;
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_context")]
+    private static extern ref ReplicaContext ContextOf(Replica replica);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_shard")]
     private static extern ref Shard ShardOf(StoreActor store);

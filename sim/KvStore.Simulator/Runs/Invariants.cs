@@ -119,6 +119,7 @@ internal sealed class Invariants
         new OneNodeIsLinearizable(view),
         new QuorumIsLinearizable(view),
         new LeaderIsLinearizable(view),
+        new WatchedKeysAreUnchanged(view),
         new RequestsRunOnce(view),
         new ClientsSeeTheirWrites(view),
         new RepliesWaitForTheLog(view),
@@ -144,6 +145,7 @@ internal sealed class Invariants
     {
         var group = _view.Of(written);
         group.Keys.Add(written);
+        _view.Periods.OnAccepted(written, _view.Origins[written.Origin].Machine.Group);
         if (group == _view)
         {
             _view.Values.Add(written);

@@ -157,7 +157,10 @@ internal sealed class Simulation
             if (next > until)
                 next = until;
             while (_queue.RunNext(next))
+            {
                 _cluster.Watch();
+                _view.Periods.Look();
+            }
             _invariants.AtCheckpoint();
         }
     }

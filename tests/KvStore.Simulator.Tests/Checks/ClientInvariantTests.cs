@@ -1,5 +1,6 @@
 using KvStore.Simulator.Checks;
 using KvStore.Simulator.Checks.Answers;
+using KvStore.Simulator.Checks.Leading;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Tests.Checks;
@@ -101,6 +102,28 @@ public sealed class ClientInvariantTests : IDisposable
         _run.Execute("KEYS", "*");
 
         Should.Throw<InvariantViolationException>(() => _run.Return(_run.Call("KEYS", "*"), "*1\r\n$5\r\nkey:2\r\n"));
+    }
+
+    [Theory]
+    [InlineData("SET")]
+    [InlineData("APPEND")]
+    public void A_value_that_is_written_twice_is_a_violation(string command)
+    {
+        _run.Start(new RequestsRunOnce(_run.View));
+        _run.Execute(command, "key:1", "v1.1");
+        _run.Execute("PEXPIRE", "key:1", "5000");
+
+        Should.Throw<InvariantViolationException>(() => _run.ExecuteUnseen($"{command} key:1 v1.1"))
+            .Message.ShouldContain("ran twice");
+    }
+
+    [Fact]
+    public void A_deletion_that_is_neither_asked_for_nor_an_eviction_is_a_violation()
+    {
+        _run.Start(new DeletionsAreAskedFor(_run.View));
+        _run.Execute("SET", "key:1", "v1.1");
+
+        Should.Throw<InvariantViolationException>(() => _run.ExecuteUnseen("DEL key:1"));
     }
 
     [Fact]

@@ -83,6 +83,14 @@ internal sealed class ObservedRun : IDisposable
         Pass();
     }
 
+    /// <summary>The node runs a command that is in no client's history.</summary>
+    public void ExecuteUnseen(string command)
+    {
+        var last = Machine.Process!.Replica!.Status.LastNumber;
+        Machine.Process.Tell(_queue, command + "\n");
+        RunUntil(() => Machine.Process.Replica.Status.LastNumber > last);
+    }
+
     public void Dispose()
     {
         _cluster.Dispose();

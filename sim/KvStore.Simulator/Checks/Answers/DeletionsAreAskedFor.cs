@@ -5,7 +5,6 @@ using KvStore.Core;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Clients;
-using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
 using KvStore.Simulator.Linearizability;
@@ -41,9 +40,6 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
     public override void OnReturned(ClientOperation operation)
     {
         TakeCalls();
-        // A leader that was cut off may still serve a waiter that has moved on to the next one.
-        if (CollectionCommands.Blocks(operation.Arguments) && !View.Plan.IsCalm)
-            return;
         if (operation.Reply is not null && !(View.Plan.Forwards && operation.Outcome == Outcome.Unknown))
             _open[operation.Machine].Remove(operation);
     }

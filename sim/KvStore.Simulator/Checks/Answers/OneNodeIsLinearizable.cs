@@ -11,8 +11,8 @@ namespace KvStore.Simulator.Checks.Answers;
 
 /// <summary>
 /// Where all clients talk to one node, what they see is linearizable, key by key, also over crashes of that node, as
-/// long as its disk has kept what it had promised. Up to the first time that it has not, or that the replica gave up
-/// what it had, the history is checked.
+/// long as its disk has kept what it had promised. When it has not, or the replica gives up what it had, a new
+/// <see cref="StablePeriod"/> begins once the node's clock has passed all earlier writes.
 /// <para>
 /// Keys that expire: by the clock of the node, which may be ahead or behind, and is stepped. By how much a key may go
 /// early is therefore the sum of all that the clocks of the run differ by. A clock that goes back may show a key again
@@ -23,10 +23,12 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
 {
     private readonly Dictionary<string, List<KeyCall>> _keys = [];
     private readonly HashSet<string> _expiring = [];
+    private readonly List<StablePeriod> _periods = [new(TimeSpan.Zero, IsFirst: true)];
     private DiskPast? _disk;
     private bool _hasStarted;
-    private bool _hasAnswered;
-    private TimeSpan _soundUntil = TimeSpan.MaxValue;
+
+    // The greatest that any write was stamped with.
+    private ulong _clock;
 
     public override string Name => "one node is linearizable";
 
@@ -49,25 +51,31 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
             End();
     }
 
-    public override void OnReturned(ClientOperation operation) =>
-        _hasAnswered = _hasAnswered || (operation.Outcome != Outcome.Failed && KeyCall.Of(operation).Any());
+    public override void OnAccepted(Written written) => _clock = Math.Max(_clock, written.Version.Clock);
+
+    public override void AtCheckpoint(Machine machine)
+    {
+        if (machine.Index == 0
+            && _periods[^1].Until <= View.Now
+            && machine.Process!.Replica is { Ready: true } replica
+            && NodeInspection.ClockOf(replica) >= _clock)
+            _periods.Add(new(View.Now, IsFirst: _clock == 0));
+    }
 
     public override void AtEnd()
     {
-        if (_soundUntil < TimeSpan.MaxValue)
-            Excuse("the node lost its data");
         Split();
         var clockGoesBack = ClockGoesBack();
         foreach (var (key, calls) in _keys)
         {
-            var end = _expiring.Contains(key) && clockGoesBack < _soundUntil ? clockGoesBack : _soundUntil;
+            var end = _expiring.Contains(key) ? clockGoesBack : TimeSpan.MaxValue;
             if (calls[^1].Call >= end)
                 Excuse("a clock went back under keys that expire");
-            Check(new KeySegments(
-                key,
-                [.. calls.Where(c => c.Call < end).Select(c => c.Until(end))],
-                BeginningMs,
-                EarlyMs(View.Plan)));
+            foreach (var period in _periods)
+            {
+                var judged = period.Until < end ? period : period with { Until = end };
+                Check(new KeySegments(key, judged.HistoryOf(calls), BeginningMs, EarlyMs(View.Plan)));
+            }
         }
     }
 
@@ -75,12 +83,8 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
 
     private void End()
     {
-        // What is lost before anything was answered is nothing: so do those begin that give way to another as the
-        // cluster forms.
-        if (!_hasAnswered && !View.History.Operations.Any(static o => o.Return is null))
-            return;
-        if (View.Now < _soundUntil)
-            _soundUntil = View.Now;
+        if (_periods[^1].Until > View.Now)
+            _periods[^1].Until = View.Now;
     }
 
     private void Split()

@@ -8,8 +8,8 @@ namespace KvStore.Simulator.Checks.Collections;
 
 /// <summary>
 /// Under all faults, an element is stored and delivered only if a client pushed it to that key, a push runs once, and
-/// no two elements share a list position or a stream entry's name. Without faults, no element is delivered twice.
-/// It also fills <see cref="RunView.Elements"/>.
+/// no two elements share a list position or a stream entry's name. An element that is pushed in a
+/// <see cref="StablePeriod"/> is not delivered twice in it. It also fills <see cref="RunView.Elements"/>.
 /// </summary>
 internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
 {
@@ -49,11 +49,15 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
             var pusher = CheckPushed(key, ValueText.LastNumber(element) ?? 0, operation);
             if (!ElementCalls.Pushed(pusher).Contains(element))
                 Fail($"{operation} has a damaged element of {pusher}");
-            if (!_delivered.TryAdd((key, element), operation) && View.Plan.IsCalm)
+            if (!_delivered.TryAdd((key, element), operation)
+                && View.Periods.Current is { } period
+                && pusher.Call >= period.From)
                 Fail($"an element was delivered twice: {_delivered[(key, element)]} and {operation}");
             Checked();
         }
     }
+
+    public override void AtEnd() => Excuse(View.Forks.Cause);
 
     private ClientOperation CheckPushed(string key, long element, object where)
     {

@@ -1,15 +1,15 @@
 using KvStore.Core.Replication;
 using KvStore.Simulator.Clients;
-using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Ledgers;
 using KvStore.Simulator.Linearizability;
 
 namespace KvStore.Simulator.Checks.Collections;
 
 /// <summary>
-/// Accounts for every element at the end of a run. It is still there, or was delivered or trimmed, or a pop whose reply
-/// was lost may have taken it. A mutation that the cluster lost whole is left to
-/// <see cref="Answers.AcknowledgedWritesSurvive"/>, which knows what each fsync policy promises.
+/// Accounts for every element at the end of a run. It is still there, or was delivered or trimmed, or a pop whose client
+/// did not learn its outcome has taken it. Each such pop accounts for as many elements as it asked for. A mutation
+/// that the cluster lost whole is left to <see cref="Answers.AcknowledgedWritesSurvive"/>, which knows what each fsync
+/// policy promises.
 /// </summary>
 internal static class LostElements
 {
@@ -24,37 +24,38 @@ internal static class LostElements
             .SelectMany(ElementCalls.Delivered)
             .Select(static taken => ValueText.LastNumber(taken.Element))
             .ToHashSet();
-        // In the order of their ends, so that the greedy matching below finds one if there is any.
         var takers = view.History.Operations
-            .Where(operation => MayTakeUnseen(operation, view.Plan.IsCalm))
-            .OrderBy(static operation => operation.Return)
-            .Select(static operation => new Taker(operation))
+            .Where(MayTakeUnseen)
+            .Select(operation => new Taker(operation, view.Plan.IsCalm))
             .ToList();
         var missing = view.Elements.Last.Values
             .Where(last => !present.Contains(last.Element) && !popped.Contains(last.Element))
             .Where(last => !IsForked(view, last))
             .Where(last => Covers(view.Of(last.Written).Running.First().Process!.Replica!, last.Written));
-        foreach (var last in missing.OrderBy(static last => last.RemovedAt))
-        {
-            if (takers.Find(taker => taker.MayHaveTaken(last, view.Plan.IsCalm)) is not { } found)
-                return $"{last.Key} lost an element at {last.RemovedAt}: {view.Elements.PusherOf(last.Element)}";
-            // Under faults a waiter may lose one element at each leader.
-            if (view.Plan.IsCalm || !CollectionCommands.Blocks(found.Operation.Arguments))
-                found.Left--;
-            view.Coverage.Hit("check elements trimmed or taken unseen");
-        }
-        return null;
+        var unmatched = missing.OrderBy(static last => last.RemovedAt).Where(last => !TryMatch(last, takers, []));
+        return unmatched.FirstOrDefault() is { } lost
+            ? $"{lost.Key} lost an element at {lost.RemovedAt}: {view.Elements.PusherOf(lost.Element)}"
+            : null;
     }
 
     /// <summary>The group that accepted an element still covers it after a later owner has lost its data.</summary>
     public static bool IsForked(RunView view, Placement placement) =>
         view.Forks.Cause is not null && view.Forks.HoldersOf(Covering.SlotOf(placement.Key)).Any(view.Forks.Affects);
 
-    private static bool MayTakeUnseen(ClientOperation operation, bool isCalm) =>
+    // Bipartite matching by augmenting paths: a pop of two keys may be needed for the other one.
+    private static bool TryMatch(Placement placement, List<Taker> takers, HashSet<Taker> tried)
+    {
+        var candidates = takers.FindAll(taker => taker.MayHaveTaken(placement) && tried.Add(taker));
+        var found = candidates.Find(static taker => taker.HasRoom) ?? candidates.Find(
+            taker => taker.Taken.Find(other => TryMatch(other, takers, tried)) is { } moved
+                && taker.Taken.Remove(moved));
+        found?.Taken.Add(placement);
+        return found is not null;
+    }
+
+    private static bool MayTakeUnseen(ClientOperation operation) =>
         ElementCalls.Sources(operation).Count > 0
-        && (operation.Outcome == Outcome.Unknown
-            || operation.Command == "XTRIM"
-            || (!isCalm && CollectionCommands.Blocks(operation.Arguments)))
+        && operation is { Outcome: Outcome.Unknown } or { Outcome: Outcome.Ok, Command: "XTRIM" }
         // A move adds what it takes to its destination.
         && operation.Command is not ("LMOVE" or "BLMOVE");
 
@@ -62,18 +63,22 @@ internal static class LostElements
         Math.Max(replica.Status.Vector()[written.Origin].Number, replica.Status.Collected[written.Origin].Number)
         >= written.Number;
 
-    private sealed class Taker(ClientOperation operation)
+    private sealed class Taker(ClientOperation operation, bool isCalm)
     {
-        private readonly string[] _keys = ElementCalls.Sources(operation).Keys;
+        private readonly (string[] Keys, int Count) _sources = ElementCalls.Sources(operation);
 
-        public ClientOperation Operation => operation;
+        public List<Placement> Taken { get; } = [];
 
-        public int Left { get; set; } = ElementCalls.Sources(operation).Count;
+        // A trim's reply says how many entries it has removed.
+        public bool HasRoom => Taken.Count < (IsAnswered ? operation.Reply!.Integer : _sources.Count);
 
-        public bool MayHaveTaken(Placement placement, bool isCalm) =>
-            Left > 0
-            && operation.Call <= placement.RemovedAt
-            && (!isCalm || placement.RemovedAt <= operation.Return + Withdrawal)
-            && _keys.Contains(placement.Key);
+        private bool IsAnswered => operation.Outcome == Outcome.Ok;
+
+        public bool MayHaveTaken(Placement placement) =>
+            operation.Call <= placement.RemovedAt
+            && (IsAnswered
+                ? placement.RemovedAt <= operation.Return
+                : !isCalm || placement.RemovedAt <= operation.Return + Withdrawal)
+            && _sources.Keys.Contains(placement.Key);
     }
 }

@@ -1,36 +1,75 @@
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Clients.Generators;
+using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Ledgers;
 using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Checks.Leading;
 
 /// <summary>
 /// A node that is cut off from all others answers within three seconds, unless it is paused or its disk stalls. If
-/// the leader's failure is the only fault, every node does.
+/// the leader's failure is the only fault, every node does. With groups, each command for another group may take six
+/// seconds more, and a move, which holds commands, ends the promise.
 /// </summary>
 internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(3);
 
-    private readonly bool _hasFailoversOnly = LeaderPlan.HasFailoversOnly(view.Plan);
+    /// <summary>Two seconds to notice a silent node, three to wait for its group, and one to spare.</summary>
+    private static readonly TimeSpan RoutedLimit = TimeSpan.FromSeconds(6);
+
+    private readonly bool _hasFailoversOnly = LeaderPlan.HasFailoversOnly(view.Plan with
+    {
+        Schedule =
+        [
+            .. view.Plan.Schedule.Where(
+                static f => f.Kind is not (FaultKind.Rebalance or FaultKind.Drain or FaultKind.CancelRebalance)),
+        ],
+    });
+
     private readonly bool _hasSlowDisks = view.Plan.Disks.StallProbability > 0
-        || view.Plan.Schedule.Any(static fault => fault.Kind is FaultKind.DiskStall or FaultKind.DiskFull);
+        || view.Plan.Schedule.Any(
+            static fault => fault is { Kind: FaultKind.DiskStall or FaultKind.DiskFull }
+                or { Kind: FaultKind.FailInMove, InMove.Kind: FaultKind.DiskStall });
+
+    private TimeSpan _mapChangedAt;
 
     public override string Name => "failover is quick";
 
-    public override bool Applies => View.Plan is { Workload.UsesLeader: true, IsCalm: false, Groups: 1 };
+    public override bool Applies => View.Plan is { Workload.UsesLeader: true, IsCalm: false };
+
+    public override void OnMapChanged(Machine machine, SlotMap map) => _mapChangedAt = View.Now;
 
     public override void OnReturned(ClientOperation operation)
     {
         if (CollectionCommands.Blocks(operation.Arguments) || (!_hasFailoversOnly && !WasCutOff(operation)))
             return;
+        if (_mapChangedAt >= operation.Call
+            || View.Running.Any(static m => m.Process!.Replica?.Groups.Map.Move is not null))
+            return;
         var waited = View.Now - operation.Call;
         Checked();
-        if (waited > Limit)
+        if (waited > Limit && waited > Limit + (RoutedLimit * CountRouted(operation)))
             Fail($"a command waited for {waited.TotalMilliseconds:0} ms: {operation}");
         if (waited > Limit / 3)
             View.Coverage.Hit("check commands that waited for a failover");
     }
+
+    // The commands of a round are answered together. A flush has no key, and goes to every group.
+    private int CountRouted(ClientOperation operation)
+    {
+        if (View.Plan.Groups == 1)
+            return 0;
+        var served = View.Cluster.Machines[operation.Machine].Process!.LastReplica?.Groups.Served ?? RangeSet.None;
+        return View.History.Operations.Where(o => o.Client == operation.Client && o.Call == operation.Call)
+            .Count(o => !KeysOf(o).Any() || KeysOf(o).Any(key => !served.ContainsSlot(Covering.SlotOf(key))));
+    }
+
+    private static IEnumerable<string> KeysOf(ClientOperation operation) => operation.Arguments.Where(
+        static word => word.Contains('{', StringComparison.Ordinal)
+            || word.StartsWith(LeaderCommands.Private, StringComparison.Ordinal));
 
     private bool WasCutOff(ClientOperation operation)
     {

@@ -8,22 +8,23 @@ using KvStore.Simulator.Runtime;
 namespace KvStore.Simulator.Checks.Leading;
 
 /// <summary>
-/// Without faults, a cluster at level leader behaves as one node. Each key's history is linearizable, transactions and
-/// scripts are atomic across keys, and a transaction commits only if its watched key is unchanged.
+/// Within a <see cref="StablePeriod"/>, a cluster at level leader behaves as one node: each key's history is
+/// linearizable, and transactions and scripts are atomic across keys.
 /// </summary>
 internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 {
-    // The read that followed each client's last WATCH.
-    private readonly Dictionary<int, ClientOperation> _watched = [];
     private readonly Dictionary<RunView, Written> _last = [];
 
     public override string Name => "the leader is linearizable";
 
-    public override bool Applies => View.Plan is { IsCalm: true, Workload.UsesLeader: true };
+    public override bool Applies => View.Plan.Workload is { UsesLeader: true, HasDefaultLevels: false }
+        && (View.Plan.IsCalm || !View.Plan.Workload.Collections);
 
     // A history shows a missed write only if a client uses that key in time, so each handover is also checked directly.
     public override void OnAccepted(Written written)
     {
+        if (!View.Plan.IsCalm)
+            return;
         var group = View.Of(written);
         if (_last.TryGetValue(group, out var last) && last.Origin != written.Origin)
         {
@@ -38,44 +39,33 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 
     public override void OnReturned(ClientOperation operation)
     {
-        if (operation is not { Outcome: Outcome.Ok, Arguments: [var command, var key, ..] })
+        if (operation is not { Outcome: Outcome.Ok, Arguments: [_, var key, ..] }
+            || !key.StartsWith(LeaderCommands.Twin, StringComparison.Ordinal))
             return;
-        if (key.StartsWith(LeaderCommands.Twin, StringComparison.Ordinal))
-            CheckTwins(operation);
-        else if (command == "WATCH")
-            _watched[operation.Client] = View.History.Operations[operation.Id + 1];
-        else if (command == "SET" && key.StartsWith(LeaderCommands.Watched, StringComparison.Ordinal))
-            CheckWatch(_watched[operation.Client], Previous(operation));
+        // Anti-entropy repairs a follower key by key.
+        if (View.Plan.IsCalm && operation.Reply!.Items is [var a, var b] && a.ToString() != b.ToString())
+            Fail($"half of a transaction is visible: {operation}");
+        if (operation.Arguments is not ["INCR", [.., 'b']] || View.Periods.Current is not { IsFirst: true })
+            return;
+        var twin = View.History.Operations[operation.Id - 1];
+        if (twin.Reply!.ToString() != operation.Reply!.ToString())
+            Fail($"a transaction was not atomic: {twin} and {operation}");
     }
 
     public override void AtEnd()
     {
         if (View.Plan.Workload.Collections)
             return;
+        Excuse(View.Forks.Cause);
+        var (beginningMs, earlyMs) =
+            (MachineClock.Beginning.ToUnixTimeMilliseconds(), OneNodeIsLinearizable.EarlyMs(View.Plan));
         foreach (var (key, calls) in QuorumIsLinearizable.Split(View, isConditional: true))
         {
-            Check(new KeySegments(
-                key, calls, MachineClock.Beginning.ToUnixTimeMilliseconds(), OneNodeIsLinearizable.EarlyMs(View.Plan)));
+            // Each node expires a key by its own clock.
+            if (!View.Plan.IsCalm && key.StartsWith(LeaderCommands.Lease, StringComparison.Ordinal))
+                continue;
+            foreach (var period in View.Periods.All)
+                Check(new KeySegments(key, period.HistoryOf(calls), beginningMs, earlyMs));
         }
     }
-
-    private void CheckTwins(ClientOperation operation)
-    {
-        if (operation.Reply!.Items is [var a, var b] && a.ToString() != b.ToString())
-            Fail($"half of a transaction is visible: {operation}");
-        if (operation.Arguments is ["INCR", [.., 'b']] && !HaveSameReply(Previous(operation), operation))
-            Fail($"a transaction was not atomic: {Previous(operation)} and {operation}");
-    }
-
-    private void CheckWatch(ClientOperation afterWatch, ClientOperation inTransaction)
-    {
-        View.Coverage.Hit("check watched transactions committed");
-        if (!HaveSameReply(afterWatch, inTransaction))
-            Fail($"a transaction committed although its watched key had changed: {afterWatch}, then {inTransaction}");
-    }
-
-    private ClientOperation Previous(ClientOperation operation) => View.History.Operations[operation.Id - 1];
-
-    private static bool HaveSameReply(ClientOperation one, ClientOperation other) =>
-        one.Reply?.ToString() == other.Reply?.ToString();
 }

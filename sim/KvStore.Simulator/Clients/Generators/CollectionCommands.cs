@@ -68,7 +68,7 @@ internal sealed class CollectionCommands(WorkloadPlan plan, Ingredients from)
         _ => OnMixed(Key(Mixed + Number(Math.Min(plan.Keys, 8)))),
     };
 
-    // Nobody blocks on queue:2, so under faults it has no excuse for a lost element that the others have.
+    // Nobody blocks on queue:2, so no abandoned wait can account for an element that it loses.
     private string[] Blocking() => from.Below(20) switch
     {
         < 6 => [Pick("BLPOP", "BRPOP"), Key(Pick("queue:0", "queue:1")), Seconds()],
