@@ -52,8 +52,11 @@ internal sealed partial class ReplicaCluster : IDisposable
     /// <summary>What a process that is started is told, in place of what all are.</summary>
     public Func<ReplicaSettings, ReplicaSettings> Told { get; set; } = static settings => settings;
 
-    /// <summary>How far the wall clock of a node is ahead.</summary>
+    /// <summary>How far both clocks of a node are ahead, so that it cannot tell by itself.</summary>
     public Dictionary<Replica, long> AheadMs { get; } = [];
+
+    /// <summary>How far the wall clock of a node has stepped beyond that, without its monotonic clock.</summary>
+    public Dictionary<Replica, long> StepMs { get; } = [];
 
     /// <summary>Messages that were put under way since the start, lost ones included.</summary>
     public long Sent { get; private set; }
@@ -186,7 +189,8 @@ internal sealed partial class ReplicaCluster : IDisposable
 
     public void Turn(Replica replica, Action<Replica> act)
     {
-        replica.Advance(NowMs + AheadMs.GetValueOrDefault(replica));
+        var monotonicMs = NowMs + AheadMs.GetValueOrDefault(replica);
+        replica.Advance(monotonicMs + StepMs.GetValueOrDefault(replica), monotonicMs);
         if (!replica.Persistence.MayStamp && replica != Stalled)
         {
             replica.Persistence.ExtendClockReservation();

@@ -178,6 +178,9 @@ internal sealed class SimulatedCluster
             if (!machine.IsRunning)
                 continue;
             machine.Process!.Watch();
+            // A replica that neither serves nor receives entries expires nothing.
+            if (machine.Process.Replica is { } replica && (replica.Ready || replica.Status.IsTransferring))
+                machine.Clock.Follow(replica.Status.TimeOriginMs);
             while (machine.Process.HasAccepted(out var incarnation))
                 Accepted(machine, incarnation);
             if (machine.Process.HasJustRecovered())

@@ -5,7 +5,8 @@ namespace KvStore.Simulator.Ledgers;
 
 /// <summary>
 /// What one table was last seen to hold of each key. From there it goes one way only: to newer versions; from a value
-/// to the same one expired, unless it is renewed; and from a tombstone to nothing, after which only newer ones come.
+/// to the same one expired, unless it is renewed or had expired early; and from a tombstone to nothing, after which
+/// only newer ones come.
 /// </summary>
 internal sealed class KeyMemory
 {
@@ -21,13 +22,15 @@ internal sealed class KeyMemory
     /// <param name="flushVersion">The keyspace's flush version.</param>
     /// <param name="collectedClock">Up to where its tombstones are removed.</param>
     /// <param name="latestMs">The latest that any clock has shown.</param>
+    /// <param name="sweptMs">The node's time when its last sweep began.</param>
     public string? Look(
         KeyHistory key,
         in EntryView entry,
         bool isThere,
         VersionStamp flushVersion,
         ulong collectedClock,
-        long latestMs)
+        long latestMs,
+        long sweptMs = long.MaxValue)
     {
         while (_seen.Count <= key.Index)
             _seen.Add(default);
@@ -39,8 +42,8 @@ internal sealed class KeyMemory
             return $"{key.Text} has {entry.Kind} {entry.Version}, and the flush version is {flushVersion}";
         if (now.Version < before.Version)
             return $"{key.Text} went from {before.Version} back to {entry.Kind} {now.Version}";
-        var isRenewed = before.Stage == Stage.Expired && key.MayBeRenewed(now.Version);
-        if (now.Version == before.Version && now.Stage < before.Stage && !isRenewed)
+        var mayReturn = before.Stage == Stage.Expired && (key.MayBeRenewed(now.Version) || entry.ExpiresAtMs > sweptMs);
+        if (now.Version == before.Version && now.Stage < before.Stage && !mayReturn)
             return $"{key.Text} has {entry.Kind} {now.Version} again, which was {(before.Stage == Stage.Expired ? "expired" : "forgotten")}";
         _seen[key.Index] = now;
         return null;

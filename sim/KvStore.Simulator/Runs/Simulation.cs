@@ -124,7 +124,7 @@ internal sealed class Simulation
         foreach (var client in _clients)
             client.IsActive = false;
         // What a clock that was ahead has written expires that much later.
-        var lead = _cluster.Machines.Max(static m => m.Clock.LatestMs - m.Clock.NowMs);
+        var lead = _cluster.Machines.Max(static m => m.Clock.LatestWallMs - m.Clock.UtcNow.ToUnixTimeMilliseconds());
         var end = _queue.Now + SettleLimit + TimeSpan.FromMilliseconds(lead);
         while (_invariants.WhatIsUnsettled() is { } unsettled)
         {

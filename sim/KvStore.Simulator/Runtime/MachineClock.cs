@@ -2,7 +2,7 @@ namespace KvStore.Simulator.Runtime;
 
 /// <summary>
 /// The wall clock of a machine: simulated time, ahead or behind by as much as faults say. It outlives the machine's
-/// processes.
+/// processes, and records the time that they derive from it.
 /// </summary>
 internal sealed class MachineClock(EventQueue queue)
 {
@@ -11,32 +11,55 @@ internal sealed class MachineClock(EventQueue queue)
     /// </summary>
     public static readonly DateTimeOffset Beginning = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);
 
-    private readonly List<(TimeSpan At, long NowMs)> _steps = [];
-    private TimeSpan _ahead;
-    private long _latestMs;
+    private static readonly long BeginningMs = Beginning.ToUnixTimeMilliseconds();
 
-    /// <summary>How far it is ahead; set by a step of the clock, in either direction.</summary>
+    private readonly List<(TimeSpan At, long NowMs)> _steps = [];
+    private long? _originMs;
+    private long _latestMs;
+    private long _latestWallMs;
+
+    /// <summary>How far the wall clock is ahead; set by a step of the clock, in either direction.</summary>
     public TimeSpan Ahead
     {
-        get => _ahead;
+        get;
         set
         {
-            _latestMs = LatestMs;
-            _ahead = value;
-            _steps.Add((queue.Now, NowMs));
+            _latestWallMs = LatestWallMs;
+            field = TimeSpan.FromMilliseconds((long)value.TotalMilliseconds);
         }
     }
 
-    /// <summary>What it shows.</summary>
+    /// <summary>The wall clock.</summary>
     public DateTimeOffset UtcNow => Beginning + queue.Now + Ahead;
 
-    /// <summary>What it shows, in Unix milliseconds.</summary>
-    public long NowMs => UtcNow.ToUnixTimeMilliseconds();
+    /// <summary>The latest that the wall clock has ever shown, in Unix milliseconds.</summary>
+    public long LatestWallMs => Math.Max(_latestWallMs, UtcNow.ToUnixTimeMilliseconds());
 
-    /// <summary>The latest that it has ever shown, in Unix milliseconds.</summary>
+    /// <summary>The time of the machine's node, in Unix milliseconds. It may ignore a step of the wall clock.</summary>
+    public long NowMs => _originMs + (long)queue.Now.TotalMilliseconds ?? UtcNow.ToUnixTimeMilliseconds();
+
+    /// <summary>How far <see cref="NowMs"/> is ahead of the true time.</summary>
+    public long NodeAheadMs => _originMs - BeginningMs ?? (long)Ahead.TotalMilliseconds;
+
+    /// <summary>The latest that <see cref="NowMs"/> has ever been.</summary>
     public long LatestMs => Math.Max(_latestMs, NowMs);
 
-    /// <summary>The earliest that it has shown since a moment, in Unix milliseconds.</summary>
+    /// <summary>When <see cref="NowMs"/> first went back; <see cref="TimeSpan.MaxValue"/> if it never has.</summary>
+    public TimeSpan SetBackAt { get; private set; } = TimeSpan.MaxValue;
+
+    /// <summary>Takes in the node's time, given as its value at the beginning of the run.</summary>
+    public void Follow(long originMs)
+    {
+        if (originMs == _originMs)
+            return;
+        if (originMs < _originMs && SetBackAt == TimeSpan.MaxValue)
+            SetBackAt = queue.Now;
+        _latestMs = _originMs is null ? 0 : LatestMs;
+        _originMs = originMs;
+        _steps.Add((queue.Now, NowMs));
+    }
+
+    /// <summary>The earliest that <see cref="NowMs"/> has been since a moment.</summary>
     /// <param name="since">The moment, in simulated time.</param>
     /// <param name="shownMs">What it showed then.</param>
     public long EarliestMs(TimeSpan since, long shownMs)

@@ -33,6 +33,13 @@ public sealed class KeyspaceObservers(Action<IKeyspaceObserver?> attach) : IKeys
     }
 
     /// <inheritdoc/>
+    public void OnMissing(ReadOnlySpan<byte> key)
+    {
+        foreach (var observer in _observers)
+            observer.OnMissing(key);
+    }
+
+    /// <inheritdoc/>
     public void OnFlushed()
     {
         foreach (var observer in _observers)

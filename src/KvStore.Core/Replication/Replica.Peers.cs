@@ -20,7 +20,11 @@ public sealed partial class Replica
                 _stream.OnAcknowledgeRequest(request);
                 break;
             case ReplicaStatus status:
+                HearClock(status.Name, status.Ready ? status.NowMs : status.WallMs, status.WallMs);
                 OnStatus(status);
+                break;
+            case NodeCard card:
+                HearClock(card.Name, card.Is(NodeTraits.Serving) ? card.NowMs : card.WallMs, card.WallMs);
                 break;
             case BackfillRequest request:
                 _stream.OnBackfillRequest(request);
@@ -76,6 +80,15 @@ public sealed partial class Replica
         foreach (var replica in _peers.MemberRemoved(member))
             _origins.RemoveUnwritten(replica);
         Groups.MemberRemoved(member);
+    }
+
+    // The time of a loading node may be another node's, so its wall clock stands for it.
+    private void HearClock(string node, long nowMs, long wallMs)
+    {
+        if (node == _context.Identity.Name)
+            return;
+        _context.Time.Hear(node, nowMs, wallMs, Ready);
+        _contents.Keyspace.Advance(NowMs);
     }
 
     private void OnStatus(ReplicaStatus status)

@@ -19,7 +19,7 @@ namespace KvStore.Core.Replication;
 /// <list type="number">
 /// <item>With a log, recover first: set <see cref="Persistence.IsRecovering"/>, pass each stored item to
 /// <see cref="Persistence.Restore"/>, and clear the flag. Recovery may span many turns.</item>
-/// <item>Begin every turn with <see cref="Advance"/>.</item>
+/// <item>Begin every turn with <see cref="Advance(long, long)"/>.</item>
 /// <item>Give it the turn's input: <see cref="Receive"/>, a membership event, <see cref="Tick"/>,
 /// <see cref="Quorum.CheckBallots"/> when due, or client commands. Commands need <see cref="Ready"/>, and wait for
 /// <see cref="Persistence.MayStamp"/>.</item>
@@ -175,7 +175,7 @@ public sealed partial class Replica : IDisposable
     /// <summary>False while loading, when the replica neither serves clients, acknowledges nor donates.</summary>
     public bool Ready => _lifecycle.IsServing;
 
-    /// <summary>The time of the current turn, in Unix milliseconds.</summary>
+    /// <summary>The time of the current turn, in Unix milliseconds. It ignores a wall clock that is wrong.</summary>
     public long NowMs => _context.NowMs;
 
     /// <summary>Monotonic milliseconds since the start, for intervals.</summary>
@@ -199,17 +199,28 @@ public sealed partial class Replica : IDisposable
     /// <summary>What must be sent.</summary>
     public Outbox Outbox => _context.Outbox;
 
-    /// <summary>Sets the time of this turn; every input follows one. It may be set back.</summary>
+    /// <summary>Gives the replica the clock readings of this turn; every input follows one.</summary>
+    /// <param name="wallMs">The wall clock, in Unix milliseconds. It may step in either direction.</param>
+    /// <param name="monotonicMs">A clock that never steps, in milliseconds from any origin.</param>
+    public void Advance(long wallMs, long monotonicMs)
+    {
+        _context.Advance(wallMs, monotonicMs);
+        _contents.Keyspace.Advance(NowMs);
+    }
+
+    /// <summary>Sets <see cref="NowMs"/> without reading the clocks.</summary>
     public void Advance(long nowMs)
     {
         _context.Advance(nowMs);
-        _contents.Keyspace.Advance(nowMs);
+        _contents.Keyspace.Advance(NowMs);
     }
 
     /// <summary>Time has passed; called about ten times a second.</summary>
     public void Tick()
     {
         _context.NeedsTick = false;
+        _context.Time.Tick();
+        _contents.Keyspace.Advance(NowMs);
         // First, so that no status repeats a claim from before a pause.
         Leadership.Tick();
         _status.SendIfDue();
@@ -262,5 +273,5 @@ public sealed partial class Replica : IDisposable
 
     private MoveParts MovePartsOf(Registrations registrations, ClientWrites writes, MapStore maps) => new(
         _context, _contents, writes, new(_context, _clock, _peers, _origins, _stream), Leadership.Causality,
-        new(_context, registrations, _origins, Leadership.Causality), new(_context, _peers), maps);
+        new(_context, registrations, _origins, Leadership.Causality), new(_context, _peers), maps, _scheduler);
 }

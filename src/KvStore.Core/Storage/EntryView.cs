@@ -111,6 +111,11 @@ public interface IKeyspaceObserver
     /// <summary>The value of a key was found to have expired.</summary>
     void OnExpired(ReadOnlySpan<byte> key);
 
+    /// <summary>A value that had expired is valid after all, and will be fetched from a peer.</summary>
+    void OnMissing(ReadOnlySpan<byte> key)
+    {
+    }
+
     /// <summary>Any entry may be gone: after FLUSHALL, a rebuild, or the removal of corrupt records.</summary>
     void OnFlushed();
 }

@@ -73,7 +73,7 @@ public sealed unsafe partial class Keyspace
         while (buckets-- > 0)
         {
             var before = expired;
-            within = _partitions[partition] is { Expiring: 0, Rules: 0 }
+            within = _partitions[partition] is { Expiring: 0, Rules: 0, Missing: 0 }
                 ? 0
                 : _partitions[partition].Expire(within, nowMs, upToClock, ref expired);
             if (_partitions[partition].Members > 0)
@@ -136,6 +136,23 @@ public sealed unsafe partial class Keyspace
         var within = ScanSlots(partition, slots, cursor >> PartitionBits, budget, ref visitor);
         if (within == 0 && ++partition > last)
             return 0;
+        return (within << PartitionBits) | (uint)partition;
+    }
+
+    /// <summary>
+    /// Marks as missing the expired values whose deadline is after <paramref name="nowMs"/>. The cursor and the result
+    /// are as for <see cref="Expire"/>.
+    /// </summary>
+    internal ulong MarkEarly(ulong cursor, int buckets, long nowMs)
+    {
+        var (partition, within) = ((int)(cursor & (Partitions - 1)), cursor >> PartitionBits);
+        while (buckets-- > 0)
+        {
+            if (within != 0 || _partitions[partition].LatestExpiredMs > nowMs)
+                within = _partitions[partition].MarkEarly(within, nowMs);
+            if (within == 0 && ++partition == Partitions)
+                return 0;
+        }
         return (within << PartitionBits) | (uint)partition;
     }
 

@@ -111,6 +111,9 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// <summary>Values to fetch again (<see cref="EntryKind.Missing"/>): how many now, and how many ever.</summary>
     public (long Now, long Ever) Missing => (Sum(static p => p.Missing), Sum(static p => p.Missed));
 
+    /// <inheritdoc cref="Partition.LatestExpiredMs"/>
+    internal long LatestExpiredMs => _partitions.Max(static p => p.LatestExpiredMs);
+
     /// <summary>Bytes in records, and bytes held from the system for them.</summary>
     public (long Used, long Reserved) Memory => (_arena.UsedBytes, _arena.ReservedBytes);
 

@@ -5,7 +5,8 @@ namespace KvStore.Core.Storage;
 
 /// <content>
 /// Deadlines. A string or member has the one it was written with, unless its key's <see cref="ExpiryRule"/> overrides
-/// that. An expired value becomes a tombstone, and is marked as missing if a renewal arrives afterwards.
+/// that. An expired value becomes a tombstone, and is marked as missing if a renewal arrives afterwards, or if
+/// the clock was wrong.
 /// </content>
 internal sealed unsafe partial class Partition
 {
@@ -17,6 +18,9 @@ internal sealed unsafe partial class Partition
 
     /// <summary>How many tombstones were ever marked as missing.</summary>
     public long Missed { get; private set; }
+
+    /// <summary>No value has expired with a later deadline, unless it is marked as missing.</summary>
+    public long LatestExpiredMs { get; private set; }
 
     /// <summary>The rule of the key that a record belongs to; the default if there is none.</summary>
     public ExpiryRule RuleOf(Record* record) =>
@@ -64,11 +68,35 @@ internal sealed unsafe partial class Partition
                 continue;
             if (record->Kind == EntryKind.Missing)
             {
+                LatestExpiredMs = Math.Max(LatestExpiredMs, DeadlineOf(record));
                 SetKind(record, EntryKind.Expired);
                 continue;
             }
             ExpireRecord(record, nowMs, upToClock);
             expired++;
+        }
+        return After(cursor);
+    }
+
+    /// <summary>
+    /// Marks as missing what has expired in one bucket although its deadline is after a time; the next bucket, 0 at the
+    /// end.
+    /// </summary>
+    public ulong MarkEarly(ulong cursor, long nowMs)
+    {
+        if (cursor == 0)
+            LatestExpiredMs = Math.Min(LatestExpiredMs, nowMs);
+        var link = BucketAt(cursor);
+        while (link != 0)
+        {
+            var record = RecordAt(link);
+            link = record->Next;
+            if (!IsEntry(record) || (record->Kind != EntryKind.Expired && !IsRetired(record))
+                || DeadlineOf(record) <= nowMs)
+                continue;
+            if (IsRetired(record))
+                record = Lapse(record);
+            SetKind(record, EntryKind.Missing);
         }
         return After(cursor);
     }
@@ -79,16 +107,15 @@ internal sealed unsafe partial class Partition
         if (record->Form == RecordForm.Member && SetOf(record)->Newest.Clock <= upToClock)
             TryRetire(SetOf(record), nowMs);
         var isRetired = IsRetired(record);
-        var entry = Record.View(record, _incarnations);
-        Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(valueHash, ContentHash.OfValue(entry.Value));
-        var tombstone = new EntryView(entry.Version, EntryKind.Expired, entry.ExpiresAtMs, valueHash);
-        record = Rewrite(record, HashOf(record), tombstone);
+        record = Lapse(record);
         // The key may have been renewed since its set was retired.
         if (isRetired)
+        {
             Review(record, RuleOf(record), nowMs);
-        else
-            Observer?.OnExpired(NameOf(record));
+            return;
+        }
+        LatestExpiredMs = Math.Max(LatestExpiredMs, DeadlineOf(record));
+        Observer?.OnExpired(NameOf(record));
     }
 
     /// <summary>
@@ -189,6 +216,16 @@ internal sealed unsafe partial class Partition
     public bool IsRetired(Record* record) =>
         record->Form == RecordForm.Member && record->Kind == EntryKind.Value && SetOf(record)->IsRetired;
 
+    private long DeadlineOf(Record* record) => MembersOf(null).View(record, RuleOf(record)).ExpiresAtMs;
+
+    private Record* Lapse(Record* record)
+    {
+        var entry = Record.View(record, _incarnations);
+        Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(valueHash, ContentHash.OfValue(entry.Value));
+        return Rewrite(record, HashOf(record), new(entry.Version, EntryKind.Expired, entry.ExpiresAtMs, valueHash));
+    }
+
     private bool TryRetire(MemberSet* set, long nowMs)
     {
         if (set->IsRetired || set->Live <= MembersPerStep || !set->HasExpiredWhole(MembersOf(set->Key).Rule, nowMs))
@@ -196,6 +233,7 @@ internal sealed unsafe partial class Partition
         TallyKey(set->Key, -1);
         set->IsRetired = true;
         TallyKey(set->Key, +1);
+        LatestExpiredMs = Math.Max(LatestExpiredMs, nowMs);
         Observer?.OnExpired(Record.Key(set->Key));
         return true;
     }
@@ -203,19 +241,27 @@ internal sealed unsafe partial class Partition
     private void Review(Record* lapsed, in ExpiryRule rule, long nowMs)
     {
         var deadlineMs = MembersOf(null).View(lapsed, rule).ExpiresAtMs;
-        // Without a rule, a deadline in the future only means that another clock was ahead of this one.
-        var isMissing = deadlineMs == 0 || (rule.Exists && deadlineMs > nowMs);
-        if (isMissing == (lapsed->Kind == EntryKind.Missing))
-            return;
-        SetKind(lapsed, isMissing ? EntryKind.Missing : EntryKind.Expired);
-        Missed += isMissing ? 1 : 0;
+        // Without a rule, a deadline in the future means that some clock is wrong. MarkEarly decides which.
+        var wasMissing = lapsed->Kind == EntryKind.Missing;
+        var isMissing = deadlineMs == 0 || ((rule.Exists || wasMissing) && deadlineMs > nowMs);
+        if (!isMissing)
+            LatestExpiredMs = Math.Max(LatestExpiredMs, deadlineMs);
+        if (isMissing != wasMissing)
+            SetKind(lapsed, isMissing ? EntryKind.Missing : EntryKind.Expired);
     }
 
     private void SetKind(Record* record, EntryKind kind)
     {
         var key = NameOf(record);
         var entry = Record.View(record, _incarnations);
-        Replace(record, Hash(key), Slot.Of(key), new EntryView(entry.Version, kind, entry.ExpiresAtMs, entry.Value));
+        record = Replace(record, Hash(key), Slot.Of(key), new(entry.Version, kind, entry.ExpiresAtMs, entry.Value));
+        if (kind == EntryKind.Expired)
+        {
+            Observer?.OnExpired(NameOf(record));
+            return;
+        }
+        Missed++;
+        Observer?.OnMissing(NameOf(record));
     }
 
     /// <summary>Whether a record's deadline has passed, by entries up to a clock.</summary>

@@ -27,6 +27,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private readonly Dictionary<ReplicaId, long> _saidAway = [];
 
     private readonly DatabaseLog _database = new(log, replica);
+    private readonly ClockLog _clock = new(log, replica);
     private readonly LeaderLog _leader = new(log, replica);
     private readonly RebalanceLog _rebalance = new(log, replica);
 
@@ -41,7 +42,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private long _repaired;
     private long _shared;
     private bool _isShared;
-    private long _startedMs = replica.NowMs;
+    private long _startedMs = replica.ElapsedMs;
     private long _failedLoginAt;
     private int _failedLogins;
 
@@ -159,7 +160,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     {
         if (replica.Status.IsTransferring && !_wasTransferring)
         {
-            _startedMs = replica.NowMs;
+            _startedMs = replica.ElapsedMs;
             log.Info(
                 replica.Ready
                     ? "catching up: receiving missed writes from a peer"
@@ -168,7 +169,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         _wasTransferring = replica.Status.IsTransferring;
         if (replica.Ready && !_wasReady)
         {
-            LoadingMs = replica.NowMs - _startedMs;
+            LoadingMs = replica.ElapsedMs - _startedMs;
             log.Info("ready: serving {0} keys after {1} ms of loading", replica.Data.Count, LoadingMs);
         }
         if (replica.Status.Counters.Rebuilds > _rebuilds)
@@ -201,6 +202,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         SuspectSlots(replica);
         AwayForLong();
         _database.Observe();
+        _clock.Observe();
         _leader.Observe();
         _rebalance.Observe();
     }

@@ -63,7 +63,10 @@ internal sealed class NodeInfo(
 
     public long LoadingMs => operatorLog.LoadingMs;
 
-    public long NowMicroseconds => (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+    // Clients compute deadlines from TIME, so it leaves out a step of the wall clock that the replica ignores.
+    public long NowMicroseconds =>
+        ((time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond)
+        + (1000 * (replica.Data.LatestMs - replica.NowMs - replica.Status.ClockStepMs));
 
     public long UsedMemoryBytes => replica.Data.Memory.Used + GC.GetTotalMemory(forceFullCollection: false);
 
@@ -98,6 +101,7 @@ internal sealed class NodeInfo(
         {
             case "server":
                 info.Field("actor_engine", ActorEngine.Name);
+                info.Field("clock_step_ms", replica.Status.ClockStepMs);
                 break;
             case "memory":
                 AppendSystemMemory(info);

@@ -138,6 +138,7 @@ public sealed record NodeSettings
                 RepairPauseMs = Milliseconds(config, "kv.anti-entropy.pause", 0),
                 ConflictsKept = Number(config, "kv.conflicts.keep", 1, 1 << 20),
                 MaxDriftMs = Milliseconds(config, "kv.clock.max-drift", 100),
+                StepDelayMs = Milliseconds(config, "kv.clock.step-delay", 0),
                 BacklogBytes = Bytes(config, "kv.replication.backlog", 1 << 16, int.MaxValue),
                 MessageBytes = message,
                 LongestMessageBytes = longestMessage,

@@ -9,16 +9,18 @@ namespace KvStore.Node.Shards;
 /// </summary>
 internal sealed class BusySignal(PeerDirectory peers, TimeProvider time, TimeSpan limit) : IDisposable
 {
+    private const long NoTurn = long.MinValue;
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private ITimer? _timer;
 
-    // Written on the store's turn, and read by the timer. 0 between turns.
-    private long _turnStartedMs;
+    // Written on the store's turn, and read by the timer.
+    private long _turnStartedAt = NoTurn;
     private ulong _incarnation;
 
     /// <summary>Still true when the store stops if it failed during a turn.</summary>
-    public bool IsInTurn => _turnStartedMs != 0;
+    public bool IsInTurn => _turnStartedAt != NoTurn;
 
     public void Start()
     {
@@ -27,21 +29,20 @@ internal sealed class BusySignal(PeerDirectory peers, TimeProvider time, TimeSpa
             _timer = time.CreateTimer(_ => Check(), state: null, Interval, Interval);
     }
 
-    public void BeginTurn(long nowMs, IncarnationId self)
+    public void BeginTurn(long timestamp, IncarnationId self)
     {
         Volatile.Write(ref _incarnation, self.Value);
-        Volatile.Write(ref _turnStartedMs, nowMs);
+        Volatile.Write(ref _turnStartedAt, timestamp);
     }
 
-    public void EndTurn() => Volatile.Write(ref _turnStartedMs, 0);
+    public void EndTurn() => Volatile.Write(ref _turnStartedAt, NoTurn);
 
     public void Dispose() => _timer?.Dispose();
 
     private void Check()
     {
-        var startedMs = Volatile.Read(ref _turnStartedMs);
-        var busy = TimeSpan.FromMilliseconds(time.GetUtcNow().ToUnixTimeMilliseconds() - startedMs);
-        if (startedMs != 0 && busy >= Interval / 2 && busy <= limit)
+        var startedAt = Volatile.Read(ref _turnStartedAt);
+        if (startedAt != NoTurn && time.GetElapsedTime(startedAt) is var busy && busy >= Interval / 2 && busy <= limit)
             peers.Announce(new StillBusy(new IncarnationId(Volatile.Read(ref _incarnation))));
     }
 }

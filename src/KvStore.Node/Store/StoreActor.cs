@@ -58,9 +58,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
-        var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
-        _busy.BeginTurn(nowMs, _shard.Replica.Incarnation);
-        _shard.Replica.Advance(nowMs);
+        var timestamp = _time.GetTimestamp();
+        _busy.BeginTurn(timestamp, _shard.Replica.Incarnation);
+        StoreParts.Advance(_shard.Replica, _time, timestamp);
         if (message is ClientBatch batch)
         {
             _batches.Run(batch);

@@ -46,9 +46,14 @@ internal sealed record StoreParts(
             Group = node.Replica.Group with { Name = group },
         };
         var replica = new Replica(settings, identity.Incarnation, identity.HashSeed, member: "", identity.ReplicaId);
-        replica.Advance(time.GetUtcNow().ToUnixTimeMilliseconds());
+        Advance(replica, time, time.GetTimestamp());
         return replica;
     }
+
+    /// <summary>Gives a replica the wall clock, and the monotonic clock's <paramref name="timestamp"/>.</summary>
+    public static void Advance(Replica replica, TimeProvider time, long timestamp) => replica.Advance(
+        time.GetUtcNow().ToUnixTimeMilliseconds(),
+        time.GetElapsedTime(0, timestamp).Ticks / TimeSpan.TicksPerMillisecond);
 
     private static Replica ReplicaOf(NodeEnvironment node, Cluster cluster)
     {

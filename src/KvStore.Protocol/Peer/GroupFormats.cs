@@ -63,6 +63,7 @@ internal static class GroupFormats
         to.UInt64(card.Strays.Bits);
         to.UInt64(card.Generation);
         to.Int64(card.NowMs);
+        to.Int64(card.WallMs);
         to.Int64(card.MemoryBytes);
         to.Int64(card.MemoryLimitBytes);
         to.UInt64(card.Users);
@@ -92,6 +93,7 @@ internal static class GroupFormats
             Strays = new(from.UInt64()),
             Generation = from.UInt64(),
             NowMs = from.Number(),
+            WallMs = from.Number(),
             MemoryBytes = from.Number(),
             MemoryLimitBytes = from.Number(),
             Users = from.UInt64(),

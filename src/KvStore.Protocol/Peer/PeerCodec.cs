@@ -15,10 +15,10 @@ public static class PeerCodec
     /// nodes of neighbouring versions understand each other in all that both know; a newer kind is refused, message by
     /// message, and replication needs none of them. So a kind never changes: one that must gets a new letter.
     /// </summary>
-    public const byte Version = 8;
+    public const byte Version = 9;
 
     /// <summary>The oldest version that is understood.</summary>
-    public const byte OldestVersion = 8;
+    public const byte OldestVersion = 9;
 
     /// <summary>
     /// What a message takes beside keys, values and names: what a frame must hold on top of the largest record.

@@ -48,6 +48,7 @@ internal static class StatusFormats
         to.UInt64(status.CollectedClock);
         to.UInt64(status.Registry);
         to.Int64(status.NowMs);
+        to.Int64(status.WallMs);
         to.Text(status.Gateway);
         to.Int64(status.StartedMs);
         to.Incarnations(status.Open);
@@ -75,6 +76,7 @@ internal static class StatusFormats
             CollectedClock = from.Clock(),
             Registry = from.UInt64(),
             NowMs = from.Number(),
+            WallMs = from.Number(),
             Gateway = from.Text(),
             StartedMs = from.Number(),
             Open = from.Incarnations(),

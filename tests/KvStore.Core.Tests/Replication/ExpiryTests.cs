@@ -30,14 +30,14 @@ public sealed class ExpiryTests
         var (ahead, other) = (cluster.Replicas[0], cluster.Replicas[1]);
         cluster.Turn(other, r => ReplicaCluster.Set(r, "k", "v", cluster.NowMs + 30_000));
         cluster.DeliverAll();
-        cluster.AheadMs[ahead] = AheadMs;
+        cluster.AheadMs[ahead] = AheadMs / 2;
         cluster.Run(15_000);
         ahead.Data.Tombstones.ShouldBe(1, "the other shows the value");
         ReplicaCluster.Get(other, "k").ShouldBe("v");
 
         cluster.AheadMs[ahead] = 0;
         cluster.Run(5_000);
-        cluster.Turn(ahead, static r => ReplicaCluster.Get(r, "k").ShouldBeNull());
+        cluster.Turn(ahead, static r => ReplicaCluster.Get(r, "k").ShouldBe("v"));
         cluster.Run(20_000);
         cluster.CheckIdentical();
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);

@@ -11,7 +11,7 @@ namespace KvStore.Simulator.Checks.Answers;
 /// What has expired is gone: no node answers with it when its own clock is past the expiry, whatever the others think
 /// of the time; and in the end, when all clocks are right, no keyspace takes it for alive. (That it never comes back is
 /// a matter of <see cref="NoResurrection"/>: a value that a keyspace once held as expired does not live there again,
-/// not even when the clock is set back.)
+/// unless its deadline is still to come.)
 /// </summary>
 internal sealed class Expiry(RunView view) : Invariant(view)
 {

@@ -65,7 +65,7 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
     public override void AtEnd()
     {
         Split();
-        var clockGoesBack = ClockGoesBack();
+        var clockGoesBack = View.Cluster.Machines[0].Clock.SetBackAt;
         foreach (var (key, calls) in _keys)
         {
             var end = _expiring.Contains(key) ? clockGoesBack : TimeSpan.MaxValue;
@@ -131,19 +131,6 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
             command = null;
             return false;
         }
-    }
-
-    // The end of the faults sets a clock right that is ahead.
-    private TimeSpan ClockGoesBack()
-    {
-        var steps = View.Plan.Schedule.Where(static f => f.Kind == FaultKind.ClockStep).ToList();
-        var isAhead = steps.Count > 0 || View.Plan.Skews[0] > TimeSpan.Zero;
-        var back = View.Plan.Schedule
-            .Where(static f => f.LostTime > TimeSpan.Zero || (f.Kind == FaultKind.ClockStep && f.Value < 0))
-            .Select(static f => f.At)
-            .DefaultIfEmpty(TimeSpan.MaxValue)
-            .Min();
-        return isAhead && View.Plan.Faulty < back ? View.Plan.Faulty : back;
     }
 
     /// <summary>By how much a key may go before its time, by any clock of a run.</summary>

@@ -15,6 +15,9 @@ internal sealed class NoResurrection(RunView view) : Invariant(view)
     /// </summary>
     private const int KeysPerLook = 40;
 
+    /// <summary>Every tick sweeps a keyspace of the simulated size, so a value that is due is gone by then.</summary>
+    private const int SweepMs = 200;
+
     private readonly Dictionary<NodeProcess, Memory> _memories = [];
     private readonly SortedSet<int> _written = [];
     private readonly SortedSet<int> _writtenBefore = [];
@@ -94,7 +97,8 @@ internal sealed class NoResurrection(RunView view) : Invariant(view)
             isThere,
             Covering.FloorOf(replica, key.Text),
             replica.Status.CollectedClock,
-            View.LatestClockMs) is { } objection)
+            View.LatestClockMs,
+            machine.Clock.NowMs - SweepMs) is { } objection)
             Fail($"at {machine} {objection}");
     }
 

@@ -75,6 +75,11 @@ internal static class KvExportCommand
 
     private static bool IsServed(ref CommandContext context, int? range)
     {
+        if (context.Replica.Status.ClockFault is { } fault)
+        {
+            context.Reply.Error($"MISCONF this node does not back up, because {fault}; use another node");
+            return false;
+        }
         var groups = context.Replica.Groups;
         if (range is { } only ? groups.Served.Contains(only) : !groups.IsRouting)
             return true;

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Families.Expiry;
 
@@ -17,9 +18,10 @@ internal static class ExpiryCommands
         Less = 8,
     }
 
-    public static void Expire(ref CommandContext context) => Apply(ref context, context.Keyspace.NowMs, unitMs: 1000);
+    public static void Expire(ref CommandContext context) =>
+        Apply(ref context, context.Keyspace.LatestMs, unitMs: 1000);
 
-    public static void PExpire(ref CommandContext context) => Apply(ref context, context.Keyspace.NowMs, unitMs: 1);
+    public static void PExpire(ref CommandContext context) => Apply(ref context, context.Keyspace.LatestMs, unitMs: 1);
 
     public static void ExpireAt(ref CommandContext context) => Apply(ref context, baseMs: 0, unitMs: 1000);
 
@@ -45,10 +47,14 @@ internal static class ExpiryCommands
     {
         var remaining = !context.Keyspace.TryGetExpiry(context[1], out var expiresAtMs) ? -2
             : expiresAtMs == 0 ? -1
-            : unitMs == 1 ? expiresAtMs - context.Keyspace.NowMs
-            : (expiresAtMs - context.Keyspace.NowMs + (unitMs / 2)) / unitMs;
+            : unitMs == 1 ? RemainingMs(context.Keyspace, expiresAtMs)
+            : (RemainingMs(context.Keyspace, expiresAtMs) + (unitMs / 2)) / unitMs;
         context.Reply.Integer(remaining);
     }
+
+    // A key that was written after a clock step shows the time to live that it was given.
+    private static long RemainingMs(IKeyspace keyspace, long expiresAtMs) =>
+        expiresAtMs - (expiresAtMs > keyspace.LatestMs ? keyspace.LatestMs : keyspace.NowMs);
 
     private static void At(ref CommandContext context, int unitMs)
     {
@@ -74,7 +80,7 @@ internal static class ExpiryCommands
             context.Reply.Integer(0);
             return;
         }
-        if (expiresAtMs <= context.Keyspace.NowMs)
+        if (expiresAtMs <= Math.Max(context.Keyspace.NowMs, baseMs))
             context.Keyspace.Delete(context[1]);
         else
             context.Keyspace.SetExpiry(context[1], expiresAtMs);

@@ -12,7 +12,7 @@ internal static class ServerSections
     public static void Server(ref readonly CommandContext context, InfoText info)
     {
         var server = context.Server;
-        var uptimeSeconds = (server.NowMicroseconds - (server.StartedAtMs * 1000)) / 1_000_000;
+        var uptimeSeconds = Math.Max(server.NowMicroseconds - (server.StartedAtMs * 1000), 0) / 1_000_000;
         info.Field("redis_version", ServerCommands.RedisVersion);
         info.Field("kvstore_version", server.Version);
         info.Field("redis_mode", server.IsClusterMode ? "cluster" : "standalone");

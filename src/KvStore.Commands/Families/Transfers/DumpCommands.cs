@@ -61,7 +61,7 @@ internal static class DumpCommands
             return;
         }
         // A sum beyond all time is negative, and has passed, as in Redis.
-        var expiresAtMs = timeToLive == 0 || isAbsolute ? timeToLive : unchecked(timeToLive + context.Keyspace.NowMs);
+        var expiresAtMs = unchecked(timeToLive + (timeToLive == 0 || isAbsolute ? 0 : context.Keyspace.LatestMs));
         if (timeToLive != 0 && expiresAtMs <= context.Keyspace.NowMs)
             context.Keyspace.Delete(context[1]);
         else if (value.Type == KeyType.String)

@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 
 namespace KvStore.Core.Replication.AntiEntropy;
 
@@ -21,6 +22,11 @@ internal sealed class SyncScheduler(
     private long _nextIntervalMs;
     private long _nextSuspectMs;
     private long _missed;
+    private bool _isRefetching;
+
+    /// <summary>Why a wrong clock keeps this replica from leading and from backing up; null if none does.</summary>
+    public string? ClockFault =>
+        context.Time.Fault ?? (_isRefetching ? "it is fetching values that a wrong clock expired early" : null);
 
     /// <summary>The session under way; null when there is none.</summary>
     public SyncSessionView? Current => receiver.SyncSession?.View(peers.Find(receiver.SyncSession.Donor)?.Member ?? "");
@@ -101,9 +107,11 @@ internal sealed class SyncScheduler(
         StartDue();
     }
 
-    /// <summary>Asks the peers for values that had expired here when their renewal arrived.</summary>
+    /// <summary>Asks the peers for values that have expired here before their renewal arrived, or too early.</summary>
     public void CheckMissing()
     {
+        _isRefetching = (lifecycle.IsServing && peers.Serving().Any() && contents.Expiry.MarkEarly())
+            || (_isRefetching && peers.All.Any(p => peers.IsWitness(p) && MayFetchMissing(p)));
         var (now, ever) = contents.Keyspace.Missing;
         if (ever == _missed || !lifecycle.IsServing)
             return;
@@ -118,6 +126,12 @@ internal sealed class SyncScheduler(
     public bool MayFetchMissing(Peer peer) =>
         contents.Keyspace.Missing is { Now: > 0, Ever: var ever }
         && (ever != _missed || peer.DueSync != SyncSessionReason.None || receiver.SyncSession?.Donor == peer.Replica);
+
+    /// <summary>Whether values of these ranges may be absent here although a peer has them.</summary>
+    public bool MayLackValues(RangeSet ranges) =>
+        ClockFault is not null
+        || (!contents.Keyspace.RangesWithMissing.Within(ranges).IsEmpty
+            && peers.All.Any(p => MayFetchMissing(p) || !peers.IsReachable(p)));
 
     /// <summary>Begins the session that is due, where none is under way.</summary>
     public void StartDue()

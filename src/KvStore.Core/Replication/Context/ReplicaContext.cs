@@ -24,8 +24,10 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
 
     public ReplicaCounters Counters { get; } = new();
 
+    public NodeClock Time { get; } = new(settings);
+
     /// <summary>Unix milliseconds of the current turn.</summary>
-    public long NowMs { get; private set; }
+    public long NowMs => Time.NowMs;
 
     /// <summary>
     /// What intervals and time-outs are measured in: a wall clock that is set back by an hour must not silence the
@@ -62,12 +64,22 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
     /// <summary>False while the replica must wait for a newer slot map before it serves.</summary>
     public Func<bool> IsMapCurrent { get; set; } = static () => true;
 
-    public void Advance(long nowMs)
+    public void Advance(long wallMs, long monotonicMs)
+    {
+        var wasStepped = Time.StepMs != 0;
+        Pass(Time.Advance(wallMs, monotonicMs));
+        // Peers whose clocks have stepped too need to know before they give a key a deadline.
+        if (wasStepped != (Time.StepMs != 0))
+            (NextStatusMs, NeedsTick) = (0, true);
+    }
+
+    public void Advance(long nowMs) => Pass(Time.Advance(nowMs));
+
+    private void Pass(long passedMs)
     {
         if (StartedMs == 0)
-            StartedMs = nowMs;
-        ElapsedMs += Math.Max(nowMs - NowMs, 0);
-        NowMs = nowMs;
+            StartedMs = NowMs;
+        ElapsedMs += passedMs;
     }
 }
 

@@ -114,6 +114,12 @@ public sealed record ReplicaSettings
     /// </summary>
     public long MaxDriftMs { get; init; } = 60_000;
 
+    /// <summary>
+    /// How long a step of the wall clock must last before the replica's time follows it, unless the peers' time
+    /// confirms it; <c>kv.clock.step-delay</c>. With 0 the time is always the wall clock.
+    /// </summary>
+    public long StepDelayMs { get; init; } = 60_000;
+
     /// <summary>The last conflicts are kept, this many at most.</summary>
     public int ConflictsKept { get; init; } = 16_384;
 

@@ -146,6 +146,8 @@ internal sealed class Bootstrap(
             .Where(p => HoldsCollected(p) && !IsLeftOut(p))
             .OrderBy(p => registrations.IsAgreed(p.Replica) ? 0 : registrations.Registry.IsCurrent(p.Replica) ? 1 : 2)
             .ThenBy(static p => p.FailedTransfers)
+            // A peer whose clock is wrong is not eligible.
+            .ThenBy(static p => !p.Leader.IsEligible)
             .ThenBy(static p => p.Member, StringComparer.Ordinal)
             .FirstOrDefault();
 

@@ -88,6 +88,7 @@ internal sealed class StatusBoard(
             Vote = registrations.Vote,
             Users = users.Registry.Hash,
             NowMs = context.NowMs,
+            WallMs = context.Time.WallMs,
             StartedMs = context.StartedMs,
             Open = closer.HeldBeyond,
             Generation = registrations.Registry.Generation,

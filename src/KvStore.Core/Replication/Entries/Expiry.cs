@@ -5,10 +5,10 @@ using KvStore.Core.Storage;
 namespace KvStore.Core.Replication.Entries;
 
 /// <summary>
-/// Expiry, which each replica judges by its own wall clock, and which writes nothing that others see: a value that has
-/// expired becomes a tombstone of the same version. Here that is final. A clock that is set back shows no value again
-/// that was found expired: not in this process, and not in the next one, which learns from the log up to which time
-/// values had expired.
+/// Expiry, which each replica judges by its own time, and which writes nothing that others see: a value that has
+/// expired becomes a tombstone of the same version. A clock that is set back shows no value again that was found
+/// expired: not in this process, and not in the next one, which learns from the log up to which time values had
+/// expired. Only the peers' time can overrule that (<see cref="MarkEarly"/>).
 /// </summary>
 internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keyspace)
 {
@@ -18,6 +18,12 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
     /// </summary>
     private const int BucketsPerTick = 10_000;
 
+    /// <summary>The replica does not lead during this walk, so it is faster than the sweep.</summary>
+    private const int BucketsMarkedPerTick = 50_000;
+
+    /// <summary>A value that expired less early than this would be due by the time it was fetched.</summary>
+    private const long EarlyMs = 2_000;
+
     // No pair is covered by another: a later time goes with an earlier clock, so there are as many as times the clock
     // was set back.
     private readonly List<ExpiredItem> _expired = [];
@@ -25,6 +31,7 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
     // The same for the times that peers may have been told, whether or not anything was found expired.
     private readonly List<ExpiredItem> _reported = [];
     private ulong _cursor;
+    private ulong _earlyCursor;
 
     /// <summary>What a snapshot has to say.</summary>
     public IReadOnlyList<LogItem> Expired => _expired;
@@ -53,6 +60,20 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
             Note();
     }
 
+    /// <summary>
+    /// Marks as missing the values that have expired here, or on a donor, before the nodes' agreed time has reached
+    /// their deadlines. Does one slice of the walk, and returns false if there is none to do.
+    /// </summary>
+    public bool MarkEarly()
+    {
+        if (context.Time.AgreedMs is not { } agreedMs
+            || (_earlyCursor == 0 && keyspace.LatestExpiredMs <= agreedMs + EarlyMs))
+            return false;
+        ForgetEarly(agreedMs);
+        _earlyCursor = keyspace.MarkEarly(_earlyCursor, BucketsMarkedPerTick, agreedMs);
+        return true;
+    }
+
     /// <summary>Takes back what an earlier process noted; false where it was known.</summary>
     public bool Restore(ExpiredItem item) => Add(_expired, item);
 
@@ -73,6 +94,8 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
     /// <summary>What an earlier process of this node had found expired is so before the first client reads.</summary>
     public void ExpireRestored()
     {
+        if (context.Time.AgreedMs is { } agreedMs)
+            ForgetEarly(agreedMs);
         var expired = 0;
         foreach (var item in _expired)
         {
@@ -83,7 +106,7 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
     }
 
     /// <summary>The keyspace is empty: the walk begins anew.</summary>
-    public void Clear() => _cursor = 0;
+    public void Clear() => (_cursor, _earlyCursor) = (0, 0);
 
     private static bool Add(List<ExpiredItem> items, ExpiredItem item)
     {
@@ -92,6 +115,16 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
         items.RemoveAll(item.Covers);
         items.Add(item);
         return true;
+    }
+
+    // Otherwise each restart would expire the values again.
+    private void ForgetEarly(long agreedMs)
+    {
+        foreach (var early in _expired.FindAll(item => item.TimeMs > agreedMs + EarlyMs))
+        {
+            _expired.Remove(early);
+            Restore(early with { TimeMs = agreedMs });
+        }
     }
 
     private void Note()

@@ -29,6 +29,9 @@ public sealed class ReplicaData
     /// <summary>The time of the current turn, in Unix milliseconds.</summary>
     public long NowMs => _context.NowMs;
 
+    /// <inheritdoc cref="NodeClock.LatestMs"/>
+    public long LatestMs => _context.Time.LatestMs;
+
     /// <summary>The keyspace itself, for the simulator's invariants.</summary>
     internal Keyspace Keyspace => _contents.Keyspace;
 
@@ -100,6 +103,11 @@ public sealed class ReplicaData
 
     /// <inheritdoc cref="Keyspace.RuleOf"/>
     public ExpiryRule RuleOf(ReadOnlySpan<byte> name) => _contents.Keyspace.RuleOf(name);
+
+    /// <summary>The effective deadline of a string or member, also of one that has expired; 0 for none.</summary>
+    public long DeadlineOf(ReadOnlySpan<byte> name) => _contents.Keyspace.TryGet(name, out var entry)
+        ? RuleOf(name).DeadlineOf(entry.Version, entry.ExpiresAtMs)
+        : 0;
 
     /// <inheritdoc cref="Keyspace.ExpiryOfCollection"/>
     public long ExpiryOfCollection(ReadOnlySpan<byte> key) => _contents.Keyspace.ExpiryOfCollection(key);

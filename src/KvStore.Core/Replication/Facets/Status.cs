@@ -78,6 +78,12 @@ public sealed class Status
     /// <summary>Why client writes are rejected, as of the last tick; null if they are accepted.</summary>
     public string? Refusal => _guard.Refusal;
 
+    /// <inheritdoc cref="SyncScheduler.ClockFault"/>
+    public string? ClockFault => _scheduler.ClockFault;
+
+    /// <inheritdoc cref="NodeClock.StepMs"/>
+    public long ClockStepMs => _context.Time.StepMs;
+
     /// <summary>The memory limit in bytes (0 for none), and how a write behaves when it is exceeded.</summary>
     public (long Bytes, EvictionPolicy Eviction) MemoryLimit =>
         (_context.Settings.MemoryLimitBytes, _context.Settings.Eviction);
@@ -149,6 +155,9 @@ public sealed class Status
 
     /// <summary>The number of anti-entropy sessions queued after the current one.</summary>
     internal int SyncSessionsDue => _scheduler.Due;
+
+    /// <summary>The replica's time when the monotonic clock was 0, for the simulator's invariants.</summary>
+    internal long TimeOriginMs => _context.Time.OriginMs;
 
     /// <summary>The mutations accepted but not yet published, for the simulator's invariants.</summary>
     internal PendingMutations Pending => _origins.Pending;

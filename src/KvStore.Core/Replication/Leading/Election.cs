@@ -61,7 +61,8 @@ internal sealed class Election(
 
     private bool HasPaused => context.ElapsedMs - _lastTickMs > TimeoutMs / 2 && peers.HasMembers;
 
-    private bool IsEligible => lifecycle.IsServing && !Declines && guard.Refusal is null;
+    private bool IsEligible =>
+        lifecycle.IsServing && !Declines && guard.Refusal is null && scheduler.ClockFault is null;
 
     private IEnumerable<Peer> Live => peers.All.Where(IsAlive);
 

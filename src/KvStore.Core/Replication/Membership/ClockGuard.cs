@@ -18,7 +18,7 @@ internal sealed class ClockGuard(ReplicaContext context, Lifecycle lifecycle, Re
     /// <summary>Compares a peer's clock and identity with this replica's.</summary>
     public void Note(Peer peer, ReplicaStatus status)
     {
-        peer.AheadMs = status.NowMs - context.NowMs;
+        peer.AheadMs = status.WallMs - context.Time.WallMs;
         peer.StartedMs = status.StartedMs;
         NoteDuplicateIdentity(peer, status);
         peer.ClockMs = status.NowMs;

@@ -78,9 +78,10 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// <summary>Its process's start by its own clock; by this the earlier of two is found.</summary>
     public long StartedMs { get; set; }
 
-    /// <summary>Its wall clock in the status that was heard last, and how far it was ahead of this one.</summary>
+    /// <summary>Its time in the status that was heard last.</summary>
     public long ClockMs { get; set; }
 
+    /// <summary>How far its wall clock was ahead of this node's then.</summary>
     public long AheadMs { get; set; }
 
     /// <summary>When a status was first heard that was sent under this replica's name or store; 0 for never.</summary>

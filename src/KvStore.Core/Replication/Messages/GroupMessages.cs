@@ -58,8 +58,11 @@ public sealed record NodeCard(IncarnationId Replica, long Sequence, string Membe
     /// <summary>The generation of its data.</summary>
     public ulong Generation { get; init; }
 
-    /// <summary>Its wall clock, in Unix milliseconds.</summary>
+    /// <summary>The time by which it expires values, in Unix milliseconds.</summary>
     public long NowMs { get; init; }
+
+    /// <summary>Its wall clock, which differs from <see cref="NowMs"/> while it is not trusted.</summary>
+    public long WallMs { get; init; }
 
     /// <summary>The memory that counts towards its limit.</summary>
     public long MemoryBytes { get; init; }

@@ -77,8 +77,11 @@ public sealed record ReplicaStatus(
     /// <summary>A hash of the users that it knows: where it differs, they are sent.</summary>
     public ulong Users { get; init; }
 
-    /// <summary>Its wall clock, in Unix milliseconds.</summary>
+    /// <summary>The time by which it expires values, in Unix milliseconds.</summary>
     public long NowMs { get; init; }
+
+    /// <summary>Its wall clock, which differs from <see cref="NowMs"/> while it is not trusted.</summary>
+    public long WallMs { get; init; }
 
     /// <summary>When its process started, in Unix milliseconds by its own clock.</summary>
     public long StartedMs { get; init; }

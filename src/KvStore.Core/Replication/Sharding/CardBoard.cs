@@ -42,6 +42,7 @@ internal sealed class CardBoard(
                 Strays = keyspace.RangesWithKeys.Without(parts.Store.Owned),
                 Generation = registrations.Registry.Generation,
                 NowMs = _context.NowMs,
+                WallMs = _context.Time.WallMs,
                 MemoryBytes = keyspace.MemoryBytes,
                 MemoryLimitBytes = settings.MemoryLimitBytes,
                 Users = users.Registry.Hash,

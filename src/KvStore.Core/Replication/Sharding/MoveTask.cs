@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.AntiEntropy;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Messages;
@@ -14,7 +15,8 @@ internal sealed record MoveParts(
     Causality Causality,
     GroupBarrier Barrier,
     NodeDirectory Directory,
-    MapStore Store);
+    MapStore Store,
+    SyncScheduler Syncs);
 
 /// <summary>This replica's part in one attempt of a move. It ends when the map no longer gives it that part.</summary>
 internal abstract class MoveTask(SlotMove move)

@@ -151,6 +151,8 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
             return null;
         foreach (var (from, to, ranges) in RebalancePlanner.Moves(map.Groups))
         {
+            if (ClockSkew(from.Name, to.Name, nodes) is { } skew)
+                return Stop(map, map.Plan with { Error = skew });
             if (LeaderOf(from.Name, nodes) is not { Missing: "" } sender
                 || LeaderOf(to.Name, nodes) is not { Missing: "" } importer
                 || importer.Epoch != map.Epoch)
@@ -161,7 +163,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
                 map.Epoch + 1, from.Name, to.Name, ranges.Highest(count), sender.Replica, importer.Replica,
                 MovePhase.Copying);
             var hasStrays = !importer.Strays.Within(move.Ranges).IsEmpty;
-            var error = Refounded(from, nodes) ?? Refounded(to, nodes) ?? ClockSkew(sender, importer);
+            var error = Refounded(from, nodes) ?? Refounded(to, nodes);
             if (hasStrays && !map.Plan.DiscardsStrays)
                 error ??= $"group {to.Name} stores {importer.StrayKeys} keys in slots that it does not own";
             return error is not null ? Stop(map, map.Plan with { Error = error })
@@ -178,10 +180,18 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
             : null;
 
     // A receiver whose clock is ahead would expire keys early. A card may be as old as the timeout.
-    private string? ClockSkew(NodeCard sender, NodeCard importer) =>
-        Math.Abs(sender.NowMs - importer.NowMs) > context.Settings.MaxDriftMs + context.Settings.LeaderTimeoutMs
+    private string? ClockSkew(string from, string to, IReadOnlyList<NodeCard> nodes)
+    {
+        var limitMs = context.Settings.MaxDriftMs + context.Settings.LeaderTimeoutMs;
+        return (Best(from), Best(to)) is ({ } sender, { } importer)
+            && Math.Abs(sender.WallMs - importer.WallMs) > limitMs
             ? $"the clocks of {sender.Name} and {importer.Name} differ by more than kv.clock.max-drift"
             : null;
+
+        // A node whose clock is wrong is not eligible, and counts only if its group has no better one.
+        NodeCard? Best(string group) => nodes.Where(n => n.Group == group && n.Is(NodeTraits.Serving))
+            .MaxBy(static n => (n.Is(NodeTraits.Eligible), n.Is(NodeTraits.Leader)));
+    }
 
     private SlotMap? Tidy(SlotMap map, IReadOnlyList<NodeCard> nodes)
     {

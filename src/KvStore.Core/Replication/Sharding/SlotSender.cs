@@ -50,8 +50,8 @@ internal sealed class SlotSender : MoveTask
 
     private bool IsCaughtUp => _reader.HasWalked && _reader.Changes.Count < FewChanges;
 
-    // A renewed value that is being fetched from a peer must not be left behind.
-    private bool IsSound => _parts.Contents.Keyspace.RangesWithMissing.Within(Move.Ranges).IsEmpty;
+    // A value that is being fetched from a peer must not be left behind.
+    private bool IsSound => !_parts.Syncs.MayLackValues(Move.Ranges);
 
     public void OnAck(SlotChunkAck ack)
     {

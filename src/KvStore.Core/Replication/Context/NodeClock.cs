@@ -1,0 +1,174 @@
+namespace KvStore.Core.Replication.Context;
+
+/// <summary>
+/// The time by which a replica stamps versions and expires values. Expiry cannot be undone, so this is not simply the
+/// wall clock. It runs with the monotonic clock, and follows the wall clock only as far as that can be trusted:
+/// <list type="number">
+/// <item>A small difference is followed at once.</item>
+/// <item>A step is followed at once if it brings the time closer to that of most nodes.</item>
+/// <item>Any other step is followed once most nodes' wall clocks have shown it for the step delay.</item>
+/// <item>A time that is ahead of most peers' by more than the allowed drift is set back to theirs.</item>
+/// </list>
+/// Peers never move the time forward, so a wrong peer can delay expiry but cannot destroy a value.
+/// </summary>
+internal sealed class NodeClock
+{
+    /// <summary>A smaller step is within the error of reading two clocks on a busy machine.</summary>
+    private const long SmallStepMs = 500;
+
+    /// <summary>
+    /// A serving replica is set back only after this many ticks in a row. After a pause, the old messages that waited
+    /// for it make every peer look slow for a moment.
+    /// </summary>
+    private const int TicksAhead = 10;
+
+    private readonly ReplicaSettings _settings;
+    private readonly PeerClocks _peers;
+    private long _monotonicMs;
+    private long _judgedStepMs;
+    private long _steppedAtMs;
+    private long _sharedAtMs;
+    private int _ticksAhead;
+    private StepSupport _support;
+
+    public NodeClock(ReplicaSettings settings) => (_settings, _peers) = (settings, new(4 * settings.StatusIntervalMs));
+
+    /// <summary>How many of the nodes' wall clocks, this one included, show a step.</summary>
+    private enum StepSupport
+    {
+        Minority,
+        Half,
+        Majority,
+    }
+
+    /// <summary>The time of the current turn, in Unix milliseconds.</summary>
+    public long NowMs => _monotonicMs + OriginMs;
+
+    /// <summary>The time at which the monotonic clock was 0.</summary>
+    public long OriginMs { get; private set; }
+
+    /// <summary>The machine's wall clock in the current turn, in Unix milliseconds.</summary>
+    public long WallMs { get; private set; }
+
+    /// <summary>How far the wall clock is ahead of <see cref="NowMs"/>; 0 while it is followed.</summary>
+    public long StepMs => WallMs - NowMs;
+
+    /// <summary>
+    /// The time from which a new time to live counts. It includes a step forward that may yet be followed, which would
+    /// otherwise expire the keys that were written meanwhile.
+    /// </summary>
+    public long LatestMs => StepMs > 0 && _support != StepSupport.Minority ? WallMs : NowMs;
+
+    /// <summary>The nodes' median time, or this one's if that is later; null if no peer is heard.</summary>
+    public long? AgreedMs => PeersAhead() is { Count: > 0 } ahead
+        ? NowMs + Math.Max(ahead.Append(0).Order().ElementAt((ahead.Count + 1) / 2), 0)
+        : null;
+
+    /// <summary>How the peers contradict this node's clock, as of the last tick; null if they do not.</summary>
+    public string? Fault { get; private set; }
+
+    /// <summary>Begins a turn, and returns the milliseconds that have passed since the last one.</summary>
+    public long Advance(long wallMs, long monotonicMs)
+    {
+        var isFirst = WallMs == 0;
+        var (passedMs, lastStepMs) = (isFirst ? wallMs : Math.Max(monotonicMs - _monotonicMs, 0), StepMs);
+        (WallMs, _monotonicMs) = (wallMs, monotonicMs);
+        // The monotonic clock of a suspended machine may stand still, so a step forward also counts as a short pause.
+        passedMs += isFirst ? 0 : Math.Clamp(StepMs - lastStepMs - SmallStepMs, 0, _settings.LeaderTimeoutMs);
+        if (isFirst || Math.Abs(StepMs) <= SmallStepMs || _settings.StepDelayMs == 0)
+        {
+            FollowWallClock();
+        }
+        else if (Math.Abs(StepMs - _judgedStepMs) > SmallStepMs)
+        {
+            BeginStep();
+            JudgeStep();
+        }
+        return passedMs;
+    }
+
+    /// <summary>As <see cref="Advance(long, long)"/>, with both clocks moved by the same amount.</summary>
+    public long Advance(long nowMs) => Advance(WallMs + nowMs - NowMs, _monotonicMs + nowMs - NowMs);
+
+    /// <summary>Takes in the time and the wall clock of another node.</summary>
+    /// <param name="node">Its name.</param>
+    /// <param name="nowMs">Its time.</param>
+    /// <param name="wallMs">Its wall clock.</param>
+    /// <param name="isServing">False while loading: the time is then set back at once, before values expire.</param>
+    public void Hear(string node, long nowMs, long wallMs, bool isServing)
+    {
+        _peers.Note(node, nowMs, wallMs, _monotonicMs);
+        JudgeStep();
+        if (!isServing && LeadOverPeers() is > 0 and var leadMs)
+            SetBack(leadMs);
+    }
+
+    public void Tick()
+    {
+        _peers.ForgetSilent(StepMs == 0 ? _monotonicMs : _steppedAtMs);
+        JudgeStep();
+        var leadMs = LeadOverPeers();
+        _ticksAhead = leadMs > 0 ? _ticksAhead + 1 : 0;
+        if (_ticksAhead >= TicksAhead)
+            SetBack(leadMs);
+        Fault = FindFault();
+    }
+
+    private void FollowWallClock() => (OriginMs, _judgedStepMs) = (WallMs - _monotonicMs, 0);
+
+    private void BeginStep() => (_judgedStepMs, _steppedAtMs, _sharedAtMs) = (StepMs, _monotonicMs, _monotonicMs);
+
+    private void SetBack(long byMs)
+    {
+        if (_settings.StepDelayMs == 0)
+            return;
+        (OriginMs, _ticksAhead) = (OriginMs - byMs, 0);
+        BeginStep();
+        JudgeStep();
+    }
+
+    private void JudgeStep()
+    {
+        if (StepMs == 0)
+            return;
+        // A peer that has fallen silent since the step still counts, or a partition would make the step look right.
+        var wallsAhead = _peers.HeardAt(_steppedAtMs).Select(peer => peer.WallOriginMs - OriginMs).ToList();
+        _support = (2 * (1 + wallsAhead.Count(IsNearWallClock))).CompareTo(1 + wallsAhead.Count) switch
+        {
+            < 0 => StepSupport.Minority,
+            0 => StepSupport.Half,
+            > 0 => StepSupport.Majority,
+        };
+        if (_support != StepSupport.Majority)
+            _sharedAtMs = _monotonicMs;
+        var ahead = PeersAhead();
+        var isCorrection = ahead.Count > 0 && 2 * ahead.Count(IsNearWallClock) >= ahead.Count;
+        if (isCorrection || _monotonicMs - _sharedAtMs >= _settings.StepDelayMs)
+            FollowWallClock();
+    }
+
+    private bool IsNearWallClock(long aheadMs) =>
+        Math.Abs(aheadMs - StepMs) < Math.Min(Math.Abs(aheadMs), _settings.MaxDriftMs);
+
+    // By how much most peers are behind; 0 if that is within the allowed drift.
+    private long LeadOverPeers() =>
+        PeersAhead() is { Count: > 0 } ahead && -ahead[ahead.Count / 2] is var leadMs && leadMs > _settings.MaxDriftMs
+            ? leadMs
+            : 0;
+
+    private List<long> PeersAhead() =>
+        [.. _peers.HeardAt(_monotonicMs).Select(peer => peer.OriginMs - OriginMs).Order()];
+
+    private string? FindFault()
+    {
+        var (driftMs, ahead) = (_settings.MaxDriftMs, PeersAhead());
+        var isStepContradicted = Math.Abs(StepMs) > driftMs && _support != StepSupport.Majority;
+        var offMs = LeadOverPeers() is > 0 and var leadMs ? leadMs + StepMs
+            : isStepContradicted ? StepMs
+            : ahead.Count > 1 && ahead[(ahead.Count / 2) - 1] is var lagMs && lagMs > driftMs ? -lagMs
+            : 0;
+        return offMs == 0
+            ? null
+            : $"its clock is {Math.Abs(offMs) / 1000} s {(offMs > 0 ? "ahead of" : "behind")} its peers' time";
+    }
+}
