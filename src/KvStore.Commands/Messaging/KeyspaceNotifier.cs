@@ -68,6 +68,15 @@ public sealed class KeyspaceNotifier(
     // What the node reads while it loads is no news.
     private bool IsLoading => executor.Views.Server.Loading;
 
+    private PendingExpiries Expiries => field ??= new(replica, key =>
+    {
+        var name = StorageKey.Parse(key);
+        _local.Publish(KeyEvent.Expired, name.Database, name.Key);
+    });
+
+    /// <summary>Publishes the <c>expired</c> events that no renewal can overtake any more.</summary>
+    public void Tick() => Expiries.Tick();
+
     /// <summary>Has a peer's mutations applied, and then publishes their events in place of derived ones.</summary>
     public void Receive(NamedMutations named, Action<Mutations> apply) => _local.Receive(named, apply);
 
@@ -105,11 +114,14 @@ public sealed class KeyspaceNotifier(
     {
         var isEvicted = entry.Kind == EntryKind.Deleted && HasEvicted();
         var name = StorageKey.Parse(key);
+        if (entry.Kind == EntryKind.Value && !name.IsExpiry)
+            Expiries.OnWritten(key, entry);
         if (Wanted == KeyspaceEventClasses.None || IsLoading || !IsOwned(key))
             return;
         if (entry.IsLapsed)
         {
-            _local.Publish(KeyEvent.Expired, name.Database, name.Key);
+            if (entry.Kind == EntryKind.Expired)
+                OnExpired(key);
         }
         else if (_depth > 0 && !isEvicted)
         {
@@ -126,12 +138,15 @@ public sealed class KeyspaceNotifier(
         }
     }
 
-    void IKeyspaceObserver.OnExpired(ReadOnlySpan<byte> key)
+    /// <inheritdoc/>
+    public void OnExpired(ReadOnlySpan<byte> key)
     {
         var name = StorageKey.Parse(key);
-        if (!IsLoading && IsOwned(key) && (!name.IsMember || IsLastMember(name)))
-            _local.Publish(KeyEvent.Expired, name.Database, name.Key);
+        if (!_local.IsSilent && !IsLoading && IsOwned(key) && (!name.IsMember || IsLastMember(name)))
+            Expiries.Add(key);
     }
+
+    void IKeyspaceObserver.OnMissing(ReadOnlySpan<byte> key) => Expiries.Cancel(key);
 
     void IKeyspaceObserver.OnFlushed()
     {
@@ -175,8 +190,7 @@ public sealed class KeyspaceNotifier(
     }
 
     // The members of a collection expire one by one.
-    private bool IsLastMember(StorageKey name) =>
-        !_local.IsSilent && replica.Data.CountMembers(name.Owner.ToArray()).Live == 0;
+    private bool IsLastMember(StorageKey name) => replica.Data.CountMembers(name.Owner.ToArray()).Live == 0;
 
     // What a command looks for and does not find: Redis says so at once where it reads, and of what it then writes that
     // it is new.

@@ -86,6 +86,7 @@ internal sealed class NodeServices : IDisposable
     /// <summary>Does the periodic work, and publishes the node's status.</summary>
     public void Tick()
     {
+        _notifier.Tick();
         Messages.Tick();
         _links.Refresh();
         Executor.SampleRate(_cluster.ElapsedMs);

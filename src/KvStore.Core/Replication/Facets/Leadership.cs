@@ -21,6 +21,7 @@ public sealed class Leadership
     private readonly OutgoingCalls _outgoing;
     private readonly IncomingRequests _incoming;
     private readonly RecentWrites _recent;
+    private readonly RenewalHorizon _renewals;
 
     internal Leadership(
         ReplicaContext context,
@@ -40,6 +41,7 @@ public sealed class Leadership
         _outgoing = new(context, peers, _election, Causality);
         _incoming = new(context, registrations, peers, _election, Causality);
         _recent = new(context, origins, stream);
+        _renewals = new(context, registrations, peers, origins, _election);
     }
 
     /// <summary>Orders messages after the writes that their sender had applied.</summary>
@@ -164,6 +166,9 @@ public sealed class Leadership
     public bool HasWrittenSince(VersionVector seen, Func<ReadOnlySpan<byte>, bool> matches) =>
         _recent.Touch(seen, matches);
 
+    /// <inheritdoc cref="RenewalHorizon.Advance"/>
+    public long SettleRenewals() => _renewals.Advance();
+
     /// <summary>Asks the leader to hand over to a node. <see cref="LeaderName"/> shows when it has.</summary>
     /// <returns>Null if the request was made, otherwise why not.</returns>
     public string? MoveTo(string name)
@@ -175,7 +180,7 @@ public sealed class Leadership
         if (!isSelf && peer is null)
             return $"'{name}' is not the name of a node that is reachable and serving";
         if (!(isSelf ? _election.View : peer!.Leader).IsEligible)
-            return $"{name} cannot lead, because it is loading, stopping or refusing writes";
+            return $"{name} cannot lead, because it is loading, stopping or refusing writes, or its clock is wrong";
         var successor = isSelf ? Self : peer!.Replica;
         if (_election.Followed is { } leader)
             _context.Outbox.SendAtOnce(leader.Replica, new LeaderMove(successor));
