@@ -161,7 +161,7 @@ public sealed class PeerCodecTests
     /// </summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("FA6328D0887DDAED", "version 8");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("AE09D62BA57E8B3A", "version 9");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(
