@@ -30,7 +30,7 @@ internal static class PipelineErrors
             return error;
         var isUnsafe = error is Errors.Loading or Errors.Stopping
             ? IsLoadingUnsafe(batch, in context)
-            : Errors.IsOfGroups(error) && !IsAlone(batch, in context);
+            : Errors.IsOfGroups(error) && MayBeFollowed(batch, in context);
         return isUnsafe ? Errors.UnavailablePrefix + error : error;
     }
 
@@ -41,13 +41,14 @@ internal static class PipelineErrors
             ? context.Session is { Routes.HasReplies: true } or { Forwarded: not null }
             : context.Session.LibraryName.StartsWith("redis-py", StringComparison.Ordinal);
 
-    private static bool IsAlone(CommandBatch batch, ref readonly CommandContext context)
+    // Not only the batch's first command: a proxy may have joined several pipelines.
+    private static bool MayBeFollowed(CommandBatch batch, ref readonly CommandContext context)
     {
-        if (batch.Count > 1 || batch.HasMoreInput || batch.IsContinuation)
-            return false;
+        if (batch.Next < batch.Count || batch.HasMoreInput)
+            return true;
         var sizeBytes = 0L;
         for (var i = 0; i < context.Count; i++)
             sizeBytes += FramingBytes + context[i].Length;
-        return sizeBytes <= MaxLoneRequestBytes;
+        return sizeBytes > MaxLoneRequestBytes;
     }
 }

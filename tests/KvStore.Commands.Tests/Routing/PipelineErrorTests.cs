@@ -7,11 +7,12 @@ public sealed class PipelineErrorTests : RoutingSpec
     private const string Stopping = "LOADING this node is shutting down: use another node";
 
     [Fact]
-    public void CLUSTERDOWN_gets_a_prefix_in_a_pipeline_but_not_alone_or_in_a_transaction()
+    public void CLUSTERDOWN_gets_a_prefix_only_if_commands_follow_outside_a_transaction()
     {
         KillFarGroup();
 
-        Client.Resp($"GET {Far}", $"INCR {Near}", "DBSIZE").ShouldBe($"-UNAVAILABLE {Down} :1 -UNAVAILABLE {Down}");
+        Client.Resp($"GET {Far}", $"INCR {Near}", "DBSIZE", $"GET {Far}")
+            .ShouldBe($"-UNAVAILABLE {Down} :1 -UNAVAILABLE {Down} -{Down}");
         Client.Resp($"GET {Far}").ShouldBe($"-{Down}");
         Client.Resp("MULTI", $"INCR {Far}", "EXEC")
             .ShouldBe($"+OK +QUEUED -EXECABORT Transaction discarded because of: {Down}");
@@ -25,8 +26,7 @@ public sealed class PipelineErrorTests : RoutingSpec
         var get = TestStore.Encode("GET", Far);
 
         Client.BeginRaw(get + get[..3]).AwaitLines().ShouldBe($"-UNAVAILABLE {Down}");
-        Client.BeginRaw(get[3..]).AwaitLines().ShouldBe($"-UNAVAILABLE {Down}");
-        Client.BeginRaw(get).AwaitLines().ShouldBe($"-{Down}");
+        Client.BeginRaw(get[3..]).AwaitLines().ShouldBe($"-{Down}");
         Client.Resp($"SET {Far} {new string('x', 1_200)}").ShouldBe($"-UNAVAILABLE {Down}");
     }
 
@@ -67,6 +67,10 @@ public sealed class PipelineErrorTests : RoutingSpec
 
         client.AwaitLines().ShouldBe($":1 -{prefix}{Stopping}");
         client.Resp($"INCR {Near}", $"INCR {Near}").ShouldBe($"-{Stopping} -{prefix}{Stopping}");
+
+        var increment = TestStore.Encode("INCR", Near);
+        client.BeginRaw(increment + increment[..3]).AwaitLines().ShouldBe($"-{Stopping}");
+        client.BeginRaw(increment[3..]).AwaitLines().ShouldBe($"-{prefix}{Stopping}");
     }
 
     private void KillFarGroup() => Groups.Cluster.Of("g2").ToList().ForEach(Groups.Net.Kill);
