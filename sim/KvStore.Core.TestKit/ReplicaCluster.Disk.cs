@@ -13,6 +13,10 @@ internal sealed partial class ReplicaCluster
     /// <summary>What a start of a replica would take in: its snapshot and its log.</summary>
     public IReadOnlyList<LogItem> Written(Replica replica) => _disks[replica.Incarnation].Items;
 
+    /// <summary>Replaces the folder of a crashed replica by an older copy of <see cref="Written"/>.</summary>
+    public void RestoreCopy(IncarnationId crashed, IReadOnlyList<LogItem> copy) =>
+        _disks[crashed] = new Disk { Items = [.. copy], Synced = copy.Count };
+
     /// <summary>Whether a replica that must set its contents aside does so in this turn.</summary>
     public Func<Replica, bool> SetsAside { get; set; } = static _ => true;
 

@@ -88,6 +88,13 @@ public sealed class ShardStatus
                 return $"group {first.Name} decides the slot map and has no majority: "
                     + $"{live} of its {Map.Keepers.Count} voters are live";
             }
+            var damaged = first.Live.Where(n => n.Is(NodeTraits.HasLostVotes) && Map.Keepers.Contains(n.ReplicaId))
+                .Select(static n => n.Name).ToList();
+            if (live < Map.Keepers.Count && live - damaged.Count <= Map.Keepers.Count / 2)
+            {
+                return $"group {first.Name} decides the slot map and needs all of its voters, because "
+                    + $"{string.Join(", ", damaged)} accepted damage: start the others, or 'kv forget' them";
+            }
             // The first map needs every voter.
             return first.Leader is null || Map.Keepers.Count == 0 ? first.Obstacle : null;
         }

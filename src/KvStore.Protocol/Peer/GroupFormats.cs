@@ -25,7 +25,7 @@ internal static class GroupFormats
         new ByteFormat<PeerMessage, MapAnswer>(
             (byte)'v',
             Write,
-            static (ref from) => new(new(from.UInt64()), from.Vote()),
+            static (ref from) => new(new(from.UInt64()), from.Vote()) { HasLostVotes = from.Flag() },
             static m => SizeOf(m.Vote.Value)),
         new ByteFormat<PeerMessage, PlanRequest>((byte)'l', Write, ReadPlan),
         new ByteFormat<PeerMessage, SyncRequest>(
@@ -147,6 +147,7 @@ internal static class GroupFormats
     {
         to.UInt64(answer.Keeper.Value);
         to.Vote(answer.Vote);
+        to.Flag(answer.HasLostVotes);
     }
 
     private static void Write(ByteWriter to, PlanRequest request)

@@ -143,7 +143,7 @@ public sealed class PeerCodecTests
         new MapUpdate(new(1), Moving),
         new MapUpdate(new(1), Moving) { Users = UserRegistry.Empty.With("ann", "on", nowMs: 2) },
         new MapProposal(1, 2, new(3, new(4)), Moving),
-        new MapAnswer(new(1), new(2, new(3, new(4)), new(3, new(4)), Moving)),
+        new MapAnswer(new(1), new(2, new(3, new(4)), new(3, new(4)), Moving)) { HasLostVotes = true },
         new PlanRequest(new(1), 2, Moving.Groups, 3),
         new SyncRequest(Vector),
         new SlotChunk(1, 2, 3, IsLast: true, default),

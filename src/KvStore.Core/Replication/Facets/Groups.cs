@@ -121,6 +121,10 @@ public sealed class Groups
 
     private bool IsRebalancer => _context.Leader.IsActive && (Map.Epoch > 0 ? Map.FirstGroup == Name : MayFound);
 
+    // A keeper that has lost votes has the same map decided for another epoch, and is a full keeper from then on.
+    private bool RenewsMap =>
+        _store.HasLostVotes && _context.Leader.IsEligible && Map.Keepers.Contains(_context.Identity.ReplicaId);
+
     // Once all are known to have no map, the default group makes the first one, or else the group of the first seed.
     private bool MayFound =>
         _directory.Others.All(static n => n.Epoch == 0)
@@ -176,6 +180,8 @@ public sealed class Groups
     }
 
     internal void MemberRemoved(string member) => _directory.Remove(member, Map);
+
+    internal void LoseVotes() => _store.LoseVotes();
 
     internal void Tick()
     {
@@ -252,10 +258,11 @@ public sealed class Groups
             while (_post.Loopback.TryDequeue(out var message))
                 Handle(message);
             Settle();
-            if (!IsRebalancer)
+            if (!IsRebalancer && !RenewsMap)
                 continue;
             NodeCard[] live = [.. Nodes.Where(n => IsAlive(n.Replica))];
-            var wanted = _rebalancer.Next(Map, live);
+            var wanted = (IsRebalancer ? _rebalancer.Next(Map, live) : null)
+                ?? (RenewsMap ? Map with { Epoch = Map.Epoch + 1 } : null);
             // During a move the next epoch is prepared in advance, which shortens the fence.
             if (wanted is not null || Map.Move is not null)
                 _proposer.Propose(wanted, live);

@@ -109,8 +109,12 @@ public sealed class Persistence
     /// <summary>Replays one item of a snapshot or the log, in written order. Replaying it twice is harmless.</summary>
     public void Restore(LogItem item) => _recovery.Restore(item);
 
-    /// <summary>Reports that stored data may be lost. The replica votes again after comparing with all peers.</summary>
-    public void ForgetVote() => _quorum.Electorate.Forget();
+    /// <summary>Reports that stored data may be lost. The replica is in no majority until it has caught up.</summary>
+    public void ForgetVote()
+    {
+        _quorum.Electorate.Forget();
+        _groups.LoseVotes();
+    }
 
     /// <summary>Logs a new clock reservation with the next flush, unless a sufficient one is in flight.</summary>
     public void ExtendClockReservation() => _clock.Extend();

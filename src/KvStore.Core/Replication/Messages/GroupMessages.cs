@@ -107,6 +107,9 @@ public enum NodeTraits
 
     /// <summary>It is reading its data folder, so its card may be incomplete.</summary>
     Recovering = 64,
+
+    /// <summary>It has accepted damage, and may have forgotten its votes on the slot map.</summary>
+    HasLostVotes = 128,
 }
 
 /// <summary>How far a node has come with its part of a move.</summary>
@@ -166,7 +169,11 @@ public sealed record MapUpdate(IncarnationId Replica, SlotMap Map) : GroupMessag
 public sealed record MapProposal(ulong Lineage, long Epoch, VersionStamp Ballot, SlotMap? Value) : GroupMessage;
 
 /// <summary>A keeper's vote, once it is on disk. If it is lost, the proposal is repeated.</summary>
-public sealed record MapAnswer(ReplicaId Keeper, MapVote Vote) : GroupMessage;
+public sealed record MapAnswer(ReplicaId Keeper, MapVote Vote) : GroupMessage
+{
+    /// <summary>True if the keeper may have forgotten an earlier vote, so that it counts for no majority.</summary>
+    public bool HasLostVotes { get; init; }
+}
 
 /// <summary>A keeper's state in the Paxos instance for one epoch.</summary>
 /// <param name="Epoch">The epoch.</param>

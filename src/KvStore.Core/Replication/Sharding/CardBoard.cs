@@ -57,6 +57,7 @@ internal sealed class CardBoard(
         | (_context.Leader.IsActive ? NodeTraits.Leader : NodeTraits.None)
         | (Votes(_context.Identity.ReplicaId) ? NodeTraits.Voter : NodeTraits.None)
         | (parts.Store.Map.HasMoved ? NodeTraits.HasMoved : NodeTraits.None)
+        | (parts.Store.HasLostVotes ? NodeTraits.HasLostVotes : NodeTraits.None)
         | (lifecycle.IsRecovering ? NodeTraits.Recovering : NodeTraits.None)
         | (_context.Settings.Group.IsFounder ? NodeTraits.Founder : NodeTraits.None);
 

@@ -37,7 +37,26 @@ internal sealed class MapIntake(
         && (registrations.ReportOf(registrations.Donor)?.Status.MapEpoch ?? 0) <= store.Map.Epoch
         && (store.Map.Epoch > 0 || !directory.AwaitsCards)
         && users.IsCurrent
+        && (!registrations.Vote.IsDamaged || HasWitness)
         && (Stranger is not null || !directory.Others.Any(card => directory.IsAlive(card.Replica) && IsNewer(card)));
+
+    // A damaged log may lack a fence that this replica acknowledged. Each peer of that time has it, and a group that
+    // received the slots has a later map.
+    private bool HasWitness
+    {
+        get
+        {
+            var own = context.Settings.Group.Name;
+            var heard = directory.Others.Where(c => directory.IsAlive(c.Replica) && !c.Is(NodeTraits.Recovering))
+                .ToLookup(static c => c.Group, StringComparer.Ordinal);
+            return heard[own].Any(c => c.Is(NodeTraits.Serving) || WasComplete(c.ReplicaId))
+                || store.Map.Groups.Select(static g => g.Name)
+                    .Concat(directory.ForeignMembers.Select(static m => m.Group))
+                    .All(group => group == own || group == SlotMap.SpareGroup || heard.Contains(group));
+
+            bool WasComplete(ReplicaId peer) => registrations.Registry.Find(peer) is { Complete: true };
+        }
+    }
 
     // It has nothing to lose, and the group that made its map is gone or has joined another cluster.
     private bool IsOrphan =>

@@ -36,8 +36,9 @@ internal sealed class MapKeeper(ReplicaContext context, Lifecycle lifecycle, Map
     {
         if (_proposers.Count == 0 || !store.IsDurable)
             return;
+        var answer = new MapAnswer(context.Identity.ReplicaId, store.Vote) { HasLostVotes = store.HasLostVotes };
         foreach (var proposer in _proposers)
-            post.Send(proposer, new MapAnswer(context.Identity.ReplicaId, store.Vote));
+            post.Send(proposer, answer);
         _proposers.Clear();
     }
 }

@@ -11,6 +11,7 @@ namespace KvStore.Core.Replication.Sharding;
 internal sealed class MapProposer(ReplicaContext context, Registrations registrations, MapStore store, GroupPost post)
 {
     private readonly Dictionary<ReplicaId, MapVote> _votes = [];
+    private readonly HashSet<ReplicaId> _damaged = [];
     private MapProposal? _proposal;
     private ulong _highestRound;
     private long _repeatAtMs;
@@ -36,6 +37,8 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
             return;
         _highestRound = Math.Max(_highestRound, answer.Vote.Promised.Clock);
         _isOutbid |= answer.Vote.Promised > _proposal.Ballot;
+        if (answer.HasLostVotes && registrations.Registry.Find(answer.Keeper) is not null)
+            _damaged.Add(answer.Keeper);
         // A late promise must not replace the same keeper's acceptance.
         if (answer.Vote.Promised == _proposal.Ballot
             && registrations.Registry.Find(answer.Keeper) is not null
@@ -58,6 +61,7 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
             || (context.ElapsedMs >= _repeatAtMs && _isOutbid))
         {
             _votes.Clear();
+            _damaged.Clear();
             _isOutbid = false;
             Send(new(map.Lineage, map.Epoch + 1, new(++_highestRound, context.Identity.Incarnation), Value: null));
         }
@@ -74,6 +78,8 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
         }
         else if ((_votes.Values.MaxBy(static v => v.Accepted)!.Value ?? wanted) is { } chosen)
         {
+            if (_votes.Values.All(static v => v.Value is null))
+                store.NoteNextUndecided();
             Send(_proposal with { Value = chosen });
         }
     }
@@ -83,10 +89,10 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
         var registry = registrations.Registry;
         var keepers = store.Map.Keepers.Where(k => registry.Find(k) is not { Forgotten: true }).ToArray();
         var majority = (store.Map.Keepers.Count / 2) + 1;
-        if (keepers.Count(Agrees) >= majority)
+        if (keepers.Count(k => Agrees(k) && !_damaged.Contains(k)) >= majority)
             return true;
-        // The first map has no keepers, and a majority of later ones may have lost their data. Then all that are left
-        // must agree, or all voters if none is left, and no lost keeper's decision may have reached another group.
+        // The first map has no keepers, and a majority of later ones may have lost their data or votes. Then all that
+        // are left must agree, or all voters if none is left, and no lost decision may have reached another group.
         if (!Array.Exists(keepers, k => registry.Find(k) is not null))
             keepers = Voters;
         return _isMapNewest && keepers.Length > 0 && Array.TrueForAll(keepers, Agrees);

@@ -12,15 +12,22 @@ namespace KvStore.Core.Replication.Sharding;
 /// </summary>
 internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents contents)
 {
+    /// <summary>Stored in place of the vote's epoch, which the map implies, while votes may be lost.</summary>
+    private const long LostVotesMark = long.MaxValue;
+
     // Counts of changes: written, covered by the sync in flight, and synced.
     private long _written;
     private long _syncing;
     private long _synced;
     private long _syncingEpoch;
+    private bool _wasNextUndecided;
 
     public SlotMap Map { get; private set; } = SlotMap.Initial;
 
     public MapVote Vote { get; private set; } = MapVote.None;
+
+    /// <summary>True from accepted damage until the next epoch is one that it cannot have voted in.</summary>
+    public bool HasLostVotes { get; private set; }
 
     /// <summary>The ranges of this replica's group.</summary>
     public RangeSet Owned { get; private set; } = Hide(contents, SlotMap.Initial[context.Settings.Group.Name].Owned);
@@ -31,10 +38,14 @@ internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents co
     public bool IsDurable => _synced == _written || !context.Settings.Durable;
 
     /// <summary>What a snapshot must contain; null if there is nothing.</summary>
-    public SlotMapItem? Item => Map.Epoch == 0 && Vote.Epoch == 0 ? null : new(Map, Vote);
+    public SlotMapItem? Item => Map.Epoch == 0 && Vote.Epoch == 0 && !HasLostVotes ? null : Stored;
+
+    private SlotMapItem Stored => new(Map, HasLostVotes ? Vote with { Epoch = LostVotesMark } : Vote);
 
     public void Adopt(SlotMap map)
     {
+        HasLostVotes &= !_wasNextUndecided || map.Lineage != Map.Lineage;
+        _wasNextUndecided = false;
         Use(map, Vote.Epoch > map.Epoch && map.Lineage == Map.Lineage ? Vote : MapVote.None);
         Persist();
         Changed?.Invoke();
@@ -46,9 +57,22 @@ internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents co
         Persist();
     }
 
+    /// <summary>The log may lack maps and votes that this replica had.</summary>
+    public void LoseVotes()
+    {
+        (HasLostVotes, _wasNextUndecided) = (true, false);
+        Persist();
+    }
+
+    /// <summary>
+    /// This process has found the next epoch undecided. So no earlier process had its map, or voted on a later one.
+    /// </summary>
+    public void NoteNextUndecided() => _wasNextUndecided = true;
+
     public void Restore(SlotMapItem item)
     {
-        Use(item.Map, item.Vote);
+        HasLostVotes = item.Vote.Epoch == LostVotesMark;
+        Use(item.Map, HasLostVotes ? item.Vote with { Epoch = item.Map.Epoch + 1 } : item.Vote);
         // Recovery may have read it from the page cache. Every start writes to the log, so a sync follows.
         _written++;
         Changed?.Invoke();
@@ -75,7 +99,7 @@ internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents co
     private void Persist()
     {
         _written++;
-        log.Persist(new SlotMapItem(Map, Vote));
+        log.Persist(Stored);
         if (!context.Settings.Durable)
             context.MapEpoch = Map.Epoch;
     }
