@@ -38,7 +38,10 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["conflicts"] = new(0, 1, "[COUNT]"),
         ["shards"] = new(0, 0, ""),
         ["rebalance"] =
-            new(0, 0, "", ["--yes"], ["--cancel", "--discard-strays"]) { Options = ["--drain", "--throttle"] },
+            new(0, 0, "", ["--yes"], ["--cancel", "--discard-strays"])
+            {
+                Options = ["--drain", "--undrain", "--throttle"],
+            },
         ["certs"] = new(2, int.MaxValue, "create DIR HOST ... | show FILE ..."),
     };
 

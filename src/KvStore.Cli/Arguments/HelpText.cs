@@ -71,6 +71,7 @@ internal static class HelpText
           rebalance [--yes]                spread the slots evenly over the groups; shows the plan and asks first.
                                            If a rebalance is running, show its progress. Ctrl-C does not stop it
             --drain GROUP                  move all slots off a group, so that its nodes can be stopped; repeatable
+            --undrain GROUP                give a drained group its share of the slots again; repeatable
             --throttle N                   copy at most N keys and members per second; 0 for no limit
             --discard-strays               let a receiver delete keys that it stores in slots that it does not own
             --cancel                       stop the running rebalance, or dismiss the error of the last one

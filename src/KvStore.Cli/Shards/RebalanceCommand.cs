@@ -16,16 +16,21 @@ namespace KvStore.Cli.Shards;
 internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
 {
     private readonly string[] _drained = [.. line.Data!.Options["--drain"]];
+    private readonly string[] _undrained = [.. line.Data.Options["--undrain"]];
     private readonly string? _throttle = line.Data.Options["--throttle"].LastOrDefault();
 
-    private string[] DrainWords => _drained.Length > 0 ? ["DRAIN", .. _drained] : [];
+    private string[] DrainWords =>
+    [
+        .. _undrained.SelectMany(static group => (string[])["UNDRAIN", group]),
+        .. _drained.Length > 0 ? _drained.Prepend("DRAIN") : [],
+    ];
 
     /// <summary>Runs the verb and returns the exit code.</summary>
     public async Task<int> RunAsync()
     {
         var cancels = line.Data!.Flags.Contains("--cancel");
         if (cancels && line.Data.Options.Count > 0)
-            throw new UsageException("rebalance --cancel takes neither --drain nor --throttle");
+            throw new UsageException("rebalance --cancel takes neither --drain, --undrain nor --throttle");
         if (_throttle is not null && !int.TryParse(_throttle, NumberStyles.None, CultureInfo.InvariantCulture, out _))
             throw new UsageException($"--throttle takes entries per second, or 0 for no limit, not '{_throttle}'");
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
@@ -41,7 +46,7 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
             status = await watch.UntilEndAsync(0);
         var plan = await connection.AskAsync(["KVSHARDS", "PLAN", .. DrainWords]);
         if (plan.Number("changes") == 0)
-            return Finish(status, isCleaningUp ? Done(status) : "nothing to do: the slots are spread evenly");
+            return Finish(status, isCleaningUp ? Done(status) : NothingToDo(plan));
         if (!await ConfirmAsync(plan))
             return ExitCode.ErrorReply;
         string[] discard = line.Data.Flags.Contains("--discard-strays") ? ["DISCARDSTRAYS"] : [];
@@ -64,6 +69,17 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
     private static string Shares(Reply reply, string field) =>
         string.Join(", ", reply.Field("groups").Items.Select(group => $"{group.Text("name")} {group.Number(field)}"));
 
+    private static string NothingToDo(Reply plan)
+    {
+        var drained = plan.Field("groups").Items.Where(static group => group.Number("draining") != 0)
+            .Select(static group => group.Text("name")).ToList();
+        return drained.Count == 0
+            ? "nothing to do: the slots are spread evenly"
+            : $"nothing to do: a drained group gets no slots; slots: {Shares(plan, "slots")}\n"
+                + $"to use {string.Join(", ", drained)} again: kv rebalance "
+                + $"--undrain {string.Join(" --undrain ", drained)}";
+    }
+
     private static string Done(Reply status) => $"done; slots: {Shares(status, "slots")}";
 
     private static Reply? Group(Reply reply, string name) =>
@@ -82,6 +98,8 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
     {
         if (Array.Find(_drained, name => Group(status, name)?.Number("target-slots") != 0) is { } kept)
             throw new FailedException($"the running rebalance does not drain {kept}; wait for it, or use --cancel");
+        if (Array.Find(_undrained, name => Group(status, name)?.Number("target-slots") is null or 0) is { } empty)
+            throw new FailedException($"the running rebalance gives {empty} no slots; wait for it, or use --cancel");
         if (_throttle is not null)
             await connection.AskAsync("KVSHARDS", "THROTTLE", _throttle);
         if (!line.Json)

@@ -42,16 +42,18 @@ internal sealed class ShardPlan
     /// <summary>Makes a plan, or says why there can be none.</summary>
     /// <param name="status">The cluster.</param>
     /// <param name="drained">The groups to empty. Groups that were drained earlier stay empty.</param>
+    /// <param name="undrained">The groups that get slots again, although they were drained earlier.</param>
     /// <param name="plan">The plan.</param>
     /// <param name="refusal">The reason, as a sentence.</param>
     public static bool TryCreate(
         ShardStatus status,
-        IReadOnlyCollection<string> drained,
+        IReadOnlySet<string> drained,
+        IReadOnlySet<string> undrained,
         [NotNullWhen(true)] out ShardPlan? plan,
         [NotNullWhen(false)] out string? refusal)
     {
-        var groups = Candidates(status, drained);
-        refusal = RefusalOfRequest(status, drained, groups);
+        var groups = Candidates(status, drained, undrained);
+        refusal = RefusalOfRequest(status, drained, undrained, groups);
         plan = refusal is null ? new(status, RebalancePlanner.Balance(groups)) : null;
         refusal ??= plan!.RefusalByNodes(status);
         return refusal is null;
@@ -59,21 +61,25 @@ internal sealed class ShardPlan
 
     // A group without slots whose nodes are gone counts as drained, so that the map forgets it. Naming a group that is
     // still forming only leaves it out of this plan.
-    private static List<GroupSlots> Candidates(ShardStatus status, IReadOnlyCollection<string> drained) =>
+    private static List<GroupSlots> Candidates(
+        ShardStatus status, IReadOnlySet<string> drained, IReadOnlySet<string> undrained) =>
     [
         .. from candidate in status.Groups
-           let isNamed = drained.Contains(candidate.Name, StringComparer.Ordinal)
+           let isNamed = drained.Contains(candidate.Name)
            let isGone = candidate.Slots.Owned.IsEmpty && !candidate.Live.Any()
            let isNew = !status.Map.Groups.Contains(candidate.Slots)
            where !isNew || !(isGone || (isNamed && candidate.Shortfall is not null))
-           select candidate.Slots with { IsDraining = candidate.Slots.IsDraining || isNamed || isGone },
+           let staysEmpty = (candidate.Slots.IsDraining || isGone) && !undrained.Contains(candidate.Name)
+           select candidate.Slots with { IsDraining = isNamed || staysEmpty },
     ];
 
     private static string? RefusalOfRequest(
-        ShardStatus status, IReadOnlyCollection<string> drained, List<GroupSlots> groups)
+        ShardStatus status, IReadOnlySet<string> drained, IReadOnlySet<string> undrained, List<GroupSlots> groups)
     {
-        if (drained.FirstOrDefault(name => !status.Groups.Any(g => g.Name == name)) is { } unknown)
+        if (drained.Concat(undrained).FirstOrDefault(name => !status.Groups.Any(g => g.Name == name)) is { } unknown)
             return $"there is no group '{unknown}'; KVSHARDS STATUS lists them";
+        if (drained.FirstOrDefault(undrained.Contains) is { } both)
+            return $"group {both} cannot be both drained and undrained";
         if (status.IsRebalancing)
             return "a rebalance is running; wait for it, or cancel it";
         if (groups.TrueForAll(static g => g.IsDraining))

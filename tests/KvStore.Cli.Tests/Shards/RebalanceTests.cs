@@ -66,6 +66,29 @@ public sealed class RebalanceTests : IDisposable
     }
 
     [Fact]
+    public async Task After_a_drain_it_names_the_drained_group_and_the_option_that_undoes_the_drain()
+    {
+        (await RunAsync("rebalance --drain g1 --yes")).ShouldBe(ExitCode.Ok, _kv.Error);
+        (await RunAsync("rebalance --yes")).ShouldBe(ExitCode.Ok, _kv.Error);
+        _kv.Output.ShouldStartWith(
+            "nothing to do: a drained group gets no slots; slots: g1 0, g2 16384\n"
+            + "to use g1 again: kv rebalance --undrain g1\n");
+
+        (await RunAsync("rebalance --undrain g1 --yes")).ShouldBe(ExitCode.Ok, _kv.Error);
+        _kv.Output.ShouldEndWith("done; slots: g1 8192, g2 8192\n");
+        (await RunAsync("rebalance --yes")).ShouldBe(ExitCode.Ok, _kv.Error);
+        _kv.Output.ShouldBe("nothing to do: the slots are spread evenly\n");
+    }
+
+    [Fact]
+    public async Task A_running_drain_is_not_taken_for_its_undoing()
+    {
+        await RunAsync("KVSHARDS START THROTTLE 1 DRAIN g1");
+        (await RunAsync("rebalance --undrain g1 --yes")).ShouldBe(ExitCode.ErrorReply);
+        _kv.Error.ShouldContain("the running rebalance gives g1 no slots");
+    }
+
+    [Fact]
     public async Task It_attaches_to_a_running_rebalance_and_changes_its_throttle()
     {
         await RunAsync("KVSHARDS START THROTTLE 1");

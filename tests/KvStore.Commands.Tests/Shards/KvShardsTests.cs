@@ -133,6 +133,30 @@ public sealed class KvShardsTests
     }
 
     [Fact]
+    public void UNDRAIN_gives_a_drained_group_slots_again_also_while_another_is_drained()
+    {
+        using var cluster = new ShardCluster("g1-1", "g2-1");
+        cluster.Ask("g1-1", "KVSHARDS START DRAIN g1").ShouldBe("OK");
+        cluster.RunUntil(() => cluster.Ask("g2-1", "KVSHARDS STATUS").Contains("g1 | drained | 0 slots"));
+        cluster.Ask("g2-1", "KVSHARDS PLAN UNDRAIN g9").ShouldContain("there is no group 'g9'");
+        cluster.Ask("g2-1", "KVSHARDS PLAN UNDRAIN").ShouldContain("syntax error");
+        cluster.Ask("g2-1", "KVSHARDS PLAN UNDRAIN g1 DRAIN g1").ShouldContain("both drained and undrained");
+        cluster.Ask("g2-1", "KVSHARDS START UNDRAIN g1 DRAIN g2").ShouldBe("OK");
+        cluster.RunUntil(() => cluster.Ask("g1-1", "KVSHARDS STATUS").Contains("g2 | drained | 0 slots"));
+        cluster.Ask("g1-1", "KVSHARDS STATUS").ShouldContain("g1 | ready | 16384 slots");
+    }
+
+    [Fact]
+    public void A_voter_that_accepted_damage_is_named_while_the_slot_map_waits_for_another()
+    {
+        using var cluster = new ShardCluster("g1-1", "g1-2", "g1-3", "g2-1");
+        cluster.Net.Kill(cluster["g1-3"].Replica);
+        cluster.Net.Turn(cluster["g1-2"].Replica, static replica => replica.Persistence.ForgetVote());
+        cluster.Net.Run(3_000);
+        cluster.Ask("g1-1", "KVSHARDS START").ShouldContain("needs all of its voters, because g1-2 accepted damage");
+    }
+
+    [Fact]
     public void A_request_that_is_lost_is_repeated_and_one_that_is_never_answered_times_out()
     {
         using var cluster = new ShardCluster("g1-1", "g2-1");

@@ -40,3 +40,18 @@ test("A rebalance is planned, followed on the slot map, and sped up until it is 
   await page.getByRole("img", { name: "g1 owns 8,192 slots, g2 owns 8,192 slots" }).waitFor();
   assert.deepEqual(await second.redis.mget(keys), keys);
 });
+
+test("A drained group is named, and gets slots again when the drain is undone", async t => {
+  const [first] = await startCluster(t, ["g1", "g2"]);
+  const page = await openConsole(t, first, "overview");
+  await page.getByRole("img", { name: "g1 owns 16,384 slots, g2 owns 0 slots" }).waitFor();
+  await first.redis.call("KVSHARDS", "START", "DRAIN", "g2");
+
+  await link(page, "Operations").click();
+  await button(page, "Plan a rebalance").click();
+  await see(dialog(page), "A drained group gets no slots: g2.");
+  await page.getByRole("combobox", { name: "Drained group to use again" }).selectOption("g2");
+  await cell(dialog(page), "8,192").waitFor();
+  await answer(page, "Start");
+  await see(dialog(page), "Done. Slots: g1 8,192, g2 8,192.");
+});

@@ -12,14 +12,14 @@ internal static class KvShardsCommands
     public static void Status(ref CommandContext context) => ShardReplies.WriteStatus(
         ShardStatus.Of(context.Replica), context.Server.NodeName, context.Replica.Groups.Self.ReplicaId, context.Reply);
 
-    /// <summary><c>PLAN [DRAIN group …]</c>.</summary>
+    /// <summary><c>PLAN [UNDRAIN group]… [DRAIN group …]</c>.</summary>
     public static void Plan(ref CommandContext context)
     {
         if (ReadPlan(ref context, 2) is { } plan)
             ShardReplies.WritePlan(plan, context.Reply);
     }
 
-    /// <summary><c>START [PLAN id] [THROTTLE entries] [DISCARDSTRAYS] [DRAIN group …]</c>.</summary>
+    /// <summary><c>START [PLAN id] [THROTTLE entries] [DISCARDSTRAYS]</c>, then the groups as in PLAN.</summary>
     public static void Start(ref CommandContext context)
     {
         if (TryResume(ref context))
@@ -87,6 +87,9 @@ internal static class KvShardsCommands
     // Null after an error reply.
     private static ShardPlan? ReadPlan(ref CommandContext context, int at)
     {
+        var undrained = new HashSet<string>(StringComparer.Ordinal);
+        for (; at + 1 < context.Count && context.Is(at, "UNDRAIN"u8); at += 2)
+            undrained.Add(context.Text(at + 1));
         if (at < context.Count && (!context.Is(at, "DRAIN"u8) || at + 1 == context.Count))
         {
             context.Reply.Error(Errors.Syntax);
@@ -95,7 +98,7 @@ internal static class KvShardsCommands
         var drained = new HashSet<string>(StringComparer.Ordinal);
         while (++at < context.Count)
             drained.Add(context.Text(at));
-        if (ShardPlan.TryCreate(ShardStatus.Of(context.Replica), drained, out var plan, out var refusal))
+        if (ShardPlan.TryCreate(ShardStatus.Of(context.Replica), drained, undrained, out var plan, out var refusal))
             return plan;
         context.Reply.Answer(refusal);
         return null;

@@ -31,13 +31,14 @@ internal static class ShardTable
         },
         new(Group, "kvshards|plan", -2, Asks, NoKey, KvShardsCommands.Plan)
         {
-            Syntax = "[DRAIN group [group ...]]",
+            Syntax = "[UNDRAIN group [UNDRAIN group ...]] [DRAIN group [group ...]]",
             Summary = "Return the moves that would spread the slots evenly, without starting them",
             Since = Since,
         },
         new(Group, "kvshards|start", -2, Changes, NoKey, KvShardsCommands.Start)
         {
-            Syntax = "[PLAN id] [THROTTLE entries-per-second] [DISCARDSTRAYS] [DRAIN group [group ...]]",
+            Syntax = "[PLAN id] [THROTTLE entries-per-second] [DISCARDSTRAYS] [UNDRAIN group [UNDRAIN group ...]] "
+                + "[DRAIN group [group ...]]",
             Summary = "Start a rebalance; with an id, only if the plan is still the same",
             Since = Since,
         },

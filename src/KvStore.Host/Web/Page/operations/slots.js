@@ -13,21 +13,33 @@ const speedField = input => field("Keys and members a second; 0 for no limit", i
 
 export async function rebalance() {
   const drain = select([["", "none"], ...cluster.groups.map(({ name }) => name)]);
-  const drainWords = () => (drain.value ? ["DRAIN", drain.value] : []);
+  let plan = await ask(["KVSHARDS", "PLAN"]);
+  const drained = drainedIn(plan);
+  const undrain = select([["", "none"], ...drained]);
+  const drainWords = () => [
+    ...(undrain.value ? ["UNDRAIN", undrain.value] : []),
+    ...(drain.value ? ["DRAIN", drain.value] : []),
+  ];
   const speed = speedInput();
   const moves = h("div");
-  let plan = await ask(["KVSHARDS", "PLAN"]);
   fill(moves, describePlan(plan));
-  drain.onchange = async () => {
-    const chosen = drain.value;
+  drain.onchange = undrain.onchange = async () => {
+    const chosen = drainWords().join(" ");
     plan = null;
     fill(moves, empty("Planning"));
     const result = await ask(["KVSHARDS", "PLAN", ...drainWords()]).catch(error => error);
-    if (chosen === drain.value) fill(moves, result instanceof Error ? problem(result) : describePlan((plan = result)));
+    if (chosen !== drainWords().join(" ")) return;
+    fill(moves, result instanceof Error ? problem(result) : describePlan((plan = result)));
   };
   return {
     title: "Rebalance",
-    body: [field("Group to drain", drain), moves, speedField(speed), empty(goesOn)],
+    body: [
+      field("Group to drain", drain),
+      ...(drained.length ? [field("Drained group to use again", undrain)] : []),
+      moves,
+      speedField(speed),
+      empty(goesOn),
+    ],
     verb: "Start",
     async run(progress) {
       if (!plan?.changes) return "Nothing was started, because there is no plan with changes.";
@@ -60,11 +72,13 @@ export const cancel = () => ({
   },
 });
 
-function describePlan({ changes, moves }) {
-  const rows = moves.map(({ from, to, slots, keys, bytes }) => [from, to, whole(slots), whole(keys), size(bytes)]);
-  return changes
-    ? table("Moves", ["From", "To", "#Slots", "#Keys", "#Size"], rows)
-    : empty("The slots are spread evenly.");
+const drainedIn = ({ groups }) => groups.filter(({ draining }) => draining).map(({ name }) => name);
+
+function describePlan(plan) {
+  const rows = plan.moves.map(({ from, to, slots, keys, bytes }) => [from, to, whole(slots), whole(keys), size(bytes)]);
+  if (plan.changes) return table("Moves", ["From", "To", "#Slots", "#Keys", "#Size"], rows);
+  const drained = drainedIn(plan).join(", ");
+  return empty(drained ? `A drained group gets no slots: ${drained}.` : "The slots are spread evenly.");
 }
 
 async function follow(plan, { report, signal }) {
