@@ -30,9 +30,9 @@ internal sealed class RunView(
     /// <summary>A view of each group; only this one if there is a single group.</summary>
     public IReadOnlyList<RunView> Groups => field ??= plan.Groups == 1 ? [this] :
     [
-        .. cluster.Machines.Take(plan.Groups).Select(m => new RunView(plan, cluster, history, queue, random, coverage)
+        .. plan.GroupNames.Select(group => new RunView(plan, cluster, history, queue, random, coverage)
         {
-            Group = m.Group, Ledger = Ledger, Values = Values, Elements = Elements, Origins = Origins,
+            Group = group, Ledger = Ledger, Values = Values, Elements = Elements, Origins = Origins,
         }),
     ];
 

@@ -15,14 +15,17 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
     /// <summary>The host, and the node's name.</summary>
     public string Name { get; } = $"n{index + 1}";
 
-    /// <summary>The name of its group.</summary>
-    public string Group { get; init; } = SlotMap.DefaultGroup;
+    /// <summary>The name of its group. It changes only when a spare is placed.</summary>
+    public string Group { get; set; } = SlotMap.DefaultGroup;
+
+    /// <summary>True while it waits to be placed in a group.</summary>
+    public bool IsSpare => Group == SlotMap.SpareGroup;
 
     /// <summary>The wall clock.</summary>
     public MachineClock Clock => clock;
 
-    /// <summary>The disk; null where everything is in memory.</summary>
-    public SimulatedDisk? Disk => disk;
+    /// <summary>The disk; null where everything is in memory, as on a spare.</summary>
+    public SimulatedDisk? Disk => IsSpare ? null : disk;
 
     /// <summary>The process that runs, or the last one that did; null before the first.</summary>
     public NodeProcess? Process { get; set; }
@@ -57,7 +60,10 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
     /// True when a node may refuse to start: the disk was damaged, or lost power while it wrote in any order and every
     /// reply waited for a sync.
     /// </summary>
-    public bool MayRefuseStart { get; set; }
+    public bool MayRefuseStart { get => field || AcceptsDamage; set; }
+
+    /// <summary>Whether it is started with <c>kv.log.accept-damage</c>, which stays set until it has served.</summary>
+    public bool AcceptsDamage { get; set; }
 
     /// <inheritdoc/>
     public override string ToString() => Name;

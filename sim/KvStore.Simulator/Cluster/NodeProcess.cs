@@ -29,6 +29,7 @@ internal sealed class NodeProcess
     private SlotMap _map = SlotMap.Initial;
     private StoreActor? _store;
     private ActorCell? _cell;
+    private IActorRef? _lateEvents;
     private long _rebuilds;
     private bool _isRecovered;
     private bool _isComplete;
@@ -120,6 +121,12 @@ internal sealed class NodeProcess
     /// <summary>True once it has begun to drain its clients.</summary>
     public bool IsStopping => _node.Endpoints.IsStopping;
 
+    /// <summary>True once it has been asked to leave the cluster.</summary>
+    public bool IsLeaving { get; private set; }
+
+    /// <summary>The group in which this spare should start again; null until it is placed.</summary>
+    public string? PlacedIn => _node.Placed is { IsCompleted: true } placed ? placed.Result : null;
+
     /// <summary>The batches that clients have sent and that it has not finished.</summary>
     public int OpenBatches { get; set; }
 
@@ -196,7 +203,25 @@ internal sealed class NodeProcess
     }
 
     /// <summary>Asks it to leave the cluster and to end.</summary>
-    public void Leave() => _ = _node.StopAsync();
+    public void Leave()
+    {
+        IsLeaving = true;
+        _ = _node.StopAsync();
+    }
+
+    /// <summary>Holds back the store's membership events until then, and keeps their order.</summary>
+    public void DelayMembershipEvents(EventQueue queue, TimeSpan until)
+    {
+        if (_lateEvents is null)
+        {
+            var store = _cell!.Self;
+            _lateEvents = _system.ActorOf(Props.Create(() => new LateEvents(store, queue, Lifetime)));
+            Membership.Unsubscribe(store);
+            Membership.Subscribe(
+                _lateEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
+        }
+        _lateEvents.Tell(new LateEvents.HoldUntil(until), ActorRefs.NoSender);
+    }
 
     /// <summary>Leaves after the steps that a real node's gateway adds to the shutdown.</summary>
     public async Task DrainAndLeaveAsync()

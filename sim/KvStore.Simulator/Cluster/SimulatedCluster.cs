@@ -44,6 +44,9 @@ internal sealed class SimulatedCluster
     /// <summary>Those with a process.</summary>
     public IEnumerable<Machine> Running => _machines.Where(static m => m.IsRunning);
 
+    /// <summary>The group whose turn it is to get a machine.</summary>
+    public string NextGroup => $"g{(_machines.Count % _plan.Groups) + 1}";
+
     /// <summary>The network between them.</summary>
     public SimulatedNetwork Network { get; }
 
@@ -87,7 +90,7 @@ internal sealed class SimulatedCluster
                 Streams.Disk(_plan.Seed, index), _plan.Disks, (delay, action) => _queue.After(delay, action));
         var machine = new Machine(index, new MachineClock(_queue), disk)
         {
-            Group = group ?? $"g{(index % _plan.Groups) + 1}",
+            Group = group ?? NextGroup,
         };
         _machines.Add(machine);
         return machine;
@@ -106,13 +109,12 @@ internal sealed class SimulatedCluster
         var lifetime = new Lifetime();
         var time = machine.Clock.For(lifetime);
         var isFounder = asFounder
-            || (machine.Index < _plan.Nodes && machine.Group == SlotMap.DefaultGroup && !HasOrAwaitsCluster());
+            || (machine.Index < _plan.Nodes && machine.Group == FoundingGroup && !HasOrAwaitsCluster());
         var seeds = _machines.Where(other => other != machine && other.IsWanted).Select(AddressOf).ToList();
         if (isFounder)
             seeds.Insert(0, AddressOf(machine));
         var config = ConfigurationFactory.ParseString(Configuration(machine, seeds)).WithFallback(s_reference);
-        var replica = _plan.Replica with { Name = machine.Name };
-        var settings = new NodeSettings { Gateway = null, Durability = _plan.Durability, Replica = replica };
+        var settings = SettingsOf(machine);
         var engine = EngineSetup.Create()
             .WithDispatcher(new SimulatedDispatcher(_queue, _streams.Turns, lifetime))
             .WithTime(time)
@@ -187,6 +189,10 @@ internal sealed class SimulatedCluster
                 Recovered(machine);
             if (machine.Process.HasBegunRebuild())
                 RebuildBegun(machine);
+            if (machine.AcceptsDamage && machine.Process.Replica is { Ready: true, Groups.AwaitsSync: false })
+                machine.AcceptsDamage = false;
+            if (machine.Process is { PlacedIn: not null, IsLeaving: false })
+                machine.Process.Leave();
             if (!machine.Process.HasEnded)
                 continue;
             Note(
@@ -209,6 +215,19 @@ internal sealed class SimulatedCluster
     }
 
     private static readonly Config s_reference = ConfigurationFactory.ParseString(NodeSettings.Reference);
+
+    // The first group, unless it has been removed.
+    private string? FoundingGroup =>
+        _machines.Where(static m => m.IsWanted).Select(static m => m.Group).Min(StringComparer.Ordinal);
+
+    private NodeSettings SettingsOf(Machine machine)
+    {
+        var replica = _plan.Replica with { Name = machine.Name };
+        if (machine.IsSpare)
+            replica = replica with { Group = replica.Group with { ReplicationFactor = _plan.GroupSize } };
+        var durability = machine.Disk is null ? null : _plan.Durability! with { AcceptDamage = machine.AcceptsDamage };
+        return new NodeSettings { Gateway = null, Durability = durability, Replica = replica };
+    }
 
     private void OnMapChanged(Machine machine, SlotMap map)
     {

@@ -23,6 +23,8 @@ internal sealed class PlanOptions
         new("--collections") { Description = "As --leader, on lists, sets, sorted sets and streams, with blocking." };
     private readonly Option<bool> _groups =
         new("--groups") { Description = "Two or three groups, and an operator who keeps moving slots between them." };
+    private readonly Option<bool> _disasters =
+        new("--disasters") { Description = "With --groups: faults beyond the fault model, such as a lost group." };
 
     private readonly Option<bool> _calm =
         new("--calm") { Description = "No faults: sound networks, disks and clocks. No command may fail." };
@@ -42,6 +44,12 @@ internal sealed class PlanOptions
         command.Options.Add(_leader);
         command.Options.Add(_collections);
         command.Options.Add(_groups);
+        command.Options.Add(_disasters);
+        command.Validators.Add(result =>
+        {
+            if (result.GetValue(_disasters) && (!result.GetValue(_groups) || result.GetValue(_calm)))
+                result.AddError("--disasters needs --groups, and cannot be combined with --calm.");
+        });
     }
 
     /// <summary>The plan of a seed, with what was asked for.</summary>
@@ -68,7 +76,7 @@ internal sealed class PlanOptions
             plan = LeaderPlan.Of(plan);
         if (parsed.GetValue(_calm))
             plan = CalmPlan.Of(plan);
-        return parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
+        return parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan, parsed.GetValue(_disasters)) : plan;
     }
 
     /// <summary>What has to be said with a seed to have the same plan again.</summary>
@@ -80,7 +88,8 @@ internal sealed class PlanOptions
             if (parsed.GetValue(option) is { } value)
                 arguments.Add(string.Create(CultureInfo.InvariantCulture, $" {option.Name} {value}"));
         }
-        foreach (var option in (Option<bool>[])[_groups, _quorum, _linearizable, _leader, _collections, _calm])
+        Option<bool>[] switches = [_groups, _disasters, _quorum, _linearizable, _leader, _collections, _calm];
+        foreach (var option in switches)
         {
             if (parsed.GetValue(option))
                 arguments.Add($" {option.Name}");

@@ -20,10 +20,16 @@ internal static class ReplayCommand
         var logs = new Option<bool>("--logs") { Description = "Print everything that nodes log too." };
         var frames = new Option<bool>("--frames") { Description = "Print every message between nodes too." };
         var onlyPlan = new Option<bool>("--plan") { Description = "Print the plan, and run nothing." };
+        var saved = new Option<string?>("--out")
+        {
+            Description = "Write the plan to a file, and run nothing.",
+            HelpName = "FILE",
+        };
         var plans = new PlanOptions();
         var command = new Command(
             "replay",
             "Runs one seed again, which is the same to the last bit.") { seed, file, trace, logs, frames, onlyPlan };
+        command.Options.Add(saved);
         plans.AddTo(command);
         command.Validators.Add(result =>
         {
@@ -38,6 +44,8 @@ internal static class ReplayCommand
                 var plan = parsed.GetValue(file) is { } path
                     ? PlanFile.Read(path)
                     : plans.Draw(parsed, parsed.GetValue(seed)!.Value);
+                if (parsed.GetValue(saved) is { } target)
+                    return SavedPlans.TryWrite(plan, target, output, error) ? 0 : NoPlan;
                 if (parsed.GetValue(onlyPlan))
                 {
                     PlanText.Write(plan, output);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using KvStore.Simulator.Coverage;
 using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runs;
 
@@ -22,10 +23,17 @@ internal static class RunCommand
     {
         var sweeps = new SweepOptions(DefaultSeeds);
         var coverage = new Option<bool>("--coverage") { Description = "Print everything that was hit, and how often." };
+        var folder = new Option<string>("--failures")
+        {
+            Description = "The folder to which the plans of failing seeds are written.",
+            DefaultValueFactory = static _ => SavedPlans.DefaultFolder,
+            HelpName = "FOLDER",
+        };
         var plans = new PlanOptions();
         var command = new Command("run", "Runs seeds, and says what failed.");
         sweeps.AddTo(command);
         command.Options.Add(coverage);
+        command.Options.Add(folder);
         plans.AddTo(command);
         command.SetAction(parsed =>
         {
@@ -40,22 +48,23 @@ internal static class RunCommand
             {
                 summary.Add(result);
                 summary.Wall = wall;
-                Report(result, summary, plans.Arguments(parsed), progress, output);
+                Report(result, summary, plans.Arguments(parsed), parsed.GetValue(folder)!, progress, output);
                 return result.Violation is not null;
             });
             summary.Processor = processorTime?.Invoke() - processor;
             progress.Clear();
             summary.Write(output);
+            var targets = CoverageTargets.For(plans.Draw(parsed, settings.First));
             if (parsed.GetValue(coverage))
-                CoverageReport.WriteAll(summary.Coverage, output);
-            CoverageReport.WriteMissing(summary.Coverage, summary.Seeds, output);
+                CoverageReport.WriteAll(summary.Coverage, targets, output);
+            CoverageReport.WriteMissing(summary.Coverage, targets, summary.Seeds, output);
             return summary.Failed == 0 ? 0 : 1;
         });
         return command;
     }
 
     private static void Report(
-        RunResult result, SweepSummary sum, string arguments, SweepProgress progress, TextWriter output)
+        RunResult result, SweepSummary sum, string arguments, string folder, SweepProgress progress, TextWriter output)
     {
         if (result.Violation is { } violation)
         {
@@ -64,6 +73,8 @@ internal static class RunCommand
             output.WriteLine(
                 $"seed {result.Plan.Seed}: {violation.Invariant}: {(message.Length > MessageLength ? message[..MessageLength] + "…" : message)}");
             output.WriteLine($"  kv-sim replay {result.Plan.Seed}{arguments} --trace");
+            output.Write("  ");
+            SavedPlans.TryWrite(result.Plan, SavedPlans.PathOf(result.Plan, arguments, folder), output, output);
         }
         progress.Show(
             sum.Seeds,

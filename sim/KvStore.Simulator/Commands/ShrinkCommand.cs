@@ -38,23 +38,9 @@ internal static class ShrinkCommand
             output.WriteLine($"the smallest plan of {shrinker.Runs} runs:");
             PlanText.Write(smallest.Plan, output);
             output.WriteLine($"{smallest.Violation!.Invariant}: {smallest.Violation.Message}");
-            return Save(smallest.Plan, parsed.GetValue(file) ?? $"plan-{plan.Seed}.json", output, error);
+            var path = parsed.GetValue(file) ?? $"plan-{plan.Seed}.json";
+            return SavedPlans.TryWrite(smallest.Plan, path, output, error) ? 0 : Nothing;
         });
         return command;
-    }
-
-    private static int Save(RunPlan plan, string path, TextWriter output, TextWriter error)
-    {
-        try
-        {
-            PlanFile.Write(plan, path);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            error.WriteLine(e.Message);
-            return Nothing;
-        }
-        output.WriteLine($"kv-sim replay --plan-file {path} --trace");
-        return 0;
     }
 }

@@ -215,6 +215,8 @@ internal static class CoverageTargets
     [
         new("killed in the middle of a write", "A process ended there."),
         new("a damaged folder was refused", "A start refused a damaged data folder, and its disk was replaced."),
+        new("resumed after the others had removed it", "A pause lasted until the resolver had downed the node."),
+        new("an older copy was restored", "A node restarted from an older copy of its folder, accepting damage."),
         new("cluster begun anew", "No node was in a cluster, and an operator started the first seed again."),
     ];
 
@@ -222,8 +224,26 @@ internal static class CoverageTargets
     public static IReadOnlyList<CoverageTarget> All { get; } =
     [
         .. Enum.GetValues<FaultKind>()
-            .Where(static kind => kind is not (FaultKind.ChangeVoters or >= FaultKind.MoveLeader))
-            .Select(static kind => new CoverageTarget(CoverageCounts.NameOf(kind), "It happened.")),
+            .Where(static kind => kind is < FaultKind.MoveLeader and not FaultKind.ChangeVoters
+                or FaultKind.WrongMembership or >= FaultKind.Suspend)
+            .Select(TargetOf),
         .. Aftermath, .. Network, .. Disk, .. Log, .. Recovery, .. Replica, .. Membership, .. Logged, .. Remoting, .. Clients, .. Checks,
     ];
+
+    /// <summary>The further targets of runs with groups and faults.</summary>
+    public static IReadOnlyList<CoverageTarget> OfGroups { get; } =
+    [
+        .. Enum.GetValues<FaultKind>()
+            .Where(static kind => kind is >= FaultKind.Rebalance and < FaultKind.Suspend)
+            .Select(TargetOf),
+        new("a spare was placed", "A spare started again as a node of a group."),
+        new("a drained group was stopped", "A group was reported as drained, and its nodes were stopped for good."),
+    ];
+
+    /// <summary>The targets of a sweep in the mode of a plan.</summary>
+    public static IReadOnlyList<CoverageTarget> For(RunPlan plan) => plan is { Groups: > 1, IsCalm: false }
+        ? [.. All.Where(target => plan.HasDisasters || target != TargetOf(FaultKind.JoinTheForgotten)), .. OfGroups]
+        : All;
+
+    private static CoverageTarget TargetOf(FaultKind kind) => new(CoverageCounts.NameOf(kind), "It happened.");
 }

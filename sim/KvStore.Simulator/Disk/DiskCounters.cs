@@ -66,4 +66,7 @@ internal sealed class DiskCounters
 
     /// <summary>Bits that were flipped.</summary>
     public long RottenBits { get; set; }
+
+    /// <summary>How often the files were replaced by an older copy.</summary>
+    public long Restores { get; set; }
 }

@@ -33,6 +33,15 @@ internal sealed partial class SimulatedDisk
         };
     }
 
+    /// <summary>Replaces the files by those of a <see cref="Clone"/>, which must not be used again.</summary>
+    public void Restore(SimulatedDisk copy)
+    {
+        Kill();
+        copy.Kill();
+        _folder = copy._folder;
+        Counters.Restores++;
+    }
+
     /// <summary>What a process would find if this one were killed now.</summary>
     public IDisk AfterKill(Random random)
     {

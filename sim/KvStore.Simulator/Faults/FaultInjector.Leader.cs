@@ -3,7 +3,7 @@ using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Faults;
 
-/// <content>Faults and operations of runs at level leader.</content>
+/// <content>Faults at the leader, and wrong membership events.</content>
 internal sealed partial class FaultInjector
 {
     // What an operator checks before stopping the next node.
@@ -22,7 +22,7 @@ internal sealed partial class FaultInjector
             return false;
         if (trace.IsRead)
             trace.Say("FAULT", $"the leader is {leader}");
-        return Inject(fault with { Kind = kind }, leader, leader);
+        return IsWithinModel(fault with { Kind = kind }, leader) && Inject(fault with { Kind = kind }, leader, leader);
     }
 
     private bool FailOver(Fault fault) =>
@@ -61,6 +61,14 @@ internal sealed partial class FaultInjector
                 break;
         }
         queue.After(Rest(fault), () => TellTheTruth(process, member), process.Lifetime);
+        return true;
+    }
+
+    private bool DelayMembership(Fault fault, Machine machine)
+    {
+        if (machine.Process is not { Lifetime.IsAlive: true, IsLeaving: false, Replica.Ready: true } process)
+            return false;
+        process.DelayMembershipEvents(queue, queue.Now + Rest(fault));
         return true;
     }
 

@@ -1,16 +1,19 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Faults;
 
-/// <content>Sequences of ordinary operations that leave two histories, of which one has to be set aside.</content>
+/// <content>Faults of several steps, which single faults would rarely line up for.</content>
 internal sealed partial class FaultInjector
 {
     private bool ReplaceAndStartFirst(Fault fault, Machine replaced)
     {
+        if (!replaced.IsWanted || replaced.IsSpare)
+            return false;
         foreach (var machine in cluster.Machines)
             cluster.Kill(machine);
-        Wipe(replaced);
+        Damage.Wipe(replaced);
         if (replaced.Disk is not { CanBeIdentified: false })
             cluster.Start(replaced, asFounder: true);
         foreach (var machine in cluster.Machines)
@@ -23,7 +26,7 @@ internal sealed partial class FaultInjector
         // A founder that nobody knows would never be looked for.
         var isKnown = cluster.Running.Any(
             m => m != donor && m.Process!.Replica?.Status.Registry.Current.Any(e => e.Name == donor.Name) == true);
-        if (!donor.IsRunning || !isKnown || cluster.Machines.Count >= MaxMachines)
+        if (!donor.IsRunning || !donor.IsWanted || !isKnown || cluster.Machines.Count >= MaxMachines)
             return false;
         Machine[] majority = [.. GroupOf(donor).Where(machine => machine != donor)];
         var joiner = cluster.Add(donor.Group);
@@ -35,7 +38,39 @@ internal sealed partial class FaultInjector
         queue.After(fault.Duration * 0.8, () =>
         {
             if (!_isOver && Array.Find(majority, static m => m.IsRunning) is { } machine)
-                machine.Process!.Tell(queue, $"KVDATA FORGET {donor.Name}\n");
+                Forget(machine, donor.Name);
+        });
+        return true;
+    }
+
+    private bool RestoreCopy(Fault fault, Machine machine)
+    {
+        // A folder from before the first slot map cannot show that its node is one group of several.
+        if ((plan.Groups > 1 && machine.Process?.Replica is not { Groups: { Map.Epoch: > 0, AwaitsSync: false } })
+            || Damage.Copy(machine, new Random(fault.Value)) is not { } restore)
+            return false;
+        queue.After(fault.Duration, () =>
+        {
+            Model.Look();
+            if (!_isOver && restore())
+                RestartLater(fault with { Duration = TimeSpan.FromMilliseconds(fault.Value % 3_000) }, machine);
+        });
+        return true;
+    }
+
+    // A smaller group would have no majority if the spare were placed elsewhere.
+    private bool ReplaceBySpare(Fault fault, Machine lost)
+    {
+        if (plan.GroupSize < 3 || cluster.Machines.Count >= MaxMachines || !lost.IsWanted || lost.IsSpare)
+            return false;
+        lost.IsWanted = false;
+        cluster.Kill(lost);
+        Damage.Wipe(lost);
+        cluster.Start(cluster.Add(SlotMap.SpareGroup));
+        queue.After(fault.Duration + SimulatedCluster.HeartbeatPause + plan.StableAfter, () =>
+        {
+            if (!_isOver && GroupOf(lost).Find(static m => m.IsRunning) is { } machine)
+                Forget(machine, lost.Name);
         });
         return true;
     }

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Membership;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Faults;
@@ -15,10 +16,13 @@ internal sealed partial class FaultInjector
     {
         withoutCluster =
             cluster.Running.Any(static m => m.Process!.Membership.State.Members.Count > 0) ? 0 : withoutCluster + 1;
-        if (withoutCluster == OperatorPatience && cluster.Machines.FirstOrDefault(static m => m.IsWanted) is { } first)
+        Model.Look();
+        if (withoutCluster == OperatorPatience && FirstSeed() is { } first)
         {
             coverage.Hit("the first seed was started again, since no node was in a cluster");
             cluster.Kill(first);
+            if (first.Disk is null)
+                Model.OnDestroyed(first);
             cluster.Start(first, asFounder: true);
             withoutCluster = 0;
         }
@@ -34,6 +38,10 @@ internal sealed partial class FaultInjector
         ForgetTheReplaced();
         queue.After(OperatorInterval, () => Oversee(withoutCluster, apart));
     }
+
+    // In memory, preferably one whose data can be spared.
+    private Machine? FirstSeed() => cluster.Machines.Where(static m => m is { IsWanted: true, IsSpare: false })
+        .MaxBy(m => m.Disk is not null || Model.MayLoseData(m));
 
     // Two clusters become one by themselves where both sides know that they are of one database. A node that began anew
     // in memory and founded a cluster is a stranger to the others: then it takes an operator.
@@ -62,17 +70,27 @@ internal sealed partial class FaultInjector
     // A disk that was replaced took a store with it, and only an operator knows that it does not come back.
     private void ForgetTheReplaced()
     {
-        if (cluster.Machines.Any(static m => m.IsWanted && m.Process?.Replica is not { Ready: true }))
+        if (cluster.Machines.Any(
+            static m => m.IsWanted && !m.IsSpare && m.Process?.Replica is not { Ready: true }))
             return;
-        foreach (var machine in cluster.Running)
+        foreach (var machine in cluster.Running.Where(static m => m is { IsWanted: true, IsSpare: false }))
         {
-            var replica = machine.Process!.Replica!;
-            if (replica.Status.Replicas.FirstOrDefault(
-                static r => r.State == Core.Replication.Membership.ReplicaState.Away
-                    && r.AwayMs > 10_000) is not { } away)
-                continue;
-            machine.Process.Tell(queue, $"KVDATA FORGET {away.Name}\n");
-            return;
+            foreach (var replica in machine.Process!.Replica!.Status.Replicas)
+            {
+                if (replica is { State: ReplicaState.Away, AwayMs: > 10_000 } && Forget(machine, replica.Name))
+                    return;
+            }
         }
+    }
+
+    private bool Forget(Machine at, string name)
+    {
+        // A paused node would run the command later, when other replicas may be away.
+        if (at.Process!.Replica is not { } replica
+            || !Model.MayForget(replica, name)
+            || (!Model.AllowsDisasters && at.Process.Lifetime.PausedUntil > queue.Now))
+            return false;
+        at.Process.Tell(queue, $"KVDATA FORGET {name}\n");
+        return true;
     }
 }

@@ -40,6 +40,10 @@ internal sealed partial class FaultInjector
         FaultKind.Halves => Side(fault, from) != Side(fault, to),
         FaultKind.Bridge => from != machine && to != machine && Side(fault, from) != Side(fault, to),
         FaultKind.OneWay or FaultKind.Clog => from == machine && to == other,
+        FaultKind.Mute => from == machine,
+        FaultKind.Deafen => to == machine,
+        FaultKind.OneWayBetweenGroups =>
+            from.Group == machine.Group && to.Group == other.Group && from.Group != to.Group,
         _ => false,
     };
 

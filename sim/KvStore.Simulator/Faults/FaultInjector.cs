@@ -12,7 +12,7 @@ internal sealed partial class FaultInjector(
     /// <summary>
     /// More machines than that are not added: a run of many is slow, and shows nothing that eight don't.
     /// </summary>
-    private const int MaxMachines = 9;
+    public const int MaxMachines = 9;
 
     /// <summary>
     /// What supervises a process starts it again this long after it has ended by itself, whatever its reason.
@@ -24,6 +24,12 @@ internal sealed partial class FaultInjector(
     private bool _isOver;
 
     private Rebalances Rebalances => field ??= new(cluster, queue, Inject);
+
+    private GroupChanges GroupChanges => field ??= new(plan, cluster, queue, Rebalances, coverage);
+
+    private FaultModel Model => field ??= new(plan, cluster);
+
+    private DiskDamage Damage => field ??= new(cluster, Model, coverage);
 
     /// <summary>Puts the schedule into the queue.</summary>
     public void Begin()
@@ -67,18 +73,55 @@ internal sealed partial class FaultInjector(
         trace.Note(TraceKind.Fault, (long)fault.Kind, machine.Index, other.Index);
         if (trace.IsRead)
             trace.Say("FAULT", FaultText.Of(fault, machine.Index, other.Index));
-        if (Inject(fault, machine, other))
+        Model.Look();
+        if (!IsWithinModel(fault, machine))
+        {
+            coverage.Hit("a fault was left out, as beyond the fault model");
+            if (trace.IsRead)
+                trace.Say("FAULT", "is left out: it would exceed the fault model");
+        }
+        else if (Inject(fault, machine, other))
+        {
             coverage.Hit(fault.Kind);
+        }
         else if (trace.IsRead)
+        {
             trace.Say("FAULT", "could not be: it needs what is not there at the moment");
+        }
     }
+
+    // In memory, the end of a process is the loss of its data.
+    private bool IsWithinModel(Fault fault, Machine machine) => Model.AllowsFaults && fault.Kind switch
+    {
+        FaultKind.Kill or FaultKind.PowerCut or FaultKind.Leave =>
+            plan.Durability is not null || machine.IsSpare || Model.MayLoseData(machine),
+        FaultKind.PowerCutOfAll => plan.Durability is not null || Model.AllowsDisasters,
+        FaultKind.Replace or FaultKind.BitRot or FaultKind.BitRotUnnoticed or FaultKind.ReplaceBySpare =>
+            Model.MayLoseData(machine),
+        FaultKind.ReplaceAndStartFirst =>
+            Model.AllowsDisasters || (plan.Durability is not null && Model.MayLoseData(machine)),
+        FaultKind.JoinTheForgotten => Model.AllowsDisasters,
+        FaultKind.AcceptDamage => Model.MayAcceptDamage(machine),
+        // Without wait-for-majority, each node of a new group could found it.
+        FaultKind.AddGroup => plan.HasDisasters || plan.Replica.WaitsForMajority,
+        _ => true,
+    };
 
     private bool Inject(Fault fault, Machine machine, Machine other) => fault.Kind switch
     {
         FaultKind.Kill or FaultKind.KillInWrite or FaultKind.PowerCut or FaultKind.Leave or FaultKind.Replace or FaultKind.BitRot => machine.IsRunning
             && EndProcess(fault, machine),
         FaultKind.PowerCutOfAll => CutAll(fault),
+        FaultKind.AcceptDamage => machine.IsRunning && EndProcess(fault, machine),
+        FaultKind.RestoreCopy => RestoreCopy(fault, machine),
         FaultKind.Pause => Pause(fault, machine),
+        FaultKind.Suspend => Pause(fault, machine) && Divide(fault with { Kind = FaultKind.Deafen }, machine, other),
+        FaultKind.PauseLeader => InjectAtLeader(fault, fault.Value % 2 == 0 ? FaultKind.Pause : FaultKind.Suspend),
+        FaultKind.OneWayAtLeader => InjectAtLeader(fault, fault.Value % 2 == 0 ? FaultKind.Mute : FaultKind.Deafen),
+        FaultKind.LateMembership => DelayMembership(fault, machine),
+        FaultKind.AddGroup => GroupChanges.Add(fault),
+        FaultKind.RemoveGroup => GroupChanges.Remove(fault, machine.Group),
+        FaultKind.ReplaceBySpare => ReplaceBySpare(fault, machine),
         FaultKind.ClockStep => StepClock(fault, machine),
         FaultKind.DiskFull or FaultKind.DiskStall or FaultKind.SyncFails or FaultKind.BitRotUnnoticed =>
             machine.Disk is { } disk && Break(fault, machine, disk),
@@ -101,6 +144,8 @@ internal sealed partial class FaultInjector(
 
     private bool EndProcess(Fault fault, Machine machine)
     {
+        if (machine.Disk is null && fault.Kind is FaultKind.Kill or FaultKind.PowerCut or FaultKind.Leave)
+            Model.OnDestroyed(machine);
         switch (fault.Kind)
         {
             case FaultKind.Kill:
@@ -125,25 +170,17 @@ internal sealed partial class FaultInjector(
                 return true;
             case FaultKind.Replace:
                 cluster.Kill(machine);
-                Wipe(machine);
+                Damage.Wipe(machine);
                 break;
-            case FaultKind.BitRot when machine.Disk is { } disk:
+            case FaultKind.BitRot or FaultKind.AcceptDamage when machine.Disk is not null:
                 cluster.Kill(machine);
-                Rot(machine, disk);
+                if (Damage.Rot(machine) && fault.Kind == FaultKind.AcceptDamage)
+                    Damage.Accept(machine);
                 break;
             default:
                 return false;
         }
         RestartLater(fault, machine);
-        return true;
-    }
-
-    private static bool Rot(Machine machine, Disk.SimulatedDisk disk)
-    {
-        if (disk.Rot() is null)
-            return false;
-        machine.IsDamaged = machine.MayRefuseStart = true;
-        machine.RottenBits++;
         return true;
     }
 
@@ -172,8 +209,20 @@ internal sealed partial class FaultInjector(
             return false;
         if (Rest(fault) > SimulatedCluster.HeartbeatPause * 2)
             coverage.Hit("paused for longer than the failure detector waits");
-        machine.Process!.Lifetime.PausedUntil = queue.Now + Rest(fault);
+        var process = machine.Process!;
+        process.Lifetime.PausedUntil = queue.Now + Rest(fault);
+        queue.After(Rest(fault), () => NoteIfDowned(process));
         return true;
+    }
+
+    private void NoteIfDowned(NodeProcess resumed)
+    {
+        if (resumed.Lifetime.IsAlive && IsMember(resumed, resumed) && cluster.Running.Any(
+            m => IsMember(m.Process!, m.Process!) && !IsMember(resumed, m.Process!)))
+            coverage.Hit("resumed after the others had removed it");
+
+        static bool IsMember(NodeProcess member, NodeProcess at) =>
+            at.Membership.State.Members.Any(m => m.UniqueAddress == member.Membership.SelfUniqueAddress);
     }
 
     // What waits in a queue for the end of a fault can't be called back when all faults end.
@@ -198,7 +247,7 @@ internal sealed partial class FaultInjector(
                 disk.Stall(Rest(fault));
                 break;
             case FaultKind.BitRotUnnoticed:
-                return Rot(machine, disk);
+                return Damage.Rot(machine);
             default:
                 disk.FailNextSync();
                 break;
@@ -208,7 +257,8 @@ internal sealed partial class FaultInjector(
 
     private bool Join()
     {
-        if (cluster.Machines.Count >= MaxMachines)
+        var group = cluster.NextGroup;
+        if (cluster.Machines.Count >= MaxMachines || group == Rebalances.Leaving || !Model.MayJoin(group))
             return false;
         cluster.Start(cluster.Add());
         return true;
@@ -230,10 +280,7 @@ internal sealed partial class FaultInjector(
                 var away =
                     replica.Status.Replicas.Where(static r => r.State == Core.Replication.Membership.ReplicaState.Away)
                     .ToList();
-                if (away.Count == 0)
-                    return false;
-                process.Tell(queue, $"KVDATA FORGET {away[fault.Other % away.Count].Name}\n");
-                return true;
+                return away.Count > 0 && Forget(machine, away[fault.Other % away.Count].Name);
         }
     }
 
@@ -249,6 +296,13 @@ internal sealed partial class FaultInjector(
 
     private void OnEnded(Machine machine)
     {
+        if (machine.IsSpare && machine.Process!.PlacedIn is { } group)
+        {
+            coverage.Hit("a spare was placed");
+            (machine.Group, machine.IsWanted) = (group, !GroupChanges.HasStopped(group));
+            Restart(machine);
+            return;
+        }
         queue.After(SupervisorPause, () => Restart(machine));
     }
 
@@ -258,24 +312,11 @@ internal sealed partial class FaultInjector(
     {
         if (machine is not { IsWanted: true, IsRunning: false })
             return;
-        // A folder that a node refused: its operator has replaced the disk.
-        if (machine.Process?.Failure is Node.Disk.DataFolderException)
-        {
-            coverage.Hit("a damaged folder was refused");
-            Wipe(machine);
-        }
+        Damage.RemedyRefusal(machine);
         // On an empty disk that is full the process ends at once, and its supervisor tries again.
         if (machine.Disk is { CanBeIdentified: false })
             OnEnded(machine);
         else
             cluster.Start(machine);
-    }
-
-    private static void Wipe(Machine machine)
-    {
-        machine.Disk?.Wipe();
-        machine.ReportedSynced = machine.ReportedEarlier = Core.Replication.Messages.VersionVector.Empty;
-        machine.RottenBits = 0;
-        machine.IsDamaged = machine.MayRefuseStart = false;
     }
 }

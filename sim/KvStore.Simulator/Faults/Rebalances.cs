@@ -21,6 +21,12 @@ internal sealed class Rebalances(SimulatedCluster cluster, EventQueue queue, Act
 
     private readonly List<Fault> _waiting = [];
 
+    /// <summary>The group that is being removed, which every plan drains; null for none.</summary>
+    public string? Leaving { get; set; }
+
+    /// <summary>The highest number of a plan that was asked for.</summary>
+    public long LastRequested { get; private set; }
+
     /// <summary>Has a node ask for a plan; false if it cannot now.</summary>
     public bool Request(Fault fault, Machine machine, Machine other)
     {
@@ -30,10 +36,12 @@ internal sealed class Rebalances(SimulatedCluster cluster, EventQueue queue, Act
         var (map, drained) = (groups.Map, fault.Kind == FaultKind.Drain ? other.Group : null);
         var entries = groups.Nodes.Select(static n => n.Group).Concat(map.Groups.Select(static g => g.Name))
             .Distinct(StringComparer.Ordinal)
-            .Select(name => map[name] with { IsDraining = name == drained })
+            .Where(static name => name != SlotMap.SpareGroup)
+            .Select(name => map[name] with { IsDraining = name == drained || name == Leaving })
             .ToList();
-        if (entries.Count < 2)
+        if (entries.Count < 2 || entries.TrueForAll(static entry => entry.IsDraining))
             return false;
+        LastRequested = Math.Max(LastRequested, map.Plan.Number + 1);
         var targets = fault.Kind == FaultKind.CancelRebalance ? null : RebalancePlanner.Balance(entries);
         for (var i = 0; i < Requests; i++)
         {

@@ -113,6 +113,42 @@ internal enum FaultKind
 
     /// <summary>A node fails within milliseconds of the next time that a move enters some phase.</summary>
     FailInMove,
+
+    /// <summary>A new group joins, named or as spares, and gets slots with the next rebalance.</summary>
+    AddGroup,
+
+    /// <summary>An operator drains a group, and stops its nodes for good once it is reported as drained.</summary>
+    RemoveGroup,
+
+    /// <summary>A machine is lost for good. An operator forgets it after the duration, and adds a spare.</summary>
+    ReplaceBySpare,
+
+    /// <summary>Nothing that one group sends reaches another, which it still hears.</summary>
+    OneWayBetweenGroups,
+
+    /// <summary>As <see cref="Pause"/>, and incoming packets are lost. This and the rest occur in any plan.</summary>
+    Suspend,
+
+    /// <summary>As <see cref="Pause"/> or <see cref="Suspend"/>, of the current leader.</summary>
+    PauseLeader,
+
+    /// <summary>A machine hears all others, and none hears it.</summary>
+    Mute,
+
+    /// <summary>A machine hears nobody, and all hear it.</summary>
+    Deafen,
+
+    /// <summary>As <see cref="Mute"/> or <see cref="Deafen"/>, of the current leader.</summary>
+    OneWayAtLeader,
+
+    /// <summary>A store gets its membership events only when the duration is over.</summary>
+    LateMembership,
+
+    /// <summary>As <see cref="BitRot"/>, and the node is started with <c>kv.log.accept-damage</c>.</summary>
+    AcceptDamage,
+
+    /// <summary>A folder is copied. After the duration its node restarts from the copy, accepting damage.</summary>
+    RestoreCopy,
 }
 
 /// <summary>One fault of a schedule.</summary>

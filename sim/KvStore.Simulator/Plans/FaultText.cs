@@ -49,6 +49,18 @@ internal static class FaultText
             FaultKind.Drain => $"have {a} drain the group of {b}",
             FaultKind.CancelRebalance => $"have {a} cancel the rebalance",
             FaultKind.FailInMove => $"{fault.InMove.Kind} at the next phase {fault.InMove.Phase} of a move, for {time}",
+            FaultKind.AddGroup => $"a new group joins{(fault.Value % 2 == 0 ? " as spares" : "")}",
+            FaultKind.RemoveGroup => $"drain the group of {a}, and stop its nodes",
+            FaultKind.ReplaceBySpare => $"lose {a} for good, add a spare, and forget {a} after {time}",
+            FaultKind.OneWayBetweenGroups => $"nothing of the group of {a} reaches that of {b} for {time}",
+            FaultKind.Suspend => $"pause {a} and drop what it is sent for {time}",
+            FaultKind.PauseLeader => $"{(fault.Value % 2 == 0 ? "pause" : "suspend")} the leader for {time}",
+            FaultKind.Mute => $"nothing of {a} reaches anyone for {time}",
+            FaultKind.Deafen => $"nothing reaches {a} for {time}",
+            FaultKind.OneWayAtLeader => $"{(fault.Value % 2 == 0 ? "mute" : "deafen")} the leader for {time}",
+            FaultKind.LateMembership => $"hold back the membership events of {a} for {time}",
+            FaultKind.AcceptDamage => $"kill {a} and flip a bit on its disk, start it accepting damage after {time}",
+            FaultKind.RestoreCopy => $"copy the folder of {a}, and restart it from the copy after {time}",
             _ => $"{fault.Kind} {a} {b} for {time}, {fault.Value}",
         };
     }

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Runtime;
 
@@ -22,6 +23,8 @@ internal static class GroupPlan
 
     private static readonly FaultKind[] Operations =
         [FaultKind.Rebalance, FaultKind.Rebalance, FaultKind.Drain, FaultKind.Drain, FaultKind.CancelRebalance];
+
+    private static readonly FaultKind[] Changes = [FaultKind.AddGroup, FaultKind.RemoveGroup, FaultKind.ReplaceBySpare];
 
     /// <summary>Two or three groups of equal size, and clients on all nodes.</summary>
     public static RunPlan WithGroups(RunPlan plan)
@@ -61,7 +64,9 @@ internal static class GroupPlan
     }
 
     /// <summary>Adds the operator's rebalances and, to half of the seeds with faults, failures during moves.</summary>
-    public static RunPlan WithMoves(RunPlan plan)
+    /// <param name="plan">A plan with groups.</param>
+    /// <param name="hasDisasters">Whether the faults may exceed the fault model.</param>
+    public static RunPlan WithMoves(RunPlan plan, bool hasDisasters = false)
     {
         var random = new Streams(plan.Seed).Moves;
         // A group of one is down while it restarts.
@@ -74,11 +79,51 @@ internal static class GroupPlan
                 schedule.Add(Draw(at, FaultKind.FailInMove, random));
             schedule.Add(Draw(at, Operations[random.Next(Operations.Length)], random));
         }
+        if (!plan.IsCalm)
+            schedule.AddRange(ChangesOfGroups(plan));
+        if (!plan.IsCalm && hasDisasters)
+            schedule.AddRange(Disasters(plan));
         return plan with
         {
-            Replica = plan.IsCalm ? plan.Replica with { MemoryLimitBytes = 0 } : plan.Replica,
+            HasDisasters = hasDisasters,
+            Replica = plan.IsCalm ? plan.Replica with { MemoryLimitBytes = 0 }
+                : hasDisasters ? plan.Replica
+                : WithinFaultModel(plan),
             Schedule = [.. schedule.OrderBy(static fault => fault.At)],
         };
+    }
+
+    // Only a cluster that waits for a majority may lose data, so most do. In memory every restart is such a loss.
+    private static ReplicaSettings WithinFaultModel(RunPlan plan) =>
+        plan.Durability is not null && new Streams(plan.Seed).Disasters.Next(4) == 0
+            ? plan.Replica
+            : plan.Replica with { WaitsForMajority = true, LeastVoters = plan.GroupSize };
+
+    // For a third of the seeds. Groups come and go early, because a drain and the placing of spares take long.
+    private static IEnumerable<Fault> ChangesOfGroups(RunPlan plan)
+    {
+        var random = new Streams(plan.Seed).GroupChanges;
+        if (random.Next(3) != 0)
+            yield break;
+        foreach (var kind in Array.FindAll(Changes, _ => random.Next(2) == 0))
+            yield return Draw(random.Next(5_000, 15_000), kind, random);
+        var endMs = random.Next(2) == 0 ? plan.Faulty.TotalMilliseconds : 0;
+        for (var at = random.Next(5_000, 15_000); at < endMs; at += random.Next(15_000))
+        {
+            var cut = Draw(at, FaultKind.OneWayBetweenGroups, random);
+            yield return cut with { Duration = cut.Duration * 3 };
+        }
+    }
+
+    // Besides those that the other faults cause by chance, half of the seeds lose most or all disks of one group.
+    private static IEnumerable<Fault> Disasters(RunPlan plan)
+    {
+        var random = new Streams(plan.Seed).Disasters;
+        if (random.Next(2) == 0)
+            yield break;
+        var (at, group) = (random.Next(6_000, 18_000), random.Next(plan.Groups));
+        for (var left = random.Next(plan.GroupSize / 2, plan.GroupSize); left >= 0; left--)
+            yield return Draw(at, FaultKind.Replace, random) with { Machine = group + (left * plan.Groups) };
     }
 
     private static Fault Draw(int atMs, FaultKind kind, Random random) => new(

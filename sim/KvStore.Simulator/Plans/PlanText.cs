@@ -18,7 +18,8 @@ internal static class PlanText
             output.WriteLine(
                 Invariant(
                     $"{fault.At.TotalSeconds,11:F6}  {FaultText.Of(fault, fault.Machine % plan.Nodes, fault.Other % plan.Nodes)}"));
-        if (plan.Schedule.Any(static f => f.Kind == FaultKind.Join))
+        if (plan.Schedule.Any(
+            static f => f.Kind is FaultKind.Join or FaultKind.AddGroup or FaultKind.ReplaceBySpare))
             output.WriteLine(
                 "             (machines that join are counted with the others from then on: who is meant then, the trace says)");
     }
@@ -31,7 +32,7 @@ internal static class PlanText
         if (plan.Groups > 1)
         {
             yield return ("groups", Invariant(
-                $"{plan.Groups} in turn, moves of {plan.Replica.Group.MoveBytes} bytes, {plan.Workload.Tags} tags"));
+                $"{plan.Groups} in turn, moves of {plan.Replica.Group.MoveBytes} bytes, {plan.Workload.Tags} tags{(plan.HasDisasters ? ", disasters" : "")}"));
         }
         yield return ("network", Network(plan.Links));
         yield return ("log", plan.Durability is { } log ? Log(log) : "none: all in memory");
@@ -52,7 +53,7 @@ internal static class PlanText
 
     private static string Replica(ReplicaSettings replica) =>
         Invariant(
-            $"messages of {replica.MessageBytes} bytes, backlog {replica.BacklogBytes}, backfills {replica.BackfillBytes}, silence {replica.SilenceMs} ms, time-out {replica.RequestTimeoutMs} ms, compare every {replica.AntiEntropyIntervalMs} ms, pause {replica.RepairPauseMs} ms, window {replica.TransferWindow}");
+            $"messages of {replica.MessageBytes} bytes, backlog {replica.BacklogBytes}, backfills {replica.BackfillBytes}, silence {replica.SilenceMs} ms, time-out {replica.RequestTimeoutMs} ms, compare every {replica.AntiEntropyIntervalMs} ms, pause {replica.RepairPauseMs} ms, window {replica.TransferWindow}{(replica.WaitsForMajority ? ", waiting for a majority" : "")}");
 
     private static string Clients(WorkloadPlan load) =>
         Invariant(

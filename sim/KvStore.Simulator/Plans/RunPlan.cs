@@ -52,6 +52,15 @@ internal sealed record RunPlan
     /// <summary>The number of groups. Machines are dealt to them in turn.</summary>
     public int Groups { get; init; } = 1;
 
+    /// <summary>True if a run with groups may exceed the fault model, so that the cluster may fork.</summary>
+    public bool HasDisasters { get; init; }
+
+    /// <summary>The groups at the beginning, and the one that may join.</summary>
+    [JsonIgnore]
+    public IEnumerable<string> GroupNames => Enumerable
+        .Range(1, Groups + (Schedule.Any(static fault => fault.Kind == FaultKind.AddGroup) ? 1 : 0))
+        .Select(static number => $"g{number}");
+
     /// <summary>The nodes of each group at the beginning.</summary>
     [JsonIgnore]
     public int GroupSize => Nodes / Groups;

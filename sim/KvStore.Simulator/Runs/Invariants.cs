@@ -129,6 +129,7 @@ internal sealed class Invariants
         .. view.Groups.Select(static group => new DigestsTellTheTruth(group)),
         new NoDefects(view),
         .. view.Groups.Select(static group => new Progress(group)),
+        new SparesArePlaced(view),
         .. view.Groups.Select(static group => new OneLeader(group)),
         new RebalancesEnd(view),
         new OperationsSucceed(view),

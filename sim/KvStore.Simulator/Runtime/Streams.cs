@@ -44,6 +44,15 @@ internal sealed class Streams(long seed)
     /// <summary>The rebalances of a run with groups, and the faults that target them.</summary>
     public Random Moves { get; } = Of(seed, 12);
 
+    /// <summary>Suspensions, one-way cuts, wrong membership events and accepted damage.</summary>
+    public Random Hazards { get; } = Of(seed, 21);
+
+    /// <summary>The groups and spares that join and leave, and the cuts between groups.</summary>
+    public Random GroupChanges { get; } = Of(seed, 22);
+
+    /// <summary>The disasters of a run with groups, or the settings that prevent them.</summary>
+    public Random Disasters { get; } = Of(seed, 23);
+
     /// <summary>Latencies of a disk, and what a crash leaves on it.</summary>
     public static Random Disk(long seed, int machine) => Of(seed, 100 + machine);
 

@@ -8,11 +8,14 @@ using KvStore.Simulator.Runs;
 
 namespace KvStore.Simulator.Tests.Commands;
 
-public sealed class RunCommandTests
+public sealed class RunCommandTests : IDisposable
 {
+    private readonly DirectoryInfo _failures = Directory.CreateTempSubdirectory("kv-sim-");
     private readonly WallTime _wall = new();
     private readonly List<RunPlan> _run = [];
     private long _failing;
+
+    public void Dispose() => _failures.Delete(recursive: true);
 
     [Fact]
     public async Task Seeds_that_pass_end_with_exit_code_0_and_a_summary()
@@ -51,6 +54,25 @@ public sealed class RunCommandTests
         output.Split('\n')
             .Single(static line => line.StartsWith("seed 2: ", StringComparison.Ordinal)).Length.ShouldBeLessThan(400);
         output.ShouldContain("seeds       4, 1 with a violation\n");
+    }
+
+    [Fact]
+    public async Task The_plan_of_a_failing_seed_is_saved_with_the_command_that_replays_it()
+    {
+        _failing = 2;
+        var (_, output) = await Run("--seeds", "3", "--groups", "--disasters");
+        var file = _failures.GetFiles().ShouldHaveSingleItem();
+        file.Name.ShouldBe("2-groups-disasters.plan");
+        output.ShouldContain($"\n  kv-sim replay --plan-file {file.FullName} --trace\n");
+        PlanFile.ToText(PlanFile.Read(file.FullName)).ShouldBe(PlanFile.ToText(_run[1]));
+        _run[1].HasDisasters.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Disasters_need_groups()
+    {
+        (await Run("--disasters")).Code.ShouldBe(1);
+        _run.ShouldBeEmpty();
     }
 
     [Fact]
@@ -116,7 +138,8 @@ public sealed class RunCommandTests
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         var root = new RootCommand { RunCommand.Create(_wall, simulate: Simulate) };
-        var code = await root.Parse(["run", .. arguments]).InvokeAsync(new InvocationConfiguration { Output = output });
+        var code = await root.Parse(["run", "--failures", _failures.FullName, .. arguments])
+            .InvokeAsync(new InvocationConfiguration { Output = output, Error = output });
         return (code, output.ToString());
     }
 

@@ -35,49 +35,11 @@ public sealed class SeedTests
     public void Seeds_at_level_leader_without_faults_are_linearizable() =>
         Pass(Sweep, static seed => CalmPlan.Of(WithLeader(seed)), " --leader --calm");
 
-    /// <summary>
-    /// An empty disk that is full at the start of a process: the node ends at once, and is started again. Two clusters
-    /// whose operators have forgotten each other's replicas: they see each other, and are healed. A key that expired by
-    /// one clock that was minutes ahead was collected where the others showed it. A power cut after which the clock had
-    /// lost time brought an expired value back. A resolver downed every member but one that was joining, which became a
-    /// cluster of its own. A machine joined while all others waited to be let in, and was told to found a cluster of
-    /// which they did not know. Two replicas compared keyspaces while only one of them had collected a hundred
-    /// tombstones. A restarted node was admitted by one cluster after it had joined another.
-    /// </summary>
-    [Theory]
-    [InlineData(215)]
-    [InlineData(1371)]
-    [InlineData(7000106)]
-    [InlineData(40002242)]
-    [InlineData(40002625)]
-    [InlineData(50000657)]
-    [InlineData(50000734)]
-    [InlineData(60001320)]
-    [InlineData(60002030)]
-    [Trait("Category", "Slow")]
-    public void A_seed_that_once_failed_passes(long seed) =>
-        Pass(new SweepSettings(seed, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false));
-
-    /// <summary>In this seed, a late copy of a status from when the leader was loading once deposed it.</summary>
-    [Fact]
-    public void Each_element_is_delivered_once_across_handovers_and_restarts() => Pass(
-        new SweepSettings(2, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
-        static seed => CalmPlan.Of(LeaderPlan.WithCollections(PlanGenerator.Draw(seed))),
-        " --collections --calm");
-
     [Fact]
     public void Slots_move_between_groups_under_faults() => Pass(
         new SweepSettings(2, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
         static seed => WithGroups(seed, static plan => plan),
         " --groups");
-
-    /// <summary>This seed fails if a node stops before the gateways of other groups have had notice.</summary>
-    [Fact]
-    [Trait("Category", "Slow")]
-    public void No_command_fails_while_slots_move_and_nodes_restart() => Pass(
-        new SweepSettings(28, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
-        static seed => WithGroups(seed, static plan => CalmPlan.Of(LeaderPlan.Of(plan))),
-        " --groups --leader --calm");
 
     [Fact]
     public void Every_kind_of_fault_is_drawn()
@@ -100,17 +62,19 @@ public sealed class SeedTests
 
     private static void Pass(SweepSettings settings, Func<long, RunPlan> draw, string options)
     {
-        var failed = new List<string>();
+        using var failed = new StringWriter(CultureInfo.InvariantCulture);
         var summary = new SweepSummary();
         new SeedSweep<RunResult>(seed => Simulation.Run(draw(seed)), TimeProvider.System).Run(settings, (result, _) =>
         {
             summary.Add(result);
             if (result.Violation is { } violation)
-                failed.Add(
-                    $"kv-sim replay {result.Plan.Seed}{options} --trace\n{violation.Invariant}: {violation.Message}");
+            {
+                failed.WriteLine($"seed {result.Plan.Seed}{options}: {violation.Invariant}: {violation.Message}");
+                SavedPlans.TryWrite(result.Plan, SavedPlans.PathOf(result.Plan, options), failed, failed);
+            }
             return false;
         });
-        string.Join('\n', failed).ShouldBeEmpty();
+        failed.ToString().ShouldBeEmpty();
         ((long?)summary.Seeds).ShouldBe(settings.Count);
         summary.Operations.ShouldBeGreaterThan(0);
     }

@@ -12,6 +12,9 @@ internal sealed class OneLeader(RunView view) : Invariant(view)
     public override string? WhatIsUnsettled()
     {
         var nodes = View.Running.Select(static m => (m.Name, m.Process!.Replica!.Leadership)).ToList();
+        // A group that has not joined, or has been removed.
+        if (nodes.Count == 0)
+            return null;
         if (nodes.FindAll(static n => n.Leadership.IsLeading) is [var leader]
             && nodes.TrueForAll(n => n.Leadership.LeaderName == leader.Name && n.Leadership.PendingCalls == 0))
             return null;

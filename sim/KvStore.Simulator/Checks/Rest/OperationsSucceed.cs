@@ -41,7 +41,7 @@ internal sealed class OperationsSucceed(RunView view) : Invariant(view)
     {
         _began ??= View.Now;
         string? open = null;
-        foreach (var machine in View.Cluster.Running)
+        foreach (var machine in View.Cluster.Running.Where(static m => !m.IsSpare))
         {
             if (!_probes.TryGetValue(machine.Index, out var probe) || probe.IsSpent)
                 _probes[machine.Index] = probe = Send(machine);

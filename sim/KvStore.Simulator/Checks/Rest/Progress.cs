@@ -30,6 +30,8 @@ internal sealed class Progress(RunView view) : Invariant(view)
             if (!MajorityWatch.HasItsVote(replica))
                 return $"{machine} does not vote";
         }
+        if (View.Running.FirstOrDefault(static m => !m.IsWanted) is { } leaving)
+            return $"{leaving} has not stopped";
         var replicas = View.Running.Select(static m => m.Process!.Replica!).ToList();
         if (replicas.Exists(r => r.Status.Peers.Count != replicas.Count - 1))
             return $"not everyone knows everyone: {Describe(View)}";

@@ -1,0 +1,76 @@
+using KvStore.Core.Replication.Messages;
+using KvStore.Node.Disk;
+using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Coverage;
+using KvStore.Simulator.Disk;
+
+namespace KvStore.Simulator.Faults;
+
+/// <summary>Damages and replaces disks, and applies the remedies of docs/operations/durability.md.</summary>
+internal sealed class DiskDamage(SimulatedCluster cluster, FaultModel model, CoverageCounts coverage)
+{
+    /// <summary>Flips a bit; false if the disk has none that is synced.</summary>
+    public bool Rot(Machine machine)
+    {
+        if (machine.Disk!.Rot() is null)
+            return false;
+        machine.IsDamaged = machine.MayRefuseStart = true;
+        machine.RottenBits++;
+        model.OnDamaged(machine);
+        return true;
+    }
+
+    public void Wipe(Machine machine)
+    {
+        machine.Disk?.Wipe();
+        machine.ReportedSynced = machine.ReportedEarlier = VersionVector.Empty;
+        machine.RottenBits = 0;
+        machine.IsDamaged = machine.MayRefuseStart = machine.AcceptsDamage = false;
+        model.OnDestroyed(machine);
+    }
+
+    /// <summary>Has a stopped machine start with whatever is left of its log.</summary>
+    public void Accept(Machine machine)
+    {
+        machine.AcceptsDamage = true;
+        machine.ReportedSynced = machine.ReportedEarlier = VersionVector.Empty;
+        model.OnDamaged(machine);
+    }
+
+    /// <summary>
+    /// Copies the folder of a node that serves. The result kills the node and puts the copy back, or returns false.
+    /// </summary>
+    public Func<bool>? Copy(Machine machine, Random random)
+    {
+        if (machine is not { IsRunning: true, Disk: { } disk, Process.Replica: { Ready: true } replica })
+            return null;
+        var (copy, id) = (disk.Clone(random), replica.Status.ReplicaId);
+        return () => machine.Process is { Lifetime.IsAlive: true, HasRecovered: true }
+            && machine.Process.Replica!.Status.ReplicaId == id
+            && Restore(machine, copy);
+    }
+
+    /// <summary>Replaces a disk that its node has refused, or accepts the damage if its data is needed.</summary>
+    public void RemedyRefusal(Machine machine)
+    {
+        if (machine.Process?.Failure is not DataFolderException)
+            return;
+        coverage.Hit("a damaged folder was refused");
+        if (machine.AcceptsDamage || model.MayLoseData(machine))
+            Wipe(machine);
+        else
+            Accept(machine);
+    }
+
+    private bool Restore(Machine machine, SimulatedDisk copy)
+    {
+        if (!model.MayAcceptDamage(machine))
+            return false;
+        cluster.Kill(machine);
+        machine.Disk!.Restore(copy);
+        machine.IsDamaged = machine.MayRefuseStart = true;
+        Accept(machine);
+        coverage.Hit("an older copy was restored");
+        return true;
+    }
+}

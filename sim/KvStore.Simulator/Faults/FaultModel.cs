@@ -1,0 +1,115 @@
+using KvStore.Core;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Membership;
+using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Plans;
+
+namespace KvStore.Simulator.Faults;
+
+/// <summary>
+/// Says which faults would exceed the fault model of docs/internals/simulation.md at this moment. It limits ordinary
+/// runs with groups, and any run while a node recovers from accepted damage.
+/// </summary>
+internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
+{
+    // The machines that have all of their data, running or not, and the replica that each stores.
+    private readonly Dictionary<Machine, ReplicaId> _intact = [];
+    private readonly HashSet<ReplicaId> _destroyed = [];
+    private Machine? _damaged;
+    private bool _hasFormed;
+
+    /// <summary>Whether faults that destroy the data of several nodes at once may happen.</summary>
+    public bool AllowsDisasters => !LimitsGroups && _damaged is null;
+
+    /// <summary>Without wait-for-majority, any fault may split a cluster that is still forming.</summary>
+    public bool AllowsFaults => !LimitsGroups || plan.Replica.WaitsForMajority || _hasFormed;
+
+    private bool LimitsGroups => plan is { Groups: > 1, IsCalm: false, HasDisasters: false };
+
+    private bool MayStartEmpty => plan.GroupSize > 1 && (!LimitsGroups || plan.Replica.WaitsForMajority);
+
+    private IEnumerable<Replica> Replicas =>
+        cluster.Machines.Select(static m => m.Process?.LastReplica).OfType<Replica>();
+
+    /// <summary>Notes which machines have recovered their data. Call it before each fault.</summary>
+    public void Look()
+    {
+        foreach (var machine in cluster.Running.Where(static m => m.Process!.HasRecovered))
+        {
+            var replica = machine.Process!.Replica!;
+            if (IsIntact(machine, replica))
+                _intact[machine] = replica.Status.ReplicaId;
+            else if (_intact.GetValueOrDefault(machine) != replica.Status.ReplicaId)
+                _intact.Remove(machine);
+        }
+        if (_damaged is not null && (_intact.ContainsKey(_damaged) || !_damaged.IsWanted))
+            _damaged = null;
+        _hasFormed |= cluster.Machines.All(_intact.ContainsKey) && Replicas.All(static r => r.Groups.Map.Epoch > 0);
+    }
+
+    /// <summary>Whether a machine may lose all of its data, and start again without it.</summary>
+    public bool MayLoseData(Machine machine) => AllowsDisasters || (MayStartEmpty && OthersSuffice(machine));
+
+    /// <summary>Whether a machine may start with less than it has acknowledged.</summary>
+    public bool MayAcceptDamage(Machine machine) => MayStartEmpty && OthersSuffice(machine);
+
+    /// <summary>Whether a machine without data may join a group.</summary>
+    public bool MayJoin(string group) =>
+        AllowsDisasters || (MayStartEmpty && MachinesOf(group).All(_intact.ContainsKey));
+
+    /// <summary>Whether the replicas of a name that a node would forget are gone for good.</summary>
+    public bool MayForget(Replica at, string name) => AllowsDisasters
+        || at.Status.Replicas.All(
+            r => r.Name != name || r.State != ReplicaState.Away || _destroyed.Contains(r.ReplicaId));
+
+    /// <summary>A machine's disk may have lost data that it acknowledged.</summary>
+    public void OnDamaged(Machine machine)
+    {
+        _intact.Remove(machine);
+        if (machine.AcceptsDamage)
+            _damaged = machine;
+    }
+
+    /// <summary>A machine's data is gone for good.</summary>
+    public void OnDestroyed(Machine machine)
+    {
+        _intact.Remove(machine);
+        _destroyed.UnionWith(
+            Replicas.SelectMany(static r => r.Status.Registry.Entries).Where(e => e.Name == machine.Name)
+                .Select(static e => e.ReplicaId));
+    }
+
+    private static bool IsIntact(Machine machine, Replica replica) =>
+        replica is { Ready: true, Groups.AwaitsSync: false, Quorum.Electorate.IsDamaged: false }
+        && !machine.AcceptsDamage
+        && !machine.Process!.IsLeaving
+        && machine.Disk?.Damage.Any() != true;
+
+    private IEnumerable<Machine> MachinesOf(string group) =>
+        cluster.Machines.Where(m => m.IsWanted && m.Group == group);
+
+    private bool OthersSuffice(Machine machine)
+    {
+        var others = MachinesOf(machine.Group).Where(m => m != machine).ToList();
+        if (others.Count < plan.GroupSize - 1 || !others.TrueForAll(_intact.ContainsKey))
+            return false;
+        var kept = _intact.Where(held => held.Key != machine).Select(static held => held.Value).ToHashSet();
+        kept.RemoveWhere(id => Replicas.Any(r => r.Status.Registry.Find(id) is { Forgotten: true }));
+        var peers = others.Select(static m => m.Process!.LastReplica).OfType<Replica>().ToList();
+        return peers.Count == others.Count
+            && others.TrueForAll(m => kept.Contains(_intact[m]))
+            && peers.TrueForAll(peer => KeepsMap(peer, kept) && KeepsQuorum(peer, kept));
+    }
+
+    private static bool KeepsMap(Replica peer, HashSet<ReplicaId> kept) =>
+        peer.Groups.Map is var map
+        && (map.FirstGroup != peer.Groups.Name || 2 * map.Keepers.Count(kept.Contains) >= map.Keepers.Count);
+
+    private bool KeepsQuorum(Replica peer, HashSet<ReplicaId> kept)
+    {
+        var voters = peer.Status.Registry.Current.Where(static e => e.Votes).Select(static e => e.ReplicaId).ToList();
+        return plan.Workload.Level <= ConsistencyLevel.Leader
+            || 2 * voters.Count(kept.Contains) > Math.Max(voters.Count, plan.GroupSize);
+    }
+}
