@@ -70,11 +70,11 @@ internal sealed partial class FaultInjector
     // A disk that was replaced took a store with it, and only an operator knows that it does not come back.
     private void ForgetTheReplaced()
     {
-        if (cluster.Machines.Any(
-            static m => m.IsWanted && !m.IsSpare && m.Process?.Replica is not { Ready: true }))
-            return;
         foreach (var machine in cluster.Running.Where(static m => m is { IsWanted: true, IsSpare: false }))
         {
+            // Other groups may not serve before this one has made the first slot map, which waits for every voter.
+            if (GroupOf(machine).Exists(static m => m.IsWanted && m.Process?.Replica is not { Ready: true }))
+                continue;
             foreach (var replica in machine.Process!.Replica!.Status.Replicas)
             {
                 if (replica is { State: ReplicaState.Away, AwayMs: > 10_000 } && Forget(machine, replica.Name))

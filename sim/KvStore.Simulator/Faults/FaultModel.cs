@@ -60,8 +60,7 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
 
     /// <summary>Whether the replicas of a name that a node would forget are gone for good.</summary>
     public bool MayForget(Replica at, string name) => AllowsDisasters
-        || at.Status.Replicas.All(
-            r => r.Name != name || r.State != ReplicaState.Away || _destroyed.Contains(r.ReplicaId));
+        || at.Status.Replicas.All(r => r.Name != name || r.State != ReplicaState.Away || IsGone(r));
 
     /// <summary>A machine's disk may have lost data that it acknowledged.</summary>
     public void OnDamaged(Machine machine)
@@ -85,6 +84,11 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
         && !machine.AcceptsDamage
         && !machine.Process!.IsLeaving
         && machine.Disk?.Damage.Any() != true;
+
+    // Accepted damage may also take the record of an identity that the folder had taken on.
+    private bool IsGone(RegisteredView replica) => _destroyed.Contains(replica.ReplicaId) || cluster.Running.Any(
+        m => m.Name == replica.Name && m.Process!.Replica is { Ready: true } own
+            && own.Status.ReplicaId != replica.ReplicaId);
 
     private IEnumerable<Machine> MachinesOf(string group) =>
         cluster.Machines.Where(m => m.IsWanted && m.Group == group);
