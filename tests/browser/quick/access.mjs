@@ -32,6 +32,16 @@ test("The status needs no login, and keys need the right password until the user
   assert.equal((await page.request.get(`${node.url}/api/v1/keys`)).status(), 401);
 });
 
+test("The login form says why a session that another node issued has ended", async t => {
+  const page = await openConsole(t, await securedNode(), "keys");
+  await page.evaluate(() => localStorage.setItem("kvstore-session", JSON.stringify({ user: "default", token: "x" })));
+  await page.reload();
+  await see(page, "The login was made at another node");
+  await logIn(page, "default", password);
+  await button(page, "Log out").click();
+  await see(page, "need a user of this cluster");
+});
+
 test("A read-only user sees a key, and is refused edits, writing commands and operations", async t => {
   const node = await securedNode();
   await node.redis.set("k", "old");
