@@ -24,7 +24,7 @@ internal sealed class PlanOptions
     private readonly Option<bool> _groups =
         new("--groups") { Description = "Two or three groups, and an operator who keeps moving slots between them." };
     private readonly Option<bool> _disasters =
-        new("--disasters") { Description = "With --groups: faults beyond the fault model, such as a lost group." };
+        new("--disasters") { Description = "Faults beyond the fault model of groups and quorums." };
 
     private readonly Option<bool> _calm =
         new("--calm") { Description = "No faults: sound networks, disks and clocks. No command may fail." };
@@ -47,15 +47,16 @@ internal sealed class PlanOptions
         command.Options.Add(_disasters);
         command.Validators.Add(result =>
         {
-            if (result.GetValue(_disasters) && (!result.GetValue(_groups) || result.GetValue(_calm)))
-                result.AddError("--disasters needs --groups, and cannot be combined with --calm.");
+            var hasModel = result.GetValue(_groups) || result.GetValue(_quorum) || result.GetValue(_linearizable);
+            if (result.GetValue(_disasters) && (!hasModel || result.GetValue(_calm)))
+                result.AddError("--disasters needs --groups, --quorum or --linearizable, and no --calm.");
         });
     }
 
     /// <summary>The plan of a seed, with what was asked for.</summary>
     public RunPlan Draw(ParseResult parsed, long seed)
     {
-        var plan = PlanGenerator.Draw(seed);
+        var plan = PlanGenerator.Draw(seed) with { HasDisasters = parsed.GetValue(_disasters) };
         if (parsed.GetValue(_groups))
             plan = GroupPlan.WithGroups(plan);
         if (parsed.GetValue(_nodes) is { } nodes)
@@ -76,7 +77,7 @@ internal sealed class PlanOptions
             plan = LeaderPlan.Of(plan);
         if (parsed.GetValue(_calm))
             plan = CalmPlan.Of(plan);
-        return parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan, parsed.GetValue(_disasters)) : plan;
+        return parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
     }
 
     /// <summary>What has to be said with a seed to have the same plan again.</summary>

@@ -241,9 +241,11 @@ internal static class CoverageTargets
     ];
 
     /// <summary>The targets of a sweep in the mode of a plan.</summary>
-    public static IReadOnlyList<CoverageTarget> For(RunPlan plan) => plan is { Groups: > 1, IsCalm: false }
-        ? [.. All.Where(target => plan.HasDisasters || target != TargetOf(FaultKind.JoinTheForgotten)), .. OfGroups]
-        : All;
+    public static IReadOnlyList<CoverageTarget> For(RunPlan plan) =>
+    [
+        .. All.Where(target => !plan.IsWithinFaultModel || target != TargetOf(FaultKind.JoinTheForgotten)),
+        .. plan is { Groups: > 1, IsCalm: false } ? OfGroups : [],
+    ];
 
     private static CoverageTarget TargetOf(FaultKind kind) => new(CoverageCounts.NameOf(kind), "It happened.");
 }

@@ -9,7 +9,7 @@ namespace KvStore.Simulator.Faults;
 
 /// <summary>
 /// Says which faults would exceed the fault model of docs/internals/simulation.md at this moment. It limits ordinary
-/// runs with groups, and any run while a node recovers from accepted damage.
+/// runs with groups or quorums, and any run while a node recovers from accepted damage.
 /// </summary>
 internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
 {
@@ -20,12 +20,14 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
     private bool _hasFormed;
 
     /// <summary>Whether faults that destroy the data of several nodes at once may happen.</summary>
-    public bool AllowsDisasters => !LimitsGroups && _damaged is null;
+    public bool AllowsDisasters => !plan.IsWithinFaultModel && _damaged is null;
 
     /// <summary>Without wait-for-majority, any fault may split a cluster that is still forming.</summary>
     public bool AllowsFaults => !LimitsGroups || plan.Replica.WaitsForMajority || _hasFormed;
 
-    private bool LimitsGroups => plan is { Groups: > 1, IsCalm: false, HasDisasters: false };
+    private bool LimitsGroups => plan.IsWithinFaultModel && plan.Groups > 1;
+
+    private bool UsesQuorums => plan.Workload.Level > ConsistencyLevel.Leader;
 
     private bool MayStartEmpty => plan.GroupSize > 1 && (!LimitsGroups || plan.Replica.WaitsForMajority);
 
@@ -113,7 +115,6 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
     private bool KeepsQuorum(Replica peer, HashSet<ReplicaId> kept)
     {
         var voters = peer.Status.Registry.Current.Where(static e => e.Votes).Select(static e => e.ReplicaId).ToList();
-        return plan.Workload.Level <= ConsistencyLevel.Leader
-            || 2 * voters.Count(kept.Contains) > Math.Max(voters.Count, plan.GroupSize);
+        return !UsesQuorums || 2 * voters.Count(kept.Contains) > Math.Max(voters.Count, plan.GroupSize);
     }
 }

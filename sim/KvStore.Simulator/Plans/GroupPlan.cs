@@ -64,9 +64,7 @@ internal static class GroupPlan
     }
 
     /// <summary>Adds the operator's rebalances and, to half of the seeds with faults, failures during moves.</summary>
-    /// <param name="plan">A plan with groups.</param>
-    /// <param name="hasDisasters">Whether the faults may exceed the fault model.</param>
-    public static RunPlan WithMoves(RunPlan plan, bool hasDisasters = false)
+    public static RunPlan WithMoves(RunPlan plan)
     {
         var random = new Streams(plan.Seed).Moves;
         // A group of one is down while it restarts.
@@ -81,13 +79,12 @@ internal static class GroupPlan
         }
         if (!plan.IsCalm)
             schedule.AddRange(ChangesOfGroups(plan));
-        if (!plan.IsCalm && hasDisasters)
+        if (!plan.IsCalm && plan.HasDisasters)
             schedule.AddRange(Disasters(plan));
         return plan with
         {
-            HasDisasters = hasDisasters,
             Replica = plan.IsCalm ? plan.Replica with { MemoryLimitBytes = 0 }
-                : hasDisasters ? plan.Replica
+                : plan.HasDisasters ? plan.Replica
                 : WithinFaultModel(plan),
             Schedule = [.. schedule.OrderBy(static fault => fault.At)],
         };

@@ -52,8 +52,13 @@ internal sealed record RunPlan
     /// <summary>The number of groups. Machines are dealt to them in turn.</summary>
     public int Groups { get; init; } = 1;
 
-    /// <summary>True if a run with groups may exceed the fault model, so that the cluster may fork.</summary>
+    /// <summary>True if a run with groups or quorums may exceed the fault model.</summary>
     public bool HasDisasters { get; init; }
+
+    /// <summary>True if faults that would exceed the fault model are left out.</summary>
+    [JsonIgnore]
+    public bool IsWithinFaultModel =>
+        !IsCalm && !HasDisasters && (Groups > 1 || Workload.Level > ConsistencyLevel.Leader);
 
     /// <summary>The groups at the beginning, and the one that may join.</summary>
     [JsonIgnore]

@@ -52,7 +52,7 @@ internal sealed class Invariants
         foreach (var machine in _view.Cluster.Running)
         {
             _probe.Look(machine);
-            if (!machine.Process!.HasRecovered)
+            if (!machine.Process!.HasRecovered || machine.IsSpare)
                 continue;
             Each(machine, i => i.AtCheckpoint(machine));
         }
