@@ -16,6 +16,9 @@ const heard = new Promise((resolve) => subscriber.on("message", (_, message) => 
 await subscriber.subscribe("js:news");
 assert.equal(await cluster.publish("js:news", "hello"), 1);
 assert.equal(await heard, "hello");
+// socket.io's adapter counts its servers in this way.
+const counts = await Promise.all(cluster.nodes().map((node) => node.pubsub("NUMSUB", "js:news")));
+assert.equal(counts.reduce((sum, [, count]) => sum + count, 0), 1);
 subscriber.disconnect();
 
 cluster.defineCommand("raise", { numberOfKeys: 1, lua: "return redis.call('incr', KEYS[1])" });
