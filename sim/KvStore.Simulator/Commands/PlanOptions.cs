@@ -62,7 +62,7 @@ internal sealed class PlanOptions
         if (parsed.GetValue(_nodes) is { } nodes)
             plan = plan with { Nodes = nodes, Skews = [
                 .. plan.Skews.Take(nodes), .. Enumerable.Repeat(TimeSpan.Zero, Math.Max(nodes - plan.Skews.Count, 0)),
-            ] };
+            ], Replica = plan.Replica with { LeastVoters = Math.Min(plan.Replica.LeastVoters, nodes) } };
         if (parsed.GetValue(_clients) is { } clients)
             plan = plan with { Workload = plan.Workload with { Clients = clients } };
         if (parsed.GetValue(_think) is { } think)

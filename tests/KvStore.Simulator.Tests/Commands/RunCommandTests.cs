@@ -120,6 +120,13 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Fewer_nodes_do_not_wait_for_more_voters_than_there_are()
+    {
+        await Run("--seeds", "50", "--nodes", "1");
+        _run.ShouldAllBe(static plan => plan.Replica.LeastVoters <= 1);
+    }
+
+    [Fact]
     public async Task Several_jobs_run_every_seed_once()
     {
         var (code, output) = await Run("--seeds", "40", "--jobs", "3");
