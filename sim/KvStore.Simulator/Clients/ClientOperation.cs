@@ -44,6 +44,16 @@ internal sealed class ClientOperation(
     /// <summary>The answer; null without one.</summary>
     public Reply? Reply { get; private set; }
 
+    /// <summary>The same command as its node ended it after the client had left; null if that was not seen.</summary>
+    public ClientOperation? Unread { get; private set; }
+
+    /// <summary>A blocking command has ended after its client left. Without a reply, it was dropped unserved.</summary>
+    public void EndUnread(TimeSpan now, Reply? reply)
+    {
+        Unread = new(id, client, machine, arguments, call, machineMsAtCall) { Outcome = Outcome.Failed };
+        Unread.End(now, MachineMsAtReturn, reply);
+    }
+
     /// <summary>It was answered.</summary>
     public void End(TimeSpan now, long machineMs, Reply? reply)
     {

@@ -164,6 +164,8 @@ internal sealed class SimulatedClient(
             return;
         if (plan.Collections)
             _connection?.Close();
+        if (_waiting.TryPeek(out var waiter) && CollectionCommands.Blocks(waiter.Arguments))
+            _connection?.Unread = reply => waiter.EndUnread(queue.Now, reply);
         Leave();
         EndUnknown();
         queue.After(Think(), Next);

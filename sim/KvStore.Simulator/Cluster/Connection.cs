@@ -56,6 +56,9 @@ internal sealed class Connection : ClientBatch
     /// <summary>Called once when the connection has come to its end, whichever side ended it.</summary>
     public Action? Broken { get; set; }
 
+    /// <summary>Called with the first reply after the hang-up; with null if the node closes instead.</summary>
+    public Action<Reply?>? Unread { get; set; }
+
     /// <inheritdoc/>
     public override ClientSession Session { get; }
 
@@ -116,10 +119,17 @@ internal sealed class Connection : ClientBatch
     private void Receive()
     {
         var (replies, status) = _underWay.Dequeue();
+        _reader.Append(replies);
         // What the end of the connection has overtaken: the client has taken it for unknown, and another connection.
         if (_isBroken)
+        {
+            if (Unread is { } unread && (_reader.TryRead(out var late) || status == BatchStatus.Close))
+            {
+                Unread = null;
+                unread(late);
+            }
             return;
-        _reader.Append(replies);
+        }
         while (_reader.TryRead(out var reply))
             Replied?.Invoke(reply);
         if (status == BatchStatus.Close)

@@ -38,6 +38,18 @@ public sealed class LostElementsTests : IDisposable
     }
 
     [Fact]
+    public void An_abandoned_wait_that_its_node_has_dropped_excuses_no_loss()
+    {
+        var pop = _run.Call("BLPOP", "queue:0", "0");
+        PushAndLose("queue:0", "v1.1");
+        Lost.ShouldBeNull();
+
+        pop.EndUnread(_run.View.Now, reply: null);
+
+        Lost.ShouldNotBeNull();
+    }
+
+    [Fact]
     public void A_pop_of_two_keys_is_kept_for_the_key_that_has_no_other_excuse()
     {
         _run.Return(_run.Call("BLPOP", "queue:0", "queue:1", "0"), Timeout);

@@ -6,10 +6,10 @@ using KvStore.Simulator.Linearizability;
 namespace KvStore.Simulator.Checks.Collections;
 
 /// <summary>
-/// Accounts for every element at the end of a run. It is still there, or was delivered or trimmed, or a pop whose client
-/// did not learn its outcome has taken it. Each such pop accounts for as many elements as it asked for. A mutation
-/// that the cluster lost whole is left to <see cref="Answers.AcknowledgedWritesSurvive"/>, which knows what each fsync
-/// policy promises.
+/// Accounts for every element at the end of a run. It is still there, or was delivered or trimmed, or a pop with an
+/// unknown outcome has taken it. Each such pop accounts for as many elements as it asked for. A mutation that the
+/// cluster lost whole is left to <see cref="Answers.AcknowledgedWritesSurvive"/>, which knows what each fsync policy
+/// promises.
 /// </summary>
 internal static class LostElements
 {
@@ -19,19 +19,21 @@ internal static class LostElements
     /// <summary>Describes the first element that is missing without a reason; null if there is none.</summary>
     public static string? Find(RunView view, IReadOnlySet<long> present)
     {
-        var popped = view.History.Operations
+        // Clients abandon so many waits that these would excuse any loss, so the node's unread reply counts.
+        var operations = view.History.Operations.Select(static operation => operation.Unread ?? operation).ToList();
+        var popped = operations
             .Where(static operation => operation.Command is not ("LMOVE" or "BLMOVE" or "XREADGROUP"))
             .SelectMany(ElementCalls.Delivered)
             .Select(static taken => ValueText.LastNumber(taken.Element))
             .ToHashSet();
-        var takers = view.History.Operations
+        var takers = operations
             .Where(MayTakeUnseen)
             .Select(operation => new Taker(operation, view.Plan.IsCalm))
             .ToList();
         var missing = view.Elements.Last.Values
             .Where(last => !present.Contains(last.Element) && !popped.Contains(last.Element))
             .Where(last => !IsForked(view, last))
-            .Where(last => Covers(view.Of(last.Written).Running.First().Process!.Replica!, last.Written));
+            .Where(last => IsKept(view.Of(last.Written), last.Written));
         var unmatched = missing.OrderBy(static last => last.RemovedAt).Where(last => !TryMatch(last, takers, []));
         return unmatched.FirstOrDefault() is { } lost
             ? $"{lost.Key} lost an element at {lost.RemovedAt}: {view.Elements.PusherOf(lost.Element)}"
@@ -58,6 +60,11 @@ internal static class LostElements
         && operation is { Outcome: Outcome.Unknown } or { Outcome: Outcome.Ok, Command: "XTRIM" }
         // A move adds what it takes to its destination.
         && operation.Command is not ("LMOVE" or "BLMOVE");
+
+    // A group that was removed has passed on what all its nodes had.
+    private static bool IsKept(RunView group, Written written) =>
+        (group.Running.Any() ? group.Running : group.Machines)
+            .All(machine => machine.Process?.LastReplica is { } replica && Covers(replica, written));
 
     private static bool Covers(Replica replica, Written written) =>
         Math.Max(replica.Status.Vector()[written.Origin].Number, replica.Status.Collected[written.Origin].Number)
