@@ -1,4 +1,5 @@
 using System.Reflection;
+using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Tests.Mutants;
 
@@ -52,6 +53,13 @@ public sealed class MutantFileTests
             var file = Path.Combine([Mutant.Root, "tests", string.Join('.', names[..3]), .. names[3..^1]]) + ".cs";
             File.ReadAllText(file).ShouldContain($" {names[^1]}(", Case.Sensitive, file);
         }
+    }
+
+    [Fact]
+    public void The_plan_that_has_to_find_a_mutant_can_be_read()
+    {
+        foreach (var plan in Mutant.Names.Select(static n => Mutant.Read(n).Search).OfType<MutantSearch.Plan>())
+            PlanFile.Read(Path.Combine(Mutant.Folder, plan.File)).Schedule.ShouldNotBeEmpty(plan.File);
     }
 
     [Fact]
