@@ -65,13 +65,13 @@ public sealed class LimitTests : IDisposable
     }
 
     [Fact]
-    public void What_it_had_written_stays_and_the_answer_says_so()
+    public void What_it_had_written_is_undone_and_the_answer_says_so()
     {
         var store = Store(TimeSpan.FromMilliseconds(50), out _);
         _time.StandsStill = true;
         store.Resp("EVAL", "redis.call('set', 'k', 'v') redis.log(redis.LOG_WARNING, 'go') while true do end", "0")
-            .ShouldContain("its writes were kept");
-        store.Resp("GET", "k").ShouldBe("$1\r\nv\r\n");
+            .ShouldBe("-ERR Script stopped after 50 ms (kv.scripts.time-limit); the script's writes were undone\r\n");
+        store.Resp("GET", "k").ShouldBe("$-1\r\n");
     }
 
     [Theory]

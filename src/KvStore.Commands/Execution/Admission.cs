@@ -23,7 +23,8 @@ internal sealed class Admission(
     ClientPause pause,
     RemovalQueue removals,
     Placement placement,
-    CommandCounters counters)
+    CommandCounters counters,
+    RunningTransaction running)
 {
     private readonly Groups _groups = views.Replica.Groups;
 
@@ -104,7 +105,8 @@ internal sealed class Admission(
 
     /// <summary>Why EXEC must skip one command of its transaction; null if it may run.</summary>
     public string? RefusalInTransaction(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        Denial(spec, arguments, session, CommandOrigin.Transaction) ?? RefusalByLevel(spec, arguments, session);
+        Denial(spec, arguments, session, CommandOrigin.Transaction)
+        ?? Exceeding(RefusalByLevel(spec, arguments, session));
 
     /// <summary>Why a blocking command whose key is ready may no longer run; null if it may.</summary>
     public string? RefusalOfWaiter(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
@@ -122,11 +124,12 @@ internal sealed class Admission(
         // A script that has written is not stopped halfway by the node's state.
         var state = ReadState(hasStarted: true);
         return Denial(spec, arguments, script.Session, CommandOrigin.Script)
-            ?? script.RefusalOf(spec, arguments)
-            ?? placement.RefusalInScript(spec, arguments, script)
-            ?? RefusalBySize(spec, arguments)
-            ?? (script.HasWritten || script.AllowsOom ? null : RefusalByNode(spec, in state))
-            ?? RefusalByLevel(spec, arguments, script.Session);
+            ?? script.RefusalAsReadOnly(spec)
+            ?? Exceeding(script.RefusalAsConfined(spec, arguments)
+                ?? placement.RefusalInScript(spec, arguments, script)
+                ?? RefusalBySize(spec, arguments)
+                ?? (script.HasWritten || script.AllowsOom ? null : RefusalByNode(spec, in state))
+                ?? RefusalByLevel(spec, arguments, script.Session));
     }
 
     /// <summary>
@@ -225,6 +228,13 @@ internal sealed class Admission(
             // Once the disk is read, the node may load until an operator joins it to a cluster or removes a member.
             _ => views.Replica.Administration.IsRestoringUsers || _groups.AwaitsUsers,
         };
+    }
+
+    private string? Exceeding(string? refusal)
+    {
+        if (refusal is not null)
+            running.Exceed(refusal);
+        return refusal;
     }
 
     private Verdict Reject(string error, TransactionRole role)

@@ -157,6 +157,16 @@ public ref struct CommandContext
     internal readonly void Notify(KeyEvent keyEvent, ReadOnlySpan<byte> key) =>
         Executor.NamedEvents?.Add((keyEvent, key.ToArray()));
 
+    /// <summary>
+    /// Replies with the error of a limit that Redis does not have. The transaction or script around the command is then
+    /// rolled back, because a program written for Redis does not expect the command to fail.
+    /// </summary>
+    internal readonly void ExceedLimit(string error)
+    {
+        Reply.Error(error);
+        Executor.Running.Exceed(error);
+    }
+
     internal void Point(RequestArguments arguments) => _arguments = arguments;
 
     /// <summary>
@@ -207,7 +217,7 @@ public ref struct CommandContext
         var length = this[index].Length;
         if (length <= GlobPattern.MaxBytes)
             return true;
-        Reply.Error(Errors.PatternTooLong(length));
+        ExceedLimit(Errors.PatternTooLong(length));
         return false;
     }
 

@@ -33,13 +33,14 @@ public sealed partial class CommandExecutor
         Table = table;
         Views = views;
         Limits = limits;
-        Watched = new WatchedKeys(views.Observers);
+        Running = new RunningTransaction(views.Replica.Data);
+        Watched = new WatchedKeys(views.Observers, Running);
         Waiters = new WaitQueues(views.Observers, table.Types);
         Blocked = new BlockedClients(views.Replica, views.Server, Waiters);
         Tracking = new ClientTracking(views);
         Pause = new ClientPause(views.Time);
         Placement = new Placement(table, views.Replica, views.Server);
-        Admission = new Admission(views, table.Types, limits, Pause, Removals, Placement, Counters);
+        Admission = new Admission(views, table.Types, limits, Pause, Removals, Placement, Counters, Running);
         Settings = new SettingTable(
         [
             .. CommonSettings.Of(SlowLog), .. Encodings.Settings, Tracking.Setting, .. views.Settings,
@@ -85,6 +86,8 @@ public sealed partial class CommandExecutor
     internal RequestLimits Limits { get; }
 
     internal WatchedKeys Watched { get; }
+
+    internal RunningTransaction Running { get; }
 
     /// <summary>The events that the running command has named; null while notifications are off.</summary>
     internal List<(KeyEvent Event, byte[] Key)>? NamedEvents { get; set; }
@@ -185,6 +188,9 @@ public sealed partial class CommandExecutor
     internal void CallInTransaction(
         CommandSpec spec, RequestArguments arguments, ReplyWriter reply, ClientSession session)
     {
+        // An operator's command may send the replica's state to peers, or discard it.
+        if (spec.Has(CommandFlags.Admin) && spec.Has(CommandFlags.Extension) && !spec.Writes)
+            Running.KeepWrites();
         if (Admission.RefusalInTransaction(spec, arguments, session) is { } refusal)
             RefuseNested(spec, refusal, reply);
         else
@@ -225,22 +231,18 @@ public sealed partial class CommandExecutor
         {
             context.Reply.Error(Errors.WrongType);
         }
-        else if (error is TransactionTooLongException)
-        {
-            context.Reply.Error(Errors.NoRoomInTransaction);
-        }
         else if (error is WriteTooLongException)
         {
-            context.Reply.Error("ERR " + error.Message);
+            context.ExceedLimit("ERR " + error.Message);
         }
         else if (error is ReplyTooLongException)
         {
-            context.Reply.Error($"ERR reply exceeds kv.limits.reply ({Limits.MaxReplyBytes} bytes)");
+            context.ExceedLimit(Errors.ReplyTooLong(Limits.MaxReplyBytes));
         }
         else
         {
             Counters.Failed++;
-            context.Reply.Error(Errors.Internal);
+            context.ExceedLimit(Errors.Internal);
             Views.Server.OnExecutorFailure(context.Spec?.Name ?? "", error);
         }
         if (context.Spec is { } spec)

@@ -216,8 +216,8 @@ public sealed class CommandSpec : CommandShape
         var isCounted = Has(CommandFlags.ReadOnly) && !Has(CommandFlags.CountsKeys)
             && (Keys.First == 1 || MovableKeys is not null || Group == "stream");
         var method = isCounted ? KeyCounting.Before(_method) : Audit.Of(Name, _method);
-        var hasSourceAndDestination = Keys is { First: 1, Last: 2 } || Name is "move" or "swapdb";
-        if (Writes && (Has(CommandFlags.Leader) || hasSourceAndDestination))
+        var hasSeveralKeys = Keys.Last != Keys.First || Name is "move" or "swapdb";
+        if (Writes && (Has(CommandFlags.Leader) || hasSeveralKeys || Group == "hash" || Name == "restore"))
             method = AtomicWrites.Around(method);
         var writesInSubcommand = Writes && HasKeys && Name.Contains('|', StringComparison.Ordinal);
         return MovableKeys is not null || writesInSubcommand ? KeyLengthCheck.Before(method) : method;

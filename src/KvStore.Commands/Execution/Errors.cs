@@ -21,16 +21,13 @@ internal static class Errors
 
     public const string NotInTransaction = "ERR Command not allowed inside a transaction";
 
-    public const string NoRoomInTransaction =
-        "ERR the transaction's writes do not fit in one message between nodes; see maximum-frame-size";
-
     public static ReadOnlySpan<byte> Syntax => "ERR syntax error"u8;
 
     public static ReadOnlySpan<byte> NotAnInteger => "ERR value is not an integer or out of range"u8;
 
     public static ReadOnlySpan<byte> NotAFloat => "ERR value is not a valid float"u8;
 
-    public static ReadOnlySpan<byte> StringTooLong => "ERR string exceeds maximum allowed size (proto-max-bulk-len)"u8;
+    public const string StringTooLong = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 
     public static ReadOnlySpan<byte> SameKey => "ERR source and destination objects are the same"u8;
 
@@ -40,7 +37,7 @@ internal static class Errors
 
     public static ReadOnlySpan<byte> WrongType => "WRONGTYPE Operation against a key holding the wrong kind of value"u8;
 
-    public static ReadOnlySpan<byte> Internal => "ERR internal error"u8;
+    public const string Internal = "ERR internal error";
 
     public static ReadOnlySpan<byte> WrongPassword => "WRONGPASS invalid username-password pair or user is disabled."u8;
 
@@ -127,6 +124,8 @@ internal static class Errors
     public static string TooLongToForward(int bytes) =>
         $"ERR a request of {bytes} bytes is too large to forward to the leader; not applied. "
         + "Split it, or raise maximum-frame-size";
+
+    public static string ReplyTooLong(int limit) => $"ERR reply exceeds kv.limits.reply ({limit} bytes)";
 
     public static string PatternTooLong(int length) =>
         $"ERR pattern of {length} bytes exceeds the limit of {GlobPattern.MaxBytes} bytes";

@@ -41,7 +41,7 @@ internal static class KeyLengthCheck
         {
             if (RequestError.OfKey(context.Spec, context[i].Length, context.Limits) is not { } error)
                 continue;
-            context.Reply.Error(error.Message);
+            context.ExceedLimit(error.Message);
             return;
         }
         method(ref context);
@@ -49,8 +49,8 @@ internal static class KeyLengthCheck
 }
 
 /// <summary>
-/// Makes the writes of a command one log item and one message, if they fit into one. Otherwise a crash could keep half
-/// of a move between keys. Commands on one string need none of this.
+/// Makes the writes of a command one log item, which peers apply together. Otherwise a crash could keep half of a move
+/// between keys. Commands on one string need none of this.
 /// </summary>
 internal static class AtomicWrites
 {

@@ -44,13 +44,13 @@ internal sealed class ScriptCaller : IScriptCaller
             _reply.Error(refusal);
             return _output.Written;
         }
-        // Keeps all its writes in one message, so that a majority has all of them or none.
-        if (_scope.IsConfined)
-            _executor.Views.Replica.Data.ContinueTransaction(reservedBytes: 0);
         _scope.HasWritten |= spec!.MayWrite;
         _executor.CallNested(spec, taken, _reply, _scope.Session);
         return _output.Written;
     }
+
+    /// <inheritdoc/>
+    public void ExceedLimit(string error) => _executor.Running.Exceed(error);
 
     /// <inheritdoc/>
     public ReadOnlySpan<byte> Ask(ArgumentList arguments)

@@ -40,14 +40,16 @@ internal sealed class ScriptScope
     /// <summary>Confines the run to one key, or to none if it is null.</summary>
     public void Confine(byte[]? key) => (IsConfined, _key) = (true, key);
 
-    /// <summary>Counts a call, and returns why it exceeds these limits; null if it does not.</summary>
-    public string? RefusalOf(CommandSpec spec, RequestArguments arguments)
+    /// <summary>Why a read-only script may not call a command; null if it may.</summary>
+    public string? RefusalAsReadOnly(CommandSpec spec) =>
+        _isReadOnly && spec.MayWrite ? "ERR Write commands are not allowed from read-only scripts." : null;
+
+    /// <summary>Counts a call, and returns why it exceeds the limits of a confined run; null if it does not.</summary>
+    public string? RefusalAsConfined(CommandSpec spec, RequestArguments arguments)
     {
         if (IsConfined && spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
             && (_key is null || Session.Database != _database || !EnclosedKey.IsAllOf(spec, arguments, _key)))
             return Errors.OtherKeyInScript;
-        if (IsConfined && ++_commands > EnclosedKey.MaxCommands)
-            return Errors.TooManyInBallot;
-        return _isReadOnly && spec.MayWrite ? "ERR Write commands are not allowed from read-only scripts." : null;
+        return IsConfined && ++_commands > EnclosedKey.MaxCommands ? Errors.TooManyInBallot : null;
     }
 }

@@ -148,22 +148,15 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
     private void RunTimed(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
         var startedAt = executor.Time.GetTimestamp();
-        // A nested script expects a transaction around it.
-        if (spec.ExecutesOthers)
-            _replica.Data.BeginTransaction();
         executor.CallNested(spec, arguments, Reply, session, isAlone: true);
-        if (spec.ExecutesOthers)
-            _replica.Data.EndTransaction();
         executor.PassTime(executor.Time.GetElapsedTime(startedAt).TotalMicroseconds);
     }
 
     private void RunTransaction(ClientSession session, Func<bool>? isWatchBroken)
     {
         var state = executor.Admission.ReadState(hasStarted: true);
-        var rest = 0L;
-        foreach (var (spec, first, count, _) in _commands)
+        foreach (var (spec, _, _, _) in _commands)
         {
-            rest += spec.MaxWrittenBytes(_arguments.Take(first, count));
             if (executor.Admission.RefusalByNode(spec, in state) is not { } refusal)
                 continue;
             Refuse(refusal);
@@ -179,17 +172,22 @@ public sealed class ForwardedExecutor(CommandExecutor executor)
         // One reply, so that the limit on a reply applies to all commands together.
         Begin(ReplyFormat.Resp2);
         var startedAt = executor.Time.GetTimestamp();
-        _replica.Data.BeginTransaction();
+        var isUndoable = _commands.Exists(static command => command.Spec.MayWrite) && executor.Running.TryBegin();
         foreach (var (spec, first, count, format) in _commands)
         {
             var arguments = _arguments.Take(first, count);
-            _replica.Data.ContinueTransaction(rest -= spec.MaxWrittenBytes(arguments));
             var start = _output.Length;
             Reply.SwitchTo(format);
             executor.CallInTransaction(spec, arguments, Reply, session);
+            if (executor.Running.Excess is not null)
+                break;
             _result.Block(_output.Written[start..]);
         }
-        _replica.Data.EndTransaction();
+        if (isUndoable && executor.Running.End() is { } excess)
+        {
+            _result.CutTo(0);
+            Refuse(excess);
+        }
         executor.PassTime(executor.Time.GetElapsedTime(startedAt).TotalMicroseconds);
     }
 

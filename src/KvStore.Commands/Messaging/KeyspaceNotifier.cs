@@ -35,7 +35,7 @@ public sealed class KeyspaceNotifier(
         .Concat(CommandEvents.Common.Select(static common => (common.Key, common.Value)))
         .ToDictionary(StringComparer.Ordinal);
 
-    private readonly SubscriberEvents _local = new(subscriptions, peers, replica);
+    private readonly SubscriberEvents _local = new(subscriptions, peers, replica, executor.Running);
     private int _depth;
     private long _evicted;
 
@@ -297,8 +297,15 @@ public sealed class KeyspaceNotifier(
         if (named is not { } keyEvent)
             return;
         _local.Publish(keyEvent, change.Database, change.Key);
-        peers.Add(change.Number, keyEvent, change.Database, change.Key);
+        if (!executor.Running.HoldsEffects)
+            peers.Add(change.Number, keyEvent, change.Database, change.Key);
+        else if (peers.Wanted != KeyspaceEventClasses.None)
+            ShareAtCommit(keyEvent, change);
     }
+
+    // The numbers of a transaction's mutations are final only then.
+    private void ShareAtCommit(KeyEvent keyEvent, KeyChange change) => executor.Running.Hold(
+        () => peers.Add(replica.Status.LastNumber, keyEvent, change.Database, change.Key), change.Key.Length);
 
     /// <summary>What became of a key within one command.</summary>
     private sealed class KeyChange(int database, byte[] key, KeyType collection)

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Notifications;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -10,7 +11,8 @@ namespace KvStore.Commands.Messaging;
 /// Delivers the keyspace events that this node has chosen to its own subscribers. Every replica sees each event of its
 /// group, so only the leader relays them to the nodes of other groups, each according to that node's setting.
 /// </summary>
-internal sealed class SubscriberEvents(Subscriptions subscriptions, SharedKeyEvents peers, Replica replica)
+internal sealed class SubscriberEvents(
+    Subscriptions subscriptions, SharedKeyEvents peers, Replica replica, RunningTransaction transaction)
 {
     // The keyspace channels of the keys that a peer's named mutations have changed so far; null at any other time.
     private HashSet<byte[]>? _changed;
@@ -58,6 +60,20 @@ internal sealed class SubscriberEvents(Subscriptions subscriptions, SharedKeyEve
     }
 
     private void Publish(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key, bool relays)
+    {
+        if (!transaction.HoldsEffects)
+            Deliver(keyEvent, database, key, relays);
+        else if (!subscriptions.IsSilent || OtherGroups?.Nodes.Count > 0)
+            Hold(keyEvent, database, key.ToArray(), relays);
+    }
+
+    // A key that expires or is evicted during a transaction stays away if that is rolled back.
+    private void Hold(KeyEvent keyEvent, int database, byte[] key, bool relays) => transaction.Hold(
+        () => Deliver(keyEvent, database, key, relays),
+        key.Length,
+        survivesRollback: keyEvent == KeyEvent.Expired || keyEvent == KeyEvent.Evicted);
+
+    private void Deliver(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key, bool relays)
     {
         if (relays && OtherGroups is { Nodes.Count: > 0 } relay)
             Relay(relay, keyEvent, database, key);

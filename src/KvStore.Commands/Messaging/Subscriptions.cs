@@ -51,6 +51,18 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         return Deliver(isSharded, channel, message) + Peers.CountReceivers(isSharded, channel);
     }
 
+    /// <inheritdoc/>
+    public long CountReceivers(bool isSharded, ReadOnlySpan<byte> channel)
+    {
+        var receivers = Peers.CountReceivers(isSharded, channel)
+            + CountLocalSubscribers(isSharded ? SubscriptionKind.ShardChannel : SubscriptionKind.Channel, channel);
+        if (isSharded)
+            return receivers;
+        foreach (var (pattern, subscribers) in Of(SubscriptionKind.Pattern).All)
+            receivers += GlobPattern.IsMatch(pattern, channel) ? subscribers.Count : 0;
+        return receivers;
+    }
+
     /// <summary>Sends a message to subscribers of this node only; how many get it.</summary>
     /// <param name="isSharded">Whether it is a shard channel.</param>
     /// <param name="channel">The channel.</param>

@@ -7,10 +7,7 @@ namespace KvStore.Commands.Sessions;
 /// <param name="Command">The command.</param>
 /// <param name="FirstArgument">Where its arguments begin among those of all.</param>
 /// <param name="ArgumentCount">How many they are, the name included.</param>
-/// <param name="Bytes">
-/// At most so much it writes of what it carries, in the message that takes the transaction to the peers.
-/// </param>
-internal readonly record struct QueuedCommand(CommandShape Command, int FirstArgument, int ArgumentCount, long Bytes);
+internal readonly record struct QueuedCommand(CommandShape Command, int FirstArgument, int ArgumentCount);
 
 /// <summary>
 /// What a connection has sent since MULTI. The arguments are copied, since what they came in is used again before EXEC
@@ -45,7 +42,7 @@ internal sealed class Transaction
     {
         if (IsAborted)
             return;
-        _commands.Add(new QueuedCommand(command, _arguments.Count, arguments.Count, bytes));
+        _commands.Add(new QueuedCommand(command, _arguments.Count, arguments.Count));
         _arguments.Add(arguments);
         Bytes += bytes;
         MayWrite |= command.MayWrite;

@@ -26,7 +26,7 @@ internal sealed class Watch
 /// Finds the connections that watch a key when a client, a peer, a repair or time has changed it. It observes the
 /// keyspace while there are any. Used on the store's turn only.
 /// </summary>
-internal sealed class WatchedKeys(KeyspaceObservers observers) : IKeyspaceObserver
+internal sealed class WatchedKeys(KeyspaceObservers observers, RunningTransaction transaction) : IKeyspaceObserver
 {
     /// <summary>What a watched key takes beside its bytes, roughly.</summary>
     private const int OverheadBytes = 128;
@@ -75,34 +75,42 @@ internal sealed class WatchedKeys(KeyspaceObservers observers) : IKeyspaceObserv
     }
 
     /// <inheritdoc/>
-    public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry)
-    {
-        var name = StorageKey.Parse(key);
-        var isGone = entry.Kind != EntryKind.Value;
-        Break(name.IsMember ? name.Owner.In(ref _name) : key, isGone);
-    }
+    public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry) =>
+        Break(KeyOf(key), isGone: entry.Kind != EntryKind.Value, isUncommitted: transaction.IsWriting);
 
     /// <inheritdoc/>
-    public void OnExpired(ReadOnlySpan<byte> key) => OnChanged(key, new EntryView(default, EntryKind.Expired, 0, []));
+    public void OnExpired(ReadOnlySpan<byte> key) => Break(KeyOf(key), isGone: true);
 
     /// <inheritdoc/>
     public void OnFlushed()
     {
-        foreach (var watches in _watched.Values)
-        {
-            foreach (var (watch, existed) in watches)
-                watch.IsBroken |= existed;
-        }
+        foreach (var name in _watched.Keys)
+            Break(name, isGone: true, isUncommitted: transaction.IsWriting);
     }
 
     // That what was not there is gone is no change.
-    private void Break(ReadOnlySpan<byte> name, bool isGone)
+    private static void Break(Dictionary<Watch, bool> watches, bool isGone)
     {
-        if (!_watched.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var watches))
-            return;
         foreach (var (watch, existed) in watches)
             watch.IsBroken |= existed || !isGone;
     }
+
+    private void Break(ReadOnlySpan<byte> name, bool isGone, bool isUncommitted = false)
+    {
+        if (!_watched.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var watches))
+            return;
+        if (isUncommitted)
+            BreakAtCommit(watches, isGone);
+        else
+            Break(watches, isGone);
+    }
+
+    private void BreakAtCommit(Dictionary<Watch, bool> watches, bool isGone) =>
+        transaction.Hold(() => Break(watches, isGone));
+
+    // Valid until the next call.
+    private ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> entry) =>
+        StorageKey.Parse(entry) is { IsMember: true } name ? name.Owner.In(ref _name) : entry;
 
     private void Forget(byte[] name)
     {

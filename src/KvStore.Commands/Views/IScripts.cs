@@ -57,6 +57,9 @@ public interface IScriptCaller
     /// <summary>Executes a command and returns the bytes of its reply, which are valid until the next call.</summary>
     ReadOnlySpan<byte> Execute(ArgumentList arguments);
 
+    /// <summary>The script has failed with this error of a limit on scripts, so its writes must be undone.</summary>
+    void ExceedLimit(string error);
+
     /// <summary>
     /// Whether the user may execute a command: the bytes of <c>1</c> or <c>0</c>, or of an error where there is none
     /// such; valid until the next call.

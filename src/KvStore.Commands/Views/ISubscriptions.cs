@@ -34,6 +34,9 @@ public interface ISubscriptions
     /// <param name="message">The message.</param>
     long Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message);
 
+    /// <summary>The number that <see cref="Publish"/> would return.</summary>
+    long CountReceivers(bool isSharded, ReadOnlySpan<byte> channel);
+
     /// <summary>
     /// Subscribes a connection to one more name. False, and nothing changes, when its names take more memory than one
     /// connection may have.

@@ -13,6 +13,9 @@ public sealed partial class Replica
             case Mutations mutations:
                 _stream.Receive(mutations);
                 break;
+            case MutationsPart part:
+                _stream.Receive(part);
+                break;
             case Acknowledge acknowledge:
                 _stream.OnAcknowledge(acknowledge);
                 break;

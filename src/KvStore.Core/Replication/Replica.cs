@@ -232,6 +232,7 @@ public sealed partial class Replica : IDisposable
         _registrar.ForgetPredecessors();
         _registrar.TakeVote();
         _guard.Check();
+        _stream.Tick();
         _backfills.RequestAll();
         _clock.KeepAhead(hasTombstones: Data.Tombstones > 0);
         _scheduler.CheckInterval();

@@ -57,11 +57,11 @@ public sealed unsafe partial class Keyspace : IDisposable
     private const int PartitionBits = 6;
     private const int SlotsPerPartitionShift = 8;
 
-    private readonly Arena _arena = new();
     private readonly IncarnationIds _incarnationIds = new();
     private readonly Partition[] _partitions = new Partition[Partitions];
     private readonly KeysAhead _ahead;
     private readonly ulong _seed;
+    private Arena _arena = new();
     private VersionStamp _newest;
     private IKeyspaceObserver? _observer;
 
@@ -72,8 +72,7 @@ public sealed unsafe partial class Keyspace : IDisposable
         _seed = hashSeed;
         _ahead = new KeysAhead(_partitions);
         _random = hashSeed;
-        for (var i = 0; i < Partitions; i++)
-            _partitions[i] = new Partition(_arena, _incarnationIds, hashSeed, first: i << SlotsPerPartitionShift);
+        CreatePartitions();
     }
 
     /// <summary>
@@ -86,6 +85,16 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// time of the replay cannot tell.
     /// </summary>
     internal bool IsRecovering { get; set; }
+
+    /// <summary>Set while writes may have to be undone. Each must then be newer than all that it covers.</summary>
+    internal IUndoLog? UndoLog { get; set; }
+
+    /// <summary>No entry has had a later version.</summary>
+    internal VersionStamp Newest => _newest;
+
+    internal Arena Arena => _arena;
+
+    internal IncarnationIds Incarnations => _incarnationIds;
 
     /// <summary>Is told of every change; null for none.</summary>
     public IKeyspaceObserver? Observer
@@ -174,6 +183,7 @@ public sealed unsafe partial class Keyspace : IDisposable
         var slot = Slot.Of(key);
         var partition = PartitionOf(slot);
         var record = partition.FindAny(key, hash);
+        UndoLog?.OnWriting(key, record);
         if (_newest < entry.Version)
             _newest = entry.Version;
         // Observers were told that the key has expired, and its deletion changes nothing for them.
@@ -233,7 +243,8 @@ public sealed unsafe partial class Keyspace : IDisposable
         bool isSeen,
         scoped ref VersionStamp previous)
     {
-        if (record->IsCollection && partition.DropMembers(record, version) is var newest && newest > previous)
+        if (record->IsCollection && partition.DropMembers(record, version, UndoLog) is var newest
+            && newest > previous)
             previous = newest;
         partition.Touch(record, _accessTime);
         if (record->Form != RecordForm.Plain || record->IsLapsed)
@@ -250,8 +261,11 @@ public sealed unsafe partial class Keyspace : IDisposable
     {
         if (flushVersion <= FlushVersion)
             return 0;
+        var before = FlushVersion;
         FlushVersion = flushVersion;
         _observer?.OnFlushed();
+        if (UndoLog is not null)
+            return FlushUndoably(UndoLog, before);
         // The usual FLUSHALL covers everything: millions of records need not be visited to be forgotten.
         if (_newest <= flushVersion)
             return DropAll();
@@ -278,7 +292,39 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _arena.Dispose();
 
-    private Partition PartitionOf(int slot) => _partitions[slot >> SlotsPerPartitionShift];
+    /// <summary>Undoes a flush, and every write since.</summary>
+    internal void PutBack(Flushed contents)
+    {
+        _arena.Dispose();
+        (_arena, FlushVersion) = (contents.Arena, contents.FlushVersion);
+        contents.Partitions.CopyTo(_partitions, 0);
+        Observer = _observer;
+        foreach (var (slot, since) in contents.Suspects)
+            _suspects[slot] = since;
+        ListSuspects();
+    }
+
+    internal Partition PartitionOf(int slot) => _partitions[slot >> SlotsPerPartitionShift];
+
+    internal ulong HashOf(ReadOnlySpan<byte> key) => StorageKey.Hash(key, _seed);
+
+    private void CreatePartitions()
+    {
+        for (var i = 0; i < Partitions; i++)
+            _partitions[i] = new Partition(_arena, _incarnationIds, _seed, first: i << SlotsPerPartitionShift);
+    }
+
+    // Starts again with empty partitions, so that the flush copies nothing.
+    private long FlushUndoably(IUndoLog log, VersionStamp before)
+    {
+        var dropped = Count;
+        log.OnFlushed(new Flushed(_arena, [.. _partitions], before, [.. _suspects]));
+        _arena = new Arena();
+        CreatePartitions();
+        Observer = _observer;
+        DropAll();
+        return dropped;
+    }
 
     private long DropAll()
     {
@@ -296,4 +342,8 @@ public sealed unsafe partial class Keyspace : IDisposable
             sum += part(partition);
         return sum;
     }
+
+    /// <summary>All that a keyspace had before a flush.</summary>
+    internal sealed record Flushed(
+        Arena Arena, Partition[] Partitions, VersionStamp FlushVersion, KeyValuePair<int, VersionStamp>[] Suspects);
 }

@@ -58,19 +58,47 @@ internal sealed unsafe partial class Partition
     /// Removes the members and the expiry entry up to a version, and returns the newest member's; None if there were
     /// none. The key must have an entry.
     /// </summary>
-    public VersionStamp DropMembers(Record* key, VersionStamp upTo)
+    public VersionStamp DropMembers(Record* key, VersionStamp upTo, IUndoLog? undoLog = null)
     {
         var newest = VersionStamp.None;
         if (MembersOf(key).Expiry is var expiry && expiry != null && Record.Version(expiry, _incarnations) <= upTo)
+        {
+            undoLog?.OnWriting(Record.Key(expiry), expiry);
             Remove(expiry);
+        }
         for (var set = MembersOf(key).First; set != null;)
         {
             var next = set->Next;
-            var dropped = set->Newest <= upTo && set->Count > MembersPerStep ? DropWhole(set) : DropEach(set, upTo);
+            var isWhole = set->Newest <= upTo && (set->Count > MembersPerStep || undoLog is not null);
+            var dropped = isWhole ? DropWhole(set, undoLog) : DropEach(set, upTo);
             newest = dropped > newest ? dropped : newest;
             set = next;
         }
         return newest;
+    }
+
+    /// <summary>Gives a dropped set, which the reclaimer has not been given, back to its key.</summary>
+    public void Reattach(MemberSet* set)
+    {
+        var key = OpenCollection(Record.Key(set->Key));
+        _arena.Free((byte*)set->Key, set->Key->Size);
+        set->Key = key;
+        set->IsDropped = false;
+        TallyKey(key, -1);
+        Link(set);
+        TallyKey(key, +1);
+        Record.Head(key)->LapsedAreFinal = false;
+        TallyWhole(set, +1);
+    }
+
+    /// <summary>Moves a member to a place in the order of arrival.</summary>
+    public void SetSequence(Record* member, uint sequence)
+    {
+        var set = SetOf(member);
+        set->Unindex(member, _arena);
+        Record.SetSequence(member, sequence);
+        set->Sequence = Math.Max(set->Sequence, sequence);
+        set->Index(member, _arena);
     }
 
     /// <summary>The record of the key that a member belongs to; null if there is none.</summary>
@@ -245,31 +273,61 @@ internal sealed unsafe partial class Partition
     }
 
     // The members stop being entries at once, and the reclaimer frees them later.
-    private VersionStamp DropWhole(MemberSet* set)
+    private VersionStamp DropWhole(MemberSet* set, IUndoLog? undoLog)
     {
         var key = set->Key;
         TallyKey(key, -1);
         Unlink(set);
         TallyKey(key, +1);
-        (Count, Members) = (Count - set->Count, Members - set->Count);
-        (Tombstones, TombstoneBytes) = (Tombstones - set->Tombstones.Count, TombstoneBytes - set->TombstoneBytes);
-        (Expiring, Missing) = (Expiring - set->Expiring, Missing - set->Missing);
-        Digests.Add(Slot.Of(Record.Key(key)), 0, -set->Digest);
-        // A running scrub has passed an unknown part of the members.
-        Digests.AbandonScrub();
+        TallyWhole(set, -1);
         set->Key = AllocateBare(Record.Key(key), default);
         set->IsDropped = true;
-        Reclaimer.Drop(set);
+        if (undoLog is null)
+            Reclaimer.Drop(set);
+        else
+            undoLog.OnDropped(set);
         return set->Newest;
+    }
+
+    private void TallyWhole(MemberSet* set, int by)
+    {
+        (Count, Members) = (Count + (by * set->Count), Members + (by * set->Count));
+        Tombstones += by * set->Tombstones.Count;
+        TombstoneBytes += by * set->TombstoneBytes;
+        (Expiring, Missing) = (Expiring + (by * set->Expiring), Missing + (by * set->Missing));
+        var (slot, sign) = (Slot.Of(Record.Key(set->Key)), (UInt128)by);
+        if (set->Count > MembersPerStep || !Digests.IsScrubbing)
+        {
+            Digests.Add(slot, 0, sign * set->Digest);
+            // A running scrub has passed an unknown part of the members.
+            Digests.AbandonScrub();
+            return;
+        }
+        // Transactions drop small sets too often for each to end a scrub.
+        foreach (var index in (ReadOnlySpan<CountedTree>)[set->Values, set->Tombstones])
+        {
+            for (var walk = MemberWalk.FromLast(index); walk.MoveNext();)
+            {
+                var name = NameOf(walk.Current);
+                Digests.Add(slot, Hash(name) << 1, sign * TermOf(walk.Current, name));
+            }
+        }
     }
 
     private MemberSet* AddSet(Record* key, KeyType type)
     {
         var set = (MemberSet*)_arena.Allocate(sizeof(MemberSet));
-        var link = &Record.Head(key)->Sets;
+        *set = new MemberSet { Key = key, Type = type, Handle = _sets.Add((nint)set) };
+        return Link(set);
+    }
+
+    private static MemberSet* Link(MemberSet* set)
+    {
+        var type = set->Type;
+        var link = &Record.Head(set->Key)->Sets;
         while (*link != null && (*link)->Type > type)
             link = &(*link)->Next;
-        *set = new MemberSet { Key = key, Next = *link, Type = type, Handle = _sets.Add((nint)set) };
+        set->Next = *link;
         return *link = set;
     }
 

@@ -169,6 +169,7 @@ internal sealed unsafe class LuaMachine : IDisposable
     public bool Call(int arguments, int results, int handler, TimeSpan timeLimit)
     {
         IsStopped = false;
+        _memory->WasRefused = false;
         ErrorPlace = "";
         StartClock(timeLimit);
         _memory->Interval.Running = Stack.State;
@@ -188,6 +189,10 @@ internal sealed unsafe class LuaMachine : IDisposable
         // A script may have caught the end of its coroutine, and have come to its own before it was stopped too.
         return status == 0 && !IsStopped;
     }
+
+    /// <summary>Whether the last call's error is due to the memory limit, also if a coroutine passed it on.</summary>
+    public bool IsLackOfMemory(string error) =>
+        _memory->WasRefused && error.Contains(NotEnoughMemory, StringComparison.Ordinal);
 
     /// <summary>Gives back what scripts have left where that is much: the next one may be long in coming.</summary>
     public void Tidy()
@@ -212,8 +217,10 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// <param name="more">Bytes that the function is about to take, in Lua or in a buffer of its own.</param>
     public void CheckMemory(long more = 0)
     {
-        if (_memory->Used + more > _memoryLimit)
-            throw new LuaException(NotEnoughMemory);
+        if (_memory->Used + more <= _memoryLimit)
+            return;
+        _memory->WasRefused = true;
+        throw new LuaException(NotEnoughMemory);
     }
 
     /// <summary>
@@ -298,6 +305,7 @@ internal sealed unsafe class LuaMachine : IDisposable
         catch (Exception error) when (error is LuaException or OutOfMemoryException)
         {
             // The buffer that did not fit is a script's.
+            _memory->WasRefused |= error is OutOfMemoryException;
             stack.Push(Latin1($"sandbox: {(error as LuaException)?.Message ?? NotEnoughMemory}"));
             results = Raise;
         }

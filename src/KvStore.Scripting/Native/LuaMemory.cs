@@ -24,6 +24,9 @@ internal unsafe struct LuaMemory
     /// </summary>
     public long Limit { get; set; }
 
+    /// <summary>Set when an allocation is refused. Lua may collect garbage then, and succeed.</summary>
+    public bool WasRefused { get; set; }
+
     /// <summary>Makes one without a limit.</summary>
     public static LuaMemory* Create()
     {
@@ -49,6 +52,7 @@ internal unsafe struct LuaMemory
         {
             // The collection that follows takes long, and a script near the limit can cause one per instruction.
             memory->Interval.End();
+            memory->WasRefused = true;
             return null;
         }
         if (block is null && oldSize == (nuint)LuaType.String)

@@ -62,6 +62,8 @@ internal sealed class LuaSandbox : IDisposable
 
     private LuaStack Stack => _machine.Stack;
 
+    private string OutOfMemory => $"ERR not enough memory (kv.scripts.memory is {_settings.MemoryBytes} bytes)";
+
     /// <inheritdoc/>
     public void Dispose() => _machine.Dispose();
 
@@ -131,7 +133,7 @@ internal sealed class LuaSandbox : IDisposable
         catch (TimeoutException)
         {
             reply.Rollback();
-            reply.Error("ERR " + Stopped(caller));
+            reply.Error(Stop(caller));
         }
     }
 
@@ -153,11 +155,11 @@ internal sealed class LuaSandbox : IDisposable
         var what = "ERR ";
         if (_machine.IsStopped)
         {
-            what += Stopped(caller);
+            what = Stop(caller);
         }
         else if (_machine.IsOutOfMemory)
         {
-            what += $"not enough memory (kv.scripts.memory is {_settings.MemoryBytes} bytes)";
+            what = OutOfMemory;
         }
         else if (Stack.TypeAt(-1) == LuaType.Table)
         {
@@ -175,12 +177,17 @@ internal sealed class LuaSandbox : IDisposable
                 var other => other == LuaType.Nil ? "nil" : "unknown error",
             };
         }
+        if (_machine.IsOutOfMemory || _machine.IsLackOfMemory(what))
+            caller.ExceedLimit(OutOfMemory);
         return _machine.ErrorPlace.Length > 0 ? $"{what} script: {script.Digest}, on @{_machine.ErrorPlace}." : what;
     }
 
-    private string Stopped(IScriptCaller caller) =>
-        $"Script stopped after {_settings.TimeLimit.TotalMilliseconds:0} ms (kv.scripts.time-limit), "
-        + (caller.HasWritten ? "its writes were kept" : "it had written nothing");
+    private string Stop(IScriptCaller caller)
+    {
+        var error = $"ERR Script stopped after {_settings.TimeLimit.TotalMilliseconds:0} ms (kv.scripts.time-limit)";
+        caller.ExceedLimit(error);
+        return caller.HasWritten ? error : error + ", it had written nothing";
+    }
 
     // The table that Sandbox.lua gets.
     private void PushHost(ulong seed)

@@ -53,11 +53,11 @@ public sealed class NamedEventTests : IDisposable
     }
 
     [Fact]
-    public void A_command_that_spans_several_messages_has_each_event_once()
+    public void A_pipeline_that_spans_several_messages_has_each_event_once()
     {
         Link();
         var keys = Enumerable.Range(0, 20).Select(static i => $"k{i}").ToList();
-        _writer.Send($"MSET {string.Join(' ', keys.Select(static key => $"{key} {new string('v', 300)}"))}\n");
+        _writer.Send(string.Concat(keys.Select(static key => $"SET {key} {new string('v', 300)}\n")));
         _reader.Notify("E$");
 
         var messages = Published();

@@ -135,12 +135,12 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void A_reply_that_is_too_long_becomes_an_error_in_its_place_and_the_others_stay()
+    public void In_a_transaction_that_only_reads_a_reply_that_is_too_long_becomes_an_error_in_its_place()
     {
         using var store = new TestStore(new RequestLimits { MaxReplyBytes = 100_000 });
         store.Resp("SET", "k", new string('v', 60_000));
-        var reply = store.Send("MULTI\nGET k\nGET k\nGET k\nSET a 1\nGET a\nEXEC\nGET a\n");
-        reply.ShouldEndWith("\nERR reply exceeds kv.limits.reply (100000 bytes)\nOK\n1\n\n1\n");
+        var reply = store.Send("MULTI\nGET k\nGET k\nGET k\nEXISTS k\nEXEC\n");
+        reply.ShouldEndWith("\nERR reply exceeds kv.limits.reply (100000 bytes)\n1\n\n");
         reply.Length.ShouldBeInRange(120_000, 121_000);
     }
 
@@ -178,23 +178,30 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void A_command_that_writes_more_than_it_carries_may_find_no_room_and_takes_none_from_those_behind_it()
+    public void Many_changes_of_a_large_string_all_apply_and_only_the_last_values_are_published()
     {
-        // A message of 10,000 bytes, of which 9,000 may be queued.
-        using var store = new TestStore(
-            new RequestLimits { MaxTransactionBytes = 9_000 },
-            new ReplicaSettings { MessageBytes = 2_000, LongestMessageBytes = 10_000 });
-        foreach (var key in (string[])["a", "b", "c"])
-            store.Send($"SET {key} {new string('v', 3_000)}\n");
+        using var store = new TestStore();
+        store.Send("SETBIT b 24000000 1\n");
         store.Replica.Flush();
         store.Replica.Outbox.Clear();
-        var set = $"SET d {new string('w', 3_000)}\n";
-        store.Send($"MULTI\nAPPEND a 1\nAPPEND b 1\nAPPEND c 1\n{set}MSET e 1 f 2\nEXEC\n").ShouldEndWith(
-            "3001\n3001\nERR the transaction's writes do not fit in one message between nodes; "
-                + "see maximum-frame-size\nOK\nOK\n\n");
-        store.Send("STRLEN c\nSTRLEN d\n").ShouldBe("3000\n3000\n");
-        store.Replica.Flush();
-        Published(store).ShouldBe([(4, 5)]);
+        var changes = string.Concat(Enumerable.Range(0, 6).Select(static i => $"SETBIT b {i} 1\n"));
+
+        store.Send($"MULTI\n{changes}EXEC\nBITCOUNT b\n").ShouldEndWith("QUEUED\n0\n0\n0\n0\n0\n0\n\n7\n");
+
+        Published(store).ShouldBe([(2, 1)]);
+    }
+
+    [Theory]
+    [InlineData("MSET", " k{0} v")]
+    [InlineData("HSET h", " f{0} v")]
+    public void A_command_with_many_writes_leaves_in_one_message(string command, string part)
+    {
+        using var store = new TestStore(settings: new ReplicaSettings { MessageBytes = 1_000 });
+        store.Replica.Outbox.Clear();
+
+        store.Send(command + string.Concat(Enumerable.Range(0, 100).Select(i => string.Format(null, part, i))) + "\n");
+
+        Published(store).ShouldBe([(1, 100)]);
     }
 
     [Fact]

@@ -137,10 +137,7 @@ internal sealed partial class ScriptStage : IDisposable
     {
         replica.Data.BeginTransaction();
         foreach (var command in commands)
-        {
-            replica.Data.ContinueTransaction(0);
             Client(replica, command.Split(' '), output);
-        }
         replica.Data.EndTransaction();
     }
 

@@ -18,7 +18,7 @@ public sealed partial class ErrorPageTests
             + "consistency level does not support, or a failed script.",
             "Not in general; see [below](#errors-after-a-write)"),
         ("EXECABORT", "EXEC discarded the transaction, because one of its commands or EXEC itself was refused. None "
-            + "of it ran. If EXEC was refused, the message gives the reason.", "Yes, from MULTI on"),
+            + "of its writes was applied. The message gives any reason that arose at EXEC.", "Yes, from MULTI on"),
         ("INVALIDOBJ", "The string is a corrupt HyperLogLog.", Permanent),
         ("LOADING", "The node is loading its data, waiting for its cluster, or stopping.",
             NotApplied + ", later or on another node"),
@@ -77,8 +77,8 @@ public sealed partial class ErrorPageTests
             "The message says that it may have been applied. For example, the disk filled up or the node stopped "
             + "while the reply waited for the log.",
             "`ERR internal error` and `ERR reply exceeds kv.limits.reply` come after the command has started.",
-            "A script fails, with any code. Its earlier writes are not rolled back. A script can also return codes "
-            + "of its own.",
+            "A script fails, with any code. Its earlier writes stay, unless the message says that they were "
+            + "undone. A script can also return codes of its own.",
             "The error is an element of EXEC's reply. The other commands of the transaction ran.",
             "The connection closes before the reply arrives. Treat this like `TIMEOUT`.");
         page.ShouldBeCurrent();

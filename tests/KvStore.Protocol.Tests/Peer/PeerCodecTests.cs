@@ -108,6 +108,7 @@ public sealed class PeerCodecTests
     private static readonly PeerMessage[] Newer =
     [
         new AcknowledgeRequest(new(7), new(8), 9),
+        new MutationsPart(3, 9, new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new StillBusy(new(1)),
         new ReplicaStatus(new(7), "", "", Ready: true, 0, Vector) { Leader = new(1, new(2), 3, true, false) },
         new ForwardRequests(new(1), new(2), Vector, 3, [new(4, 0, new byte[] { 5, 6 }), new(7, 8, default)]),

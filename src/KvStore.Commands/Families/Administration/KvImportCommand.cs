@@ -74,7 +74,7 @@ public static class KvImportCommand
             return;
         if (RefusalOf(context[2], context[3].Length, context.Limits) is { } refusal)
         {
-            context.Reply.Error(refusal);
+            context.ExceedLimit(refusal);
         }
         else if (inBackup is { } version && IsOutdated(context.Replica.Data, context[2], version, expiresAtMs))
         {
@@ -83,7 +83,7 @@ public static class KvImportCommand
         // Not by the flag DenyOom: a full node must still answer CHECK, and a skipped entry must evict nothing.
         else if (!context.Keyspace.MakeRoom())
         {
-            context.Reply.Error(Errors.OutOfMemory);
+            context.ExceedLimit(Errors.OutOfMemory);
         }
         else
         {

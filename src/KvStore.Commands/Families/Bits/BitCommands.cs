@@ -21,7 +21,7 @@ internal static class BitCommands
             entry = default;
         if (offset >> 3 >= context.Limits.MaxValueBytes)
         {
-            context.Reply.Error(Errors.StringTooLong);
+            context.ExceedLimit(Errors.StringTooLong);
             return;
         }
         var old = BitString.Get(entry.Value, offset);

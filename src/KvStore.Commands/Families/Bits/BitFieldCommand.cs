@@ -45,7 +45,7 @@ internal static class BitFieldCommand
             entry = default;
         if (length > context.Limits.MaxValueBytes)
         {
-            context.Reply.Error(Errors.StringTooLong);
+            context.ExceedLimit(Errors.StringTooLong);
             return;
         }
         context.Reply.Array(operations.Count);

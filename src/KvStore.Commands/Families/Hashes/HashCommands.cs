@@ -170,7 +170,7 @@ internal static class HashCommands
             var bytes = (long)context[i].Length + context[i + 1].Length;
             if (bytes <= context.Limits.MaxValueBytes)
                 continue;
-            context.Reply.Error(RequestError.FieldTooLong(bytes, context.Limits).Message);
+            context.ExceedLimit(RequestError.FieldTooLong(bytes, context.Limits).Message);
             return false;
         }
         return true;

@@ -139,7 +139,7 @@ internal static class HyperLogLogCommands
         var value = Sketch.Encode(registers, maxSparseBytes, stackalloc byte[Sketch.DenseBytes]);
         if (value.Length > context.Limits.MaxValueBytes)
         {
-            context.Reply.Error(Errors.StringTooLong);
+            context.ExceedLimit(Errors.StringTooLong);
             return false;
         }
         context.Keyspace.Set(key, value, context.Keyspace.TryGetExpiry(key, out var expiresAtMs) ? expiresAtMs : 0);

@@ -36,7 +36,7 @@ internal static class SwapCommand
         else if (first == second || TrySwap(in context, first, second, maxBytes))
             context.Reply.Ok();
         else
-            context.Reply.Error(TooLarge(maxBytes));
+            context.ExceedLimit(TooLarge(maxBytes));
     }
 
     private static string TooLarge(int maxBytes) =>

@@ -38,7 +38,7 @@ internal static class ListArguments
             {
                 if (context[i].Length <= context.Limits.MaxValueBytes - ListPosition.MaxBytes)
                     continue;
-                context.Reply.Error(
+                context.ExceedLimit(
                     $"ERR element of {context[i].Length} bytes and its position of up to {ListPosition.MaxBytes} "
                     + $"bytes exceed kv.limits.value ({context.Limits.MaxValueBytes} bytes)");
                 return false;

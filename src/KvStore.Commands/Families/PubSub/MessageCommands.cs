@@ -30,9 +30,19 @@ internal static class MessageCommands
     private static void Publish(ref CommandContext context, bool isSharded)
     {
         if (context[1].Length > context.Limits.MaxKeyBytes)
-            context.Reply.Error(RequestError.KeyTooLong(context[1].Length, context.Limits).Message);
+            context.ExceedLimit(RequestError.KeyTooLong(context[1].Length, context.Limits).Message);
+        else if (context.Executor.Running.HoldsEffects)
+            PublishAtCommit(in context, isSharded);
         else
             context.Reply.Integer(context.Subscriptions.Publish(isSharded, context[1], context[2]));
+    }
+
+    private static void PublishAtCommit(ref readonly CommandContext context, bool isSharded)
+    {
+        var (subscriptions, channel, message) = (context.Subscriptions, context[1].ToArray(), context[2].ToArray());
+        context.Reply.Integer(subscriptions.CountReceivers(isSharded, channel));
+        context.Executor.Running.Hold(
+            () => subscriptions.Publish(isSharded, channel, message), channel.Length + message.Length);
     }
 
     private static void Names(ref CommandContext context, SubscriptionKind kind)

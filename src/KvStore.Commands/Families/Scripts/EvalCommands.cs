@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Scripts;
 
@@ -59,9 +60,16 @@ internal static class EvalCommands
 
     private static void Run(ref CommandContext context, IScript script, int keys, bool isReadOnly)
     {
-        if (RefusalOf(in context, script.Flags, isReadOnly) is { } refusal)
+        var declaresWrites = script.Flags.HasFlag(ScriptFlags.Declared) && !script.Flags.HasFlag(ScriptFlags.NoWrites);
+        if (declaresWrites && isReadOnly)
         {
-            context.Reply.Error(refusal);
+            context.Reply.Error(
+                context.Server.WriteRefusal ?? "ERR Can not execute a script with write flag using *_ro command.");
+            return;
+        }
+        if (declaresWrites && RefusalOf(in context, script.Flags) is { } refusal)
+        {
+            context.ExceedLimit(refusal);
             return;
         }
         var caller = context.Executor.ScriptCaller;
@@ -74,30 +82,42 @@ internal static class EvalCommands
         if (context.IsConfined)
             scope.Confine(keys == 0 ? null : context[FirstKey].ToArray());
         var call = new ScriptCall(context.Arguments, FirstKey, keys, caller);
-        // A nested script's writes belong to the transaction around it.
-        if (!context.IsNested)
-            context.Replica.Data.BeginTransaction();
+        // A script in EXEC belongs to that transaction.
+        var running = context.Executor.Running;
+        var isOutermost = running.TryBegin();
         try
         {
             context.Scripts.Run(script, in call, context.Reply);
+            if (!context.Reply.HasError)
+                running.ForgetExcess();
+        }
+        catch (ReplyTooLongException)
+        {
+            context.Reply.Rollback();
+            context.ExceedLimit(Errors.ReplyTooLong(context.Limits.MaxReplyBytes));
         }
         finally
         {
             scope.End();
-            if (!context.IsNested)
-                context.Replica.Data.EndTransaction();
+            if (isOutermost)
+                End(in context);
         }
     }
 
-    // A script that says what it is like is refused before it runs; another one at the first command that may not be.
-    private static string? RefusalOf(ref readonly CommandContext context, ScriptFlags flags, bool isReadOnly)
+    private static void End(ref readonly CommandContext context)
     {
-        if (!flags.HasFlag(ScriptFlags.Declared) || flags.HasFlag(ScriptFlags.NoWrites))
-            return null;
+        var hasWritten = context.Executor.Running.HasWritten;
+        if (context.Executor.Running.End() is not { } excess || !hasWritten)
+            return;
+        context.Reply.Rollback();
+        context.Reply.Error($"{excess}; the script's writes were undone");
+    }
+
+    // A script that says what it is like is refused before it runs; another one at the first command that may not be.
+    private static string? RefusalOf(ref readonly CommandContext context, ScriptFlags flags)
+    {
         if (context.Server.WriteRefusal is { } refusal)
             return refusal;
-        if (isReadOnly)
-            return "ERR Can not execute a script with write flag using *_ro command.";
         return flags.HasFlag(ScriptFlags.AllowOom) || context.Keyspace.MakeRoom()
             ? null
             : "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'";

@@ -49,7 +49,7 @@ internal static class MemberCommands
         var limit = context.Limits.MaxValueBytes - Score.Size;
         if (member.Length <= limit)
             return true;
-        context.Reply.Error($"ERR member of {member.Length} bytes exceeds the limit of {limit} bytes");
+        context.ExceedLimit($"ERR member of {member.Length} bytes exceeds the limit of {limit} bytes");
         return false;
     }
 

@@ -72,7 +72,7 @@ internal static class SortCommand
                 bytes += value.Length;
                 if (bytes > context.Limits.MaxReplyBytes)
                 {
-                    context.Reply.Error(
+                    context.ExceedLimit(
                         $"ERR the list to store exceeds kv.limits.reply ({context.Limits.MaxReplyBytes} bytes)");
                     return null;
                 }
@@ -87,7 +87,7 @@ internal static class SortCommand
         var maxBytes = context.Limits.MaxValueBytes - ListPosition.MaxBytes;
         if (values.Exists(value => value.Length > maxBytes))
         {
-            context.Reply.Error(Errors.StringTooLong);
+            context.ExceedLimit(Errors.StringTooLong);
             return;
         }
         if (values.Count > 0)

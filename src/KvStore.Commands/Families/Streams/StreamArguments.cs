@@ -79,7 +79,7 @@ internal static class StreamArguments
     {
         var limit = context.Limits.MaxValueBytes;
         if (bytes > limit)
-            context.Reply.Error($"ERR {what} of {bytes} bytes exceeds kv.limits.value ({limit} bytes)");
+            context.ExceedLimit($"ERR {what} of {bytes} bytes exceeds kv.limits.value ({limit} bytes)");
         return bytes <= limit;
     }
 
@@ -89,7 +89,7 @@ internal static class StreamArguments
     {
         if (Math.Max(group.Length, consumer.Length) <= StreamNames.MaxNameBytes)
             return context.Fits("consumer group record", StreamNames.MaxGroupOverhead + group.Length + consumer.Length);
-        context.Reply.Error($"ERR the name of a group or consumer exceeds {StreamNames.MaxNameBytes} bytes");
+        context.ExceedLimit($"ERR the name of a group or consumer exceeds {StreamNames.MaxNameBytes} bytes");
         return false;
     }
 }

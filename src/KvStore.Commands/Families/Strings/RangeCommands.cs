@@ -53,7 +53,7 @@ internal static class RangeCommands
     {
         if (offset > context.Limits.MaxValueBytes - part.Length)
         {
-            context.Reply.Error(Errors.StringTooLong);
+            context.ExceedLimit(Errors.StringTooLong);
             return;
         }
         using var value = new ValueCopy(old, (int)offset + part.Length);

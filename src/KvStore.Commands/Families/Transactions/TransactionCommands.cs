@@ -59,20 +59,25 @@ internal static class TransactionCommands
 
     private static void Execute(Transaction transaction, ref CommandContext context)
     {
-        var reply = context.Reply;
+        var (reply, session, running) = (context.Reply, context.Session, context.Executor.Running);
+        var database = session.Database;
         reply.Array(transaction.Count);
-        context.Replica.Data.BeginTransaction();
-        var rest = transaction.Bytes;
+        var isUndoable = transaction.MayWrite && running.TryBegin();
         foreach (ref readonly var command in transaction.Commands)
         {
-            rest -= command.Bytes;
-            context.Replica.Data.ContinueTransaction(rest);
             // HELLO may have changed it.
-            reply.SwitchTo(context.Session.Format);
+            reply.SwitchTo(session.Format);
             context.Executor.CallInTransaction(
-                (CommandSpec)command.Command, transaction.ArgumentsOf(command), reply, context.Session);
+                (CommandSpec)command.Command, transaction.ArgumentsOf(command), reply, session);
+            if (running.Excess is not null)
+                break;
         }
-        context.Replica.Data.EndTransaction();
+        if (isUndoable && running.End() is { } excess)
+        {
+            session.Database = database;
+            reply.Rollback();
+            reply.Error(Errors.Discarded(excess));
+        }
         // What follows in the batch is for the database that a SELECT in the transaction may have chosen.
         context.Select(context.Session.Database);
     }

@@ -49,15 +49,17 @@ internal static class DumpCommands
         var value = new DumpedValue(context[3], context.Table.Types, budget);
         if (value.Unsupported is { } reason)
         {
-            context.Reply.Error($"ERR Bad data format: {reason}");
+            context.ExceedLimit($"ERR Bad data format: {reason}");
             return;
         }
         if (!value.IsValid)
         {
             if (budget.IsExceeded)
-                context.Reply.Error($"ERR the payload expands to more than {budget.MaxBytes} bytes; not applied");
+                context.ExceedLimit($"ERR the payload expands to more than {budget.MaxBytes} bytes; not applied");
+            else if (budget.IsTooLong)
+                context.ExceedLimit(Errors.StringTooLong);
             else
-                context.Reply.Error(budget.IsTooLong ? Errors.StringTooLong : "ERR Bad data format"u8);
+                context.Reply.Error("ERR Bad data format"u8);
             return;
         }
         // A sum beyond all time is negative, and has passed, as in Redis.

@@ -36,10 +36,14 @@ public sealed record ReplicaSettings
     public int MessageBytes { get; init; } = 256 * 1024;
 
     /// <summary>
-    /// What a transaction writes is one message, which may have up to this size: what a frame between nodes holds
-    /// beside its head.
+    /// What a frame between nodes holds beside its head. A transaction that writes more is sent in parts.
     /// </summary>
     public int LongestMessageBytes { get; init; } = (16 * 1024 * 1024) - (64 * 1024);
+
+    /// <summary>
+    /// The most bytes of a transaction that are logged and applied as one: half of the largest log record.
+    /// </summary>
+    internal int LongestAtomicBytes { get; init; } = 256 * 1024 * 1024;
 
     /// <summary>Mutations kept for backfills, in bytes over all origins; <c>kv.replication.backlog</c>.</summary>
     public long BacklogBytes { get; init; } = 16L * 1024 * 1024;

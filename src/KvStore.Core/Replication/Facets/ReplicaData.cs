@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Streams;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Core.Undo;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Facets;
@@ -17,6 +18,7 @@ public sealed class ReplicaData
     private readonly Contents _contents;
     private readonly ClientWrites _writes;
     private readonly MutationStream _stream;
+    private readonly UndoLog _undo;
 
     internal ReplicaData(ReplicaContext context, Contents contents, ClientWrites writes, MutationStream stream)
     {
@@ -24,6 +26,7 @@ public sealed class ReplicaData
         _contents = contents;
         _writes = writes;
         _stream = stream;
+        _undo = new UndoLog(contents.Keyspace);
     }
 
     /// <summary>The time of the current turn, in Unix milliseconds.</summary>
@@ -49,6 +52,12 @@ public sealed class ReplicaData
 
     /// <summary>False while writes should wait for the clock reservation to reach the disk.</summary>
     public bool MayWriteNow => _writes.MayStamp;
+
+    /// <summary>True while a transaction is open that <see cref="RollBack"/> may end.</summary>
+    public bool MayRollBack { get; private set; }
+
+    /// <summary>Whether <see cref="RollBack"/> would undo anything.</summary>
+    public bool HasUncommittedWrites => _stream.HasUncommitted;
 
     /// <summary>Entries with a value, including expired ones that have not been found yet.</summary>
     public long Count => _contents.Keyspace.Live;
@@ -217,29 +226,66 @@ public sealed class ReplicaData
 
     /// <summary>
     /// Call before a command that may grow the data. False if the memory limit is exceeded and eviction did not free
-    /// enough. Evictions replicate as ordinary deletes.
+    /// enough. Evictions replicate as ordinary deletes, and are never rolled back. A transaction that has written is
+    /// not stopped halfway, and evicts nothing.
     /// </summary>
-    public bool MakeRoom() => _writes.MakeRoom();
+    public bool MakeRoom()
+    {
+        if (!MayRollBack)
+            return _writes.MakeRoom();
+        if (_context.Settings.MemoryLimitBytes == 0 || HasUncommittedWrites)
+            return true;
+        EndTransaction();
+        var hasRoom = _writes.MakeRoom();
+        BeginTransaction();
+        return hasRoom;
+    }
 
     /// <summary>
-    /// Makes the writes up to <see cref="EndTransaction"/>, which must follow in the same turn, one log item and one
-    /// message. A restarted replica or a peer has all of them or none.
+    /// Makes the writes up to <see cref="EndTransaction"/> one log item. A restarted replica or a peer has all of them
+    /// or none. That call or <see cref="RollBack"/> must follow before the replica gets any other input.
     /// </summary>
-    public void BeginTransaction() => _stream.BeginTransaction();
+    public void BeginTransaction()
+    {
+        _stream.BeginTransaction(mayRollBack: true);
+        _undo.Begin();
+        MayRollBack = true;
+    }
 
     /// <summary>
-    /// Starts the next command of the transaction. If its writes do not fit into the message, the first of them throws
-    /// <see cref="TransactionTooLongException"/> and changes nothing.
+    /// Begins a transaction of one command, which checks its limits first and so keeps no before-images. Returns false,
+    /// and does nothing, inside another transaction.
     /// </summary>
-    /// <param name="reservedBytes">Room in the message that the remaining commands need.</param>
-    public void ContinueTransaction(long reservedBytes) => _stream.ContinueTransaction(reservedBytes);
+    public bool TryBeginCommand()
+    {
+        if (_stream.IsInTransaction)
+            return false;
+        _stream.BeginTransaction(mayRollBack: false);
+        return true;
+    }
 
-    /// <summary>
-    /// Begins a transaction of one command, which is split rather than refused if it is too long for a message. Returns
-    /// false, and does nothing, inside another transaction.
-    /// </summary>
-    public bool TryBeginCommand() => _stream.TryBeginCommand();
+    /// <summary>Makes the open transaction one that cannot be rolled back, so that other inputs may follow.</summary>
+    public void KeepWrites()
+    {
+        if (!MayRollBack)
+            return;
+        MayRollBack = false;
+        _undo.Commit();
+        _stream.ReleaseSavepoint();
+    }
 
     /// <summary>Ends the transaction.</summary>
-    public void EndTransaction() => _stream.EndTransaction();
+    public void EndTransaction()
+    {
+        KeepWrites();
+        _stream.EndTransaction();
+    }
+
+    /// <summary>Ends the transaction and undoes its writes. None of them is logged or published.</summary>
+    public void RollBack()
+    {
+        _stream.RollBack();
+        _undo.RollBack(NowMs);
+        MayRollBack = false;
+    }
 }

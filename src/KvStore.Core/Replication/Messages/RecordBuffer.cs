@@ -31,11 +31,22 @@ internal struct RecordBuffer()
         Count++;
     }
 
+    /// <summary>Adds records that are encoded already.</summary>
+    public void Add(ReadOnlySpan<byte> records, int count)
+    {
+        _fitsExactly = false;
+        if (_bytes.Length - Length < records.Length)
+            Resize(Math.Max(_bytes.Length * 2, checked(Length + records.Length)));
+        records.CopyTo(_bytes.AsSpan(Length));
+        (Count, Length) = (Count + count, Length + records.Length);
+    }
+
     /// <summary>Returns the records in memory that the caller may keep, and empties the buffer.</summary>
     public ReadOnlyMemory<byte> Take()
     {
-        var taken = _fitsExactly ? Written : CopyOf(Length);
-        if (_fitsExactly || _bytes.Length > LargestKept)
+        var isHandedOver = _fitsExactly || _bytes.Length > LargestKept;
+        var taken = isHandedOver ? Written : CopyOf(Length);
+        if (isHandedOver)
             _bytes = [];
         (Count, Length, _fitsExactly) = (0, 0, false);
         return taken;

@@ -66,6 +66,10 @@ internal sealed class Backfills(ReplicaContext context, Lifecycle lifecycle, Pee
         return end.Applied > progress.Applied ? peers.Find(end.Replica) : null;
     }
 
+    /// <summary>Mutations of an origin are arriving: none are requested for a while.</summary>
+    public void Postpone(IncarnationId origin) =>
+        _underWay[origin] = new Backfill { UntilMs = context.ElapsedMs + context.Settings.RequestTimeoutMs };
+
     public void Clear() => _underWay.Clear();
 
     private void Request(IncarnationId origin, OriginProgress progress)

@@ -177,8 +177,6 @@ internal sealed class ClientWrites(
 
     private void Write(ReadOnlySpan<byte> key, in EntryView entry)
     {
-        if (stream.IsInTransaction)
-            stream.MakeRoom(key.Length, entry.Value.Length);
         var outcome = contents.Write(key, entry, out var replaced, out var stored);
         if (outcome != ApplyOutcome.Applied)
             throw new CorruptStateException(

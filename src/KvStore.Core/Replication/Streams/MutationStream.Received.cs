@@ -47,6 +47,17 @@ internal sealed partial class MutationStream
         backfills.NoteReceived(message.Origin, progress, before);
     }
 
+    /// <summary>Takes in a part of a large transaction, and applies the whole with the last one.</summary>
+    public void Receive(MutationsPart message)
+    {
+        if (message.Part.Origin == context.Identity.Incarnation || !MayTake(message.Part))
+            return;
+        // A status may overtake the parts, and a sync session for the gap would show the transaction bit by bit.
+        backfills.Postpone(message.Part.Origin);
+        if (_parts.Join(message) is { } whole)
+            Receive(whole);
+    }
+
     /// <summary>
     /// Takes in an entry that came outside of the numbered stream; true when the keyspace is another now.
     /// </summary>

@@ -32,11 +32,12 @@ internal sealed partial class MutationStream(
 
     private readonly HashSet<IncarnationId> _acknowledge = [];
     private readonly ForwardedWaits _forwardedWaits = new(context, lifecycle, peers, origins);
+    private readonly MutationParts _parts = new(context);
     private Backlog _backlog = new(context.Settings.BacklogBytes);
 
-    // Bytes of the message that the rest of the transaction under way needs; null while there is none.
-    private long? _reserved;
-    private bool _commandHasWritten;
+    // Where the open transaction began, if it can be rolled back.
+    private PendingMutations.Savepoint? _savepoint;
+    private long _compactAtBytes;
     private long _acknowledgeAtMs;
     private bool _isAsked;
     private bool _asks;
@@ -52,7 +53,10 @@ internal sealed partial class MutationStream(
         origins.Pending.Length > 0 || log.HasUnwritten || _asks || MayAcknowledge;
 
     /// <summary>True between <see cref="BeginTransaction"/> and <see cref="EndTransaction"/>.</summary>
-    public bool IsInTransaction => _reserved is not null;
+    public bool IsInTransaction { get; private set; }
+
+    /// <summary>Whether mutations were queued that <see cref="RollBack"/> would discard.</summary>
+    public bool HasUncommitted => _savepoint is { } savepoint && savepoint.Last != origins.Pending.Last;
 
     /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
     public bool HasReaders =>
@@ -69,13 +73,16 @@ internal sealed partial class MutationStream(
     public void Queue(in EntryRecord record)
     {
         context.Counters.Published++;
-        // A transaction is encoded in any case, to enforce its size limit.
-        if (!HasReaders && !IsInTransaction && origins.Pending.Count == 0)
+        if (!HasReaders && origins.Pending.Count == 0)
         {
             origins.Pending.Skip();
             return;
         }
+        if (IsInTransaction)
+            MakeRoom(EntryRecord.MaxSize(record.Key.Length, record.Value.Length));
         origins.Pending.Add(record);
+        if (origins.Pending.Length > _compactAtBytes && _savepoint is not null)
+            Compact();
         // A large record is not copied again if it ends its message.
         var isFull = origins.Pending.Length >= context.Settings.MessageBytes
             || record.Value.Length >= RecordBuffer.LargeRecordBytes;
@@ -84,56 +91,39 @@ internal sealed partial class MutationStream(
     }
 
     /// <summary>What is queued from now on stays together.</summary>
-    public void BeginTransaction()
+    /// <param name="mayRollBack">Whether <see cref="RollBack"/> may end it.</param>
+    public void BeginTransaction(bool mayRollBack)
     {
         // What waits already is in the same message, and must leave all but a little of it to the transaction.
         if (origins.Pending.Length >= context.Settings.MessageBytes / 2)
             PublishPending();
-        ContinueTransaction(0);
+        IsInTransaction = true;
+        _savepoint = mayRollBack ? origins.Pending.End : null;
+        _compactAtBytes = context.Settings.LongestMessageBytes;
     }
 
-    /// <summary>Begins a transaction in which <see cref="MakeRoom"/> never throws, unless one is open.</summary>
-    public bool TryBeginCommand()
-    {
-        if (IsInTransaction)
-            return false;
-        BeginTransaction();
-        _commandHasWritten = true;
-        return true;
-    }
-
-    /// <summary>The next command of the transaction begins; those behind it need so much of the message.</summary>
-    public void ContinueTransaction(long reservedBytes)
-    {
-        _reserved = reservedBytes;
-        _commandHasWritten = false;
-    }
-
-    /// <summary>
-    /// Called in a transaction before a record is made: afterwards there is room for it in the message.
-    /// </summary>
-    /// <exception cref="TransactionTooLongException">
-    /// There is none, and the command has written nothing yet. One that by itself writes more than any message holds
-    /// goes on, in several.
-    /// </exception>
-    public void MakeRoom(int keyBytes, int valueBytes)
-    {
-        var length = (long)origins.Pending.Length + EntryRecord.MaxSize(keyBytes, valueBytes);
-        var longest = context.Settings.LongestMessageBytes;
-        if (!_commandHasWritten && length + _reserved > longest)
-            throw new TransactionTooLongException($"The transaction would write more than {longest} bytes.");
-        if (length > longest)
-            PublishPending();
-        _commandHasWritten = true;
-    }
+    /// <summary>The open transaction will not be rolled back.</summary>
+    public void ReleaseSavepoint() => _savepoint = null;
 
     /// <summary>The transaction is complete.</summary>
     public void EndTransaction()
     {
-        _reserved = null;
-        if (origins.Pending.Length >= context.Settings.MessageBytes)
+        (IsInTransaction, _savepoint) = (false, null);
+        if (origins.Pending.Length >= context.Settings.MessageBytes || origins.Pending.HasFull)
             PublishPending();
     }
+
+    /// <summary>Ends the transaction, and discards its mutations.</summary>
+    public void RollBack()
+    {
+        var savepoint = _savepoint ?? throw new CorruptStateException("No open transaction can be rolled back.");
+        context.Counters.Published -= origins.Pending.Last - savepoint.Last;
+        origins.Pending.RollBack(savepoint);
+        EndTransaction();
+    }
+
+    /// <summary>Time has passed.</summary>
+    public void Tick() => _parts.DiscardOverdue();
 
     /// <summary>
     /// Puts what has collected into the outbox: pending mutations as one message, and one acknowledgement for each
@@ -173,14 +163,8 @@ internal sealed partial class MutationStream(
 
     public void PublishPending()
     {
-        if (origins.Pending.Take() is not { } message)
-            return;
-        if (NeedsBacklog)
-            _backlog.Add(message);
-        context.Settings.MutationTap?.Invoke(message);
-        log.PersistNow(new MutationsItem(message));
-        context.Outbox.PublishAfterWrite(message);
-        context.Counters.MessagesPublished++;
+        while (origins.Pending.Take() is { } message)
+            Publish(message);
     }
 
     public void OnAcknowledge(Acknowledge message)
@@ -207,7 +191,8 @@ internal sealed partial class MutationStream(
         var bytes = 0;
         foreach (var message in _backlog.From(request.Origin, request.From))
         {
-            context.Outbox.SendAfterWrite(request.Replica, message);
+            foreach (var part in _parts.Split(message))
+                context.Outbox.SendAfterWrite(request.Replica, part);
             context.Counters.BackfillsSent++;
             sent += message.Count;
             bytes += message.Records.Length + MessageOverheadBytes;
@@ -226,6 +211,37 @@ internal sealed partial class MutationStream(
         _acknowledge.Clear();
         backfills.Clear();
         _backlog = new Backlog(context.Settings.BacklogBytes);
+    }
+
+    private void MakeRoom(int recordBytes)
+    {
+        if (origins.Pending.Count > 0 && origins.Pending.Length > context.Settings.LongestAtomicBytes - recordBytes)
+            origins.Pending.Close();
+    }
+
+    // Each change of a large string queues all of it. Doubling the threshold keeps the work linear.
+    private void Compact()
+    {
+        var before = origins.Pending.Last;
+        origins.Pending.DiscardOverwritten(_savepoint!.Value, contents.Keyspace);
+        context.Counters.Published -= before - origins.Pending.Last;
+        _compactAtBytes = Math.Max(context.Settings.LongestMessageBytes, 2L * origins.Pending.Length);
+    }
+
+    private void Publish(Mutations message)
+    {
+        if (NeedsBacklog)
+            _backlog.Add(message);
+        context.Settings.MutationTap?.Invoke(message);
+        log.PersistNow(new MutationsItem(message));
+        context.Counters.MessagesPublished++;
+        if (message.Records.Length <= context.Settings.LongestMessageBytes)
+        {
+            context.Outbox.PublishAfterWrite(message);
+            return;
+        }
+        foreach (var part in _parts.Split(message))
+            context.Outbox.PublishAfterWrite(part);
     }
 
     private void AcknowledgeOrigins()

@@ -1,11 +1,12 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 
 namespace KvStore.Core.Tests.Replication.Parts;
 
-/// <summary>The room that a transaction has in its one message.</summary>
+/// <summary>A transaction is logged and applied as one, whatever its size.</summary>
 public sealed class TransactionTests
 {
     private static readonly ReplicaSettings Settings = new() { MessageBytes = 1_000, LongestMessageBytes = 10_000 };
@@ -39,36 +40,87 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void A_write_that_would_take_the_room_of_those_behind_it_changes_nothing()
+    public void A_rollback_keeps_what_was_queued_before_and_frees_the_numbers()
     {
-        using var replica = NewReplica();
+        using var replica = NewReplica(Settings with { LongestAtomicBytes = 20_000 });
         ReplicaCluster.Set(replica, "old", "old");
+        var (digest, memory) = (replica.Data.Digest(), replica.Data.Memory.Used);
         replica.Data.BeginTransaction();
-        replica.Data.ContinueTransaction(reservedBytes: 5_000);
-        Should.Throw<TransactionTooLongException>(() => ReplicaCluster.Set(replica, "old", new string('v', 5_000)));
-        ReplicaCluster.Get(replica, "old").ShouldBe("old");
-        replica.Status.LastNumber.ShouldBe(1);
-        replica.Data.ContinueTransaction(reservedBytes: 0);
-        ReplicaCluster.Set(replica, "new", new string('v', 5_000));
-        replica.Data.EndTransaction();
+        ReplicaCluster.Set(replica, "old", "new");
+        Write(replica, keys: 12);
+
+        replica.Data.RollBack();
+
+        (replica.Data.Digest(), replica.Data.Memory.Used).ShouldBe((digest, memory));
+        ReplicaCluster.Set(replica, "next", "v");
+        replica.Flush();
         Published(replica).ShouldBe([(1, 2)]);
     }
 
     [Fact]
-    public void A_single_command_that_writes_more_than_any_message_holds_takes_several()
+    public void A_transaction_that_exceeds_a_frame_is_one_log_item_and_is_applied_with_its_last_part()
     {
-        using var replica = NewReplica();
-        replica.Data.BeginTransaction();
-        replica.Data.ContinueTransaction(reservedBytes: 0);
-        for (var i = 0; i < 4; i++)
-            ReplicaCluster.Set(replica, "key:" + i, new string('v', 4_000));
-        replica.Data.EndTransaction();
-        Published(replica).ShouldBe([(1, 2), (3, 2)]);
+        using var cluster = new ReplicaCluster(2, Settings with { Durable = true });
+        var (writer, peer) = (cluster.Replicas[0], cluster.Replicas[1]);
+        var logged = new List<int>();
+        cluster.Logged = (_, item) => logged.AddRange(item is MutationsItem m ? [m.Message.Count] : []);
+
+        cluster.Turn(writer, static replica => Commit(replica, keys: 5));
+
+        var parts = cluster.UnderWay.Select(static m => m.Message).OfType<MutationsPart>().Distinct().ToList();
+        parts.Select(static part => part.Part.Count).ShouldBe([2, 2, 1]);
+        foreach (var part in parts)
+        {
+            peer.Data.Count.ShouldBe(0);
+            cluster.Turn(peer, replica => replica.Receive(part));
+        }
+        peer.Data.Count.ShouldBe(5);
+        logged.ShouldBe([5, 5]);
     }
 
-    private static Replica NewReplica()
+    [Fact]
+    public void A_transaction_of_which_a_part_is_lost_is_backfilled_whole()
     {
-        var replica = new Replica(Settings, new(7), hashSeed: 7, member: "n1");
+        using var cluster = new ReplicaCluster(2, Settings);
+        var peer = cluster.Replicas[1];
+        cluster.Loses = static (_, _, message) => message is MutationsPart { Part.First: 3 };
+        cluster.Turn(cluster.Replicas[0], static replica => Commit(replica, keys: 5));
+        cluster.DeliverAll();
+        peer.Data.Count.ShouldBe(0);
+
+        cluster.Loses = static (_, _, _) => false;
+        cluster.Run(3_000);
+
+        peer.Data.Count.ShouldBe(5);
+        peer.Status.Counters.Received.ShouldBe(5);
+    }
+
+    [Fact]
+    public void A_transaction_that_exceeds_a_log_item_takes_several()
+    {
+        using var replica = NewReplica(Settings with { LongestAtomicBytes = 10_000 });
+
+        Commit(replica, keys: 5);
+
+        Published(replica).ShouldBe([(1, 2), (3, 2), (5, 1)]);
+    }
+
+    private static void Commit(Replica replica, int keys)
+    {
+        replica.Data.BeginTransaction();
+        Write(replica, keys);
+        replica.Data.EndTransaction();
+    }
+
+    private static void Write(Replica replica, int keys)
+    {
+        for (var i = 0; i < keys; i++)
+            ReplicaCluster.Set(replica, "key:" + i, new string('v', 4_000));
+    }
+
+    private static Replica NewReplica(ReplicaSettings? settings = null)
+    {
+        var replica = new Replica(settings ?? Settings, new(7), hashSeed: 7, member: "n1");
         replica.Advance(1_000_000);
         return replica;
     }
