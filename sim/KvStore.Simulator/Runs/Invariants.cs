@@ -136,6 +136,7 @@ internal sealed class Invariants
         .. view.Groups.Select(static group => new CollectionDrains(group)),
         new QuietAtRest(view),
         new CollectionsAtRest(view),
+        new GroupsSkipNoEntry(view),
     ];
 
     private string? WhatIsUnsettled(Func<RunView, bool> isAsked) => _applied.Where(i => isAsked(i.View))

@@ -5,6 +5,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Settings;
 using KvStore.Commands.Statistics;
 using KvStore.Commands.Tracking;
+using KvStore.Commands.Types;
 using KvStore.Commands.Views;
 using KvStore.Commands.Waiting;
 using KvStore.Core;
@@ -33,7 +34,8 @@ public sealed partial class CommandExecutor
         Table = table;
         Views = views;
         Limits = limits;
-        Running = new RunningTransaction(views.Replica.Data);
+        CheckedStreams = new CheckedStreams(views.Observers);
+        Running = new RunningTransaction(views.Replica.Data) { RolledBack = CheckedStreams.Clear };
         Watched = new WatchedKeys(views.Observers, Running);
         Waiters = new WaitQueues(views.Observers, table.Types);
         Blocked = new BlockedClients(views.Replica, views.Server, Waiters);
@@ -88,6 +90,8 @@ public sealed partial class CommandExecutor
     internal WatchedKeys Watched { get; }
 
     internal RunningTransaction Running { get; }
+
+    internal CheckedStreams CheckedStreams { get; }
 
     /// <summary>The events that the running command has named; null while notifications are off.</summary>
     internal List<(KeyEvent Event, byte[] Key)>? NamedEvents { get; set; }
@@ -216,7 +220,16 @@ public sealed partial class CommandExecutor
     internal void RefuseNested(CommandSpec spec, string error, ReplyWriter reply)
     {
         var outer = reply.BeginNested();
-        reply.Error(error);
+        try
+        {
+            reply.Error(error);
+        }
+        catch (ReplyTooLongException)
+        {
+            // Nothing may escape from the middle of a transaction.
+            reply.Rollback();
+            reply.Error(Errors.ReplyTooLong(Limits.MaxReplyBytes));
+        }
         Counters.Rejected++;
         Statistics[spec.Ordinal].Rejected++;
         CountError(reply);

@@ -68,11 +68,17 @@ internal sealed class DifferentialRun(RedisProcess redis, Type generator, int se
             return;
         }
         var theirs = Send(step, redis.Call);
+        if (step.Arguments is ["XINFO", _, var key, ..])
+            theirs = StreamCounters.WithTrueLag(theirs, key, redis);
         // Redis chooses one error of XADD by a stale errno, which a subscriber's traffic changes.
         if (_events is null || !ours.IsError || !theirs.IsError)
             Check(ours.IsError ? ours : step.Normalize(ours), theirs.IsError ? theirs : step.Normalize(theirs));
         if (_events?.Take() is { } events)
             Check(events.Ours, events.Theirs);
+        if (step.Arguments is not ["XREADGROUP", ..])
+            return;
+        StreamCounters.CorrectEntriesRead(Call, redis);
+        _events?.Take();
     }
 
     private static RespValue Send(Step step, Func<string[], RespValue> call)

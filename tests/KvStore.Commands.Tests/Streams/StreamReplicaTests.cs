@@ -107,15 +107,6 @@ public sealed class StreamReplicaTests : IDisposable
     }
 
     [Fact]
-    public void An_entry_that_merges_in_below_the_last_delivered_id_is_delivered_only_after_a_rewind()
-    {
-        Merge("XADD s 2 f late", "XADD s 3 f b\nXREADGROUP GROUP g c STREAMS s >");
-
-        Send(_left, "XREADGROUP GROUP g c STREAMS s >").ShouldNotContain("late");
-        Send(_left, "XGROUP SETID s g 1\nXREADGROUP GROUP g c STREAMS s >").ShouldBe("OK s 2-0 f late 3-0 f b");
-    }
-
-    [Fact]
     public void The_lag_is_zero_once_a_group_has_read_the_entries_of_both_sides()
     {
         Merge("XADD s 2 f a\nXADD s 4 f a\nXADD s 5 f a", "XADD s 3 f b\nXADD s 6 f b");

@@ -32,7 +32,7 @@ internal static class ClaimCommands
         ClaimIds(ref context, group, claim, end);
         claim.EndDryRun(context.Reply);
         if (lastId > group.Position.LastDelivered)
-            group.MoveTo(group.Position with { LastDelivered = lastId });
+            group.MoveTo(new GroupPosition(lastId, group.Position.EntriesRead));
         ClaimIds(ref context, group, claim, end);
     }
 
@@ -46,9 +46,22 @@ internal static class ClaimCommands
             || !PendingCommands.TryFindGroup(ref context, out var group)
             || !context.NamesFit(context[2], context[3]))
             return;
+        AdoptLate(ref context, group, start, count);
         ClaimFrom(ref context, group, claim, start, count);
         claim.EndDryRun(context.Reply);
         ClaimFrom(ref context, group, claim, start, count);
+    }
+
+    // Late entries become pending as if they had been idle for ever, so that any minimum idle time claims them.
+    private static void AdoptLate(ref CommandContext context, scoped ConsumerGroup group, StreamId start, long count)
+    {
+        var late = new LateEntries(in context, group, group.Position, count);
+        if (late.Count == 0 || late[0].Id < start)
+            return;
+        WriteLimit.Check(context[1].Length + group.Name.Length + context[3].Length, 2L * late.Count);
+        var marks = new DeliveryMarks(group, context.Replica);
+        late.Deliver(ref marks, context[3], new Delivery(AtMs: 0, Count: 0));
+        marks.Save();
     }
 
     private static void ClaimIds(ref CommandContext context, scoped ConsumerGroup group, ClaimRun claim, int end)

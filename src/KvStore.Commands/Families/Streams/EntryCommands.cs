@@ -91,7 +91,19 @@ internal static class EntryCommands
                 wanted.LastId,
                 wanted.MaxDeletedId == StreamId.Zero ? state.MaxDeletedId : wanted.MaxDeletedId,
                 wanted.EntriesAdded < 0 ? state.EntriesAdded : wanted.EntriesAdded));
+            SkipReusedIds(stream, wanted.LastId);
             context.Reply.Ok();
+        }
+    }
+
+    // As in Redis, a group does not get an entry that is added below its position on purpose.
+    private static void SkipReusedIds(StoredStream stream, StreamId lastId)
+    {
+        for (var i = 0; i < ConsumerGroup.CountIn(stream); i++)
+        {
+            ConsumerGroup.TryFind(stream, ConsumerGroup.At(stream, i).Name.ToArray(), out var group);
+            if (group.Position is var position && position.LastDelivered > lastId)
+                group.MoveTo(position with { Floor = position.LastDelivered });
         }
     }
 

@@ -42,7 +42,7 @@ internal static class InfoCommands
         reply.Bulk("groups");
         reply.Array(groups);
         for (var i = 0; i < groups; i++)
-            WriteFullGroup(reply, stream, ConsumerGroup.At(stream, i), count);
+            WriteFullGroup(in context, ConsumerGroup.At(stream, i), count);
     }
 
     public static void Groups(ref CommandContext context)
@@ -58,7 +58,7 @@ internal static class InfoCommands
             BeginNamed(reply, 6, group.Name);
             reply.Field("consumers", group.Consumers().Count);
             reply.Field("pending", group.Pending().Count);
-            WritePosition(reply, stream, group.Position);
+            WritePosition(in context, group);
         }
     }
 
@@ -105,10 +105,11 @@ internal static class InfoCommands
         return isInteger;
     }
 
-    private static void WriteFullGroup(ReplyWriter reply, StoredStream stream, ConsumerGroup group, long count)
+    private static void WriteFullGroup(ref readonly CommandContext context, ConsumerGroup group, long count)
     {
+        var reply = context.Reply;
         BeginNamed(reply, 7, group.Name);
-        WritePosition(reply, stream, group.Position);
+        WritePosition(in context, group);
         WritePending(reply, group.Pending(), count, withConsumers: true);
         var consumers = group.Consumers();
         reply.Bulk("consumers");
@@ -121,11 +122,14 @@ internal static class InfoCommands
         }
     }
 
-    private static void WritePosition(ReplyWriter reply, StoredStream stream, GroupPosition position)
+    private static void WritePosition(ref readonly CommandContext context, ConsumerGroup group)
     {
+        var (reply, position) = (context.Reply, group.Position);
+        var late = new LateEntries(in context, group, position, count: 0).Count;
+        var hasLag = late > 0 || new ReadProgress(group.Stream).HasLag(position);
         Field(reply, "last-delivered-id", position.LastDelivered);
         Field(reply, "entries-read", position.EntriesRead == GroupPosition.Unknown ? null : position.EntriesRead);
-        Field(reply, "lag", new ReadProgress(stream).LagOf(position));
+        Field(reply, "lag", hasLag ? group.Stream.Entries.After(position.LastDelivered).Count + late : null);
     }
 
     private static void WritePending(ReplyWriter reply, PendingList pending, long count, bool withConsumers)

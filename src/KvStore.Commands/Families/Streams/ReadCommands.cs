@@ -71,30 +71,34 @@ internal static class ReadCommands
             var after = context[key + request.StreamCount] is [(byte)'>']
                 ? StreamId.Max
                 : context.Id(key + request.StreamCount);
-            var delivered = planned?.GetValueOrDefault(context[key].ToArray(), group.Position.LastDelivered)
-                ?? group.Position.LastDelivered;
-            if (after == StreamId.Max && stream.Entries.LastId <= delivered)
+            var position = group.Position;
+            var delivered = planned?.GetValueOrDefault(context[key].ToArray(), position.LastDelivered)
+                ?? position.LastDelivered;
+            var isNew = after == StreamId.Max;
+            var entries = stream.Entries;
+            var late = isNew ? new LateEntries(in context, group, position, request.Count) : default;
+            if (isNew && entries.LastId <= delivered && late.Count == 0)
                 continue;
             if (served++ == 0)
                 mark = context.Reply.BeginDeferred();
             BeginStream(ref context, key);
-            var page = after == StreamId.Max ? stream.Entries.After(delivered).Take(request.Count) : default;
-            var count = after == StreamId.Max
-                ? WriteNew(context.Reply, page)
+            var isFull = request.Count > 0 && late.Count >= request.Count;
+            var page = isNew && !isFull ? entries.After(delivered).Take(request.Count - late.Count) : default;
+            var count = isNew
+                ? WriteNew(context.Reply, late, page)
                 : WritePending(
-                    context.Reply, group.PendingOf(consumer, after.Next, StreamId.Max).Take(request.Count),
-                    stream.Entries);
-            if (isDryRun && after == StreamId.Max && key < request.Keys.Last)
+                    context.Reply, group.PendingOf(consumer, after.Next, StreamId.Max).Take(request.Count), entries);
+            if (isDryRun && page.Count > 0 && key < request.Keys.Last)
                 (planned ??= new(BytesComparer.Instance))[context[key].ToArray()] = page.LastId;
             // The history may also include the entries that this command makes pending.
-            if (after != StreamId.Max && !request.NeedsNoAck && delivered != group.Position.LastDelivered)
-                count += WriteNew(context.Reply, stream.Entries.After(group.Position.LastDelivered).UpTo(delivered));
+            if (!isNew && !request.NeedsNoAck && delivered != position.LastDelivered)
+                count += WriteNew(context.Reply, default, entries.After(position.LastDelivered).UpTo(delivered));
             cost += WriteLimit.CostOf(context[key].Length + group.Name.Length + consumer.Length, 2L * count);
             WriteLimit.Check(cost);
             if (isDryRun)
                 continue;
-            if (after == StreamId.Max)
-                DeliverNew(ref context, request, stream, group, count);
+            if (isNew)
+                DeliverNew(ref context, request, group, position, late, (entries.IndexOf(page), page.Count));
             else
                 DeliverAgain(ref context, request, stream, group, after.Next, count);
             if (group.Touch(consumer, context.Keyspace.NowMs, isIdlePoll: count == 0))
@@ -157,27 +161,33 @@ internal static class ReadCommands
     }
 
     private static void DeliverNew(
-        ref CommandContext context, ReadRequest request, scoped StoredStream stream, scoped ConsumerGroup group,
-        int count)
+        ref CommandContext context, ReadRequest request, scoped ConsumerGroup group, GroupPosition position,
+        scoped LateEntries late, (int First, int Count) page)
     {
+        var stream = group.Stream;
         var consumer = context[request.GroupAt + 1];
-        var nowMs = context.Keyspace.NowMs;
+        var delivery = new Delivery(context.Keyspace.NowMs, 1);
+        var marks = new DeliveryMarks(group, context.Replica);
+        late.Deliver(ref marks, consumer, request.NeedsNoAck ? null : delivery);
         var progress = new ReadProgress(stream);
-        var position = group.Position;
-        var first = stream.Entries.Count - stream.Entries.After(position.LastDelivered).Count;
-        for (var i = first; i < first + count; i++)
+        for (var i = page.First; i < page.First + page.Count; i++)
         {
             var entries = stream.Entries;
             var entry = entries[i];
             // Each side of a partition counts only its own entries, so the count restarts from the writer's.
             position = i > 0 && entries[i - 1].Writer != entry.Writer && entries[i - 1].Number + 1 != entry.Number
-                ? new(entry.Id, entry.Number)
-                : progress.Advance(position, entry.Id);
+                ? position with { LastDelivered = entry.Id, EntriesRead = entry.Number }
+                : progress.Advance(position, entry.Id, following: entries.Count - i - 1);
+            marks.Add(entry);
             if (!request.NeedsNoAck)
-                group.Assign(position.LastDelivered, consumer, new Delivery(nowMs, 1));
+                group.Assign(position.LastDelivered, consumer, delivery);
         }
+        marks.Save();
+        if (page.Count == 0)
+            return;
         // Last, so that a replica with only some of these writes delivers again rather than never.
         group.MoveTo(position);
+        late.NoteNoneUpTo(position.LastDelivered);
     }
 
     private static void DeliverAgain(
@@ -194,10 +204,14 @@ internal static class ReadCommands
         }
     }
 
-    private static int WriteNew(ReplyWriter reply, EntryList page)
+    private static int WriteNew(ReplyWriter reply, LateEntries late, EntryList page)
     {
-        page.WriteTo(reply);
-        return page.Count;
+        reply.ThrowIfTooLong(page.Measure());
+        reply.Array(late.Count + page.Count);
+        for (var i = 0; i < late.Count; i++)
+            late[i].WriteTo(reply);
+        page.WriteEach(reply);
+        return late.Count + page.Count;
     }
 
     // An entry that was deleted since its delivery has no fields.

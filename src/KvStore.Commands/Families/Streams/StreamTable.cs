@@ -98,7 +98,7 @@ internal static class StreamTable
             Since = Since5,
             Complexity = "O(log N) for each entry returned",
             Difference = "An entry that arrives from the other side of a partition at or below the group's last "
-                + "delivered id is in the stream, but is delivered only after XGROUP SETID. " + SharedIds,
+                + "delivered id is delivered late, before new entries. " + SharedIds,
         },
     ];
 
@@ -211,7 +211,8 @@ internal static class StreamTable
             Summary = "List the consumer groups of a stream",
             Since = Since5,
             Complexity = "O(log N) for each group and consumer",
-            Difference = "After a partition, lag and entries-read are inexact until the group has caught up.",
+            Difference = "A known lag is always the number of entries left to read. After a "
+                + "partition, entries-read may count one side only.",
         },
         new(Group, "xinfo|stream", -3, ReadOnly, SecondArgument, InfoCommands.Stream)
         {

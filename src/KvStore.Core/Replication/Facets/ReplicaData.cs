@@ -191,6 +191,9 @@ public sealed class ReplicaData
     /// <summary>The digest of a slot, from 0 to 16383.</summary>
     public UInt128 SlotDigest(int slot) => _contents.Keyspace.SlotDigest(slot);
 
+    /// <summary>Whether this replica has all that the writer of a version had written until then.</summary>
+    public bool HasAllBefore(VersionStamp version) => _stream.HasAllBefore(version);
+
     /// <summary>A version that no node will use again, above every version that this replica has seen.</summary>
     public VersionStamp NextStamp() => _writes.NextStamp();
 

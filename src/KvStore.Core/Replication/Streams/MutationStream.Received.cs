@@ -1,6 +1,7 @@
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Streams;
 
@@ -10,6 +11,12 @@ internal sealed partial class MutationStream
     // What a loading replica has from its donor so far is as of this clock; anything older that matters comes with a
     // chunk.
     private ulong LoadedClock => lifecycle.Source?.Clock ?? watermark.Clock;
+
+    /// <summary>Whether no mutation of a version's origin up to its clock can still arrive.</summary>
+    public bool HasAllBefore(VersionStamp version) =>
+        version.Incarnation == context.Identity.Incarnation
+        || origins.Find(version.Incarnation) is not { } progress
+        || progress.Mark.Clock >= version.Clock;
 
     /// <summary>Takes in what another replica accepted.</summary>
     public void Receive(Mutations message)

@@ -30,6 +30,10 @@ internal readonly ref struct ConsumerGroup
 
     public ReadOnlySpan<byte> Name => _key.Name;
 
+    public GroupKey Key => _key;
+
+    public StoredStream Stream => _stream;
+
     public GroupPosition Position => _stream.TryGet(StreamNames.Part(_key, GroupPart.Position), out var value)
         ? GroupPosition.Read(value)
         : _initial;
@@ -85,8 +89,9 @@ internal readonly ref struct ConsumerGroup
 
     public void MoveTo(GroupPosition position)
     {
-        Span<byte> value = stackalloc byte[GroupPosition.Size];
+        Span<byte> value = stackalloc byte[GroupPosition.Size + StreamId.Size];
         position.Write(value);
+        position.Floor.Write(value[GroupPosition.Size..]);
         _stream.Set(StreamNames.Part(_key, GroupPart.Position), value);
     }
 

@@ -62,6 +62,12 @@ internal readonly ref struct EntryList
     /// <summary>The name of an entry's member.</summary>
     public ReadOnlySpan<byte> NameAt(int index) => _members[_first + index].Name;
 
+    /// <summary>The index of another range's first entry in this range.</summary>
+    public int IndexOf(EntryList range) => range._first - _first;
+
+    /// <summary>The members of the entries, in O(1) each.</summary>
+    public MemberList.Enumerator GetEnumerator() => _members.Forward(_first, Count);
+
     /// <summary>A lower bound of the bytes that the entries take in a reply.</summary>
     public long Measure()
     {

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams.Storage;
 
@@ -12,8 +13,17 @@ internal readonly record struct GroupPosition(StreamId LastDelivered, long Entri
     public const int Size = StreamId.Size + sizeof(long);
     public const long Unknown = -1;
 
+    /// <summary>
+    /// Where the group was last placed by a command that skips entries. Above it and up to <see cref="LastDelivered"/>,
+    /// an entry without a delivery mark has arrived late. A position that is stored without one is its own floor.
+    /// </summary>
+    public StreamId Floor { get; init; } = LastDelivered;
+
     public static GroupPosition Read(ReadOnlySpan<byte> value) =>
-        new(StreamId.Read(value), value.Int64At(StreamId.Size));
+        new(StreamId.Read(value), value.Int64At(StreamId.Size))
+        {
+            Floor = StreamId.Read(value.Length >= Size + StreamId.Size ? value[Size..] : value),
+        };
 
     public void Write(Span<byte> value)
     {
@@ -22,31 +32,40 @@ internal readonly record struct GroupPosition(StreamId LastDelivered, long Entri
     }
 }
 
-/// <summary>Counts what a group has read and has yet to read, with the same results as Redis 7.0.</summary>
+/// <summary>Counts what a group has read and has yet to read. A count is unknown where it is in Redis.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct ReadProgress(StreamState State, StreamId FirstId, int Length)
 {
     public ReadProgress(StoredStream stream)
-        : this(stream.State, stream.Entries.FirstId, stream.Entries.Count)
+        : this(stream.Members)
     {
     }
 
-    /// <summary>The position after an entry is delivered.</summary>
-    public GroupPosition Advance(GroupPosition position, StreamId id) =>
-        new(id, IsCountable(position, id) ? position.EntriesRead + 1
-            : State.EntriesAdded == 0 ? position.EntriesRead
-            : CountUpTo(id));
-
-    /// <summary>How many entries the group has yet to read; null if deletions make that unknown.</summary>
-    public long? LagOf(GroupPosition position)
+    private ReadProgress(MemberList members)
+        : this(StreamState.Of(members), new EntryList(members))
     {
-        if (State.EntriesAdded == 0)
-            return 0;
-        var read = IsCountable(position, position.LastDelivered)
-            ? position.EntriesRead
-            : CountUpTo(position.LastDelivered);
-        return read == GroupPosition.Unknown ? null : State.EntriesAdded - read;
     }
+
+    private ReadProgress(StreamState state, EntryList entries)
+        : this(state, entries.FirstId, entries.Count)
+    {
+    }
+
+    /// <summary>The position after the next entry is delivered, which so many others follow.</summary>
+    public GroupPosition Advance(GroupPosition position, StreamId id, int following)
+    {
+        // Entries that were trimmed or deleted before the group reached them count as read.
+        var mayHaveSkipped = position.LastDelivered < FirstId || State.MaxDeletedId > position.LastDelivered;
+        var read = !IsCountable(position, id) ? (State.EntriesAdded == 0 ? position.EntriesRead : CountUpTo(id))
+            : mayHaveSkipped ? Math.Max(0, State.EntriesAdded - following)
+            : position.EntriesRead + 1;
+        return position with { LastDelivered = id, EntriesRead = read };
+    }
+
+    /// <summary>Whether Redis reports a lag. Deletions and an unknown count of read entries can prevent that.</summary>
+    public bool HasLag(GroupPosition position) => Length == 0
+        || IsCountable(position, position.LastDelivered)
+        || CountUpTo(position.LastDelivered) != GroupPosition.Unknown;
 
     /// <summary>How many entries were added up to an id. It is known only at the two ends of the stream.</summary>
     public long CountUpTo(StreamId id)

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Families.Streams.Storage;
 
@@ -16,6 +17,8 @@ internal readonly ref struct StoredStream(ICollections streams, ReadOnlySpan<byt
         : this(context.Keyspace.Collections(KeyType.Stream), context[index])
     {
     }
+
+    public ReadOnlySpan<byte> Key => _key;
 
     public MemberList Members => streams.Members(_key);
 
@@ -31,6 +34,10 @@ internal readonly ref struct StoredStream(ICollections streams, ReadOnlySpan<byt
         value = exists ? entry.Value : [];
         return exists;
     }
+
+    /// <summary>The version of a member; None if it is absent.</summary>
+    public VersionStamp VersionOf(scoped ReadOnlySpan<byte> name) =>
+        streams.TryGet(_key, name, out var entry) ? entry.Version : VersionStamp.None;
 
     public void Add(scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> value) => streams.Add(_key, name, value);
 

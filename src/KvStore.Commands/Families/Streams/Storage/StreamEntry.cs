@@ -18,7 +18,13 @@ internal readonly ref struct StreamEntry(Member member)
     public StreamId Id => StreamId.Read(_member.Name.From(1));
 
     /// <summary>The incarnation that added it.</summary>
-    public long Writer => _member.Name.Int64At(StreamNames.EntrySize - sizeof(long));
+    public ulong Writer => (ulong)_member.Name.Int64At(StreamNames.EntrySize - sizeof(long));
+
+    /// <summary>The writer's clock when it was added.</summary>
+    public ulong Clock => (ulong)_member.Name.Int64At(1 + StreamId.Size);
+
+    /// <summary>The name of its member.</summary>
+    public ReadOnlySpan<byte> Name => _member.Name;
 
     /// <summary>The stream's count of added entries once this one was added. XADD thus writes no counter.</summary>
     public long Number

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using KvStore.Commands.Types;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Families.Streams.Storage;
@@ -10,6 +11,8 @@ internal enum GroupPart : byte
     Consumer,
     Pending,
     PendingByConsumer,
+    Mark,
+    MarkOfEntry,
 }
 
 /// <summary>Identifies a consumer group among all that ever had its name.</summary>
@@ -27,16 +30,19 @@ internal readonly ref struct GroupKey(ReadOnlySpan<byte> name, UInt128 generatio
 /// name                                   value
 /// 00                                     last id, greatest deleted id, entries added (8)
 /// 01 group                               generation, position at creation
-/// 02 sized(group) generation 00          position
+/// 02 sized(group) generation 00          position, [floor id]
 /// 02 sized(group) generation 01 consumer time last seen (8)
 /// 02 sized(group) generation 02 id consumer          delivery
 /// 02 sized(group) generation 03 sized(consumer) id   delivery
+/// 02 sized(group) generation 04 writer reader        id, clock (8); see DeliveryMarks
+/// 02 sized(group) generation 05 id stamp             empty
 /// FF id stamp                            see StreamEntry
 ///
 /// id         = milliseconds (8), sequence (8)
 /// stamp      = clock (8), incarnation (8) of the writer: two sides of a partition may choose the same id
 /// generation = the stamp of XGROUP CREATE: a new group never sees the members of an earlier one
 /// position   = last delivered id, entries read (8; -1 if unknown)
+/// writer     = reader = incarnation (8)
 /// delivery   = time (8), count (8)
 /// sized(x)   = length (4), x
 /// </code>
@@ -46,7 +52,7 @@ internal readonly ref struct GroupKey(ReadOnlySpan<byte> name, UInt128 generatio
 internal static class StreamNames
 {
     public const byte GroupTag = 1;
-    public const byte EntryTag = 0xFF;
+    public const byte EntryTag = CheckedStreams.EntryTag;
     public const int StampSize = 16;
     public const int EntrySize = 1 + StreamId.Size + StampSize;
 
@@ -121,7 +127,22 @@ internal static class StreamNames
         return name;
     }
 
-    /// <summary>Whether a name is that of a consumer or of a pending entry.</summary>
+    public static Span<byte> Mark(GroupKey group, ulong writer, ulong reader)
+    {
+        var name = Begin(ref t_name, group, GroupPart.Mark, 2 * sizeof(ulong));
+        BinaryPrimitives.WriteUInt128BigEndian(name[PartLength(group)..], new UInt128(writer, reader));
+        return name;
+    }
+
+    /// <summary>The mark of the entry with this member name.</summary>
+    public static Span<byte> MarkOfEntry(GroupKey group, ReadOnlySpan<byte> entry)
+    {
+        var name = Begin(ref t_name, group, GroupPart.MarkOfEntry, entry.Length - 1);
+        entry[1..].CopyTo(name[PartLength(group)..]);
+        return name;
+    }
+
+    /// <summary>Whether a name is that of a consumer, a pending entry or a mark.</summary>
     public static bool IsOfConsumer(ReadOnlySpan<byte> name) =>
         name is [PartTag, ..]
         && BinaryPrimitives.TryReadUInt32BigEndian(name[1..], out var groupLength)
