@@ -48,6 +48,9 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
     {
         if (written.Kind != RecordKind.Deleted || !_machines.TryGetValue(written.Origin, out var machine))
             return;
+        // The read at rest, which is no client's, may delete spent marks.
+        if (GroupMember.IsMark(written))
+            return;
         TakeCalls();
         Checked();
         if (_open[machine].Exists(operation => IsAskedFor(operation, written.Key)))

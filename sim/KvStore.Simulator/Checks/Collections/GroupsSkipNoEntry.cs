@@ -1,9 +1,7 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.Text;
 using KvStore.Client;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Clients.Generators;
@@ -18,10 +16,6 @@ namespace KvStore.Simulator.Checks.Collections;
 /// </summary>
 internal sealed class GroupsSkipNoEntry(RunView view) : Invariant(view)
 {
-    // A pending entry's name: 02, the sized name of the group, its generation, 02, the id, the consumer.
-    private const byte PendingTag = 2;
-    private const int GenerationBytes = 16;
-
     private readonly HashSet<string> _delivered = [];
     private readonly Dictionary<(string Key, string Id), int> _lostReplies = [];
     private readonly List<Reply> _answers = [];
@@ -35,14 +29,8 @@ internal sealed class GroupsSkipNoEntry(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written)
     {
-        var name = StorageKey.Parse(Encoding.Latin1.GetBytes(written.Key));
-        if (written.Kind != RecordKind.Value || name.Collection != KeyType.Stream || name.Member[0] != PendingTag)
-            return;
-        if (name.Member[(1 + sizeof(int) + CollectionCommands.Group.Length + GenerationBytes)..] is not
-            [PendingTag, .. var id])
-            return;
-        var text = $"{BinaryPrimitives.ReadUInt64BigEndian(id)}-{BinaryPrimitives.ReadUInt64BigEndian(id[8..])}";
-        CountLost(Encoding.Latin1.GetString(name.Key), text, +1);
+        if (written.Kind == RecordKind.Value && GroupMember.PendingIdOf(written) is { } id)
+            CountLost(Covering.KeyOf(written.Key), id, +1);
     }
 
     public override void OnReturned(ClientOperation operation)

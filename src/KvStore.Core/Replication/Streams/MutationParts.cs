@@ -9,11 +9,15 @@ internal sealed class MutationParts(ReplicaContext context)
     // One for each origin. Parts come from one sender and in order; otherwise the gap is backfilled.
     private readonly Dictionary<IncarnationId, Arrival> _arriving = [];
 
+    /// <summary>Whether mutations need no splitting, or allow none.</summary>
+    public bool IsOneMessage(Mutations whole) =>
+        whole.Records.Length <= context.Settings.LongestMessageBytes || whole.Count == 1;
+
     /// <summary>The messages that carry these mutations.</summary>
     public IEnumerable<PeerMessage> Split(Mutations whole)
     {
         var longest = context.Settings.LongestMessageBytes;
-        if (whole.Records.Length <= longest)
+        if (IsOneMessage(whole))
             return [whole];
         var parts = new List<PeerMessage>();
         var rest = whole.Records.Span;

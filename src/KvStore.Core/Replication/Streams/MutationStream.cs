@@ -235,7 +235,7 @@ internal sealed partial class MutationStream(
         context.Settings.MutationTap?.Invoke(message);
         log.PersistNow(new MutationsItem(message));
         context.Counters.MessagesPublished++;
-        if (message.Records.Length <= context.Settings.LongestMessageBytes)
+        if (_parts.IsOneMessage(message))
         {
             context.Outbox.PublishAfterWrite(message);
             return;

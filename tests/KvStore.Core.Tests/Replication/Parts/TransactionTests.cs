@@ -61,6 +61,7 @@ public sealed class TransactionTests
     public void A_transaction_that_exceeds_a_frame_is_one_log_item_and_is_applied_with_its_last_part()
     {
         using var cluster = new ReplicaCluster(2, Settings with { Durable = true });
+        cluster.Run(2_000);
         var (writer, peer) = (cluster.Replicas[0], cluster.Replicas[1]);
         var logged = new List<int>();
         cluster.Logged = (_, item) => logged.AddRange(item is MutationsItem m ? [m.Message.Count] : []);
@@ -82,6 +83,7 @@ public sealed class TransactionTests
     public void A_transaction_of_which_a_part_is_lost_is_backfilled_whole()
     {
         using var cluster = new ReplicaCluster(2, Settings);
+        cluster.Run(2_000);
         var peer = cluster.Replicas[1];
         cluster.Loses = static (_, _, message) => message is MutationsPart { Part.First: 3 };
         cluster.Turn(cluster.Replicas[0], static replica => Commit(replica, keys: 5));
