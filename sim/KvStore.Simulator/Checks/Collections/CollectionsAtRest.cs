@@ -39,7 +39,7 @@ internal sealed class CollectionsAtRest(RunView view) : Invariant(view)
         {
             var keys = View.Keys.All.Select(static key => Covering.KeyOf(key.Text)).Distinct(StringComparer.Ordinal);
             _questions = [.. keys.SelectMany(About)];
-            foreach (var machine in View.Cluster.Running)
+            foreach (var machine in View.Cluster.Running.Where(static m => !m.IsSpare))
                 Ask(machine);
         }
         return _answers.Values.All(answers => answers.Count == _questions.Count)
