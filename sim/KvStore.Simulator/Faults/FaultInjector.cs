@@ -123,6 +123,8 @@ internal sealed partial class FaultInjector(
         FaultKind.RemoveGroup => GroupChanges.Remove(fault, machine.Group),
         FaultKind.ReplaceBySpare => ReplaceBySpare(fault, machine),
         FaultKind.ClockStep => StepClock(fault, machine),
+        FaultKind.ClockJump => JumpClocks(fault, [machine]),
+        FaultKind.ClockJumpOfAll => JumpClocks(fault, [.. cluster.Machines]),
         FaultKind.DiskFull or FaultKind.DiskStall or FaultKind.SyncFails or FaultKind.BitRotUnnoticed =>
             machine.Disk is { } disk && Break(fault, machine, disk),
         FaultKind.Join => Join(),
@@ -228,6 +230,13 @@ internal sealed partial class FaultInjector(
     // What waits in a queue for the end of a fault can't be called back when all faults end.
     private TimeSpan Rest(Fault fault) =>
         fault.Duration < plan.Faulty - queue.Now ? fault.Duration : plan.Faulty - queue.Now;
+
+    private bool JumpClocks(Fault fault, List<Machine> machines)
+    {
+        machines.ForEach(machine => machine.Clock.Jump = TimeSpan.FromMilliseconds(fault.Value));
+        queue.After(Rest(fault), () => machines.ForEach(static machine => machine.Clock.Jump = TimeSpan.Zero));
+        return true;
+    }
 
     private static bool StepClock(Fault fault, Machine machine)
     {

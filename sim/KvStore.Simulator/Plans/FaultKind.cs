@@ -149,6 +149,12 @@ internal enum FaultKind
 
     /// <summary>A folder is copied. After the duration its node restarts from the copy, accepting damage.</summary>
     RestoreCopy,
+
+    /// <summary>A wall clock is set forward or back, and is corrected after the duration.</summary>
+    ClockJump,
+
+    /// <summary>As <see cref="ClockJump"/>, on all machines at once.</summary>
+    ClockJumpOfAll,
 }
 
 /// <summary>One fault of a schedule.</summary>

@@ -17,6 +17,8 @@ internal static class FaultText
             FaultKind.PowerCut => $"cut the power of {a}, start it after {time}",
             FaultKind.PowerCutOfAll => $"cut the power of all, start them one by one after {time}",
             FaultKind.Pause => $"pause {a} for {time}",
+            FaultKind.ClockJump => $"the clock of {a} jumps by {fault.Value / 1000} s for {time}",
+            FaultKind.ClockJumpOfAll => $"all clocks jump by {fault.Value / 1000} s for {time}",
             FaultKind.ClockStep =>
                 $"set the clock of {a} {(fault.Value < 0 ? "back" : "forward")} by {Math.Abs((long)fault.Value)} ms",
             FaultKind.Isolate => $"isolate {a} for {time}",

@@ -20,7 +20,8 @@ internal sealed class PlanGenerator(long seed)
     private readonly Random _random = new Streams(seed).Plan;
 
     /// <summary>The plan of a seed.</summary>
-    public static RunPlan Draw(long seed) => HazardPlan.Of(WithMishaps(new PlanGenerator(seed).Draw()));
+    public static RunPlan Draw(long seed) =>
+        ClockPlan.Of(HazardPlan.Of(WithMishaps(new PlanGenerator(seed).Draw())));
 
     /// <summary>The same plan with clients of all nodes that ask for a level above one.</summary>
     public static RunPlan WithVoters(RunPlan plan, ConsistencyLevel level = ConsistencyLevel.Quorum) => plan with

@@ -43,6 +43,13 @@ internal sealed record RunPlan
     /// <summary>How far each machine's clock is ahead at the beginning; machines beyond its length are not.</summary>
     public required IReadOnlyList<TimeSpan> Skews { get; init; }
 
+    /// <summary>By how much two wall clocks can differ, jumps apart. Two milliseconds are for rounding.</summary>
+    [JsonIgnore]
+    public long ClockErrorMs => 2
+        + (2 * (long)Skews.Max(static skew => Math.Abs(skew.TotalMilliseconds)))
+        + Schedule.Where(static f => f.Kind == FaultKind.ClockStep).Sum(static f => Math.Abs((long)f.Value))
+        + (long)Schedule.Sum(static f => f.LostTime.TotalMilliseconds);
+
     /// <summary>What clients do.</summary>
     public required WorkloadPlan Workload { get; init; }
 

@@ -107,6 +107,7 @@ internal sealed class Invariants
         new DeletionsAreAskedFor(view),
         .. view.Groups.Select(static group => new VectorHonesty(group)),
         .. view.Groups.Select(static group => new NoResurrection(group)),
+        new ClockJumpsAreIgnored(view),
         new Expiry(view),
         .. view.Groups.Select(static group => new SyncedHonesty(group)),
         .. view.Groups.Select(static group => new SessionHonesty(group)),

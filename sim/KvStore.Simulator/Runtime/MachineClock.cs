@@ -29,17 +29,25 @@ internal sealed class MachineClock(EventQueue queue)
         }
     }
 
+    /// <summary>How far it is ahead beyond that for a few seconds, which a node should ignore.</summary>
+    public TimeSpan Jump
+    {
+        get;
+        set => (_latestWallMs, field) = (LatestWallMs, value);
+    }
+
     /// <summary>The wall clock.</summary>
-    public DateTimeOffset UtcNow => Beginning + queue.Now + Ahead;
+    public DateTimeOffset UtcNow => Beginning + queue.Now + Ahead + Jump;
 
     /// <summary>The latest that the wall clock has ever shown, in Unix milliseconds.</summary>
     public long LatestWallMs => Math.Max(_latestWallMs, UtcNow.ToUnixTimeMilliseconds());
 
     /// <summary>The time of the machine's node, in Unix milliseconds. It may ignore a step of the wall clock.</summary>
-    public long NowMs => _originMs + (long)queue.Now.TotalMilliseconds ?? UtcNow.ToUnixTimeMilliseconds();
+    public long NowMs =>
+        (_originMs ?? BeginningMs + (long)Ahead.TotalMilliseconds) + (queue.Now.Ticks / TimeSpan.TicksPerMillisecond);
 
-    /// <summary>How far <see cref="NowMs"/> is ahead of the true time.</summary>
-    public long NodeAheadMs => _originMs - BeginningMs ?? (long)Ahead.TotalMilliseconds;
+    /// <summary>The furthest that <see cref="NowMs"/> has been from the true time, in either direction.</summary>
+    public long MaxErrorMs { get; private set; }
 
     /// <summary>The latest that <see cref="NowMs"/> has ever been.</summary>
     public long LatestMs => Math.Max(_latestMs, NowMs);
@@ -56,6 +64,7 @@ internal sealed class MachineClock(EventQueue queue)
             SetBackAt = queue.Now;
         _latestMs = _originMs is null ? 0 : LatestMs;
         _originMs = originMs;
+        MaxErrorMs = Math.Max(MaxErrorMs, Math.Abs(originMs - BeginningMs));
         _steps.Add((queue.Now, NowMs));
     }
 

@@ -53,6 +53,9 @@ internal sealed class Streams(long seed)
     /// <summary>The disasters of a run with groups, or the settings that prevent them.</summary>
     public Random Disasters { get; } = Of(seed, 23);
 
+    /// <summary>The jumps of wall clocks.</summary>
+    public Random Clocks { get; } = Of(seed, 24);
+
     /// <summary>Latencies of a disk, and what a crash leaves on it.</summary>
     public static Random Disk(long seed, int machine) => Of(seed, 100 + machine);
 

@@ -74,7 +74,7 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
             foreach (var period in _periods)
             {
                 var judged = period.Until < end ? period : period with { Until = end };
-                Check(new KeySegments(key, judged.HistoryOf(calls), BeginningMs, EarlyMs(View.Plan)));
+                Check(new KeySegments(key, judged.HistoryOf(calls), BeginningMs, View.EarlyMs));
             }
         }
     }
@@ -131,17 +131,5 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
             command = null;
             return false;
         }
-    }
-
-    /// <summary>By how much a key may go before its time, by any clock of a run.</summary>
-    public static long EarlyMs(RunPlan plan)
-    {
-        // Two milliseconds for what is cut off where times are whole ones.
-        var skews = plan.Skews.Max(static s => Math.Abs(s.TotalMilliseconds));
-        var steps = plan.Schedule
-            .Where(static f => f.Kind == FaultKind.ClockStep)
-            .Sum(static f => Math.Abs((long)f.Value));
-        var lost = plan.Schedule.Sum(static f => f.LostTime.TotalMilliseconds);
-        return 2 + (2 * (long)skews) + steps + (long)lost;
     }
 }

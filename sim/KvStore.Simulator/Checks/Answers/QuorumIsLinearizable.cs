@@ -32,7 +32,7 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
         {
             var end = EndOf(key);
             List<KeyCall> judged = [.. calls.Where(c => c.Call < end).Select(c => c.Until(end))];
-            Check(new KeySegments(key, judged, MachineMs, OneNodeIsLinearizable.EarlyMs(View.Plan)));
+            Check(new KeySegments(key, judged, MachineMs, View.EarlyMs));
         }
     }
 

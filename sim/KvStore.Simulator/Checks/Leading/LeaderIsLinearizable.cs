@@ -58,7 +58,7 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
             return;
         Excuse(View.Forks.Cause);
         var (beginningMs, earlyMs) =
-            (MachineClock.Beginning.ToUnixTimeMilliseconds(), OneNodeIsLinearizable.EarlyMs(View.Plan));
+            (MachineClock.Beginning.ToUnixTimeMilliseconds(), View.EarlyMs);
         foreach (var (key, calls) in QuorumIsLinearizable.Split(View, isConditional: true))
         {
             // Each node expires a key by its own clock.
