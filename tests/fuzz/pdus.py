@@ -124,7 +124,7 @@ class Messages:
         numbers = NUMBERS + (0, 1, self.origin) * 4
         fields = [self.random.choice(numbers).to_bytes(8, "little")[:self.random.choice((8, 8, 8, 4, 1))]
                   for _ in range(self.random.randrange(1, 7))]
-        return STORE, payload(PEER, self.random.choice(PEER_KINDS), b"\x06" + b"".join(fields))
+        return STORE, payload(PEER, self.random.choice(PEER_KINDS), bytes([PEER_VERSION]) + b"".join(fields))
 
     def poison(self):
         manifest = self.random.choice(("PP", "K", "IR", "ID", "RWHB"))

@@ -71,7 +71,10 @@ internal sealed class RunView(
     public long LatestClockMs => cluster.Machines.Max(static m => m.Clock.LatestMs);
 
     /// <summary>By how much a key may go before its time, by any clock that a node has gone by.</summary>
-    public long EarlyMs => Math.Max(plan.ClockErrorMs, 2 + (2 * cluster.Machines.Max(static m => m.Clock.MaxErrorMs)));
+    public long EarlyMs => Math.Max(
+        plan.ClockErrorMs,
+        2 + cluster.Machines.Max(static m => m.Clock.MostAheadMs)
+            + cluster.Machines.Max(static m => m.Clock.MostBehindMs));
 
     /// <summary>Every mutation that was ever accepted.</summary>
     public MutationLedger Ledger { get; private init; } = new();

@@ -46,8 +46,11 @@ internal sealed class MachineClock(EventQueue queue)
     public long NowMs =>
         (_originMs ?? BeginningMs + (long)Ahead.TotalMilliseconds) + (queue.Now.Ticks / TimeSpan.TicksPerMillisecond);
 
-    /// <summary>The furthest that <see cref="NowMs"/> has been from the true time, in either direction.</summary>
-    public long MaxErrorMs { get; private set; }
+    /// <summary>The furthest that <see cref="NowMs"/> has been ahead of the true time.</summary>
+    public long MostAheadMs { get; private set; }
+
+    /// <summary>The furthest that it has been behind.</summary>
+    public long MostBehindMs { get; private set; }
 
     /// <summary>The latest that <see cref="NowMs"/> has ever been.</summary>
     public long LatestMs => Math.Max(_latestMs, NowMs);
@@ -64,7 +67,8 @@ internal sealed class MachineClock(EventQueue queue)
             SetBackAt = queue.Now;
         _latestMs = _originMs is null ? 0 : LatestMs;
         _originMs = originMs;
-        MaxErrorMs = Math.Max(MaxErrorMs, Math.Abs(originMs - BeginningMs));
+        MostAheadMs = Math.Max(MostAheadMs, originMs - BeginningMs);
+        MostBehindMs = Math.Max(MostBehindMs, BeginningMs - originMs);
         _steps.Add((queue.Now, NowMs));
     }
 

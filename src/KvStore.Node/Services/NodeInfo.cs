@@ -66,7 +66,7 @@ internal sealed class NodeInfo(
     // Clients compute deadlines from TIME, so it leaves out a step of the wall clock that the replica ignores.
     public long NowMicroseconds =>
         ((time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond)
-        + (1000 * (replica.Data.LatestMs - replica.NowMs - replica.Status.ClockStepMs));
+        + (1000 * (replica.Data.LatestMs - replica.Status.WallMs));
 
     public long UsedMemoryBytes => replica.Data.Memory.Used + GC.GetTotalMemory(forceFullCollection: false);
 

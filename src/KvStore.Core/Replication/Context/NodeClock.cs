@@ -25,6 +25,7 @@ internal sealed class NodeClock
     private readonly ReplicaSettings _settings;
     private readonly PeerClocks _peers;
     private long _monotonicMs;
+    private long _originMs;
     private long _judgedStepMs;
     private long _steppedAtMs;
     private long _sharedAtMs;
@@ -41,27 +42,30 @@ internal sealed class NodeClock
         Majority,
     }
 
-    /// <summary>The time of the current turn, in Unix milliseconds.</summary>
-    public long NowMs => _monotonicMs + OriginMs;
-
-    /// <summary>The time at which the monotonic clock was 0.</summary>
-    public long OriginMs { get; private set; }
-
     /// <summary>The machine's wall clock in the current turn, in Unix milliseconds.</summary>
     public long WallMs { get; private set; }
 
-    /// <summary>How far the wall clock is ahead of <see cref="NowMs"/>; 0 while it is followed.</summary>
-    public long StepMs => WallMs - NowMs;
+    /// <summary>The time without a step that is not followed yet. Peers are told this one.</summary>
+    public long SteadyMs => _monotonicMs + _originMs;
+
+    /// <summary>How far the wall clock is ahead of <see cref="SteadyMs"/>; 0 while it is followed.</summary>
+    public long StepMs => WallMs - SteadyMs;
+
+    /// <summary>The time by which values expire: while a step may yet be followed, the earlier of the two.</summary>
+    public long NowMs { get; private set; }
 
     /// <summary>
-    /// The time from which a new time to live counts. It includes a step forward that may yet be followed, which would
-    /// otherwise expire the keys that were written meanwhile.
+    /// The time from which a new time to live counts. While a step may yet be followed, it is the later of the two. So
+    /// no key expires early, whichever is right.
     /// </summary>
-    public long LatestMs => StepMs > 0 && _support != StepSupport.Minority ? WallMs : NowMs;
+    public long LatestMs { get; private set; }
+
+    /// <summary><see cref="NowMs"/> when the monotonic clock was 0.</summary>
+    public long OriginMs => NowMs - _monotonicMs;
 
     /// <summary>The nodes' median time, or this one's if that is later; null if no peer is heard.</summary>
     public long? AgreedMs => PeersAhead() is { Count: > 0 } ahead
-        ? NowMs + Math.Max(ahead.Append(0).Order().ElementAt((ahead.Count + 1) / 2), 0)
+        ? SteadyMs + Math.Max(ahead.Append(0).Order().ElementAt((ahead.Count + 1) / 2), 0)
         : null;
 
     /// <summary>How the peers contradict this node's clock, as of the last tick; null if they do not.</summary>
@@ -83,6 +87,10 @@ internal sealed class NodeClock
         {
             BeginStep();
             JudgeStep();
+        }
+        else
+        {
+            HoldTime();
         }
         return passedMs;
     }
@@ -114,7 +122,12 @@ internal sealed class NodeClock
         Fault = FindFault();
     }
 
-    private void FollowWallClock() => (OriginMs, _judgedStepMs) = (WallMs - _monotonicMs, 0);
+    private void FollowWallClock() =>
+        (_originMs, _judgedStepMs, NowMs, LatestMs) = (WallMs - _monotonicMs, 0, WallMs, WallMs);
+
+    private void HoldTime() => (NowMs, LatestMs) = _support == StepSupport.Minority
+        ? (SteadyMs, SteadyMs)
+        : (Math.Min(SteadyMs, WallMs), Math.Max(SteadyMs, WallMs));
 
     private void BeginStep() => (_judgedStepMs, _steppedAtMs, _sharedAtMs) = (StepMs, _monotonicMs, _monotonicMs);
 
@@ -122,7 +135,7 @@ internal sealed class NodeClock
     {
         if (_settings.StepDelayMs == 0)
             return;
-        (OriginMs, _ticksAhead) = (OriginMs - byMs, 0);
+        (_originMs, _ticksAhead) = (_originMs - byMs, 0);
         BeginStep();
         JudgeStep();
     }
@@ -130,9 +143,12 @@ internal sealed class NodeClock
     private void JudgeStep()
     {
         if (StepMs == 0)
+        {
+            FollowWallClock();
             return;
+        }
         // A peer that has fallen silent since the step still counts, or a partition would make the step look right.
-        var wallsAhead = _peers.HeardAt(_steppedAtMs).Select(peer => peer.WallOriginMs - OriginMs).ToList();
+        var wallsAhead = _peers.HeardAt(_steppedAtMs).Select(peer => peer.WallOriginMs - _originMs).ToList();
         _support = (2 * (1 + wallsAhead.Count(IsNearWallClock))).CompareTo(1 + wallsAhead.Count) switch
         {
             < 0 => StepSupport.Minority,
@@ -145,6 +161,8 @@ internal sealed class NodeClock
         var isCorrection = ahead.Count > 0 && 2 * ahead.Count(IsNearWallClock) >= ahead.Count;
         if (isCorrection || _monotonicMs - _sharedAtMs >= _settings.StepDelayMs)
             FollowWallClock();
+        else
+            HoldTime();
     }
 
     private bool IsNearWallClock(long aheadMs) =>
@@ -157,7 +175,7 @@ internal sealed class NodeClock
             : 0;
 
     private List<long> PeersAhead() =>
-        [.. _peers.HeardAt(_monotonicMs).Select(peer => peer.OriginMs - OriginMs).Order()];
+        [.. _peers.HeardAt(_monotonicMs).Select(peer => peer.OriginMs - _originMs).Order()];
 
     private string? FindFault()
     {

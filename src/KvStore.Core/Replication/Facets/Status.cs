@@ -81,6 +81,9 @@ public sealed class Status
     /// <inheritdoc cref="SyncScheduler.ClockFault"/>
     public string? ClockFault => _scheduler.ClockFault;
 
+    /// <inheritdoc cref="NodeClock.WallMs"/>
+    public long WallMs => _context.Time.WallMs;
+
     /// <inheritdoc cref="NodeClock.StepMs"/>
     public long ClockStepMs => _context.Time.StepMs;
 

@@ -58,7 +58,7 @@ public sealed record NodeCard(IncarnationId Replica, long Sequence, string Membe
     /// <summary>The generation of its data.</summary>
     public ulong Generation { get; init; }
 
-    /// <summary>The time by which it expires values, in Unix milliseconds.</summary>
+    /// <summary>Its time in Unix milliseconds, without a step of its wall clock that is not confirmed.</summary>
     public long NowMs { get; init; }
 
     /// <summary>Its wall clock, which differs from <see cref="NowMs"/> while it is not trusted.</summary>

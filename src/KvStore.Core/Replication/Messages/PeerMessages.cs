@@ -83,7 +83,7 @@ public sealed record ReplicaStatus(
     /// <summary>A hash of the users that it knows: where it differs, they are sent.</summary>
     public ulong Users { get; init; }
 
-    /// <summary>The time by which it expires values, in Unix milliseconds.</summary>
+    /// <summary>Its time in Unix milliseconds, without a step of its wall clock that is not confirmed.</summary>
     public long NowMs { get; init; }
 
     /// <summary>Its wall clock, which differs from <see cref="NowMs"/> while it is not trusted.</summary>

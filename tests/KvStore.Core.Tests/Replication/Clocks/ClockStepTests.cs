@@ -67,6 +67,20 @@ public sealed class ClockStepTests
             .ShouldAllBe(static values => values.Item1 == null && values.Item2 == "v");
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_step_back_of_all_clocks_shortens_no_time_to_live_whether_it_lasts_or_not(int nodes)
+    {
+        using var cluster = WithKey(nodes);
+        Step(cluster, nodes, -StepMs);
+        cluster.Run(DelayMs / 2);
+        cluster.Replicas.ShouldAllBe(r => r.NowMs == cluster.NowMs - StepMs && r.Data.LatestMs == cluster.NowMs);
+        Step(cluster, nodes, 0);
+        cluster.Run(100);
+        cluster.Replicas.ShouldAllBe(r => r.NowMs == cluster.NowMs);
+    }
+
     [Fact]
     public void A_second_wrong_clock_does_not_confirm_an_old_step_before_the_delay()
     {
