@@ -11,8 +11,9 @@ namespace KvStore.Simulator.Tests.Checks;
 public sealed class JudgementTests
 {
     /// <summary>Two groups of one node in memory. The second gets slots, and loses its only copy of them.</summary>
-    private static RunPlan Fork => Small(
-        nodes: 2, At(4, FaultKind.Rebalance, machine: 0), At(9, FaultKind.Kill, machine: 1)) with { Groups = 2 };
+    private static RunPlan Fork =>
+        Small(nodes: 2, At(4, FaultKind.Rebalance, machine: 0), At(9, FaultKind.Kill, machine: 1))
+            with { Groups = 2, HasDisasters = true };
 
     [Fact]
     public void A_forked_run_that_does_not_settle_gets_the_checks_that_need_no_rest()
