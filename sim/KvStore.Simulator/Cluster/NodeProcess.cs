@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using KvStore.Actors.Remoting;
 using KvStore.Core;
@@ -125,6 +126,7 @@ internal sealed class NodeProcess
     public bool IsLeaving { get; private set; }
 
     /// <summary>The group in which this spare should start again; null until it is placed.</summary>
+    [SuppressMessage("Usage", "VSTHRD002", Justification = "The task has completed.")]
     public string? PlacedIn => _node.Placed is { IsCompleted: true } placed ? placed.Result : null;
 
     /// <summary>The batches that clients have sent and that it has not finished.</summary>
