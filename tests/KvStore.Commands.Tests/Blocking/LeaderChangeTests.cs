@@ -62,15 +62,17 @@ public sealed class LeaderChangeTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_waiter_of_a_crashed_leader_gets_TIMEOUT_and_takes_nothing_from_the_next(int node)
+    public void Waiters_survive_a_crash_of_the_leader_and_keep_their_deadline(int node)
     {
-        var waiter = _cluster.Send(node, "BLPOP q 0");
+        var (served, timed) = (_cluster.Send(node, "BLPOP q 0"), _cluster.Send(node, "BLPOP other 7"));
 
         Network.Crash(_cluster[0].Replica);
-        _cluster.Pass(3_000);
+        _cluster.Pass(7_000);
+        _cluster.Send(2, "RPUSH q a");
+        (served.Replies, timed.Replies).ShouldBe(("q a", ""));
+        _cluster.Pass(100);
 
-        waiter.Replies.ShouldContain(LeaderLost);
-        _cluster.Ask(2, "RPUSH q a", "LLEN q").ShouldBe("1 1");
+        timed.Replies.ShouldBe("(nil)");
     }
 
     [Theory]
@@ -92,9 +94,9 @@ public sealed class LeaderChangeTests : IDisposable
     }
 
     [Theory]
-    [InlineData(typeof(ForwardReplies), LeaderLost)]
-    [InlineData(typeof(Mutations), "q a")]
-    public void A_pop_of_a_crashed_leader_is_delivered_if_its_reply_arrived(Type lost, string reply)
+    [InlineData(typeof(ForwardReplies), "", "b")]
+    [InlineData(typeof(Mutations), "q a", "")]
+    public void A_pop_of_a_crashed_leader_is_delivered_if_its_reply_arrived(Type lost, string first, string rest)
     {
         var waiter = _cluster.Send(2, "BLPOP q 0");
         Network.Loses = (_, _, message) => message.GetType() == lost;
@@ -104,7 +106,9 @@ public sealed class LeaderChangeTests : IDisposable
 
         _cluster.Pass(5_000);
 
-        waiter.Replies.ShouldContain(reply);
+        waiter.Replies.ShouldBe(first);
+        _cluster.Send(1, "RPUSH q b");
+        waiter.Replies.ShouldBe(rest == "" ? first : "q " + rest);
     }
 
     [Fact]

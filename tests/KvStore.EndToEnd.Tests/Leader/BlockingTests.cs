@@ -20,7 +20,7 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Waiters_are_served_in_order_and_outlast_a_stopped_leader_but_not_a_killed_one()
+    public async Task Waiters_are_served_in_order_and_outlast_a_disconnect_a_killed_leader_and_a_stopped_one()
     {
         var leader = await _cluster.UntilOneLeaderAsync();
         var (one, other) = (_cluster.Nodes.First(n => n != leader), _cluster.Nodes.Last(n => n != leader));
@@ -40,7 +40,8 @@ public sealed class BlockingTests : IAsyncLifetime
 
         await leader.KillAsync();
         var successor = await _cluster.UntilOneLeaderAsync(except: leader);
-        (await ReadAsync(third)).ShouldStartWith("ERR TIMEOUT ");
+        (await other.AskAsync("RPUSH q c")).ShouldBe("1");
+        (await ReadAsync(third)).ShouldBe("c");
 
         var follower = successor == one ? other : one;
         var (stays, leaves) = (await BlockAsync(follower, 1), await BlockAsync(successor, 1));

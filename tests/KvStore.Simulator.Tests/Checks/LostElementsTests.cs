@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Checks.Collections;
 
 namespace KvStore.Simulator.Tests.Checks;
@@ -23,6 +24,24 @@ public sealed class LostElementsTests : IDisposable
         _run.Return(pop, "*2\r\n$7\r\nqueue:0\r\n$4\r\nv1.2\r\n");
 
         Lost.ShouldNotBeNull().ShouldContain("queue:0 lost an element");
+    }
+
+    [Fact]
+    public void A_waiter_outside_a_stable_period_excuses_one_element_that_is_pushed_while_it_waits()
+    {
+        using var run = new ObservedRun(ConsistencyLevel.Leader);
+        run.Start(new ElementsAreDeliveredOnce(run.View));
+        run.Execute("RPUSH", "queue:0", "v1.1");
+        var pop = run.Call("BLPOP", "queue:0", "0");
+        run.Execute("RPUSH", "queue:0", "v1.2", "v1.3");
+        run.ExecuteUnseen("LPOP queue:0 3");
+        run.Return(pop, "*-1\r\n");
+        var (excuses, numbers) = (new List<string>(), run.View.Elements.Last.Keys.Order().ToList());
+
+        LostElements.Find(run.View, numbers[..2].ToHashSet(), excuses.Add).ShouldBeNull();
+        excuses.ShouldHaveSingleItem();
+        LostElements.Find(run.View, numbers[..1].ToHashSet()).ShouldNotBeNull();
+        LostElements.Find(run.View, numbers[1..].ToHashSet()).ShouldNotBeNull().ShouldContain("v1.1");
     }
 
     [Fact]

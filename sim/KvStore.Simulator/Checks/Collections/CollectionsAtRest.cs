@@ -66,7 +66,7 @@ internal sealed class CollectionsAtRest(RunView view) : Invariant(view)
         }
         if (View.Elements.Last.Values.Any(last => LostElements.IsForked(View, last)))
             Excuse(View.Forks.Cause);
-        if (LostElements.Find(View, present) is { } lost)
+        if (LostElements.Find(View, present, Excuse) is { } lost)
             Fail(lost);
     }
 

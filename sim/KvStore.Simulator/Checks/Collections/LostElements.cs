@@ -17,7 +17,10 @@ internal static class LostElements
     private static readonly TimeSpan Withdrawal = TimeSpan.FromSeconds(2);
 
     /// <summary>Describes the first element that is missing without a reason; null if there is none.</summary>
-    public static string? Find(RunView view, IReadOnlySet<long> present)
+    /// <param name="view">The run.</param>
+    /// <param name="present">The elements that the collections have.</param>
+    /// <param name="excuse">Is told if only a waiter that outlasted its leader explains a loss.</param>
+    public static string? Find(RunView view, IReadOnlySet<long> present, Action<string>? excuse = null)
     {
         // Clients abandon so many waits that these would excuse any loss, so the node's unread reply counts.
         var operations = view.History.Operations.Select(static operation => operation.Unread ?? operation).ToList();
@@ -34,8 +37,14 @@ internal static class LostElements
             .Where(last => !present.Contains(last.Element) && !popped.Contains(last.Element))
             .Where(last => !IsForked(view, last))
             .Where(last => IsKept(view.Of(last.Written), last.Written));
-        var unmatched = missing.OrderBy(static last => last.RemovedAt).Where(last => !TryMatch(last, takers, []));
-        return unmatched.FirstOrDefault() is { } lost
+        var unmatched = missing.OrderBy(static last => last.RemovedAt).Where(last => !TryMatch(last, takers, []))
+            .ToList();
+        if (unmatched.Count == 0)
+            return null;
+        takers.AddRange(operations.Where(operation => IsBlockingPop(operation) && HasChangedLeader(view, operation))
+            .Select(static operation => new Taker(operation, isCalm: false) { IsParked = true }));
+        excuse?.Invoke("a lost leader had just served a blocked client, which waited on");
+        return unmatched.Find(last => !TryMatch(last, takers, [])) is { } lost
             ? $"{lost.Key} lost an element at {lost.RemovedAt}: {view.Elements.PusherOf(lost.Element)}"
             : null;
     }
@@ -61,6 +70,13 @@ internal static class LostElements
         // A move adds what it takes to its destination.
         && operation.Command is not ("LMOVE" or "BLMOVE");
 
+    private static bool IsBlockingPop(ClientOperation operation) =>
+        operation.Command is ['B', ..] and not "BLMOVE" && ElementCalls.Sources(operation).Count > 0;
+
+    private static bool HasChangedLeader(RunView view, ClientOperation operation) =>
+        view.Plan is { IsCalm: false, Workload.UsesLeader: true }
+        && !view.Periods.All.Any(period => period.From <= operation.Call && operation.Return < period.Until);
+
     // A group that was removed has passed on what all its nodes had.
     private static bool IsKept(RunView group, Written written) =>
         (group.Running.Any() ? group.Running : group.Machines)
@@ -76,16 +92,20 @@ internal static class LostElements
 
         public List<Placement> Taken { get; } = [];
 
+        /// <summary>It stands for a parked call whose leader was lost, so its key was empty when it began.</summary>
+        public bool IsParked { get; init; }
+
         // A trim's reply says how many entries it has removed.
         public bool HasRoom => Taken.Count < (IsAnswered ? operation.Reply!.Integer : _sources.Count);
 
-        private bool IsAnswered => operation.Outcome == Outcome.Ok;
+        private bool IsAnswered => operation.Outcome == Outcome.Ok && !IsParked;
 
         public bool MayHaveTaken(Placement placement) =>
-            operation.Call <= placement.RemovedAt
+            operation.Call <= (IsParked ? placement.At : placement.RemovedAt)
             && (IsAnswered
                 ? placement.RemovedAt <= operation.Return
                 : !isCalm || placement.RemovedAt <= operation.Return + Withdrawal)
+            && !(IsParked && placement.At > operation.Return)
             && _sources.Keys.Contains(placement.Key);
     }
 }

@@ -113,8 +113,8 @@ public sealed class Leadership
     /// the leader had at some moment after this call.
     /// </param>
     /// <param name="caller">
-    /// Set for a blocking command. The leader may park it for any time, and it is sent to the next leader if that one
-    /// is lost, so it may run twice.
+    /// Set for a blocking command. The leader may park it for any time. Once parked, it is sent to the next leader if
+    /// that one is lost, so it may run twice.
     /// </param>
     public ForwardedCall Forward(ReadOnlyMemory<byte> payload, IBlockingCaller? caller = null)
     {

@@ -74,7 +74,14 @@ internal sealed partial class OutgoingCalls
                 isAlive = election.IsAlive(peers.Find(checkedLeader = call.Leader));
             (isAlive ? _due : lost).Add(call);
         }
+        // Workers wait here while their queue is idle, and many exit on an error. So a parked call waits on at the next
+        // leader, although the lost one may have served it in its last moment.
         foreach (var call in lost)
-            Abandon(Take(call));
+        {
+            if (call.Pieces is null)
+                Requeue(Take(call));
+            else
+                Abandon(Take(call));
+        }
     }
 }

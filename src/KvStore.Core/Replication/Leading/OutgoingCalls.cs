@@ -232,8 +232,8 @@ internal sealed partial class OutgoingCalls(ReplicaContext context, Peers peers,
         return call;
     }
 
-    // The leader is lost or overdue. It may have served even a parked call, so only a barrier is repeated. A blocking
-    // command's reply is delivered without its mutations: a job that runs twice is better than one that is lost.
+    // The leader is lost or overdue. It may have run the call, so only a barrier is repeated. A blocking command's
+    // reply is delivered without its mutations: a job that runs twice is better than one that is lost.
     private void Abandon(ForwardedCall call)
     {
         if (call.IsBarrier)
