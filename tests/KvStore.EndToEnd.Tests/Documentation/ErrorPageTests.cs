@@ -23,10 +23,11 @@ public sealed partial class ErrorPageTests
         ("LOADING", "The node is loading its data, waiting for its cluster, or stopping.",
             NotApplied + ", later or on another node"),
         ("MISCONF", "The node refuses writes: it cannot write its log, its clock or limits differ from its peers', "
-            + "another node has its name or data folder, or it is not registered as a replica.",
+            + "another node has its name or data folder, or it is not registered as a replica. A node with a "
+            + "[wrong clock](../operations/cluster.md#clocks) also refuses backups.",
             NotApplied + ", on another node"),
-        ("MOVED", "In [cluster mode](../guide/sharding.md#cluster-aware-clients), another group owns the slot. The "
-            + "message names the slot and a node.", NotApplied + ", on that node"),
+        ("MOVED", "In [cluster mode](../guide/sharding.md#cluster-aware-clients), another group owns the slot, or "
+            + "this node is loading or stopping. The message names the slot and a node.", NotApplied + ", on that node"),
         ("NOAUTH", "The connection has not authenticated.", NotApplied + ", after AUTH or HELLO"),
         ("NOGROUP", "The stream or its consumer group does not exist.", Permanent),
         ("NOLEADER", "At level `leader`, no leader was ready for the command in time. The command did not run.",
