@@ -27,7 +27,8 @@ public sealed partial class ErrorPageTests
             + "[wrong clock](../operations/cluster.md#clocks) also refuses backups.",
             NotApplied + ", on another node"),
         ("MOVED", "In [cluster mode](../guide/sharding.md#cluster-aware-clients), another group owns the slot, or "
-            + "this node is loading or stopping. The message names the slot and a node.", NotApplied + ", on that node"),
+            + "this node is loading or stopping. The message names the slot and a node.",
+            NotApplied + ", on that node"),
         ("NOAUTH", "The connection has not authenticated.", NotApplied + ", after AUTH or HELLO"),
         ("NOGROUP", "The stream or its consumer group does not exist.", Permanent),
         ("NOLEADER", "At level `leader`, no leader was ready for the command in time. The command did not run.",
