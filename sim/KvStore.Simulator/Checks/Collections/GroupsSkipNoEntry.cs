@@ -47,7 +47,7 @@ internal sealed class GroupsSkipNoEntry(RunView view) : Invariant(view)
     {
         if (View.History.Operations.FirstOrDefault(static operation => operation.Return is null) is { } open)
             return $"{open} has not returned";
-        _streams ??= Drain(View.Cluster.Running.First());
+        _streams ??= Drain(View.Cluster.Running.First(static machine => !machine.IsSpare));
         return _answers.Count == 2 * _streams.Length ? null : "the consumer groups have not been read to their ends";
     }
 
