@@ -13,7 +13,8 @@ namespace KvStore.Simulator.Checks;
 internal sealed class ForkWatch(RunView view)
 {
     private readonly Dictionary<string, ulong> _generations = [];
-    private readonly Dictionary<string, HashSet<RangeSet>> _ranges = new() { [SlotMap.DefaultGroup] = [RangeSet.All] };
+    private readonly Dictionary<string, HashSet<RangeSet>> _ranges =
+        new(StringComparer.Ordinal) { [SlotMap.DefaultGroup] = [RangeSet.All] };
     private readonly HashSet<string> _keeperGroups = [SlotMap.DefaultGroup];
     private readonly HashSet<string> _forked = [];
     private ulong _lineage;

@@ -126,14 +126,7 @@ public sealed record NodeSettings
                 QuorumTimeoutMs = Milliseconds(config, "kv.consistency.timeout", 1_000),
                 Name = Text(config, "kv.node.name"),
                 MemoryLimitBytes = MemoryLimit(config),
-                Eviction = Text(config, "kv.limits.eviction") switch
-                {
-                    "noeviction" => EvictionPolicy.NoEviction,
-                    "allkeys-lru" => EvictionPolicy.AllKeysLru,
-                    var other =>
-                        throw new NodeSettingsException(
-                            $"kv.limits.eviction is \"{other}\"; it may be noeviction or allkeys-lru."),
-                },
+                Eviction = ReadEviction(config),
                 AntiEntropyIntervalMs = Milliseconds(config, "kv.anti-entropy.interval", 0),
                 RepairPauseMs = Milliseconds(config, "kv.anti-entropy.pause", 0),
                 ConflictsKept = Number(config, "kv.conflicts.keep", 1, 1 << 20),
@@ -145,6 +138,14 @@ public sealed record NodeSettings
             },
         };
     }
+
+    private static EvictionPolicy ReadEviction(Config config) => Text(config, "kv.limits.eviction") switch
+    {
+        "noeviction" => EvictionPolicy.NoEviction,
+        "allkeys-lru" => EvictionPolicy.AllKeysLru,
+        var other => throw new NodeSettingsException(
+            $"kv.limits.eviction is \"{other}\"; it may be noeviction or allkeys-lru."),
+    };
 
     private static GatewaySettings ReadGateway(Config config, RequestLimits limits) => new()
     {
