@@ -104,8 +104,7 @@ internal static partial class HostConfiguration
             "kv.log.fsync-interval",
             "kv.anti-entropy.interval",
             "kv.anti-entropy.pause",
-            "kv.clock.max-drift",
-            "kv.clock.step-delay",
+            "kv.clock.max-drift", "kv.clock.step-delay",
             "kv.consistency.timeout",
             "akka.cluster.split-brain-resolver.stable-after",
         ];

@@ -2,9 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
-using KvStore.Simulator.Linearizability;
 using KvStore.Simulator.Linearizability.Models;
-using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Checks.Answers;

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using KvStore.Client;
 using KvStore.Core.Replication.Messages;
-using KvStore.Protocol.Resp;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
