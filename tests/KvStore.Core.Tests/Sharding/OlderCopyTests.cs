@@ -99,6 +99,24 @@ public sealed class OlderCopyTests
         cluster.Serving(MovingKey()).ShouldAllBe(static r => r.Groups.Name == "g2");
     }
 
+    [Fact]
+    public void Restored_replicas_do_not_vouch_for_each_other()
+    {
+        using var cluster = new GroupCluster(groups: 2);
+        var copies = cluster.Of("g1").Select(r => (r, Items: cluster.Net.Written(r).ToList())).ToList();
+        cluster.Rebalance();
+        var receivers = cluster.Of("g2").Select(static r => r.Incarnation).ToHashSet();
+        cluster.Net.Loses = static (_, _, _) => true;
+        var restored = copies.ConvertAll(copy => Restore(cluster, copy.r, copy.Items));
+        cluster.Net.Loses = (from, to, _) => receivers.Contains(from) != receivers.Contains(to);
+        cluster.Net.Run(30_000);
+        cluster.Serving(MovingKey()).ShouldAllBe(static r => r.Groups.Name == "g2");
+
+        cluster.Net.Loses = static (_, _, _) => false;
+        cluster.RunUntil(() => restored.TrueForAll(static r => r.Ready));
+        cluster.Serving(MovingKey()).ShouldAllBe(static r => r.Groups.Name == "g2");
+    }
+
     private static (Replica Leader, Replica Second, Replica Third) Keepers(GroupCluster cluster)
     {
         var keepers = cluster.Of("g1").OrderByDescending(static r => r.Leadership.IsLeading).ToList();

@@ -40,8 +40,8 @@ internal sealed class MapIntake(
         && (!registrations.Vote.IsDamaged || HasWitness)
         && (Stranger is not null || !directory.Others.Any(card => directory.IsAlive(card.Replica) && IsNewer(card)));
 
-    // A damaged log may lack a fence that this replica acknowledged. Each peer of that time has it, and a group that
-    // received the slots has a later map.
+    // A damaged log may lack a fence that this replica acknowledged. Each undamaged peer of that time has it, and a
+    // group that received the slots has a later map.
     private bool HasWitness
     {
         get
@@ -49,12 +49,13 @@ internal sealed class MapIntake(
             var own = context.Settings.Group.Name;
             var heard = directory.Others.Where(c => directory.IsAlive(c.Replica) && !c.Is(NodeTraits.Recovering))
                 .ToLookup(static c => c.Group, StringComparer.Ordinal);
-            return heard[own].Any(c => c.Is(NodeTraits.Serving) || WasComplete(c.ReplicaId))
+            return heard[own].Any(c => c.Is(NodeTraits.Serving) || IsIntact(c))
                 || store.Map.Groups.Select(static g => g.Name)
                     .Concat(directory.ForeignMembers.Select(static m => m.Group))
                     .All(group => group == own || group == SlotMap.SpareGroup || heard.Contains(group));
 
-            bool WasComplete(ReplicaId peer) => registrations.Registry.Find(peer) is { Complete: true };
+            bool IsIntact(NodeCard peer) =>
+                !peer.Is(NodeTraits.HasLostVotes) && registrations.Registry.Find(peer.ReplicaId) is { Complete: true };
         }
     }
 

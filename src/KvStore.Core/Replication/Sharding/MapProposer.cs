@@ -17,7 +17,7 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
     private long _repeatAtMs;
     private bool _isOutbid;
 
-    // True if every group with slots is heard, and no node has a newer map.
+    // True if every group that may have slots is heard, and no node has a newer map.
     private bool _isMapNewest;
 
     /// <summary>The replicas that should keep the map, if this is the first group.</summary>
@@ -53,7 +53,8 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
     {
         var map = store.Map;
         _isMapNewest = nodes.All(n => n.Epoch <= map.Epoch)
-            && map.Groups.All(g => g.Owned.IsEmpty || map.Epoch == 0 || nodes.Any(n => n.Group == g.Name));
+            && map.Groups.All(g => map.Epoch == 0 || !MayOwnSlots(g)
+                || nodes.Any(n => n.Group == g.Name && !n.Is(NodeTraits.Recovering)));
         if (_proposal is null
             || _proposal.Epoch != map.Epoch + 1
             || _proposal.Lineage != map.Lineage
@@ -83,6 +84,10 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
             Send(_proposal with { Value = chosen });
         }
     }
+
+    // If every keeper has lost its votes, a group may have received slots in an epoch that none of them remembers.
+    private bool MayOwnSlots(GroupSlots group) =>
+        !group.Owned.IsEmpty || (!group.IsDraining && store.Map.Keepers.All(_damaged.Contains));
 
     private bool HasQuorum(Func<MapVote, bool> agrees)
     {
