@@ -26,7 +26,8 @@ public sealed class ClockStepTests
     public void A_lock_stays_held_and_a_time_to_live_of_zero_deletes()
     {
         using var cluster = Stepped(nodes: 1, out var store);
-        store.Send("SET lock other NX\nTTL lock\nEXPIRE lock 0\nEXISTS lock\n").ShouldBe("(nil)\n299\n1\n0\n");
+        store.Send("TTL lock\n").ShouldBe("59\n", "it ends when the step is followed");
+        store.Send("SET lock other NX\nEXPIRE lock 0\nEXISTS lock\n").ShouldBe("(nil)\n1\n0\n");
     }
 
     [Fact]

@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Families.Expiry;
 
@@ -47,14 +46,10 @@ internal static class ExpiryCommands
     {
         var remaining = !context.Keyspace.TryGetExpiry(context[1], out var expiresAtMs) ? -2
             : expiresAtMs == 0 ? -1
-            : unitMs == 1 ? RemainingMs(context.Keyspace, expiresAtMs)
-            : (RemainingMs(context.Keyspace, expiresAtMs) + (unitMs / 2)) / unitMs;
+            : unitMs == 1 ? context.Replica.Data.RemainingMs(expiresAtMs)
+            : (context.Replica.Data.RemainingMs(expiresAtMs) + (unitMs / 2)) / unitMs;
         context.Reply.Integer(remaining);
     }
-
-    // A key that was written after a clock step shows the time to live that it was given.
-    private static long RemainingMs(IKeyspace keyspace, long expiresAtMs) =>
-        expiresAtMs - (expiresAtMs > keyspace.LatestMs ? keyspace.LatestMs : keyspace.NowMs);
 
     private static void At(ref CommandContext context, int unitMs)
     {

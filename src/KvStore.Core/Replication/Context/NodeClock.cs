@@ -18,9 +18,12 @@ internal sealed class NodeClock
 
     /// <summary>
     /// A serving replica is set back only after this many ticks in a row. After a pause, the old messages that waited
-    /// for it make every peer look slow for a moment.
+    /// for it make every peer look slow, until newer ones arrive or the peers count as silent.
     /// </summary>
-    private const int TicksAhead = 10;
+    private const int TicksAhead = 30;
+
+    /// <summary>A peer that has fallen silent contradicts a step for this many step delays. It may be gone.</summary>
+    private const int DelaysOfSilence = 10;
 
     private readonly ReplicaSettings _settings;
     private readonly PeerClocks _peers;
@@ -111,9 +114,16 @@ internal sealed class NodeClock
             SetBack(leadMs);
     }
 
+    /// <summary>The milliseconds until a deadline that has not passed, if a step that most nodes show lasts.</summary>
+    public long RemainingMs(long deadlineMs) =>
+        deadlineMs > LatestMs ? deadlineMs - LatestMs
+        : _support != StepSupport.Majority ? deadlineMs - NowMs
+        : Math.Clamp(_sharedAtMs + _settings.StepDelayMs - _monotonicMs, 0, Math.Max(deadlineMs - NowMs, 0));
+
     public void Tick()
     {
-        _peers.ForgetSilent(StepMs == 0 ? _monotonicMs : _steppedAtMs);
+        var oldestMs = _monotonicMs - (DelaysOfSilence * _settings.StepDelayMs);
+        _peers.ForgetSilent(StepMs == 0 ? _monotonicMs : Math.Max(_steppedAtMs, oldestMs));
         JudgeStep();
         var leadMs = LeadOverPeers();
         _ticksAhead = leadMs > 0 ? _ticksAhead + 1 : 0;

@@ -113,6 +113,9 @@ public sealed class ReplicaData
     /// <inheritdoc cref="Keyspace.RuleOf"/>
     public ExpiryRule RuleOf(ReadOnlySpan<byte> name) => _contents.Keyspace.RuleOf(name);
 
+    /// <inheritdoc cref="NodeClock.RemainingMs"/>
+    public long RemainingMs(long deadlineMs) => _context.Time.RemainingMs(deadlineMs);
+
     /// <summary>The effective deadline of a string or member, also of one that has expired; 0 for none.</summary>
     public long DeadlineOf(ReadOnlySpan<byte> name) => _contents.Keyspace.TryGet(name, out var entry)
         ? RuleOf(name).DeadlineOf(entry.Version, entry.ExpiresAtMs)

@@ -35,7 +35,7 @@ public sealed class ClockStepTests
     [InlineData(2, StepMs, "its clock is 600 s ahead of its peers' time")]
     [InlineData(3, StepMs, "its clock is 600 s ahead of its peers' time")]
     [InlineData(3, -StepMs, "its clock is 600 s behind its peers' time")]
-    public void A_step_that_the_peers_contradict_is_never_followed(int nodes, long stepMs, string fault)
+    public void A_step_that_the_peers_contradict_is_not_followed_until_they_have_long_been_silent(int nodes, long stepMs, string fault)
     {
         using var cluster = WithKey(nodes);
         var wrong = cluster.Replicas.Single(static r => r.Leadership.IsLeading);
@@ -47,6 +47,9 @@ public sealed class ClockStepTests
         cluster.Loses = static (_, _, _) => true;
         cluster.Run(3 * DelayMs);
         (wrong.NowMs, ReplicaCluster.Get(wrong, "k")).ShouldBe((cluster.NowMs, "v"), "a partition proves nothing");
+
+        cluster.Run(9 * DelayMs);
+        (wrong.NowMs, wrong.Status.ClockFault).ShouldBe((cluster.NowMs + stepMs, null), "the peers may be gone");
     }
 
     [Theory]
@@ -133,7 +136,8 @@ public sealed class ClockStepTests
             cluster.Turn(other, static r => r.Tick());
         cluster.NowMs += 120_000;
         cluster.DeliverAll();
-        cluster.Turn(paused, static r => r.Tick());
+        cluster.Loses = static (_, _, _) => true;
+        cluster.Run(5_000);
         paused.NowMs.ShouldBe(cluster.NowMs);
     }
 
