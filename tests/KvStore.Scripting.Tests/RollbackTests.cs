@@ -77,6 +77,17 @@ public sealed class RollbackTests : IDisposable
     }
 
     [Fact]
+    public void A_collection_that_it_fills_and_deletes_is_freed_while_it_runs()
+    {
+        const int rounds = 20_000;
+        var script = $"for i = 1, {rounds} do redis.call('hset', 't', 'f', ARGV[1]) redis.call('del', 't') end";
+
+        _store.Resp("EVAL", script, "0", new string('v', 1_900)).ShouldBe("$-1\r\n");
+
+        _store.Replica.Data.Memory.Reserved.ShouldBeLessThan(rounds * 1_900 / 2);
+    }
+
+    [Fact]
     public void The_memory_limit_does_not_stop_it_in_a_transaction_that_has_written()
     {
         var limit = _store.Replica.Data.MemoryBytes + 100;

@@ -199,6 +199,7 @@ public sealed partial class CommandExecutor
             RefuseNested(spec, refusal, reply);
         else
             CallNested(spec, arguments, reply, session);
+        Running.Resume();
     }
 
     /// <summary>Writes the leader's reply to one command of a transaction.</summary>

@@ -17,6 +17,7 @@ internal sealed class RunningTransaction(ReplicaData data)
     private readonly Queue<(Action Effect, bool SurvivesRollback)> _held = new();
     private long _heldBytes;
     private bool _isBegun;
+    private bool _hasKeptWrites;
 
     /// <summary>True while effects must be given to <see cref="Hold"/>.</summary>
     public bool HoldsEffects { get; private set; }
@@ -30,7 +31,7 @@ internal sealed class RunningTransaction(ReplicaData data)
     /// <summary>The error of the limit for which it must be rolled back; null if there is none.</summary>
     public string? Excess { get; private set; }
 
-    /// <summary>Called after a rollback, for caches of what the writes had changed.</summary>
+    /// <summary>Called after writes were undone, for caches of what they had changed.</summary>
     public Action? RolledBack { get; set; }
 
     /// <summary>Begins one. Returns false, and does nothing, inside another.</summary>
@@ -46,7 +47,7 @@ internal sealed class RunningTransaction(ReplicaData data)
     /// <summary>Notes that a command was refused or stopped by a limit. Does nothing outside a transaction.</summary>
     public void Exceed(string error)
     {
-        if (data.MayRollBack)
+        if (data.MayRollBack && !_hasKeptWrites)
             Excess = error;
     }
 
@@ -64,26 +65,41 @@ internal sealed class RunningTransaction(ReplicaData data)
         HoldsEffects = true;
     }
 
-    /// <summary>Gives up the rollback, before a command that may replicate or replace the data.</summary>
+    /// <summary>
+    /// Commits what was written so far, before a command that may replicate or replace the data. If there was anything,
+    /// the transaction is no longer rolled back. Call <see cref="Resume"/> after that command.
+    /// </summary>
     public void KeepWrites()
     {
+        _hasKeptWrites |= HasWritten;
         data.KeepWrites();
         Release(isRolledBack: false);
+    }
+
+    /// <summary>Opens a savepoint again, which is also needed to drop overwritten values.</summary>
+    public void Resume()
+    {
+        if (!_isBegun || data.MayRollBack)
+            return;
+        data.BeginTransaction();
+        HoldsEffects = true;
     }
 
     /// <summary>Commits; or rolls back, and returns the <see cref="Excess"/>.</summary>
     public string? End()
     {
         var excess = Excess;
-        (_isBegun, Excess) = (false, null);
+        (_isBegun, _hasKeptWrites, Excess) = (false, false, null);
         if (excess is null)
         {
             data.EndTransaction();
         }
         else
         {
+            var hasWritten = HasWritten;
             data.RollBack();
-            RolledBack?.Invoke();
+            if (hasWritten)
+                RolledBack?.Invoke();
         }
         Release(isRolledBack: excess is not null);
         return excess;

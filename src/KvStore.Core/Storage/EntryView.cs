@@ -126,6 +126,9 @@ internal unsafe interface IUndoLog
     /// <summary>An entry is about to be written or removed. Its record is null or bare if there is none yet.</summary>
     void OnWriting(ReadOnlySpan<byte> key, Record* record);
 
+    /// <summary>Whether all members of a set were written since the log began, so that it need not be kept.</summary>
+    bool HasImagesOf(MemberSet* set);
+
     /// <summary>A set was taken from its key. The log reclaims it or gives it back.</summary>
     void OnDropped(MemberSet* set);
 

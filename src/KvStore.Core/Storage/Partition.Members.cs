@@ -69,8 +69,10 @@ internal sealed unsafe partial class Partition
         for (var set = MembersOf(key).First; set != null;)
         {
             var next = set->Next;
-            var isWhole = set->Newest <= upTo && (set->Count > MembersPerStep || undoLog is not null);
-            var dropped = isWhole ? DropWhole(set, undoLog) : DropEach(set, upTo);
+            // A script may fill and delete a collection many times.
+            var log = undoLog?.HasImagesOf(set) == false ? undoLog : null;
+            var isWhole = set->Newest <= upTo && (set->Count > MembersPerStep || log is not null);
+            var dropped = isWhole ? DropWhole(set, log) : DropEach(set, upTo);
             newest = dropped > newest ? dropped : newest;
             set = next;
         }

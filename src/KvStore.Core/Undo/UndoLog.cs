@@ -79,6 +79,18 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
             _last->Sequence = Record.Sequence(record);
     }
 
+    bool IUndoLog.HasImagesOf(MemberSet* set)
+    {
+        if (set->Live > 0 && set->Bounds.OldestClock <= _newestBefore.Clock)
+            return false;
+        for (var walk = MemberWalk.FromLast(set->Tombstones); walk.MoveNext();)
+        {
+            if (walk.Current->Clock <= _newestBefore.Clock)
+                return false;
+        }
+        return true;
+    }
+
     void IUndoLog.OnDropped(MemberSet* set)
     {
         Add([], default);
@@ -127,7 +139,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
                 partition.Remove(record);
             return;
         }
-        // Only an expiry entry is removed by a write.
+        // An expiry entry is removed by a write, and so is a member of a set that was not kept.
         var entry = BeforeImage.Entry(image);
         record = record == null
             ? partition.Insert(key, hash, slot, entry)

@@ -54,6 +54,18 @@ public sealed class TransactionLimitTests
         store.Words("MULTI\nSET a x\nINCR a\nSET b 1\nEXEC\nDBSIZE").ShouldEndWith("out of range OK 2");
     }
 
+    [Theory]
+    [InlineData("CONFLICTS\nSET a 1", true)]
+    [InlineData("SET a 1\nCONFLICTS", false)]
+    public void An_operators_command_keeps_only_a_transaction_that_has_written(string commands, bool isDiscarded)
+    {
+        using var store = new TestStore(Limits);
+
+        store.Send($"MULTI\n{commands}\nSET b 1\n{TooLong}\nEXEC\n").Contains(Discarded).ShouldBe(isDiscarded);
+
+        store.Words("DBSIZE").ShouldBe(isDiscarded ? "0" : "2");
+    }
+
     [Fact]
     public void The_connection_keeps_its_database()
     {

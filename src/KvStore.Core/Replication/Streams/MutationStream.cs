@@ -216,7 +216,10 @@ internal sealed partial class MutationStream(
     private void MakeRoom(int recordBytes)
     {
         if (origins.Pending.Count > 0 && origins.Pending.Length > context.Settings.LongestAtomicBytes - recordBytes)
+        {
             origins.Pending.Close();
+            _compactAtBytes = context.Settings.LongestMessageBytes;
+        }
     }
 
     // Each change of a large string queues all of it. Doubling the threshold keeps the work linear.
