@@ -99,8 +99,9 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
     public bool RunsHere(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
         var reach = ReachOf(spec);
+        // The command covers all that the group owns, so not while a fence hides ranges that the sender sees as moved.
         if (reach == Reach.Database && !session.ExpectedRanges.IsEmpty)
-            return session.ExpectedRanges == _groups.Served;
+            return session.ExpectedRanges == _groups.Served && _groups.Served == _groups.Owned;
         if (reach is Reach.None or Reach.Node || !_groups.IsRouting)
             return true;
         var scope = Of(spec, arguments, session);

@@ -117,6 +117,24 @@ public sealed class MovingSlotTests : RoutingSpec
     }
 
     [Fact]
+    public void A_donor_that_has_not_heard_of_the_commit_does_not_count_the_moved_keys()
+    {
+        using var groups = new TestGroups(groups: 3, isBalanced: false);
+        groups.Rebalance("g3");
+        var client = groups.Connect("g1-2");
+        client.Lines($"MSET {string.Join(" 1 ", Enumerable.Range(0, 200))} 1");
+        groups.Delays = static (to, message) =>
+            to.Groups.Name == "g2" && message is MapUpdate { Map.Move: { From: "g2", Phase: MovePhase.Committed } };
+        groups.Cluster.Plan(0);
+        groups.RunUntil(() => groups["g1-2"].Replica.Groups.Map.Move is { From: "g2", Phase: MovePhase.Committed });
+
+        client.Lines("DBSIZE").ShouldContain("TRYAGAIN");
+
+        groups.Delays = static (_, _) => false;
+        client.Lines("DBSIZE").ShouldBe("200");
+    }
+
+    [Fact]
     public void A_scan_misses_no_key_while_slots_move()
     {
         string[] keys = [.. Enumerable.Range(0, 400).Select(n => n < 200 ? $"{{{Far}}}{n}" : $"key{n}")];
