@@ -23,11 +23,11 @@ public sealed partial class Replica
                 _stream.OnAcknowledgeRequest(request);
                 break;
             case ReplicaStatus status:
-                HearClock(status.Name, status.Ready ? status.NowMs : status.WallMs, status.WallMs);
+                HearClock(status.Name, status.NowMs, status.WallMs);
                 OnStatus(status);
                 break;
             case NodeCard card:
-                HearClock(card.Name, card.Is(NodeTraits.Serving) ? card.NowMs : card.WallMs, card.WallMs);
+                HearClock(card.Name, card.NowMs, card.WallMs);
                 break;
             case BackfillRequest request:
                 _stream.OnBackfillRequest(request);
@@ -85,7 +85,6 @@ public sealed partial class Replica
         Groups.MemberRemoved(member);
     }
 
-    // The time of a loading node may be another node's, so its wall clock stands for it.
     private void HearClock(string node, long nowMs, long wallMs)
     {
         if (node == _context.Identity.Name)

@@ -29,6 +29,7 @@ internal sealed class NodeClock
     private readonly PeerClocks _peers;
     private long _monotonicMs;
     private long _originMs;
+    private long _setBackMs;
     private long _judgedStepMs;
     private long _steppedAtMs;
     private long _sharedAtMs;
@@ -48,7 +49,7 @@ internal sealed class NodeClock
     /// <summary>The machine's wall clock in the current turn, in Unix milliseconds.</summary>
     public long WallMs { get; private set; }
 
-    /// <summary>The time without a step that is not followed yet. Peers are told this one.</summary>
+    /// <summary>The time without a step that is not followed yet.</summary>
     public long SteadyMs => _monotonicMs + _originMs;
 
     /// <summary>How far the wall clock is ahead of <see cref="SteadyMs"/>; 0 while it is followed.</summary>
@@ -120,6 +121,12 @@ internal sealed class NodeClock
         : _support != StepSupport.Majority ? deadlineMs - NowMs
         : Math.Clamp(_sharedAtMs + _settings.StepDelayMs - _monotonicMs, 0, Math.Max(deadlineMs - NowMs, 0));
 
+    /// <summary>
+    /// The time that peers are told. A loading replica leaves out that it was set back, which one slow peer can do to
+    /// it, so that it does not lend that peer its vote.
+    /// </summary>
+    public long ReportedMs(bool isServing) => SteadyMs + (isServing ? 0 : _setBackMs);
+
     public void Tick()
     {
         var oldestMs = _monotonicMs - (DelaysOfSilence * _settings.StepDelayMs);
@@ -133,7 +140,7 @@ internal sealed class NodeClock
     }
 
     private void FollowWallClock() =>
-        (_originMs, _judgedStepMs, NowMs, LatestMs) = (WallMs - _monotonicMs, 0, WallMs, WallMs);
+        (_originMs, _setBackMs, _judgedStepMs, NowMs, LatestMs) = (WallMs - _monotonicMs, 0, 0, WallMs, WallMs);
 
     private void HoldTime() => (NowMs, LatestMs) = _support == StepSupport.Minority
         ? (SteadyMs, SteadyMs)
@@ -145,7 +152,7 @@ internal sealed class NodeClock
     {
         if (_settings.StepDelayMs == 0)
             return;
-        (_originMs, _ticksAhead) = (_originMs - byMs, 0);
+        (_originMs, _setBackMs, _ticksAhead) = (_originMs - byMs, _setBackMs + byMs, 0);
         BeginStep();
         JudgeStep();
     }

@@ -60,7 +60,7 @@ internal sealed class StatusBoard(
     // An earlier process of this node, or its donor, may have reported any time that some clock has shown.
     private void NoteReportedTime()
     {
-        var timeMs = context.Time.SteadyMs;
+        var timeMs = context.Time.ReportedMs(lifecycle.IsServing);
         if (!_wasServing)
         {
             timeMs = Math.Max(timeMs, (long)(context.Clock.Last >> HybridClock.CounterBits));
@@ -87,7 +87,7 @@ internal sealed class StatusBoard(
             Registry = registrations.Synced.Hash,
             Vote = registrations.Vote,
             Users = users.Registry.Hash,
-            NowMs = context.Time.SteadyMs,
+            NowMs = context.Time.ReportedMs(lifecycle.IsServing),
             WallMs = context.Time.WallMs,
             StartedMs = context.StartedMs,
             Open = closer.HeldBeyond,

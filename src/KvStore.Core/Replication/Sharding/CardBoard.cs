@@ -41,7 +41,7 @@ internal sealed class CardBoard(
                 StrayKeys = keyspace.KeysIn(RangeSet.All.Without(parts.Store.Owned)),
                 Strays = keyspace.RangesWithKeys.Without(parts.Store.Owned),
                 Generation = registrations.Registry.Generation,
-                NowMs = _context.Time.SteadyMs,
+                NowMs = _context.Time.ReportedMs(lifecycle.IsServing),
                 WallMs = _context.Time.WallMs,
                 MemoryBytes = keyspace.MemoryBytes,
                 MemoryLimitBytes = settings.MemoryLimitBytes,

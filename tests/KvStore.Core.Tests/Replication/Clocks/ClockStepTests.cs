@@ -1,5 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 
 namespace KvStore.Core.Tests.Replication.Clocks;
@@ -81,6 +82,19 @@ public sealed class ClockStepTests
         cluster.Replicas.ShouldAllBe(r => r.NowMs == cluster.NowMs - StepMs && r.Data.LatestMs == cluster.NowMs);
         Step(cluster, nodes, 0);
         cluster.Run(100);
+        cluster.Replicas.ShouldAllBe(r => r.NowMs == cluster.NowMs);
+    }
+
+    [Fact]
+    public void A_loading_peer_does_not_confirm_a_jump_of_all_clocks()
+    {
+        using var cluster = WithKey(1);
+        cluster.Loses = static (_, _, message) => message is TransferChunk;
+        var loading = cluster.Start();
+        cluster.Run(1_000);
+        Step(cluster, 2, StepMs);
+        cluster.Run(3_000);
+        loading.Ready.ShouldBeFalse();
         cluster.Replicas.ShouldAllBe(r => r.NowMs == cluster.NowMs);
     }
 
