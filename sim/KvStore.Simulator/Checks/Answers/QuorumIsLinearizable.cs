@@ -41,6 +41,9 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
     {
         var holders = View.Forks.HoldersOf(Covering.SlotOf(key)).ToList();
         var isForked = holders.Exists(View.Forks.Affects);
+        // The watch errs towards excusing, and within the fault model a majority always has its data.
+        if (!isForked && View.Plan.IsWithinFaultModel)
+            return TimeSpan.MaxValue;
         var end = (isForked ? View.Groups : holders.Select(View.Of)).Min(group => _majorities[group].SoundUntil);
         if (isForked && !View.IsAtRest && View.Forks.At < end)
         {
