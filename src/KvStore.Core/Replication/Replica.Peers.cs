@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Core.Replication;
@@ -23,11 +24,11 @@ public sealed partial class Replica
                 _stream.OnAcknowledgeRequest(request);
                 break;
             case ReplicaStatus status:
-                HearClock(status.Name, status.NowMs, status.WallMs);
+                HearClock(status.Name, new(status.NowMs, status.WallMs, status.Ready));
                 OnStatus(status);
                 break;
             case NodeCard card:
-                HearClock(card.Name, card.NowMs, card.WallMs);
+                HearClock(card.Name, new(card.NowMs, card.WallMs, card.Is(NodeTraits.Serving)));
                 break;
             case BackfillRequest request:
                 _stream.OnBackfillRequest(request);
@@ -85,11 +86,11 @@ public sealed partial class Replica
         Groups.MemberRemoved(member);
     }
 
-    private void HearClock(string node, long nowMs, long wallMs)
+    private void HearClock(string node, ClockReading reading)
     {
         if (node == _context.Identity.Name)
             return;
-        _context.Time.Hear(node, nowMs, wallMs, Ready);
+        _context.Time.Hear(node, reading, Ready);
         _contents.Keyspace.Advance(NowMs);
     }
 

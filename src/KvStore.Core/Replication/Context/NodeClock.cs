@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication.Context;
 /// wall clock. It runs with the monotonic clock, and follows the wall clock only as far as that can be trusted:
 /// <list type="number">
 /// <item>A small difference is followed at once.</item>
-/// <item>A step is followed at once if it brings the time closer to that of most nodes.</item>
+/// <item>A step is followed at once if it brings the time closer to that of most peers.</item>
 /// <item>Any other step is followed once most nodes' wall clocks have shown it for the step delay.</item>
 /// <item>A time that is ahead of most peers' by more than the allowed drift is set back to theirs.</item>
 /// </list>
@@ -34,6 +34,7 @@ internal sealed class NodeClock
     private long _steppedAtMs;
     private long _sharedAtMs;
     private int _ticksAhead;
+    private bool _isServing;
     private StepSupport _support;
 
     public NodeClock(ReplicaSettings settings) => (_settings, _peers) = (settings, new(4 * settings.StatusIntervalMs));
@@ -102,14 +103,14 @@ internal sealed class NodeClock
     /// <summary>As <see cref="Advance(long, long)"/>, with both clocks moved by the same amount.</summary>
     public long Advance(long nowMs) => Advance(WallMs + nowMs - NowMs, _monotonicMs + nowMs - NowMs);
 
-    /// <summary>Takes in the time and the wall clock of another node.</summary>
+    /// <summary>Takes in the clocks of another node.</summary>
     /// <param name="node">Its name.</param>
-    /// <param name="nowMs">Its time.</param>
-    /// <param name="wallMs">Its wall clock.</param>
+    /// <param name="reading">What it reports.</param>
     /// <param name="isServing">False while loading: the time is then set back at once, before values expire.</param>
-    public void Hear(string node, long nowMs, long wallMs, bool isServing)
+    public void Hear(string node, ClockReading reading, bool isServing)
     {
-        _peers.Note(node, nowMs, wallMs, _monotonicMs);
+        _isServing = isServing;
+        _peers.Note(node, reading, _monotonicMs);
         JudgeStep();
         if (!isServing && LeadOverPeers() is > 0 and var leadMs)
             SetBack(leadMs);
@@ -174,12 +175,18 @@ internal sealed class NodeClock
         };
         if (_support != StepSupport.Majority)
             _sharedAtMs = _monotonicMs;
-        var ahead = PeersAhead();
-        var isCorrection = ahead.Count > 0 && 2 * ahead.Count(IsNearWallClock) >= ahead.Count;
-        if (isCorrection || _monotonicMs - _sharedAtMs >= _settings.StepDelayMs)
+        if (IsCorrection() || _monotonicMs - _sharedAtMs >= _settings.StepDelayMs)
             FollowWallClock();
         else
             HoldTime();
+    }
+
+    // A node that has started during a jump of all clocks has the wrong time, so it must not sway one that serves.
+    private bool IsCorrection()
+    {
+        var heard = _peers.HeardAt(_monotonicMs).ToList();
+        var near = heard.Count(peer => (peer.IsServing || !_isServing) && IsNearWallClock(peer.OriginMs - _originMs));
+        return near > 0 && (_isServing ? 2 * near > heard.Count : 2 * near >= heard.Count);
     }
 
     private bool IsNearWallClock(long aheadMs) =>

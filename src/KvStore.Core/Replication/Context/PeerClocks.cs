@@ -14,10 +14,11 @@ internal sealed class PeerClocks(long silenceMs)
 
     private readonly Dictionary<string, PeerClock> _clocks = new(StringComparer.Ordinal);
 
-    public void Note(string node, long nowMs, long wallMs, long monotonicMs) => _clocks[node] = new(
+    public void Note(string node, ClockReading reading, long monotonicMs) => _clocks[node] = new(
         monotonicMs,
-        Math.Clamp(nowMs, 0, MaxReadingMs) - monotonicMs,
-        Math.Clamp(wallMs, 0, MaxReadingMs) - monotonicMs);
+        Math.Clamp(reading.NowMs, 0, MaxReadingMs) - monotonicMs,
+        Math.Clamp(reading.WallMs, 0, MaxReadingMs) - monotonicMs,
+        reading.IsServing);
 
     /// <summary>The clocks of the nodes that had not fallen silent at a monotonic time.</summary>
     public IEnumerable<PeerClock> HeardAt(long monotonicMs) =>
@@ -38,4 +39,8 @@ internal sealed class PeerClocks(long silenceMs)
 /// <param name="HeardMs">When it was last heard, on this node's monotonic clock.</param>
 /// <param name="OriginMs">Its time when this node's monotonic clock was 0.</param>
 /// <param name="WallOriginMs">Its wall clock at that moment.</param>
-internal sealed record PeerClock(long HeardMs, long OriginMs, long WallOriginMs);
+/// <param name="IsServing">False while it loads.</param>
+internal sealed record PeerClock(long HeardMs, long OriginMs, long WallOriginMs, bool IsServing);
+
+/// <summary>A node's time and wall clock in Unix milliseconds, as its status or card reports them.</summary>
+internal sealed record ClockReading(long NowMs, long WallMs, bool IsServing);

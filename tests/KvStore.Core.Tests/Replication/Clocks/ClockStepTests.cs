@@ -98,6 +98,21 @@ public sealed class ClockStepTests
         cluster.Replicas.ShouldAllBe(r => r.NowMs == cluster.NowMs);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_node_that_starts_during_a_jump_of_all_clocks_does_not_confirm_it(int nodes)
+    {
+        using var cluster = WithKey(nodes);
+        Step(cluster, nodes, StepMs);
+        cluster.Run(1_000);
+        var newcomer = cluster.StartUnseen();
+        cluster.AheadMs[newcomer] = StepMs;
+        cluster.Join(newcomer);
+        cluster.Run(5_000);
+        cluster.Replicas.Select(static r => ReplicaCluster.Get(r, "k")).ShouldAllBe(static value => value == "v");
+    }
+
     [Fact]
     public void A_second_wrong_clock_does_not_confirm_an_old_step_before_the_delay()
     {
