@@ -32,6 +32,7 @@ internal sealed class NodeProcess
     private ActorCell? _cell;
     private IActorRef? _lateEvents;
     private long _rebuilds;
+    private long _orphanedWaiters;
     private bool _isRecovered;
     private bool _isComplete;
     private (IncarnationId Incarnation, long Number) _accepted;
@@ -144,6 +145,14 @@ internal sealed class NodeProcess
         link.Mediator = new PublishTap(link.Mediator, message => Published?.Invoke(message));
         replica.Groups.MapChanged += (_, _) => OnMapChanged(replica);
         OnMapChanged(replica);
+    }
+
+    /// <summary>True if it has lost the leader of a parked call since this was last asked.</summary>
+    public bool HasOrphanedWaiters()
+    {
+        var before = _orphanedWaiters;
+        _orphanedWaiters = Replica?.Status.Counters.OrphanedWaiters ?? before;
+        return _orphanedWaiters > before;
     }
 
     /// <summary>The slot map that it had when it accepted one of its mutations.</summary>

@@ -41,6 +41,9 @@ internal sealed class SimulatedCluster
     /// <summary>The machines that were ever there.</summary>
     public IReadOnlyList<Machine> Machines => _machines;
 
+    /// <summary>When a node lost the leader of a parked call, which then waited on or timed out.</summary>
+    public List<TimeSpan> WaitersOrphanedAt { get; } = [];
+
     /// <summary>Those with a process.</summary>
     public IEnumerable<Machine> Running => _machines.Where(static m => m.IsRunning);
 
@@ -185,6 +188,8 @@ internal sealed class SimulatedCluster
                 machine.Clock.Follow(replica.Status.TimeOriginMs);
             while (machine.Process.HasAccepted(out var incarnation))
                 Accepted(machine, incarnation);
+            if (machine.Process.HasOrphanedWaiters())
+                WaitersOrphanedAt.Add(_queue.Now);
             if (machine.Process.HasJustRecovered())
                 Recovered(machine);
             if (machine.Process.HasBegunRebuild())

@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Checks.Collections;
 
 namespace KvStore.Simulator.Tests.Checks;
@@ -27,21 +26,20 @@ public sealed class LostElementsTests : IDisposable
     }
 
     [Fact]
-    public void A_waiter_outside_a_stable_period_excuses_one_element_that_is_pushed_while_it_waits()
+    public void A_waiter_whose_leader_is_lost_excuses_one_element_that_is_pushed_later()
     {
-        using var run = new ObservedRun(ConsistencyLevel.Leader);
-        run.Start(new ElementsAreDeliveredOnce(run.View));
-        run.Execute("RPUSH", "queue:0", "v1.1");
-        var pop = run.Call("BLPOP", "queue:0", "0");
-        run.Execute("RPUSH", "queue:0", "v1.2", "v1.3");
-        run.ExecuteUnseen("LPOP queue:0 3");
-        run.Return(pop, "*-1\r\n");
-        var (excuses, numbers) = (new List<string>(), run.View.Elements.Last.Keys.Order().ToList());
+        _run.Execute("RPUSH", "queue:0", "v1.1");
+        var pop = _run.Call("BLPOP", "queue:0", "0");
+        _run.Execute("RPUSH", "queue:0", "v1.2", "v1.3");
+        _run.ExecuteUnseen("LPOP queue:0 3");
+        _run.View.Cluster.WaitersOrphanedAt.Add(_run.View.Now);
+        _run.Return(pop, "*-1\r\n");
+        var (excuses, numbers) = (new List<string>(), _run.View.Elements.Last.Keys.Order().ToList());
 
-        LostElements.Find(run.View, numbers[..2].ToHashSet(), excuses.Add).ShouldBeNull();
+        LostElements.Find(_run.View, numbers[..2].ToHashSet(), excuses.Add).ShouldBeNull();
         excuses.ShouldHaveSingleItem();
-        LostElements.Find(run.View, numbers[..1].ToHashSet()).ShouldNotBeNull();
-        LostElements.Find(run.View, numbers[1..].ToHashSet()).ShouldNotBeNull().ShouldContain("v1.1");
+        LostElements.Find(_run.View, numbers[..1].ToHashSet()).ShouldNotBeNull();
+        LostElements.Find(_run.View, numbers[1..].ToHashSet()).ShouldNotBeNull().ShouldContain("v1.1");
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Client;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Checks;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
@@ -21,10 +20,10 @@ internal sealed class ObservedRun : IDisposable
     // Found in the middle of an actor's turn, whose supervisor takes it for the actor's own failure.
     private InvariantViolationException? _found;
 
-    public ObservedRun(ConsistencyLevel level = ConsistencyLevel.One)
+    public ObservedRun()
     {
         var plan = PlanGenerator.Draw(1) with { Nodes = 1, Durability = null, Schedule = [], Skews = [TimeSpan.Zero] };
-        plan = plan with { Workload = plan.Workload with { OneNode = true, Level = level } };
+        plan = plan with { Workload = plan.Workload with { OneNode = true } };
         SynchronizationContext.SetSynchronizationContext(new QueueContext(_queue));
         var trace = new Trace(_queue, output: null);
         _cluster = new SimulatedCluster(plan, new Streams(plan.Seed), _queue, trace);

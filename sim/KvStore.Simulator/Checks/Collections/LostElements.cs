@@ -41,7 +41,7 @@ internal static class LostElements
             .ToList();
         if (unmatched.Count == 0)
             return null;
-        takers.AddRange(operations.Where(operation => IsBlockingPop(operation) && HasChangedLeader(view, operation))
+        takers.AddRange(operations.Where(operation => IsBlockingPop(operation) && MayBeOrphaned(view, operation))
             .Select(static operation => new Taker(operation, isCalm: false) { IsParked = true }));
         excuse?.Invoke("a lost leader had just served a blocked client, which waited on");
         return unmatched.Find(last => !TryMatch(last, takers, [])) is { } lost
@@ -73,9 +73,8 @@ internal static class LostElements
     private static bool IsBlockingPop(ClientOperation operation) =>
         operation.Command is ['B', ..] and not "BLMOVE" && ElementCalls.Sources(operation).Count > 0;
 
-    private static bool HasChangedLeader(RunView view, ClientOperation operation) =>
-        view.Plan is { IsCalm: false, Workload.UsesLeader: true }
-        && !view.Periods.All.Any(period => period.From <= operation.Call && operation.Return < period.Until);
+    private static bool MayBeOrphaned(RunView view, ClientOperation operation) =>
+        view.Cluster.WaitersOrphanedAt.Exists(at => operation.Call <= at && !(operation.Return < at));
 
     // A group that was removed has passed on what all its nodes had.
     private static bool IsKept(RunView group, Written written) =>
@@ -105,7 +104,6 @@ internal static class LostElements
             && (IsAnswered
                 ? placement.RemovedAt <= operation.Return
                 : !isCalm || placement.RemovedAt <= operation.Return + Withdrawal)
-            && !(IsParked && placement.At > operation.Return)
             && _sources.Keys.Contains(placement.Key);
     }
 }

@@ -184,6 +184,9 @@ public sealed class ReplicaCounters
     /// <summary>Times that no clock has, found in what was read from disk and left out.</summary>
     public long ImpossibleClocks { get; internal set; }
 
+    /// <summary>Parked calls whose leader was lost. It may have served them unseen.</summary>
+    public long OrphanedWaiters { get; internal set; }
+
     /// <summary>
     /// Slots whose records were found to be other than they were written: memory has changed by itself.
     /// </summary>

@@ -74,6 +74,7 @@ internal sealed partial class OutgoingCalls
                 isAlive = election.IsAlive(peers.Find(checkedLeader = call.Leader));
             (isAlive ? _due : lost).Add(call);
         }
+        context.Counters.OrphanedWaiters += lost.Count;
         // Workers wait here while their queue is idle, and many exit on an error. So a parked call waits on at the next
         // leader, although the lost one may have served it in its last moment.
         foreach (var call in lost)
