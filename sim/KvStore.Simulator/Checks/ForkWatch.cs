@@ -82,10 +82,18 @@ internal sealed class ForkWatch(RunView view)
             _generations.TryAdd(machine.Group, registry.Generation);
         if (_generations.GetValueOrDefault(machine.Group, registry.Generation) != registry.Generation)
             return "a group was founded again";
-        var id = replica.Status.ReplicaId;
-        if (view.Running.Any(m => m.Process!.Replica?.Status.Registry.Find(id) is { Forgotten: true }))
+        if (view.Running.Any(m => m.Process!.Replica is { } other && IsForgotten(replica, other.Status.Registry)))
             return "a forgotten replica serves";
         var lost = map.Keepers.Count(keeper => registry.Find(keeper) is { Forgotten: true });
         return lost * 2 > map.Keepers.Count ? "a majority of the keepers was forgotten" : null;
+    }
+
+    // So is a replica that the others do not know, and that has loaded from one that they have forgotten.
+    private static bool IsForgotten(Replica replica, ReplicaRegistry theirs)
+    {
+        var (own, id) = (replica.Status.Registry, replica.Status.ReplicaId);
+        for (var step = 0; step < own.Entries.Count && theirs.Find(id) is null && own.Find(id) is { } entry; step++)
+            id = entry.Donor;
+        return theirs.Find(id) is { Forgotten: true };
     }
 }
