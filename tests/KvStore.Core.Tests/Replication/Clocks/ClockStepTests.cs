@@ -36,7 +36,7 @@ public sealed class ClockStepTests
     [InlineData(2, StepMs, "its clock is 600 s ahead of its peers' time")]
     [InlineData(3, StepMs, "its clock is 600 s ahead of its peers' time")]
     [InlineData(3, -StepMs, "its clock is 600 s behind its peers' time")]
-    public void A_contradicted_step_is_not_followed_until_the_peers_are_long_silent(int nodes, long stepMs, string fault)
+    public void A_contradicted_step_is_ignored_until_the_peers_are_long_silent(int nodes, long stepMs, string fault)
     {
         using var cluster = WithKey(nodes);
         var wrong = cluster.Replicas.Single(static r => r.Leadership.IsLeading);
