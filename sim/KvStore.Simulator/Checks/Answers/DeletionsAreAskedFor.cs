@@ -78,8 +78,9 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
         var all = View.History.Operations;
         for (; _seen < all.Count; _seen++)
         {
+            // Only the subcommands of XGROUP are flagged as writes.
             if (StoreCommands.Table.Find(Encoding.ASCII.GetBytes(all[_seen].Command.ToUpperInvariant())) is { } spec
-                && (spec.Flags.HasFlag(CommandFlags.Write) || CommitsReads))
+                && (spec.Flags.HasFlag(CommandFlags.Write) || all[_seen].Command == "XGROUP" || CommitsReads))
                 _open[all[_seen].Machine].Add(all[_seen]);
         }
     }
