@@ -91,7 +91,7 @@ internal sealed class Connection : ClientBatch
         _process.Lifetime);
 
     /// <inheritdoc/>
-    public override void OnExecuted(BatchStatus status, bool mayContinue = false)
+    public override void OnExecuted(BatchStatus status)
     {
         var replies = Commands.Output.Written.ToArray();
         Commands.Output.Clear();

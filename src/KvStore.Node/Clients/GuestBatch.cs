@@ -13,5 +13,5 @@ internal sealed class GuestBatch(Guest guest) : ClientBatch(guest.Commands)
     public static GuestBatch Of(Guest guest) => (GuestBatch)(guest.Owner ??= new GuestBatch(guest));
 
     /// <inheritdoc/>
-    public override void OnExecuted(BatchStatus status, bool mayContinue = false) => guest.OnExecuted(status);
+    public override void OnExecuted(BatchStatus status) => guest.OnExecuted(status);
 }

@@ -89,7 +89,7 @@ internal sealed class ClientConnection(
     /// A loop serves all its connections on one stack: on its thread what follows may run at once, and from any other
     /// it goes there.
     /// </remarks>
-    public override void OnExecuted(BatchStatus status, bool mayContinue = false)
+    public override void OnExecuted(BatchStatus status)
     {
         _status = status;
         if (_loop is not null && _loop != PollLoop.Current)
@@ -97,7 +97,7 @@ internal sealed class ClientConnection(
             _loop.Post(this);
             return;
         }
-        _executed.RunContinuationsAsynchronously = _loop is null && !mayContinue;
+        _executed.RunContinuationsAsynchronously = _loop is null;
         _executed.SetResult(status);
     }
 

@@ -28,9 +28,6 @@ internal interface IStoreLog
     /// </summary>
     bool AnswersReads { get; }
 
-    /// <summary>Whether the completion of a sync releases replies, and so on the disk's thread.</summary>
-    bool AnswersOnItsTurn { get; }
-
     /// <summary>True while a flush of the replica would gain nothing.</summary>
     bool DefersFlush { get; }
 

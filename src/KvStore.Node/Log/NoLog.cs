@@ -26,9 +26,6 @@ internal sealed class NoLog : IStoreLog
     public bool AnswersReads => false;
 
     /// <inheritdoc/>
-    public bool AnswersOnItsTurn => false;
-
-    /// <inheritdoc/>
     public bool DefersFlush => false;
 
     /// <inheritdoc/>

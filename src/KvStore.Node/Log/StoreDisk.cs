@@ -59,8 +59,6 @@ internal sealed class StoreDisk : IStoreLog
 
     public bool AnswersReads => Log.AnswersReads;
 
-    public bool AnswersOnItsTurn => Log.SyncsAlways;
-
     public bool DefersFlush => Log.DefersFlush;
 
     public bool IsSyncDue => Log.IsSyncDue;

@@ -142,6 +142,7 @@ internal sealed class ReplyGate
                 _blocked.Add(batch.Session, batch);
             else
                 _suspended.Add(batch);
+            batch.OnSuspended();
         }
         else if (batch.Session.Announcement is { IsOver: false })
         {
@@ -217,13 +218,12 @@ internal sealed class ReplyGate
 
     /// <summary>Gives back the batches whose replies wait for no more than so many items.</summary>
     /// <param name="answerable">So many.</param>
-    /// <param name="mayContinue">As in <see cref="ClientBatch.OnExecuted"/>.</param>
-    public void Release(long answerable, bool mayContinue)
+    public void Release(long answerable)
     {
         while (_awaitingSync.TryPeek(out var first) && first.Items <= answerable)
         {
             _awaitingSync.Dequeue();
-            GiveBack(first.Batch, first.Status, mayContinue);
+            GiveBack(first.Batch, first.Status);
         }
     }
 
@@ -305,10 +305,10 @@ internal sealed class ReplyGate
         batch.HeldFor = reason;
     }
 
-    private static void GiveBack(ClientBatch batch, BatchStatus status, bool mayContinue = false)
+    private static void GiveBack(ClientBatch batch, BatchStatus status)
     {
         // From the call on the batch is its connection's.
         batch.HeldFor = null;
-        batch.OnExecuted(status, mayContinue);
+        batch.OnExecuted(status);
     }
 }

@@ -163,7 +163,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         else if (log.IsSyncDue)
             QueueFlush();
         log.SnapshotIfDue();
-        Gate.Release(log.Answerable, mayContinue: log.AnswersOnItsTurn);
+        Gate.Release(log.Answerable);
     }
 
     private void QueueFlush()

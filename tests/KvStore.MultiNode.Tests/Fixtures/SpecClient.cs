@@ -50,7 +50,7 @@ internal sealed class SpecClient(ActorSystem system)
         public Task<BatchStatus> NextRun() =>
             (_executed = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
-        public override void OnExecuted(BatchStatus status, bool mayContinue = false) => _executed.SetResult(status);
+        public override void OnExecuted(BatchStatus status) => _executed.SetResult(status);
     }
 }
 

@@ -92,12 +92,12 @@ public sealed class ReplyGateTests
         Hold(Batch("b", "GET k\n"), awaited: 2);
         Hold(Batch("c", "SET k 2\n"), awaited: 3);
         Counts().ShouldBe((0, 0, 3, 0));
-        _gate.Release(answerable: 0, mayContinue: true);
+        _gate.Release(answerable: 0);
         _returned.ShouldBeEmpty();
-        _gate.Release(answerable: 2, mayContinue: true);
-        _returned.ShouldBe(["a Done continues", "b Done continues"]);
+        _gate.Release(answerable: 2);
+        _returned.ShouldBe(["a Done", "b Done"]);
         Counts().ShouldBe((0, 0, 1, 0));
-        _gate.Release(answerable: 9, mayContinue: false);
+        _gate.Release(answerable: 9);
         _returned[2..].ShouldBe(["c Done"]);
     }
 
@@ -171,7 +171,7 @@ public sealed class ReplyGateTests
         _gate.TryResume(out _).ShouldBeTrue();
         Hold(batch, awaited: 1);
         batch.HeldFor.ShouldBe(HoldReason.Sync);
-        _gate.Release(answerable: 1, mayContinue: false);
+        _gate.Release(answerable: 1);
         batch.HeldFor.ShouldBeNull();
         Counts().ShouldBe((0, 0, 0, 0));
     }
@@ -208,10 +208,10 @@ public sealed class ReplyGateTests
 
         internal override bool MayResume => HasWhatItWaitsFor;
 
-        public override void OnExecuted(BatchStatus status, bool mayContinue = false)
+        public override void OnExecuted(BatchStatus status)
         {
             HeldFor.ShouldBeNull("the batch is its connection's");
-            returned.Add($"{name} {status}{(mayContinue ? " continues" : "")}");
+            returned.Add($"{name} {status}");
         }
     }
 }

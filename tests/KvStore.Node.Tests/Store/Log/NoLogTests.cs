@@ -31,7 +31,6 @@ public sealed class NoLogTests
         _log.Refusal.ShouldBeNull();
         _log.IsBlocked.ShouldBeFalse();
         _log.AnswersReads.ShouldBeFalse("writes are not refused, so that there is no need to answer reads alone");
-        _log.AnswersOnItsTurn.ShouldBeFalse();
         _log.DefersFlush.ShouldBeFalse();
     }
 
