@@ -4,8 +4,8 @@ using NetArchTest.Rules;
 namespace KvStore.Architecture.Tests;
 
 /// <summary>
-/// The folders of a project depend on each other in one direction. The rule reads compiled code, so it does not see
-/// the use of a constant, which the compiler copies.
+/// The top-level folders of a project depend on each other in one direction. The rule reads compiled code, so it does
+/// not see the use of a constant, which the compiler copies.
 /// </summary>
 public sealed partial class FolderCycleTests
 {
@@ -26,7 +26,7 @@ public sealed partial class FolderCycleTests
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void The_folders_of_a_project_form_no_cycle(string project)
+    public void The_top_level_folders_of_a_project_form_no_cycle(string project)
     {
         var uses = UsesBetweenFolders(Project.Named(project));
         // A use is on a cycle only if another one leads to it and another one follows it.
@@ -63,8 +63,9 @@ public sealed partial class FolderCycleTests
             : type.SourceFilePath;
         if (file is null)
             return null;
-        var folder = Path.GetRelativePath(project.Folder, Path.GetDirectoryName(file)!);
-        return folder.Split(Path.DirectorySeparatorChar)[0] is ".." or "obj" ? null : folder;
+        var folder = Path.GetRelativePath(project.Folder, Path.GetDirectoryName(file)!)
+            .Split(Path.DirectorySeparatorChar)[0];
+        return folder is ".." or "obj" ? null : folder;
     }
 
     /// <summary>The files that declare an interface or an enum, by its name.</summary>

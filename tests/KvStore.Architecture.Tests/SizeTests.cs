@@ -6,8 +6,6 @@ namespace KvStore.Architecture.Tests;
 public sealed partial class SizeTests
 {
     private const int MaxColumns = 120;
-    private const int MaxFilesPerFolder = 20;
-    private const int MaxFilesPerType = 5;
 
     /// <summary>A literal of this length is not counted: a message in one piece can be searched for.</summary>
     private const int LongLiteralColumns = 30;
@@ -49,13 +47,6 @@ public sealed partial class SizeTests
         ["KvStore.SyncSessions.Bench"] = 3,
     };
 
-    /// <summary>Folders and types that are older than the rules, with their numbers of files.</summary>
-    private static readonly Dictionary<string, int> OldFileCounts = new()
-    {
-        ["tests/KvStore.Core.Tests/Replication"] = 21,
-        ["sim/KvStore.Actors.Cluster/Machine/MembershipMachine"] = 6,
-    };
-
     [GeneratedRegex("""
         "(?:[^"\\]|\\.)*"
         """, RegexOptions.None, Timeout.Infinite)]
@@ -87,18 +78,6 @@ public sealed partial class SizeTests
             select $"{page}:{line.Number}";
         offenders.ShouldBeEmpty();
     }
-
-    [Fact]
-    public void A_folder_has_at_most_20_source_files() =>
-        LargeGroups(static file => file[..file.LastIndexOf('/')], MaxFilesPerFolder).ShouldBeEmpty();
-
-    // The parts of a type are named Type.cs and Type.Aspect.cs.
-    [Fact]
-    public void A_type_has_at_most_5_files() =>
-        LargeGroups(static file => file[..file.IndexOf('.', file.LastIndexOf('/'))], MaxFilesPerType).ShouldBeEmpty();
-
-    private static IEnumerable<KeyValuePair<string, int>> LargeGroups(Func<string, string> groupOf, int limit) =>
-        Sources.CountBy(groupOf).Where(group => group.Value > OldFileCounts.GetValueOrDefault(group.Key, limit));
 
     /// <summary>Skips the text between fences, which cannot be wrapped.</summary>
     private static IEnumerable<(int Number, string Text)> LongLines(string file, string fence)

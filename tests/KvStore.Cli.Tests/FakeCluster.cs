@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Views;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Storage;

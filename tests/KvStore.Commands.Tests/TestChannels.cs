@@ -1,6 +1,6 @@
 using System.Text;
 using KvStore.Commands.Messaging;
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests;

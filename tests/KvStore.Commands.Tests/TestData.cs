@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Membership;
 

@@ -1,9 +1,8 @@
 using System.Buffers;
 using KvStore.Client;
 using KvStore.Commands;
-using KvStore.Commands.Dispatch;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Node.Clients;
 using KvStore.Protocol.Resp;
 using KvStore.Simulator.Runtime;

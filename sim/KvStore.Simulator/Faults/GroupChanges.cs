@@ -1,4 +1,4 @@
-using KvStore.Commands.Shards;
+using KvStore.Commands.Views.Shards;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Coverage;

@@ -3,7 +3,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
-using KvStore.Commands.Settings;
+using KvStore.Commands.Views.Settings;
 
 namespace KvStore.Cli.Shards;
 

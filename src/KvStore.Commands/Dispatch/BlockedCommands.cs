@@ -1,8 +1,8 @@
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Waiting;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Leading;
 using KvStore.Core.Replication.Messages;

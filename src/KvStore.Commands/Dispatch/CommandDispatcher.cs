@@ -1,14 +1,10 @@
-using KvStore.Commands.Access;
-using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Forwarding;
-using KvStore.Commands.Hints;
-using KvStore.Commands.Removals;
 using KvStore.Commands.Routing;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Slices;
 using KvStore.Commands.Views;
-using KvStore.Commands.Waiting;
 using KvStore.Core;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;

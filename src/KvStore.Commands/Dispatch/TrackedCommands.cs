@@ -1,7 +1,7 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Slices;
-using KvStore.Commands.Tracking;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Dispatch;

@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using KvStore.Commands.Removals;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Statistics;
-using KvStore.Commands.Types;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Statistics;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Storage;

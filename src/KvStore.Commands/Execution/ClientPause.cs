@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Execution;
 

@@ -1,12 +1,11 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using KvStore.Commands.Notifications;
-using KvStore.Commands.Patterns;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Settings;
-using KvStore.Commands.Statistics;
+using KvStore.Commands.Values;
 using KvStore.Commands.Views;
-using KvStore.Commands.Waiting;
+using KvStore.Commands.Views.Settings;
+using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using KvStore.Commands.Statistics;
+using KvStore.Commands.Views.Statistics;
 using KvStore.Core;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
-using KvStore.Commands.Types;
+using KvStore.Commands.Views.Types;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;

@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using System.Text;
-using KvStore.Commands.Removals;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Commands.Statistics;
+using KvStore.Commands.Views.Statistics;
 
 namespace KvStore.Commands.Execution;
 

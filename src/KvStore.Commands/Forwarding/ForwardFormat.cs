@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;

@@ -1,9 +1,8 @@
 using System.Text;
-using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Removals;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core.Binary;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication;

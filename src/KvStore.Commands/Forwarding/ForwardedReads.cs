@@ -1,7 +1,7 @@
-using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Tracking;
-using KvStore.Commands.Views;
+using KvStore.Commands.Execution.Tracking;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Users;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Forwarding;

@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Commands.Access;
-using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Users;
 
 namespace KvStore.Commands.Forwarding;
 

@@ -1,8 +1,7 @@
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
-using KvStore.Commands.Waiting;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Views;
-using KvStore.Commands.Waiting;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Leading;

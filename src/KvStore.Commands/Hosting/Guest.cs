@@ -1,9 +1,7 @@
-using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Routing;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;

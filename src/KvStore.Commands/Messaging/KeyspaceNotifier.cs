@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Notifications;
+using KvStore.Commands.Views;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;

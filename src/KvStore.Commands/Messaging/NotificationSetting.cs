@@ -1,5 +1,5 @@
-using KvStore.Commands.Notifications;
-using KvStore.Commands.Settings;
+using KvStore.Commands.Views;
+using KvStore.Commands.Views.Settings;
 
 namespace KvStore.Commands.Messaging;
 

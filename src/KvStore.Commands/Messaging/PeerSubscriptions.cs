@@ -1,4 +1,4 @@
-using KvStore.Commands.Patterns;
+using KvStore.Commands.Values;
 using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Memory;

@@ -1,5 +1,4 @@
-using KvStore.Commands.Notifications;
-using KvStore.Commands.Sharing;
+using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;

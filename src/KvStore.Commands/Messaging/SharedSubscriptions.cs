@@ -1,5 +1,4 @@
-using KvStore.Commands.Patterns;
-using KvStore.Commands.Sharing;
+using KvStore.Commands.Values;
 using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;

@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Commands.Notifications;
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;

@@ -1,4 +1,4 @@
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Memory;
 
 namespace KvStore.Commands.Messaging;

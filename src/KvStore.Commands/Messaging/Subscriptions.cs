@@ -1,4 +1,5 @@
-using KvStore.Commands.Patterns;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Values;
 using KvStore.Commands.Views;
 using KvStore.Core.Memory;
 

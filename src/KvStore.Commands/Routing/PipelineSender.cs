@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Facets;
 using KvStore.Protocol.Resp;
 

@@ -1,6 +1,5 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication.Facets;
 
 namespace KvStore.Commands.Routing;

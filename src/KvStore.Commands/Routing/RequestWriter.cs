@@ -1,8 +1,8 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Links;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Waiting;
 using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
 

@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Consistency;
 

@@ -1,6 +1,5 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Routing;
 

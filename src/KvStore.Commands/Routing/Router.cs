@@ -3,7 +3,6 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Links;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;

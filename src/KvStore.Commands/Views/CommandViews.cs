@@ -1,5 +1,5 @@
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Settings;
+using KvStore.Commands.Views.Settings;
 using KvStore.Core.Replication;
 
 namespace KvStore.Commands.Views;

@@ -1,3 +1,5 @@
+using KvStore.Commands.Sessions;
+
 namespace KvStore.Commands.Views;
 
 /// <summary>What a name that a connection subscribes to stands for. Each kind has names of its own.</summary>
@@ -12,9 +14,6 @@ public enum SubscriptionKind
     /// <summary>A shard channel: SSUBSCRIBE.</summary>
     ShardChannel,
 }
-
-/// <summary>How many names a connection has subscribed to, of each kind.</summary>
-public readonly record struct SubscriptionCounts(int Channels, int Patterns, int ShardChannels);
 
 /// <summary>
 /// Who has subscribed to what on this node, and the way to all subscribers of the cluster. Called on the store's turn

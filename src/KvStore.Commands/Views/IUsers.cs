@@ -1,4 +1,4 @@
-using KvStore.Commands.Access;
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Views;

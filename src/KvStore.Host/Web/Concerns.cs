@@ -1,4 +1,4 @@
-using KvStore.Commands.Shards;
+using KvStore.Commands.Views.Shards;
 using KvStore.Node.Observation;
 
 namespace KvStore.Host.Web;

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using KvStore.Commands.Statistics;
+using KvStore.Commands.Views.Statistics;
 using KvStore.Node.Observation;
 
 namespace KvStore.Host.Web;

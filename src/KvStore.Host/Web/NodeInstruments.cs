@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using KvStore.Commands.Shards;
+using KvStore.Commands.Views.Shards;
 using KvStore.Node.Observation;
 
 namespace KvStore.Host.Web;

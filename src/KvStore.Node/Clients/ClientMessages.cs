@@ -1,4 +1,4 @@
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 
 namespace KvStore.Node.Clients;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 
 namespace KvStore.Node.Clients;
 

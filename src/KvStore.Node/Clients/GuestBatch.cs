@@ -1,6 +1,6 @@
-using KvStore.Commands.Dispatch;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Hosting;
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 
 namespace KvStore.Node.Clients;
 

@@ -1,11 +1,9 @@
 using System.Buffers;
 using System.Threading.Tasks.Sources;
 using KvStore.Commands;
-using KvStore.Commands.Access;
-using KvStore.Commands.Dispatch;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
-using KvStore.Commands.Waiting;
 using KvStore.Loop;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 using KvStore.Engine;
 using KvStore.Loop;
 using KvStore.Node.Clients;

@@ -1,6 +1,6 @@
-using KvStore.Commands.Shards;
-using KvStore.Commands.Statistics;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Shards;
+using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication.Membership;
 
 namespace KvStore.Node.Observation;

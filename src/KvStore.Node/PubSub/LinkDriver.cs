@@ -1,5 +1,4 @@
 using KvStore.Commands.Messaging;
-using KvStore.Commands.Sharing;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Shards;

@@ -1,5 +1,5 @@
 using KvStore.Commands.Messaging;
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;

@@ -1,4 +1,4 @@
-using KvStore.Commands.Shards;
+using KvStore.Commands.Views.Shards;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;

@@ -1,5 +1,5 @@
-using KvStore.Commands.Shards;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Shards;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;

@@ -1,5 +1,5 @@
 using System.Reflection;
-using KvStore.Commands.Access;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Engine;

@@ -1,9 +1,7 @@
 using KvStore.Commands;
-using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
-using KvStore.Commands.Replicas;
-using KvStore.Commands.Sharing;
+using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;

@@ -1,5 +1,5 @@
 using KvStore.Commands.Messaging;
-using KvStore.Commands.Settings;
+using KvStore.Commands.Views.Settings;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Clients;

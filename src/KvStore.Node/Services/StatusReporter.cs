@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Shards;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Shards;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
 using KvStore.Engine;

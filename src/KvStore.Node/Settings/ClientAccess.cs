@@ -1,7 +1,7 @@
 using System.Net;
 using KvStore.Commands;
-using KvStore.Commands.Access;
-using KvStore.Commands.Accounts;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Users;
 
 namespace KvStore.Node;
 

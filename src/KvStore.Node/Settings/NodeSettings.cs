@@ -1,10 +1,9 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using KvStore.Commands.Access;
-using KvStore.Commands.Accounts;
-using KvStore.Commands.Notifications;
+using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Tracking;
+using KvStore.Commands.Users;
+using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;

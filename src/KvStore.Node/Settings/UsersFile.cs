@@ -1,4 +1,4 @@
-using KvStore.Commands.Access;
+using KvStore.Commands.Sessions;
 
 namespace KvStore.Node;
 

@@ -1,8 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
-using KvStore.Commands.Dispatch;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Slices;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Node.Clients;
 

@@ -1,9 +1,10 @@
 using KvStore.Commands.Dispatch;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Hosting;
-using KvStore.Commands.Sharing;
-using KvStore.Commands.Slices;
-using KvStore.Commands.Waiting;
+using KvStore.Commands.Messaging;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
 using KvStore.Node.Clients;

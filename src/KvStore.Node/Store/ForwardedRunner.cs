@@ -1,6 +1,6 @@
 using KvStore.Commands.Forwarding;
+using KvStore.Commands.Messaging;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Sharing;
 using KvStore.Core.Replication.Leading;
 using KvStore.Node.Shards;
 

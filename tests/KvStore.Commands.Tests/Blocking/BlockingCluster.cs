@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Views;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Protocol.Resp;
@@ -97,7 +97,7 @@ internal sealed class BlockingCluster : IDisposable
         public string Replies => string.Join(' ', Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
 
         public bool MayResume => Status == BatchStatus.Suspended
-            && (Session.Waiting is Waiting.BlockedClient ? IsWoken : Session.Waiting!.IsOver);
+            && (Session.Waiting is Commands.Execution.Blocking.BlockedClient ? IsWoken : Session.Waiting!.IsOver);
 
         public void Run()
         {

@@ -1,4 +1,4 @@
-using KvStore.Commands.Dispatch;
+using KvStore.Commands.Execution;
 
 namespace KvStore.Commands.Tests.Blocking;
 

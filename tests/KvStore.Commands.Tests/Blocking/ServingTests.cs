@@ -1,4 +1,4 @@
-using KvStore.Commands.Dispatch;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Tests.Streams;
 
 namespace KvStore.Commands.Tests.Blocking;
@@ -188,7 +188,7 @@ public sealed class ServingTests : IDisposable
         waiter.Output.ShouldBe(expected);
     }
 
-    private static List<string> Pushes(Views.ClientSession session)
+    private static List<string> Pushes(Sessions.ClientSession session)
     {
         List<string> messages = [];
         while (session.Pushes!.TryTake(out var message))

@@ -1,5 +1,5 @@
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Views;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Connection;

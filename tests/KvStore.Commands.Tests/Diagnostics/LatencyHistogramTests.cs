@@ -1,4 +1,4 @@
-using KvStore.Commands.Statistics;
+using KvStore.Commands.Views.Statistics;
 
 namespace KvStore.Commands.Tests.Diagnostics;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Commands.Dispatch;
+using KvStore.Commands.Execution;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Execution;

@@ -1,5 +1,4 @@
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication.Consistency;
 
 namespace KvStore.Commands.Tests.Forwarding;

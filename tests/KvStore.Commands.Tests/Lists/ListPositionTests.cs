@@ -1,4 +1,4 @@
-using KvStore.Commands.Types;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Tests.Lists;

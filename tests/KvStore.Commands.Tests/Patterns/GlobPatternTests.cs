@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Commands.Patterns;
+using KvStore.Commands.Values;
 
 namespace KvStore.Commands.Tests.Patterns;
 

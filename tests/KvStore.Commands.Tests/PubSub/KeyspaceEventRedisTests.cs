@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Text;
 
 namespace KvStore.Commands.Tests.PubSub;

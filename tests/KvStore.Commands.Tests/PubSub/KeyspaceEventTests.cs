@@ -1,4 +1,4 @@
-using KvStore.Commands.Notifications;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;

@@ -1,3 +1,4 @@
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Tests.PubSub;

@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Removals;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Removals;
@@ -53,7 +53,7 @@ public sealed class RemovingCommandTests
         sliced.SendAs(slicedEvents, "PING\n").ShouldBe(events);
     }
 
-    private static Views.ClientSession Listen(TestStore store)
+    private static Sessions.ClientSession Listen(TestStore store)
     {
         var listener = TestStore.Connect(8);
         store.Notify("KA");

@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Commands.Dispatch;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Keys;
 using KvStore.Commands.Tests.Blocking;
 using KvStore.Commands.Tests.Routing;

@@ -1,5 +1,5 @@
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Removals;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Tests.Blocking;
 
 namespace KvStore.Commands.Tests.Removals;

@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Views;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Routing;

@@ -1,7 +1,8 @@
-using KvStore.Commands.Dispatch;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Forwarding;
 using KvStore.Commands.Hosting;
-using KvStore.Commands.Slices;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;

@@ -1,6 +1,6 @@
 using System.Text;
 using KvStore.Commands.Messaging;
-using KvStore.Commands.Sharing;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;

@@ -1,5 +1,4 @@
 using KvStore.Commands.Messaging;
-using KvStore.Commands.Sharing;
 using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Tests.Sharing;

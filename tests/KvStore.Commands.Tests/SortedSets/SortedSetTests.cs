@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Commands.Replicas;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using KvStore.Commands.Rdb;
+using KvStore.Commands.Values.Rdb;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Streams;

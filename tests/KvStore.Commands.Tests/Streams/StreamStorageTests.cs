@@ -1,4 +1,4 @@
-using KvStore.Commands.Replicas;
+using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;

@@ -1,4 +1,4 @@
-using KvStore.Commands.Accounts;
+using KvStore.Commands.Users;
 
 namespace KvStore.Commands.Tests.Users;
 

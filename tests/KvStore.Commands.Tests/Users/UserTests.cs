@@ -1,8 +1,6 @@
-using KvStore.Commands.Access;
-using KvStore.Commands.Accounts;
-using KvStore.Commands.Dispatch;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
+using KvStore.Commands.Users;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Users;

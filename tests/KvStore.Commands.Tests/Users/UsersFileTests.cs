@@ -1,5 +1,5 @@
-using KvStore.Commands.Access;
-using KvStore.Commands.Accounts;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Users;
 
 namespace KvStore.Commands.Tests.Users;
 

@@ -1,4 +1,4 @@
-using KvStore.Commands.Statistics;
+using KvStore.Commands.Views.Statistics;
 using KvStore.Host.Web;
 using KvStore.Node.Observation;
 using Microsoft.Extensions.Time.Testing;

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using KvStore.Commands.Statistics;
+using KvStore.Commands.Views.Statistics;
 using KvStore.Host.Web;
 using KvStore.Node;
 

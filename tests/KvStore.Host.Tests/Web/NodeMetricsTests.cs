@@ -1,4 +1,4 @@
-using KvStore.Commands.Statistics;
+using KvStore.Commands.Views.Statistics;
 using KvStore.Host.Web;
 
 namespace KvStore.Host.Tests.Web;

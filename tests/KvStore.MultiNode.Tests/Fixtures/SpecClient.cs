@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Commands;
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Views;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Node.Clients;
 using KvStore.Protocol.Resp;
 

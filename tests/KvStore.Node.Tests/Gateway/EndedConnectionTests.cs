@@ -6,7 +6,7 @@ using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Replicas;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;

@@ -4,7 +4,7 @@ using KvStore.Client;
 using KvStore.Commands;
 using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Replicas;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;

@@ -1,4 +1,4 @@
-using KvStore.Commands.Rdb;
+using KvStore.Commands.Values.Rdb;
 
 namespace KvStore.Cli.Import.Redis;
 

@@ -1,6 +1,6 @@
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
-using KvStore.Commands.Rdb;
+using KvStore.Commands.Values.Rdb;
 
 namespace KvStore.Cli.Import.Redis;
 

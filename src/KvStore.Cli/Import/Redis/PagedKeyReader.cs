@@ -2,7 +2,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
-using KvStore.Commands.Numbers;
+using KvStore.Commands.Values;
 
 namespace KvStore.Cli.Import.Redis;
 

@@ -1,5 +1,5 @@
 using KvStore.Cli.Import.Records;
-using KvStore.Commands.Rdb;
+using KvStore.Commands.Values.Rdb;
 
 namespace KvStore.Cli.Import.Redis;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Cli.Import.Records;
-using KvStore.Commands.Rdb;
+using KvStore.Commands.Values.Rdb;
 
 namespace KvStore.Cli.Import.Redis;
 

@@ -5,7 +5,7 @@ using KvStore.Commands.Families.Sets;
 using KvStore.Commands.Families.SortedSets;
 using KvStore.Commands.Families.Streams;
 using KvStore.Commands.Families.Streams.Storage;
-using KvStore.Commands.Rdb;
+using KvStore.Commands.Values.Rdb;
 
 namespace KvStore.Cli.Import.Redis;
 

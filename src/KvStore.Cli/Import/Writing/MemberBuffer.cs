@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using KvStore.Cli.Import.Records;
-using KvStore.Commands.Rdb;
+using KvStore.Commands.Values.Rdb;
 using KvStore.Core.Memory;
 
 namespace KvStore.Cli.Import.Writing;

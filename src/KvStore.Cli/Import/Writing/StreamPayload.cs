@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using KvStore.Cli.Import.Records;
-using KvStore.Commands.Rdb;
+using KvStore.Commands.Values.Rdb;
 using KvStore.Core.Memory;
 
 namespace KvStore.Cli.Import.Writing;

@@ -1,6 +1,6 @@
-using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Patterns;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Values;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;

@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Keys;
-using KvStore.Commands.Shards;
+using KvStore.Commands.Views.Shards;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 using KvStore.Protocol.Resp;

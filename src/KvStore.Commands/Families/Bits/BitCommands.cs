@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Strings;
-using KvStore.Commands.Numbers;
+using KvStore.Commands.Values;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Bits;

@@ -1,8 +1,6 @@
 using System.Text;
-using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Connection;

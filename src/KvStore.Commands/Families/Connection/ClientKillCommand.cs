@@ -1,6 +1,5 @@
-using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Connection;

@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Views;
+using KvStore.Commands.Sessions;
 
 namespace KvStore.Commands.Families.Connection;
 

@@ -1,5 +1,5 @@
-using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Connection;

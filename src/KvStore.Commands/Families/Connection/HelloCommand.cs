@@ -1,6 +1,6 @@
-using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Server;
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Connection;

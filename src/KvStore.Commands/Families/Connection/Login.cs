@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 

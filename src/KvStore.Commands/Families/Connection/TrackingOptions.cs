@@ -1,7 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Families.Connection;
 

@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Statistics;
+using KvStore.Commands.Views.Statistics;
 
 namespace KvStore.Commands.Families.Diagnostics;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Settings;
+using KvStore.Commands.Views.Settings;
 
 namespace KvStore.Commands.Families.Diagnostics;
 

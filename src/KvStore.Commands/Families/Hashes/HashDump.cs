@@ -1,6 +1,6 @@
-using KvStore.Commands.Rdb;
-using KvStore.Commands.Types;
+using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

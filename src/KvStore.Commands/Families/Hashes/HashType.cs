@@ -1,8 +1,7 @@
-using KvStore.Commands.Notifications;
-using KvStore.Commands.Rdb;
-using KvStore.Commands.Settings;
-using KvStore.Commands.Types;
+using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Settings;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

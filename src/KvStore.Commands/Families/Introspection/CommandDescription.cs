@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Users;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Introspection;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
-using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Patterns;
+using KvStore.Commands.Users;
+using KvStore.Commands.Values;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Introspection;

@@ -1,5 +1,5 @@
-using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Users;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Introspection;

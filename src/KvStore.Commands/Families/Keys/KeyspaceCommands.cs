@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Slices;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Storage;
 

@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Types;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;

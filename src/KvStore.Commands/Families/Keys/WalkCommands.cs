@@ -1,7 +1,7 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Patterns;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Slices;
+using KvStore.Commands.Values;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;

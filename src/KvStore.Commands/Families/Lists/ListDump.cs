@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using KvStore.Commands.Rdb;
-using KvStore.Commands.Types;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Removals;
-using KvStore.Commands.Slices;
-using KvStore.Commands.Types;
+using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Lists;

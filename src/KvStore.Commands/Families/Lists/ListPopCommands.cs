@@ -1,6 +1,6 @@
-using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Types;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Lists;

@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Types;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

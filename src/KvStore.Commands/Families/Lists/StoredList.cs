@@ -1,5 +1,5 @@
-using KvStore.Commands.Types;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Lists;

@@ -1,7 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Keys;
-using KvStore.Commands.Patterns;
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Values;
 using KvStore.Core.Replication;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;

@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Patterns;
+using KvStore.Commands.Values;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Patterns;
-using KvStore.Commands.Settings;
+using KvStore.Commands.Values;
+using KvStore.Commands.Views.Settings;
 
 namespace KvStore.Commands.Families.Server;
 

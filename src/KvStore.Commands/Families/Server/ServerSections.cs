@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Settings;
-using KvStore.Commands.Shards;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Settings;
+using KvStore.Commands.Views.Shards;
 
 namespace KvStore.Commands.Families.Server;
 

@@ -1,7 +1,7 @@
-using KvStore.Commands.Access;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Statistics;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Statistics;
 
 namespace KvStore.Commands.Families.Server;
 

@@ -1,4 +1,4 @@
-using KvStore.Commands.Rdb;
+using KvStore.Commands.Values.Rdb;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

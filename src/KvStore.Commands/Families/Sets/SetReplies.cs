@@ -1,4 +1,4 @@
-using KvStore.Commands.Patterns;
+using KvStore.Commands.Values;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

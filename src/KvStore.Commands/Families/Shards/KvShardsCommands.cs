@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Shards;
+using KvStore.Commands.Views.Shards;
 
 namespace KvStore.Commands.Families.Shards;
 

@@ -1,7 +1,7 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Settings;
-using KvStore.Commands.Shards;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Settings;
+using KvStore.Commands.Views.Shards;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;

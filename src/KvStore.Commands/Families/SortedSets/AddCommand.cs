@@ -1,6 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Numbers;
+using KvStore.Commands.Values;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 

@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Numbers;
+using KvStore.Commands.Values;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -1,5 +1,5 @@
-using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Families.Members;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Numbers;
+using KvStore.Commands.Values;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.SortedSets;

@@ -1,4 +1,4 @@
-using KvStore.Commands.Numbers;
+using KvStore.Commands.Values;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.SortedSets;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using KvStore.Commands.Numbers;
-using KvStore.Commands.Rdb;
-using KvStore.Commands.Types;
+using KvStore.Commands.Values;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

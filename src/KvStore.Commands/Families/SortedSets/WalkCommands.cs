@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Members;
-using KvStore.Commands.Numbers;
+using KvStore.Commands.Values;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

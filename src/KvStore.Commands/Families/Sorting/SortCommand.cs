@@ -1,7 +1,7 @@
 using System.Buffers;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Notifications;
-using KvStore.Commands.Types;
+using KvStore.Commands.Views;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using KvStore.Commands.Families.Sets;
-using KvStore.Commands.Numbers;
+using KvStore.Commands.Values;
 using KvStore.Commands.Views;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;

@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Families.Streams.Storage;
-using KvStore.Commands.Removals;
-using KvStore.Commands.Slices;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams;

@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Families.Streams.Storage;
-using KvStore.Commands.Slices;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams;

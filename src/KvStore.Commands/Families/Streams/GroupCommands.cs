@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Families.Streams.Storage;
-using KvStore.Commands.Slices;
 
 namespace KvStore.Commands.Families.Streams;
 

@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Streams.Storage;
-using KvStore.Commands.Types;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams;

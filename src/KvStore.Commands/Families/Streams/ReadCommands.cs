@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Commands.Blocking;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Views;
 using KvStore.Core.Memory;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using KvStore.Commands.Families.Streams.Storage;
-using KvStore.Commands.Rdb;
-using KvStore.Commands.Types;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Types;
 
 namespace KvStore.Commands.Families.Streams;
 

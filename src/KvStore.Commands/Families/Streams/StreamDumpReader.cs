@@ -1,5 +1,5 @@
 using KvStore.Commands.Families.Streams.Storage;
-using KvStore.Commands.Rdb;
+using KvStore.Commands.Values.Rdb;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Streams;

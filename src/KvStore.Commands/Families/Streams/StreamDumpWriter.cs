@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using KvStore.Commands.Families.Streams.Storage;
-using KvStore.Commands.Rdb;
+using KvStore.Commands.Values.Rdb;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Streams;

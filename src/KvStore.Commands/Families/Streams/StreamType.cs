@@ -1,9 +1,8 @@
 using KvStore.Commands.Families.Streams.Storage;
-using KvStore.Commands.Notifications;
-using KvStore.Commands.Rdb;
-using KvStore.Commands.Settings;
-using KvStore.Commands.Types;
+using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Settings;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -1,9 +1,8 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Families.Streams.Storage;
-using KvStore.Commands.Removals;
-using KvStore.Commands.Settings;
-using KvStore.Commands.Slices;
+using KvStore.Commands.Views.Settings;
 
 namespace KvStore.Commands.Families.Streams;
 

@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Numbers;
+using KvStore.Commands.Values;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Strings;

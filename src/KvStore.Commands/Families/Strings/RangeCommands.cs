@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Numbers;
+using KvStore.Commands.Values;
 
 namespace KvStore.Commands.Families.Strings;
 

@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Rdb;
-using KvStore.Commands.Types;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Transfers;

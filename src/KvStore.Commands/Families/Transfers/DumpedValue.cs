@@ -1,5 +1,5 @@
-using KvStore.Commands.Rdb;
-using KvStore.Commands.Types;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 

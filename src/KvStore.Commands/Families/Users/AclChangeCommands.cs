@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
-using KvStore.Commands.Access;
-using KvStore.Commands.Accounts;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Users;
 
 namespace KvStore.Commands.Families.Users;
 

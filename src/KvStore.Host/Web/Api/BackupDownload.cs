@@ -1,7 +1,7 @@
 using System.Buffers;
 using KvStore.Backup;
 using KvStore.Client;
-using KvStore.Commands.Shards;
+using KvStore.Commands.Views.Shards;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;

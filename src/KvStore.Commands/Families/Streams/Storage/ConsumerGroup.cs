@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using KvStore.Commands.Notifications;
-using KvStore.Commands.Removals;
+using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams.Storage;

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using KvStore.Commands.Types;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Families.Streams.Storage;

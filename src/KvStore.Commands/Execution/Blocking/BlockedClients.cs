@@ -1,0 +1,193 @@
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication;
+
+namespace KvStore.Commands.Execution.Blocking;
+
+/// <summary>
+/// This node's connections that are in a blocking command, and everything that ends a wait early: the timeout, CLIENT
+/// UNBLOCK, a disconnect and shutdown. There is at most one for each connection. Used on the store's turn.
+/// </summary>
+public sealed class BlockedClients
+{
+    /// <summary>
+    /// A forwarded command is not withdrawn for this long unless it is parked. As in Redis, a client that ends its
+    /// input right after the command still gets an element that is already there.
+    /// </summary>
+    private const long FirstTryMs = 100;
+
+    private readonly Replica _replica;
+    private readonly IServerInfo _server;
+    private readonly WaitQueues _queues;
+    private readonly HashSet<BlockedClient> _waiting = [];
+
+    private readonly SortedSet<BlockedClient> _byDeadline = new(Comparer<BlockedClient>.Create(
+        static (a, b) => (a.DeadlineMs, a.Number).CompareTo((b.DeadlineMs, b.Number))));
+
+    private long _count;
+    private int _local;
+
+    internal BlockedClients(Replica replica, IServerInfo server, WaitQueues queues) =>
+        (_replica, _server, _queues) = (replica, server, queues);
+
+    /// <summary>Called when the wait of a connection is over.</summary>
+    public Action<ClientSession>? Woken { get; set; }
+
+    /// <summary>When <see cref="EndOverdue"/> is next needed, on the replica's monotonic clock.</summary>
+    public long DueAtMs { get; private set; } = long.MaxValue;
+
+    /// <summary>Ends the waits whose time is up.</summary>
+    public void EndOverdue()
+    {
+        while (_byDeadline.Min is { } first && first.DeadlineMs <= _replica.ElapsedMs)
+        {
+            _byDeadline.Remove(first);
+            End(first, first.End == WaitEnd.None ? WaitEnd.Timeout : first.End);
+        }
+        DueAtMs = _byDeadline.Min?.DeadlineMs ?? long.MaxValue;
+    }
+
+    /// <summary>Ends the wait of a connection if its client is gone.</summary>
+    public void Check(ClientSession session)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        if (session.Waiting is BlockedClient { IsOver: false } client && EndOf(client) is not WaitEnd.None and var end)
+            End(client, end);
+    }
+
+    /// <summary>Checks all connections. Call it with the store's timer.</summary>
+    public void Tick()
+    {
+        EndOverdue();
+        foreach (var client in InOrder(client => EndOf(client) != WaitEnd.None))
+            Check(client.Session);
+        // Once withdrawn, these pass admission again.
+        foreach (var client in InOrder(static client => client is { HasOutdatedRules: true, End: WaitEnd.None }))
+            End(client, WaitEnd.None);
+    }
+
+    /// <summary>Why a command must not wait any longer.</summary>
+    internal WaitEnd EndOf(BlockedClient client) =>
+        client.End != WaitEnd.None ? client.End
+            : client.Session.IsGone || client.Session.Closing || _server.Stopping ? WaitEnd.Gone
+            : client.IsBlocked && client.DeadlineMs <= _replica.ElapsedMs ? WaitEnd.Timeout
+            : _server.Draining ? WaitEnd.Draining
+            : WaitEnd.None;
+
+    /// <summary>Queues a connection's command on this node.</summary>
+    internal BlockedClient Wait(ClientSession session, Waiter waiter)
+    {
+        var client = Begin(session);
+        (client.Waiter, waiter.Session) = (waiter, session);
+        waiter.Answer = reply =>
+        {
+            client.Reply = reply.ToArray();
+            Finish(client);
+        };
+        waiter.Evict = () => End(client, WaitEnd.None);
+        _queues.Add(waiter);
+        _local += waiter.NeedsLeader ? 1 : 0;
+        SetDeadline(client, waiter.TimeoutMs);
+        return client;
+    }
+
+    /// <summary>Sends a connection's command to the leader.</summary>
+    internal BlockedClient Forward(ClientSession session, byte[] payload)
+    {
+        var client = Begin(session);
+        client.SentRules = session.User.Rules;
+        client.Call = _replica.Leadership.Forward(payload, client);
+        return client;
+    }
+
+    /// <summary>Has a command wait elsewhere until <see cref="Wake"/>. Its host enforces its timeout.</summary>
+    internal BlockedClient WaitElsewhere(ClientSession session, Action withdraw)
+    {
+        var client = Begin(session);
+        _byDeadline.Remove(client);
+        (client.Withdraw, client.SentRules, client.DeadlineMs) = (withdraw, session.User.Rules, long.MaxValue);
+        return client;
+    }
+
+    /// <summary>Resumes a connection whose command, blocking or not, has waited for another group or the map.</summary>
+    internal void Wake(ClientSession session)
+    {
+        if (session.Waiting is BlockedClient { Withdraw: not null } client)
+        {
+            (client.Withdraw, client.DeadlineMs) = (null, 0);
+            Finish(client);
+        }
+        else
+        {
+            Woken?.Invoke(session);
+        }
+    }
+
+    /// <summary>Takes commands out of this node's queues once it has lost the leadership, to forward them.</summary>
+    internal void FollowLeader()
+    {
+        if (_local == 0 || _replica.Leadership.IsClaiming)
+            return;
+        foreach (var client in InOrder(static client => client.Waiter is { NeedsLeader: true }))
+            End(client, WaitEnd.None);
+    }
+
+    internal void SetDeadline(BlockedClient client, long timeoutMs)
+    {
+        // One more, because the clock is in whole milliseconds and the wait must not be short.
+        var deadlineMs = timeoutMs is <= 0 or > long.MaxValue / 2 ? long.MaxValue : client.StartedMs + timeoutMs + 1;
+        if (!client.IsBlocked)
+            client.DeadlineMs = Math.Max(deadlineMs, 1);
+        // A command that should have ended during its first try is due now.
+        if (EndOf(client) != WaitEnd.None && !_byDeadline.Contains(client))
+            (client.End, client.DeadlineMs) = (EndOf(client), Math.Max(_replica.ElapsedMs, 1));
+        if (client.DeadlineMs == long.MaxValue)
+            return;
+        _byDeadline.Add(client);
+        DueAtMs = Math.Min(DueAtMs, client.DeadlineMs);
+    }
+
+    /// <summary>Ends a wait. A forwarded command may still be served before the leader hears of this.</summary>
+    internal void End(BlockedClient client, WaitEnd end)
+    {
+        client.End = end;
+        if (client.Waiter is { } waiter)
+        {
+            _queues.Remove(waiter);
+            client.Resolved = waiter.Command.MayWrite ? null : waiter.Arguments;
+            Finish(client);
+        }
+        else if (client.Withdraw is { } withdraw)
+        {
+            withdraw();
+        }
+        else if (client.IsBlocked || client.Session.Closing || _replica.ElapsedMs - client.StartedMs >= FirstTryMs)
+        {
+            _replica.Leadership.Withdraw(client.Call!);
+        }
+    }
+
+    internal void Finish(BlockedClient client)
+    {
+        _local -= client.Waiter is { NeedsLeader: true } ? 1 : 0;
+        client.Waiter = null;
+        _byDeadline.Remove(client);
+        if (_waiting.Remove(client))
+            Woken?.Invoke(client.Session);
+    }
+
+    // A command that moves to another leader keeps its deadline.
+    private BlockedClient Begin(ClientSession session)
+    {
+        var client = session.Waiting as BlockedClient
+            ?? new BlockedClient(this, session, _replica.ElapsedMs - (session.Guest?.WaitedMs ?? 0), ++_count);
+        client.Call = null;
+        _waiting.Add(client);
+        if (client.IsBlocked)
+            SetDeadline(client, timeoutMs: 0);
+        return client;
+    }
+
+    private List<BlockedClient> InOrder(Func<BlockedClient, bool> matches) =>
+        _waiting.Count == 0 ? [] : [.. _waiting.Where(matches).OrderBy(static client => client.Number)];
+}

@@ -1,0 +1,68 @@
+using KvStore.Commands.Values;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution.Blocking;
+
+/// <summary>What the method of a blocking command calls.</summary>
+internal static class BlockingCommand
+{
+    /// <summary>How some of these commands differ from those of Redis 7.0.</summary>
+    public const string AllowedInScripts = "Also allowed in scripts, where it does not block.";
+
+    /// <summary>Reads a timeout in seconds, as BLPOP takes it, or replies with an error and returns false.</summary>
+    public static bool TryReadSeconds(ref CommandContext context, int index, out long timeoutMs)
+    {
+        if (AsciiInteger.TryParse(context[index], out var whole) && whole is >= 0 and <= int.MaxValue)
+        {
+            timeoutMs = whole * 1000;
+            return true;
+        }
+        timeoutMs = 0;
+        if (!ExtendedFloat.TryParse(context[index], out var seconds))
+            context.Reply.Error("ERR timeout is not a float or out of range"u8);
+        // Redis's conversion overflows to a negative number.
+        else if (!seconds.TryCeiling(1000, out timeoutMs) || timeoutMs < 0)
+            context.Reply.Error("ERR timeout is negative"u8);
+        else
+            return true;
+        return false;
+    }
+
+    /// <summary>
+    /// Call it when there is nothing to take and nothing was written. If it returns true, write no reply: the method
+    /// runs again when one of the keys is written and has this type, and the client gets a null array when the time is
+    /// up. A write that waits for a stream gets an error when that is deleted. If it returns false, as in a transaction
+    /// or script, reply at once.
+    /// </summary>
+    /// <param name="context">The command.</param>
+    /// <param name="type">The type that it waits for.</param>
+    /// <param name="keys">The arguments that it waits on.</param>
+    /// <param name="timeoutMs">0 for no limit.</param>
+    /// <param name="retry">The arguments of later runs, with the name, if they differ: XREAD resolves <c>$</c>.</param>
+    public static bool TryWait(
+        ref CommandContext context, KeyType type, KeyPositions keys, long timeoutMs, byte[][]? retry = null)
+    {
+        if (context.IsNested || context.IsRepeated)
+            return context.IsRepeated;
+        var arguments = new ArgumentList();
+        if (retry is null)
+            arguments.Add(context.Arguments);
+        foreach (var argument in retry ?? [])
+            arguments.Add(argument);
+        var positions = new int[keys.Count(arguments.Count)];
+        for (var i = 0; i < positions.Length; i++)
+            positions[i] = keys.First + (i * keys.Step);
+        var waiter = new Waiter(context.Spec, arguments.Take(0, arguments.Count), positions, type, timeoutMs)
+        {
+            Format = ReplyWriter.RelayFormatOf(context.Reply.Format),
+        };
+        if (waiter.Bytes > Waiter.MaxBytes)
+            context.Reply.Error($"ERR a blocked command may take at most {Waiter.MaxBytes} bytes; wait on fewer keys");
+        else if (context.Executor.Waiters.HasRoomFor(waiter))
+            context.Waiter = waiter;
+        else
+            context.Reply.Error($"ERR blocked commands exceed the limit of {WaitQueues.MaxBytes} bytes; not applied");
+        return true;
+    }
+}

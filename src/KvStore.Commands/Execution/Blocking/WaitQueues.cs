@@ -1,0 +1,119 @@
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views.Types;
+using KvStore.Core.Memory;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Execution.Blocking;
+
+/// <summary>
+/// The waiters of this node by key. While there are any, it observes the keyspace and notes which of their keys have
+/// changed, whether a command, a peer or a repair wrote them. Used on the store's turn.
+/// </summary>
+internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes types) : IKeyspaceObserver
+{
+    /// <summary>The most memory for all waiters. One client can name many long keys.</summary>
+    public const long MaxBytes = 256 * 1024 * 1024;
+
+    private readonly Dictionary<byte[], KeyQueue> _queues = new(BytesComparer.Instance);
+    private byte[] _name = [];
+    private long _bytes;
+
+    /// <summary>The queues whose keys have changed, in the order of their first change.</summary>
+    public List<KeyQueue> Ready { get; } = [];
+
+    /// <summary>How many waiters have <see cref="Waiter.NeedsLeader"/>.</summary>
+    public int NeedingLeader { get; private set; }
+
+    public bool HasRoomFor(Waiter waiter) => _bytes + waiter.Bytes <= MaxBytes;
+
+    /// <summary>Puts a waiter at the end of the queue of each of its keys.</summary>
+    public void Add(Waiter waiter)
+    {
+        if (_queues.Count == 0)
+            observers.Add(this);
+        foreach (var position in waiter.KeyPositions)
+        {
+            var name = new StorageKey(waiter.Session.Database, waiter.Arguments[position]).ToArray();
+            if (!_queues.TryGetValue(name, out var queue))
+                _queues.Add(name, queue = new KeyQueue(name));
+            // A command may name a key twice.
+            if (queue.Waiters.Last?.Value == waiter)
+                continue;
+            waiter.Places.Add((queue, queue.Waiters.AddLast(waiter)));
+            queue.NeedingKey += waiter.NeedsKey ? 1 : 0;
+        }
+        _bytes += waiter.Bytes;
+        NeedingLeader += waiter.NeedsLeader ? 1 : 0;
+    }
+
+    /// <summary>The waiters that have a key outside these ranges, in their order for each key.</summary>
+    public List<Waiter> Outside(RangeSet ranges) =>
+    [
+        .. _queues.Values.Where(queue => !ranges.ContainsSlot(Slot.Of(queue.Name)))
+            .SelectMany(static queue => queue.Waiters).Distinct(),
+    ];
+
+    /// <summary>The ranges on which all waiters were found to be, when they were last checked.</summary>
+    public RangeSet Served { get; set; } = RangeSet.All;
+
+    public void Remove(Waiter waiter)
+    {
+        foreach (var (queue, node) in waiter.Places)
+        {
+            queue.Waiters.Remove(node);
+            queue.NeedingKey -= waiter.NeedsKey ? 1 : 0;
+            if (queue.Waiters.Count == 0)
+                _queues.Remove(queue.Name);
+        }
+        _bytes -= waiter.Bytes;
+        NeedingLeader -= waiter.NeedsLeader ? 1 : 0;
+        if (_queues.Count == 0)
+            observers.Remove(this);
+    }
+
+    /// <inheritdoc/>
+    public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry)
+    {
+        if (QueueOf(key) is { IsReady: false } queue && CanEndWait(StorageKey.Parse(key)))
+            MarkReady(queue);
+    }
+
+    /// <inheritdoc/>
+    public void OnExpired(ReadOnlySpan<byte> key)
+    {
+        if (QueueOf(key) is { } queue)
+            MarkReady(queue);
+    }
+
+    /// <inheritdoc/>
+    public void OnFlushed()
+    {
+        foreach (var queue in _queues.Values)
+            MarkReady(queue);
+    }
+
+    private KeyQueue? QueueOf(ReadOnlySpan<byte> key)
+    {
+        var owner = StorageKey.NamesMember(key) ? StorageKey.Parse(key).Owner.In(ref _name) : key;
+        return _queues.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(owner, out var queue) ? queue : null;
+    }
+
+    // Not by the indexer, which throws: a peer may write a type that this node does not know.
+    private bool CanEndWait(StorageKey name)
+    {
+        foreach (var type in types.All)
+        {
+            if (type.Type == name.Collection)
+                return type.CanEndWait(name.Member);
+        }
+        return true;
+    }
+
+    private void MarkReady(KeyQueue queue)
+    {
+        if (!queue.IsReady)
+            Ready.Add(queue);
+        queue.IsReady = true;
+    }
+}

@@ -1,0 +1,63 @@
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+using KvStore.Core.Slots;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution.Slices;
+
+/// <summary>
+/// The deletions that a command has yet to write. They are written in slices, between other turns of the store, whether
+/// or not the client is still there. The command is answered after the last slice.
+/// </summary>
+internal abstract class Removal : ISuspension
+{
+    private string? _error;
+
+    /// <summary>The keyspace events that the command names, which are published with the last slice.</summary>
+    public KeyEvent[] Events { get; init; } = [];
+
+    /// <summary>The command. Set when the removal begins.</summary>
+    public RemovingCommand Command { get; set; } = null!;
+
+    /// <summary>Called once it is over, for forwarded requests. A local client polls <see cref="IsOver"/>.</summary>
+    public Action? Ended { get; set; }
+
+    /// <inheritdoc/>
+    public bool IsOver { get; private set; }
+
+    /// <inheritdoc/>
+    public bool IsBlocked => false;
+
+    /// <summary>Writes the next deletions. True if they were the last.</summary>
+    /// <param name="keyspace">The database that the command's connection has selected.</param>
+    public abstract bool RemoveSlice(IKeyspace keyspace);
+
+    /// <summary>Ends it, with an error if it could not be completed.</summary>
+    public void End(string? error)
+    {
+        (IsOver, _error) = (true, error);
+        Ended?.Invoke();
+    }
+
+    /// <summary>Writes the command's reply, once it is over.</summary>
+    public void WriteReply(ReplyWriter writer)
+    {
+        if (_error is null)
+            WriteResult(writer);
+        else
+            writer.Error(_error);
+    }
+
+    /// <summary>Writes the reply of a removal that was completed.</summary>
+    protected abstract void WriteResult(ReplyWriter writer);
+}
+
+/// <summary>The command that began a <see cref="Removal"/>.</summary>
+/// <param name="Shape">The command.</param>
+/// <param name="Arguments">Its own copy of the arguments.</param>
+/// <param name="Session">The connection for which it runs.</param>
+/// <param name="Key">The key that it locks; null for a flush, which locks none.</param>
+/// <param name="Ranges">The slot ranges that it writes to.</param>
+/// <param name="Clock">The replica's clock when it began. Members that were written later stay.</param>
+internal sealed record RemovingCommand(
+    CommandShape Shape, ArgumentList Arguments, ClientSession Session, byte[]? Key, RangeSet Ranges, ulong Clock);

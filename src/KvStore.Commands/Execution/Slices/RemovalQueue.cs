@@ -1,0 +1,59 @@
+using KvStore.Commands.Sessions;
+using KvStore.Core.Memory;
+using KvStore.Core.Slots;
+
+namespace KvStore.Commands.Execution.Slices;
+
+/// <summary>
+/// The removals in progress, which take turns. One of members locks the name of its key in all databases, because a
+/// transaction or script may select any of them. Used on the store's turn.
+/// </summary>
+internal sealed class RemovalQueue
+{
+    /// <summary>Further removals are one step. Killed clients could otherwise leave any number behind.</summary>
+    private const int MaxRemovals = 1024;
+
+    private readonly Dictionary<byte[], Removal> _byKey = new(BytesComparer.Instance);
+    private readonly Queue<Removal> _turns = new();
+
+    /// <summary>How many there are. Every command reads it.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>The removal that <see cref="Take"/> returns next.</summary>
+    public Removal Next => _turns.Peek();
+
+    public bool HasRoom => Count < MaxRemovals;
+
+    /// <summary>The slot ranges that they write to.</summary>
+    public RangeSet Ranges => _turns.Aggregate(RangeSet.None, static (all, next) => all.With(next.Command.Ranges));
+
+    public Removal? Find(ReadOnlySpan<byte> key) =>
+        _byKey.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var removal) ? removal : null;
+
+    /// <summary>Queues a removal for its next slice.</summary>
+    public void Add(Removal removal)
+    {
+        if (removal.Command.Key is { } key)
+            _byKey.Add(key, removal);
+        _turns.Enqueue(removal);
+        Count++;
+    }
+
+    /// <summary>Takes out the removal that has waited longest.</summary>
+    public Removal Take()
+    {
+        var removal = _turns.Dequeue();
+        if (removal.Command.Key is { } key)
+            _byKey.Remove(key);
+        Count--;
+        return removal;
+    }
+}
+
+/// <summary>The wait of a command whose key is locked by another command's removal.</summary>
+internal sealed record KeyLockWait(Removal Removal) : ISuspension
+{
+    public bool IsOver => Removal.IsOver;
+
+    public bool IsBlocked => false;
+}

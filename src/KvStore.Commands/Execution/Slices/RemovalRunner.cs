@@ -1,0 +1,92 @@
+using KvStore.Commands.Views;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution.Slices;
+
+/// <summary>
+/// Writes the slices of large removals. To observers, each slice is a call of the command, and all but the last are
+/// suspended. Call it on the store's turn, and never within a command.
+/// </summary>
+public sealed class RemovalRunner
+{
+    private const string Interrupted = "ERR the command was interrupted, and may have been applied in part: ";
+
+    private readonly CommandExecutor _executor;
+    private readonly RemovalQueue _removals;
+    private readonly CommandMethod _slice;
+    private readonly ReplyWriter _unusedReply;
+    private Removal _current = null!;
+
+    /// <summary>Creates the runner for the removals that an executor's commands begin.</summary>
+    public RemovalRunner(CommandExecutor executor)
+    {
+        ArgumentNullException.ThrowIfNull(executor);
+        (_executor, _removals, _slice) = (executor, executor.Removals, AtomicWrites.Around(RemoveSlice));
+        _unusedReply = new(new ReplyBuffer(executor.Limits.MaxReplyBytes));
+        var groups = executor.Views.Replica.Groups;
+        groups.HoldFenceWhile(() => HasWork && !_removals.Ranges.Within(groups.Map.Fenced).IsEmpty);
+    }
+
+    /// <summary>True while a removal is in progress.</summary>
+    public bool HasWork => _removals.Count > 0;
+
+    /// <summary>Writes one slice of one removal, unless writes must wait for a clock reservation.</summary>
+    public void RunSlice()
+    {
+        if (!HasWork)
+            return;
+        var server = _executor.Views.Server;
+        if ((server.Loading ? Errors.Loading : server.WriteRefusal) is { } refusal)
+            _removals.Take().End(Interrupted + refusal);
+        else if (!_removals.Next.Command.Ranges.Without(_executor.Views.Replica.Groups.Owned).IsEmpty)
+            _removals.Take().End(Interrupted + "its slot has moved to another group");
+        else if (_executor.Views.Replica.Data.MayWriteNow)
+            Run(_removals.Take());
+    }
+
+    /// <summary>Answers the command that began a removal, or suspends it again.</summary>
+    internal static Verdict Resume(Removal removal, ref CommandContext context)
+    {
+        if (context.Session.IsListener)
+            context.Session.MovePushesTo(context.Reply);
+        if (!removal.IsOver)
+        {
+            context.Suspend(removal);
+            return Verdict.Wait;
+        }
+        // A WAIT in the same pipeline must cover the slices.
+        context.Session.KnownNumber = context.Replica.Status.LastNumber;
+        removal.WriteReply(context.Reply);
+        if (context.Reply.HasError)
+            context.Executor.CountError(context.Reply);
+        return Verdict.Answered;
+    }
+
+    private void Run(Removal removal)
+    {
+        var (shape, arguments, session, _, _, _) = removal.Command;
+        var context = new CommandContext(_executor, session, _unusedReply) { Spec = (CommandSpec)shape };
+        context.Point(arguments.Take(0, arguments.Count));
+        _current = removal;
+        _executor.CallSlice(_slice, ref context);
+        _current = null!;
+        if (context.IsSuspended)
+            _removals.Add(removal);
+        else
+            removal.End(error: null);
+    }
+
+    private void RemoveSlice(ref CommandContext context)
+    {
+        try
+        {
+            context.IsSuspended = !_current.RemoveSlice(context.Keyspace);
+        }
+        catch (WrongTypeException)
+        {
+            // The last member has gone, and uncovered a value that had lost a conflict with the collection.
+        }
+        foreach (var keyEvent in _current.Events)
+            context.Notify(keyEvent, _current.Command.Key);
+    }
+}

@@ -1,0 +1,44 @@
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution.Slices;
+
+/// <summary>Begins removals, for the methods of commands that may delete many members or keys.</summary>
+internal static class RemovingCommands
+{
+    /// <summary>Whether so many members of the command's key must be left to a <see cref="Removal"/>.</summary>
+    public static bool RemovesInSlices(this ref CommandContext context, long members) =>
+        members > MemberRemoval.SliceMembers
+        && context.MayBeginRemoval()
+        && context.Executor.Removals.Find(context[context.Spec.Keys.First]) is null;
+
+    /// <summary>Whether other clients' commands may run before this one is complete.</summary>
+    public static bool MayBeginRemoval(this ref CommandContext context) =>
+        (context.IsNested ? context.IsForwardedAlone : context.MayRunInSlices) && context.Executor.Removals.HasRoom;
+
+    /// <summary>Suspends the command, which must write no reply. Its method does not run again.</summary>
+    public static void Begin(this ref CommandContext context, MemberRemoval removal)
+    {
+        var key = context[context.Spec.Keys.First].ToArray();
+        Begin(ref context, removal, key, RangeSet.OfSlot(Slot.OfKey(key)));
+    }
+
+    /// <summary>As above, to delete all keys of the databases from the first to the last.</summary>
+    public static void BeginFlush(this ref CommandContext context, int first, int last) => Begin(
+        ref context,
+        new DatabaseFlush(context.Replica.Data, context.Executor.Time, first, last),
+        key: null,
+        context.Replica.Groups.Owned);
+
+    private static void Begin(ref CommandContext context, Removal removal, byte[]? key, RangeSet ranges)
+    {
+        var arguments = new ArgumentList();
+        arguments.Add(context.Arguments);
+        // The session of forwarded requests is reused for the next one.
+        var session = context.IsForwardedAlone ? context.Session.CopyForLeader() : context.Session;
+        removal.Command = new(context.Spec, arguments, session, key, ranges, context.Keyspace.NextStamp().Clock);
+        context.Executor.Removals.Add(removal);
+        (context.Session.Waiting, context.IsSuspended) = (removal, true);
+    }
+}

@@ -1,0 +1,80 @@
+using KvStore.Commands.Sessions;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution.Slices;
+
+/// <summary>
+/// What a long command has found when its slice of the store's time is over: the others have theirs, and the command
+/// goes on in the next round. Its reply leaves as a whole. Used on the store's turn only.
+/// </summary>
+public sealed class SlicedReply : ISuspension
+{
+    private readonly List<byte[]> _parts = [];
+    private long _bytes;
+
+    /// <summary>True once it may go on.</summary>
+    public bool IsOver { get; private set; }
+
+    /// <inheritdoc/>
+    public bool HasRead => true;
+
+    /// <summary>Where the command goes on, in its own terms.</summary>
+    internal ulong Next { get; private set; }
+
+    /// <summary>How much it has left to do, in its own terms.</summary>
+    internal long Left { get; private set; }
+
+    /// <summary>How many values it has found.</summary>
+    internal int Count { get; private set; }
+
+    /// <summary>What it has taken of the store's time, in timestamps.</summary>
+    internal long Taken { get; private set; }
+
+    /// <summary>The size of the reply so far.</summary>
+    internal ReplyMeter Meter { get; set; }
+
+    /// <summary>Drops the values found so far: the command writes its reply again from the start.</summary>
+    internal void Clear()
+    {
+        _parts.Clear();
+        (_bytes, Count) = (0, 0);
+    }
+
+    /// <summary>Has the command go on when the store looks at what it holds.</summary>
+    public void GoOn() => IsOver = true;
+
+    /// <summary>
+    /// Keeps the values that the command wrote behind <paramref name="mark"/>, and suspends it.
+    /// </summary>
+    /// <param name="context">The command.</param>
+    /// <param name="mark">From <see cref="ReplyWriter.BeginDeferred"/>.</param>
+    /// <param name="count">How many values.</param>
+    /// <param name="taken">What the slice took, in timestamps.</param>
+    /// <param name="next">Where to go on.</param>
+    /// <param name="left">How much is left to do.</param>
+    /// <exception cref="ReplyTooLongException">All together are longer than a reply may be.</exception>
+    internal void Suspend(ref CommandContext context, int mark, int count, long taken, ulong next, long left)
+    {
+        var part = context.Reply.Since(mark).ToArray();
+        _bytes += part.Length;
+        if (_bytes > context.Limits.MaxReplyBytes)
+            throw new ReplyTooLongException();
+        _parts.Add(part);
+        Count += count;
+        Taken += taken;
+        (Next, Left) = (next, left);
+        IsOver = false;
+        context.Suspend(this);
+    }
+
+    /// <summary>
+    /// Writes the values of the earlier slices before those behind <paramref name="mark"/>; how many they are.
+    /// </summary>
+    internal int Complete(ref CommandContext context, int mark)
+    {
+        context.StartedAt -= Taken;
+        _parts.Add(context.Reply.Since(mark).ToArray());
+        context.Reply.Replace(mark, _parts);
+        return Count;
+    }
+}

@@ -1,0 +1,128 @@
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+using KvStore.Commands.Views.Settings;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Execution.Tracking;
+
+/// <summary>
+/// Server-assisted client-side caching: <c>CLIENT TRACKING</c>. Every node applies every write, so it needs only its
+/// own keyspace to invalidate its own clients. It observes nothing while no client tracks. Used on the store's turn.
+/// </summary>
+public sealed class ClientTracking : IKeyspaceObserver
+{
+    /// <summary>The default of <see cref="MaxKeys"/>, as in Redis.</summary>
+    public const int DefaultMaxKeys = TrackingTable.DefaultMaxKeys;
+
+    private readonly CommandViews _views;
+    private readonly InvalidationEncoder _encoder = new();
+    private readonly Dictionary<TrackingState, Tracker> _trackers = [];
+    private Tracker? _writer;
+    private long _version;
+
+    internal ClientTracking(CommandViews views) => _views = views;
+
+    /// <summary><c>kv.limits.tracked-keys</c>: the size of the tracking table; 0 for no limit on the number.</summary>
+    public long MaxKeys
+    {
+        get => Table.MaxKeys;
+        set => Table.MaxKeys = value;
+    }
+
+    internal Setting Setting => Setting
+        .Number("tracking-table-max-keys", 0, int.MaxValue, () => MaxKeys, value => MaxKeys = value)
+        .In("kv.limits.tracked-keys");
+
+    internal TrackingTable Table { get; } = new();
+
+    internal Broadcasts Broadcasts { get; } = new();
+
+    internal int Clients => _trackers.Count;
+
+    /// <summary>Called with true when the first client starts tracking, and with false when the last stops.</summary>
+    internal Action<bool>? ActiveChanged { get; set; }
+
+    /// <summary>Called when a client has switched tracking on, or has changed its options.</summary>
+    internal Action<ClientSession>? Started { get; set; }
+
+    /// <summary>This node's own clients in BCAST mode.</summary>
+    internal IEnumerable<ClientSession> Broadcasting => _trackers.Values.Select(static tracker => tracker.Session)
+        .Where(static session => session is { Guest: null, Tracking.Mode: TrackingMode.Broadcast });
+
+    /// <summary>Sends the pending invalidations. Called after each command and each other turn of the store.</summary>
+    public void Flush()
+    {
+        if (_trackers.Count == 0)
+            return;
+        Broadcasts.Flush();
+        Table.Trim();
+    }
+
+    void IKeyspaceObserver.OnChanged(ReadOnlySpan<byte> key, in EntryView entry) => OnKeyChanged(key, _writer);
+
+    void IKeyspaceObserver.OnExpired(ReadOnlySpan<byte> key) => OnKeyChanged(key, writer: null);
+
+    void IKeyspaceObserver.OnFlushed() => InvalidateAll();
+
+    /// <summary>Tells every connection to drop all keys.</summary>
+    internal void InvalidateAll()
+    {
+        Broadcasts.Flush();
+        Table.Clear();
+        foreach (var tracker in _trackers.Values)
+            tracker.Invalidate(keys: null);
+    }
+
+    /// <summary>Switches tracking on, unless it is on already.</summary>
+    internal Tracker Start(ClientSession session)
+    {
+        if (session.Tracking is { } state)
+        {
+            state.Version = ++_version;
+            return _trackers[state];
+        }
+        var tracker = new Tracker(session, _views.Subscriptions, _encoder);
+        (session.Tracking, tracker.State.Version) = (tracker.State, ++_version);
+        _trackers.Add(tracker.State, tracker);
+        if (_trackers.Count == 1)
+        {
+            _views.Observers.Add(this);
+            ActiveChanged?.Invoke(true);
+        }
+        return tracker;
+    }
+
+    /// <summary>Switches tracking off, if it is on.</summary>
+    internal void Stop(ClientSession session)
+    {
+        if (session.Tracking is not { } state || !_trackers.Remove(state, out var tracker))
+            return;
+        session.Tracking = null;
+        Table.Remove(tracker);
+        Broadcasts.Remove(tracker);
+        if (_trackers.Count > 0)
+            return;
+        _views.Observers.Remove(this);
+        ActiveChanged?.Invoke(false);
+    }
+
+    /// <summary>Records that a connection may have cached a key.</summary>
+    internal void Remember(TrackingState reader, ReadOnlySpan<byte> key) => Table.Add(key, _trackers[reader]);
+
+    /// <summary>Tells one connection to drop keys, whether or not they have changed; null for all.</summary>
+    internal void Invalidate(TrackingState reader, IReadOnlyList<byte[]>? keys) => _trackers[reader].Invalidate(keys);
+
+    /// <summary>Attributes the following changes to a connection, for NOLOOP; null for none.</summary>
+    internal void SetWriter(TrackingState? writer) => _writer = writer is null ? null : _trackers[writer];
+
+    private void OnKeyChanged(ReadOnlySpan<byte> storageKey, Tracker? writer)
+    {
+        // The keys of a move are imported or dropped here, but no client has changed them.
+        var groups = _views.Replica.Groups;
+        if (groups.IsRouting && !groups.Owned.ContainsSlot(Slot.Of(storageKey)))
+            return;
+        var key = StorageKey.Parse(storageKey).Key;
+        Table.Invalidate(key, writer);
+        Broadcasts.NoteChange(key, writer);
+    }
+}

@@ -1,0 +1,122 @@
+using System.Text;
+using KvStore.Core.Replication.Consistency;
+
+namespace KvStore.Commands.Sessions;
+
+/// <summary>A pattern of keys, and what may be done with those that match.</summary>
+/// <param name="Pattern">As KEYS takes it.</param>
+/// <param name="Reads">Their values may be read.</param>
+/// <param name="Writes">They may be changed.</param>
+public sealed record KeyPattern(byte[] Pattern, bool Reads, bool Writes)
+{
+    /// <summary>As ACL writes it.</summary>
+    public override string ToString() =>
+        (Reads && Writes ? "~" : Reads ? "%R~" : "%W~") + Encoding.Latin1.GetString(Pattern);
+}
+
+/// <summary>
+/// What is known of a user: how it logs in, and what it may do. Immutable. As text it is the rules that make it of one
+/// that may do nothing, in the words of Redis's ACL: <c>on #hash ~key:* resetchannels -@all +@read</c>.
+/// </summary>
+public sealed record UserRules
+{
+    /// <summary>What stands before the name of a level in the rule that sets <see cref="Level"/>.</summary>
+    internal const string LevelRule = "consistency=";
+
+    /// <summary>A user that was just made: it can't log in, and may do nothing.</summary>
+    public static UserRules None { get; } = new();
+
+    /// <summary>Whether it may log in.</summary>
+    public bool IsOn { get; init; }
+
+    /// <summary>Whether any password is right.</summary>
+    public bool TakesAnyPassword { get; init; }
+
+    /// <summary>Its passwords, of which each is right.</summary>
+    public IReadOnlyList<Credential> Credentials { get; init; } = [];
+
+    /// <summary>The level of its connections that have not chosen one; null for the levels of the node.</summary>
+    public ConsistencyLevel? Level { get; init; }
+
+    /// <summary>The keys that it may use.</summary>
+    public IReadOnlyList<KeyPattern> Keys { get; init; } = [];
+
+    /// <summary>The patterns of channels that it may use.</summary>
+    public IReadOnlyList<byte[]> Channels { get; init; } = [];
+
+    /// <summary>
+    /// What was said of commands, of which the later counts: <c>-@all</c> or <c>+@all</c> first, then commands and
+    /// categories.
+    /// </summary>
+    public IReadOnlyList<string> Commands { get; init; } = ["-@all"];
+
+    /// <summary>
+    /// What it may do besides: a command is allowed where these rules or one selector allow all of it. Of a selector
+    /// only keys, channels and commands count.
+    /// </summary>
+    public IReadOnlyList<UserRules> Selectors { get; init; } = [];
+
+    /// <summary>The commands that follow from it: a bit for each, by its place in the table.</summary>
+    public IReadOnlyList<ulong> Allowed { get; init; } = [];
+
+    /// <summary>Whether it may execute every command.</summary>
+    public bool HasAllCommands { get; init; }
+
+    /// <summary>Whether it may use every key.</summary>
+    public bool HasAllKeys => Keys is [{ Reads: true, Writes: true, Pattern: [(byte)'*'] }];
+
+    /// <summary>Whether it may use every channel.</summary>
+    public bool HasAllChannels => Channels is [[(byte)'*']];
+
+    /// <summary>The patterns of channels that it may use, those of its selectors included.</summary>
+    public IEnumerable<byte[]> AllChannels => Channels.Concat(Selectors.SelectMany(static s => s.Channels));
+
+    /// <summary>Whether there is nothing that it may not do.</summary>
+    public bool IsUnlimited => HasAllCommands && HasAllKeys && HasAllChannels;
+
+    /// <summary>Whether anybody who connects is this user.</summary>
+    public bool IsOpen => IsOn && TakesAnyPassword;
+
+    /// <summary>The keys as ACL writes them.</summary>
+    public string KeyText => string.Join(' ', Keys);
+
+    /// <summary>The channels as ACL writes them.</summary>
+    public string ChannelText => string.Join(' ', Channels.Select(static c => "&" + Encoding.Latin1.GetString(c)));
+
+    /// <summary>What it may execute, as ACL writes it.</summary>
+    public string CommandText => string.Join(' ', Commands);
+
+    /// <summary>True for a command that it may execute.</summary>
+    /// <param name="ordinal">The command's place in the table.</param>
+    public bool Allows(int ordinal) => (Allowed[ordinal >> 6] & (1UL << (ordinal & 63))) != 0;
+
+    /// <summary>The rules.</summary>
+    public override string ToString()
+    {
+        var text = new StringBuilder(IsOn ? "on" : "off");
+        if (TakesAnyPassword)
+            text.Append(" nopass");
+        foreach (var credential in Credentials)
+            text.Append(" #").Append(credential.Text);
+        if (Level is { } level)
+            text.Append(' ').Append(LevelRule).Append(LevelNames.Of(level));
+        AppendPermissions(text.Append(' '));
+        foreach (var selector in Selectors)
+        {
+            selector.AppendPermissions(text.Append(" ("));
+            text.Append(')');
+        }
+        return text.ToString();
+    }
+
+    private void AppendPermissions(StringBuilder text)
+    {
+        if (Keys.Count > 0)
+            text.Append(KeyText).Append(' ');
+        if (!HasAllChannels)
+            text.Append("resetchannels ");
+        if (Channels.Count > 0)
+            text.Append(ChannelText).Append(' ');
+        text.Append(CommandText);
+    }
+}

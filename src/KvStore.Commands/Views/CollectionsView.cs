@@ -1,0 +1,87 @@
+using KvStore.Core.Replication.Facets;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Views;
+
+/// <summary>The collections of one type in one database of a replica.</summary>
+internal sealed class CollectionsView(ReplicaData data, int database, KeyType type) : ICollections
+{
+    private byte[] _name = [];
+
+    /// <inheritdoc/>
+    public int Count(ReadOnlySpan<byte> key) => Members(key).Count;
+
+    /// <inheritdoc/>
+    public MemberList Members(ReadOnlySpan<byte> key)
+    {
+        var members = data.Members(Name(key), out var found);
+        return found == type || found == KeyType.None ? members : throw new WrongTypeException();
+    }
+
+    /// <inheritdoc/>
+    public void FetchAhead(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member) => data.FetchAhead(Name(key, member));
+
+    /// <inheritdoc/>
+    public bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry)
+    {
+        if (data.TryGet(Name(key, member), out entry))
+            return true;
+        // Throws for a key of another type.
+        Members(key);
+        return false;
+    }
+
+    /// <inheritdoc/>
+    public bool Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value)
+    {
+        var name = Name(key, member);
+        if (data.TryGet(name, out var entry))
+        {
+            data.Set(name, value, entry.ExpiresAtMs);
+            return false;
+        }
+        Add(key, member, value);
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value)
+    {
+        var members = Members(key);
+        data.Set(Name(key, member), value, members.ExpiresAtMs);
+    }
+
+    /// <inheritdoc/>
+    public bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member)
+    {
+        if (data.Delete(Name(key, member)))
+            return true;
+        // Throws for a key of another type.
+        Members(key);
+        return false;
+    }
+
+    /// <inheritdoc/>
+    public void Visit<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct
+    {
+        if (Members(key).Count > 0)
+            data.VisitMembers(Name(key), ref visitor);
+    }
+
+    /// <inheritdoc/>
+    public void Replace(
+        ReadOnlySpan<byte> key, IReadOnlyCollection<(byte[] Name, byte[] Value)> members, long expiresAtMs)
+    {
+        WriteLimit.Check(key.Length, members.Count);
+        data.Delete(Name(key));
+        foreach (var (member, value) in members)
+            data.Set(Name(key, member), value, expiresAtMs);
+    }
+
+    // A name is valid until the next one is made.
+    private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key) => new StorageKey(database, key).In(ref _name);
+
+    private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member) =>
+        new StorageKey(database, key, type, member).In(ref _name);
+}

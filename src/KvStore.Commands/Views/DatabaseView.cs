@@ -1,0 +1,134 @@
+using KvStore.Commands.Views.Types;
+using KvStore.Core.Replication.Facets;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Commands.Views;
+
+/// <summary>
+/// One database of a replica. Entries of all databases are in one keyspace, and a <see cref="StorageKey"/> says which
+/// of them a key is in.
+/// </summary>
+internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
+{
+    // Indexed by KeyType.
+    private readonly CollectionsView?[] _collections =
+    [
+        .. Enum.GetValues<KeyType>().Select(t => t.IsCollection() ? new CollectionsView(data, database, t) : null),
+    ];
+
+    private byte[] _name = [];
+
+    /// <inheritdoc/>
+    public long NowMs => data.NowMs;
+
+    public long LatestMs => data.LatestMs;
+
+    /// <inheritdoc/>
+    public int Database => database;
+
+    /// <inheritdoc/>
+    public long Count => data.CountsOf(database).Keys;
+
+    /// <inheritdoc/>
+    public long ExpiringCount => data.CountsOf(database).Expiring;
+
+    /// <inheritdoc/>
+    public long MemoryBytes => data.MemoryBytes;
+
+    /// <inheritdoc/>
+    public ICollections Collections(KeyType type) =>
+        _collections[(int)type] ?? throw new ArgumentOutOfRangeException(nameof(type), type, "Not a collection.");
+
+    /// <inheritdoc/>
+    public void FetchAhead(ReadOnlySpan<byte> key) => data.FetchAhead(Name(key));
+
+    /// <inheritdoc/>
+    public void FetchRecordsAhead() => data.FetchRecordsAhead();
+
+    /// <inheritdoc/>
+    public KeyType TypeOf(ReadOnlySpan<byte> key)
+    {
+        TryGet(key, out _, out var type);
+        return type;
+    }
+
+    /// <inheritdoc/>
+    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry)
+    {
+        if (data.TryGet(Name(key), out entry, out var type))
+            return true;
+        return type != KeyType.None ? throw new WrongTypeException() : false;
+    }
+
+    /// <inheritdoc/>
+    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type) =>
+        data.TryGet(Name(key), out entry, out type);
+
+    /// <inheritdoc/>
+    public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0) =>
+        data.Set(Name(key), value, expiresAtMs);
+
+    /// <inheritdoc/>
+    public bool CopyTo(ReadOnlySpan<byte> source, IKeyspace target, ReadOnlySpan<byte> destination)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        if (data.TryGet(Name(source), out var entry, out var type))
+        {
+            target.Set(destination, entry.Value, entry.ExpiresAtMs);
+            return true;
+        }
+        if (type == KeyType.None)
+            return false;
+        var expiresAtMs = data.ExpiryOfCollection(Name(source));
+        var members = new List<(byte[] Name, byte[] Value)>();
+        foreach (var member in Collections(type).Members(source))
+            members.Add((member.Name.ToArray(), member.Value.ToArray()));
+        target.Store(destination, type, members, expiresAtMs);
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public bool Delete(ReadOnlySpan<byte> key) => data.Delete(Name(key));
+
+    /// <inheritdoc/>
+    public bool TryGetExpiry(ReadOnlySpan<byte> key, out long expiresAtMs)
+    {
+        data.TryGet(Name(key), out var entry, out var type);
+        expiresAtMs = type.IsCollection() ? data.ExpiryOfCollection(Name(key)) : entry.ExpiresAtMs;
+        return type != KeyType.None;
+    }
+
+    /// <inheritdoc/>
+    public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage) => data.TryMeasure(Name(key), out usage);
+
+    /// <inheritdoc/>
+    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => data.SetExpiry(Name(key), expiresAtMs);
+
+    /// <inheritdoc/>
+    public void Flush() => data.FlushDatabase(database);
+
+    /// <inheritdoc/>
+    public void FlushAll() => data.FlushAll();
+
+    /// <inheritdoc/>
+    public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor, RangeSet stops = default)
+        where TVisitor : IKeyVisitor, allows ref struct =>
+        data.ScanKeys(cursor, budget, database, ref visitor, stops);
+
+    /// <inheritdoc/>
+    public ulong NextRandom() => data.NextRandom();
+
+    /// <inheritdoc/>
+    public VersionStamp NextStamp() => data.NextStamp();
+
+    /// <inheritdoc/>
+    public bool MakeRoom() => data.MakeRoom();
+
+    /// <summary>The storage key of a key, valid until the next name is made.</summary>
+    private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key) =>
+        StorageKey.IsPlain(database, key) ? key : EncodedName(key);
+
+    private ReadOnlySpan<byte> EncodedName(ReadOnlySpan<byte> key) => new StorageKey(database, key).In(ref _name);
+}

@@ -1,0 +1,49 @@
+using KvStore.Commands.Views.Statistics;
+
+namespace KvStore.Commands.Views.Settings;
+
+/// <summary>
+/// The settings that say the same on every node: those that describe the store itself, and those that commands have an
+/// effect of. What a node is told comes from the node.
+/// </summary>
+internal static class CommonSettings
+{
+    // What this store does as Redis does with these values, whatever it is told.
+    private static readonly Setting[] Descriptions =
+    [
+        Setting.Fixed("activedefrag", "no"),
+        Setting.Fixed("cluster-enabled", "no"),
+        Setting.Fixed("daemonize", "no"),
+        Setting.Fixed("databases", "16"),
+        Setting.Fixed("hz", "10"),
+        Setting.Fixed("io-threads", "1"),
+        Setting.Fixed("latency-monitor-threshold", "0"),
+        Setting.Fixed("latency-tracking", "no"),
+        Setting.Fixed("lazyfree-lazy-eviction", "no"),
+        Setting.Fixed("lazyfree-lazy-expire", "no"),
+        Setting.Fixed("lazyfree-lazy-server-del", "no"),
+        Setting.Fixed("lazyfree-lazy-user-del", "no"),
+        Setting.Fixed("lazyfree-lazy-user-flush", "no"),
+        Setting.Fixed("maxmemory-clients", "0"),
+        Setting.Fixed("maxmemory-samples", "5"),
+        Setting.Fixed("replica-read-only", "no"),
+        Setting.Fixed("replicaof", ""),
+        Setting.Fixed("requirepass", ""),
+        Setting.Fixed("save", ""),
+        Setting.Fixed("slave-read-only", "no"),
+        Setting.Fixed("slaveof", ""),
+    ];
+
+    /// <summary>The settings of one executor.</summary>
+    public static IEnumerable<Setting> Of(SlowLog slowLog) =>
+    [
+        .. Descriptions,
+        Setting.Number(
+            "slowlog-log-slower-than",
+            -1,
+            long.MaxValue,
+            () => slowLog.ThresholdMicroseconds,
+            v => slowLog.ThresholdMicroseconds = v),
+        Setting.Number("slowlog-max-len", 0, 10_000, () => slowLog.MaxLength, v => slowLog.MaxLength = v),
+    ];
+}

@@ -1,0 +1,75 @@
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Views.Shards;
+
+/// <summary>One group of a <see cref="ShardStatus"/>.</summary>
+/// <param name="Slots">Its entry in the slot map.</param>
+/// <param name="Nodes">Its members, live or not, ordered by name.</param>
+/// <param name="Size">The number of nodes that make it complete.</param>
+public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Nodes, int Size)
+{
+    /// <summary>Its name.</summary>
+    public string Name => Slots.Name;
+
+    /// <summary>The number of slots that it owns.</summary>
+    public int SlotCount => Slots.Owned.Count * RangeSet.SlotsPerRange;
+
+    /// <summary>The number of slots that it will own when the rebalance has ended.</summary>
+    public int TargetSlotCount => Slots.Target.Count * RangeSet.SlotsPerRange;
+
+    /// <summary>The cards of its live nodes.</summary>
+    public IEnumerable<NodeCard> Live => Nodes.Where(static n => n.IsAlive).Select(static n => n.Card);
+
+    /// <summary>The card of its command leader; null if it has none.</summary>
+    public NodeCard? Leader => Live.FirstOrDefault(static n => n.Is(NodeTraits.Leader));
+
+    /// <summary>True if none of its nodes answers clients.</summary>
+    public bool IsDown => !Live.Any(static n => n.Is(NodeTraits.Serving));
+
+    /// <summary>The leader's card, or else the best one known; null if it has no nodes.</summary>
+    public NodeCard? Sample =>
+        Leader ?? Nodes.MaxBy(static n => (n.Card.Is(NodeTraits.Serving), n.IsAlive))?.Card;
+
+    /// <summary>The keys in its slots, in all databases.</summary>
+    public long Keys => Sample?.Keys ?? 0;
+
+    /// <summary>The memory that its data takes on one node.</summary>
+    public long MemoryBytes => Sample?.MemoryBytes ?? 0;
+
+    /// <summary>The lowest <c>kv.limits.memory</c> of its nodes; 0 for no limit.</summary>
+    public long MemoryLimitBytes =>
+        Nodes.Select(static n => n.Card.MemoryLimitBytes).Where(static limit => limit > 0).DefaultIfEmpty().Min();
+
+    /// <summary>Why it cannot take part in a move, as a sentence; null if it can.</summary>
+    public string? Obstacle => Leader switch
+    {
+        null => IsDown ? $"group {Name} has no node that serves" : $"group {Name} has no leader",
+        { Missing: not "" and var missing } =>
+            $"{missing} of group {Name} is away or loading: start it, or remove it with 'kv forget {missing}'",
+        { } leader when !leader.Is(NodeTraits.Eligible) => $"{leader.Name}, the leader of group {Name}, refuses writes",
+        _ => null,
+    };
+
+    /// <summary>Why it must not be given slots, as a sentence; null if it is complete.</summary>
+    public string? Shortfall => Obstacle
+        ?? (Live.Count(static n => n.Is(NodeTraits.Eligible)) is var ready && ready < Size
+            ? $"group {Name} has {ready} of {Size} nodes"
+            : null);
+
+    /// <summary>The keys of a database, if this is not the group of the node that reports.</summary>
+    public DatabaseCounts CountsOf(int database) => Sample?.Databases.ElementAtOrDefault(database) ?? default;
+}
+
+/// <summary>A node of a <see cref="ShardStatus"/>.</summary>
+/// <param name="Card">Its last card.</param>
+/// <param name="IsAlive">Whether it was heard recently.</param>
+public sealed record ShardNode(NodeCard Card, bool IsAlive)
+{
+    /// <summary><c>ready</c>, <c>loading</c> or <c>unreachable</c>.</summary>
+    public string State => !IsAlive ? "unreachable" : Card.Is(NodeTraits.Serving) ? "ready" : "loading";
+
+    /// <summary>Where the other nodes reach it, <c>host:port</c>.</summary>
+    public string Address => Card.Member.Split('@')[^1].Split('#')[0];
+}

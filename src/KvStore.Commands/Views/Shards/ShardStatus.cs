@@ -1,0 +1,156 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Sharding;
+using KvStore.Core.Slots;
+
+namespace KvStore.Commands.Views.Shards;
+
+/// <summary>
+/// The groups and the rebalance as one node sees them, from its slot map and the nodes' cards. Immutable, so any thread
+/// may read it.
+/// </summary>
+public sealed class ShardStatus
+{
+    /// <summary>Creates the status.</summary>
+    /// <param name="map">The slot map.</param>
+    /// <param name="group">The group of the node that reports.</param>
+    /// <param name="nodes">Every node with a card.</param>
+    /// <param name="groupSize">The number of nodes that make a group complete.</param>
+    public ShardStatus(SlotMap map, string group, IReadOnlyList<ShardNode> nodes, int groupSize)
+    {
+        ArgumentNullException.ThrowIfNull(map);
+        (Map, Group) = (map, group);
+        var byGroup = nodes.ToLookup(static n => n.Card.Group, StringComparer.Ordinal);
+        Spares = [.. byGroup[SlotMap.SpareGroup]];
+        Groups =
+        [
+            .. map.Groups.Select(static g => g.Name).Union(byGroup.Select(static g => g.Key), StringComparer.Ordinal)
+                .Where(static name => name != SlotMap.SpareGroup)
+                .OrderBy(static name => name.Length).ThenBy(static name => name, StringComparer.Ordinal)
+                .Select(name => new GroupStatus(map[name], [.. byGroup[name]], groupSize)),
+        ];
+    }
+
+    /// <summary>The newest slot map that the node knows.</summary>
+    public SlotMap Map { get; }
+
+    /// <summary>The group of the node that reports.</summary>
+    public string Group { get; }
+
+    /// <summary>The groups of the map and those that have nodes, ordered so that g9 is before g10.</summary>
+    public IReadOnlyList<GroupStatus> Groups { get; }
+
+    /// <summary>The groups but that of the node that reports.</summary>
+    public IEnumerable<GroupStatus> OtherGroups => Groups.Where(g => g.Name != Group);
+
+    /// <summary>The other groups that own slots and have no node that serves.</summary>
+    public IEnumerable<GroupStatus> Down => OtherGroups.Where(static g => g.SlotCount > 0 && g.IsDown);
+
+    /// <summary>The other groups that own slots and serve, but have no leader.</summary>
+    public IEnumerable<GroupStatus> Leaderless =>
+        OtherGroups.Where(static g => g.SlotCount > 0 && !g.IsDown && g.Leader is null);
+
+    /// <summary>The nodes that wait for a group.</summary>
+    public IReadOnlyList<ShardNode> Spares { get; }
+
+    /// <summary>A member whose slot map is from another cluster; null if there is none.</summary>
+    public string? Stranger { get; private init; }
+
+    /// <summary>True if the cluster has more than one group, or has spares.</summary>
+    public bool HasSeveralGroups => Groups.Count > 1 || Spares.Count > 0;
+
+    /// <summary>True until all slots have moved, and a drained first group has handed the map over.</summary>
+    public bool IsRebalancing => Map.IsRebalancing || Map[Map.FirstGroup].IsDraining;
+
+    /// <summary>The number of slots that have yet to change owner.</summary>
+    public int SlotsLeft => Map.Groups.Sum(static g => g.Target.Without(g.Owned).Count) * RangeSet.SlotsPerRange;
+
+    /// <summary>The report of the node that copies or deletes the keys of the current move.</summary>
+    public MoveReport MoveProgress => Map.Move is not { } move
+        ? MoveReport.None
+        : this[move.DroppedBy ?? move.From].Live
+            .Where(n => move.DroppedBy is null ? n.Replica == move.Sender : n.Is(NodeTraits.Leader))
+            .Select(static n => n.Move)
+            .FirstOrDefault(report => report.Attempt == move.Attempt, MoveReport.None);
+
+    /// <summary>Why the rebalance cannot advance, as a sentence; null if it can, or none is running.</summary>
+    public string? Obstacle => IsRebalancing ? MapObstacle ?? MoveObstacle : null;
+
+    /// <summary>Why the slot map cannot change, as a sentence; null if it can.</summary>
+    public string? MapObstacle
+    {
+        get
+        {
+            var first = this[Map.FirstGroup];
+            var live = first.Live.Count(n => Map.Keepers.Contains(n.ReplicaId));
+            if (Map.Keepers.Count > 0 && live <= Map.Keepers.Count / 2)
+            {
+                return $"group {first.Name} decides the slot map and has no majority: "
+                    + $"{live} of its {Map.Keepers.Count} voters are live";
+            }
+            var damaged = first.Live.Where(n => n.Is(NodeTraits.HasLostVotes) && Map.Keepers.Contains(n.ReplicaId))
+                .Select(static n => n.Name).ToList();
+            if (live < Map.Keepers.Count && live - damaged.Count <= Map.Keepers.Count / 2)
+            {
+                return $"group {first.Name} decides the slot map and needs all of its voters, because "
+                    + $"{string.Join(", ", damaged)} accepted damage: start the others, or 'kv forget' them";
+            }
+            // The first map needs every voter.
+            return first.Leader is null || Map.Keepers.Count == 0 ? first.Obstacle : null;
+        }
+    }
+
+    private string? MoveObstacle
+    {
+        get
+        {
+            if (Map.Move is { } move)
+                return move.DroppedBy is { } group ? this[group].Obstacle : ObstacleBetween(move.From, move.To);
+            var obstacles = Map.IsRebalancing
+                ? RebalancePlanner.Moves(Map.Groups).Select(m => ObstacleBetween(m.From.Name, m.To.Name)).ToList()
+                : [.. Groups.Where(static g => !g.Slots.Owned.IsEmpty).Select(static g => g.Obstacle)];
+            // The rebalancer takes any move, or any heir of the first group, that is possible.
+            return obstacles.Contains(null) ? null : obstacles.FirstOrDefault();
+        }
+    }
+
+    /// <summary>A group's status; one without slots and nodes if there is no such group.</summary>
+    public GroupStatus this[string group] => Groups.FirstOrDefault(g => g.Name == group) ?? new(Map[group], [], 1);
+
+    /// <summary>The status as a replica sees it now. Call it on the store's turn.</summary>
+    public static ShardStatus Of(Replica replica)
+    {
+        ArgumentNullException.ThrowIfNull(replica);
+        var (groups, settings) = (replica.Groups, replica.Administration.Settings);
+        ShardNode[] nodes = [.. groups.Nodes.Select(card => new ShardNode(card, groups.IsAlive(card.Replica)))];
+        return new(groups.Map, groups.Name, nodes, Math.Max(settings.Group.ReplicationFactor, settings.LeastVoters))
+        {
+            Stranger = groups.Stranger,
+        };
+    }
+
+    /// <summary>
+    /// A group's state: <c>drained</c> (its nodes can be stopped), <c>down</c> (no node serves), <c>leaderless</c>,
+    /// <c>draining</c>, <c>incomplete</c> or <c>ready</c>.
+    /// </summary>
+    public string StateOf(GroupStatus group)
+    {
+        ArgumentNullException.ThrowIfNull(group);
+        return IsDrained(group) ? "drained"
+            : group.IsDown ? "down"
+            : group.Leader is null ? "leaderless"
+            : group.Slots.IsDraining ? "draining"
+            : group.Shortfall is not null ? "incomplete"
+            : "ready";
+    }
+
+    // The map that releases a group must be known outside it, or stopping its nodes would lose that map.
+    private bool IsDrained(GroupStatus group) =>
+        group.Slots is { IsDraining: true, Owned.IsEmpty: true }
+        && group.Name != Map.FirstGroup
+        && group.Name != Map.Move?.From
+        && group.Name != Map.Move?.To
+        && Groups.Any(g => !g.Slots.IsDraining && g.Live.Any(n => n.Epoch >= Map.Epoch));
+
+    private string? ObstacleBetween(string donor, string receiver) => this[donor].Obstacle ?? this[receiver].Obstacle;
+}
