@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace KvStore.Protocol.Resp;
 
 /// <content>Replies that another node has written.</content>
@@ -38,48 +36,37 @@ public sealed partial class ReplyWriter
         }
         // Text flattens nested arrays, so the values can be converted one by one.
         while (!reply.IsEmpty)
-            reply = RelayAsText(reply);
+            RelayAsText(ref reply);
     }
 
-    private ReadOnlySpan<byte> RelayAsText(ReadOnlySpan<byte> reply)
+    private void RelayAsText(ref ReadOnlySpan<byte> values)
     {
-        var end = reply.IndexOf("\r\n"u8);
-        if (end < 1)
-            throw new FormatException("A relayed reply is not RESP.");
-        var line = reply[1..end];
-        var rest = reply[(end + 2)..];
-        switch ((char)reply[0])
+        switch (RespValues.Read(ref values, out var text, out var count))
         {
-            case '$':
-                Bulk(rest[..LengthOf(line)]);
-                return rest[(LengthOf(line) + 2)..];
-            case '=':
-                Verbatim(rest["txt:".Length..LengthOf(line)]);
-                return rest[(LengthOf(line) + 2)..];
-            case '*' or '~' or '>':
-                Array(LengthOf(line));
-                break;
-            case '%':
-                Map(LengthOf(line));
-                break;
-            case '-':
-                Error(line);
-                break;
-            case '_':
+            case var type when type == '_' || count < 0:
                 Null();
                 break;
+            case '$':
+                Bulk(text);
+                break;
+            case '=':
+                Verbatim(text["txt:".Length..]);
+                break;
+            case '*' or '~' or '>':
+                Array(count);
+                break;
+            case '%':
+                Map(count);
+                break;
+            case '-':
+                Error(text);
+                break;
             case '#':
-                Boolean(line is [(byte)'t']);
+                Boolean(text is [(byte)'t']);
                 break;
             default:
-                Simple(line);
+                Simple(text);
                 break;
         }
-        return rest;
     }
-
-    private static int LengthOf(ReadOnlySpan<byte> digits) =>
-        AsciiInteger.TryParse(digits, out var length) && length is >= 0 and <= int.MaxValue
-            ? (int)length
-            : throw new FormatException($"A relayed reply has the length '{Encoding.Latin1.GetString(digits)}'.");
 }

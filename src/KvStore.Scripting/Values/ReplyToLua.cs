@@ -5,7 +5,7 @@ using KvStore.Scripting.Native;
 namespace KvStore.Scripting.Values;
 
 /// <summary>
-/// Pushes the reply of a command, as Redis documents it. The bytes are the store's own, and not checked.
+/// Pushes the reply of a command, as Redis documents it.
 /// <code>
 /// + status    { ok = … }          : integer   number              _  null     nil
 /// - error     { err = … }         * array     table               #t boolean  boolean
@@ -19,49 +19,56 @@ internal static class ReplyToLua
     // The stack that one level of nesting takes: two tables, a key, and four values to build an element.
     private const int ValuesPerLevel = 7;
 
-    /// <summary>Pushes one reply, and returns its length. The stack must have room for four values.</summary>
-    public static int Push(LuaStack stack, ReadOnlySpan<byte> reply)
+    /// <summary>Pushes one reply. The stack must have room for four values.</summary>
+    public static void Push(LuaStack stack, ReadOnlySpan<byte> reply) => PushNext(stack, ref reply);
+
+    private static void PushNext(LuaStack stack, ref ReadOnlySpan<byte> values)
     {
-        var end = reply.IndexOf((byte)'\r');
-        var head = reply[1..end];
-        var behind = end + 2;
-        switch (reply[0])
+        var type = RespValues.Read(ref values, out var text, out var count);
+        switch (type)
         {
-            case (byte)':':
-                stack.Push(Number(head));
-                return behind;
-            case (byte)'$':
-                return behind + PushBulk(stack, reply[behind..], (int)Number(head));
-            case (byte)'+':
-                PushRecord(stack, "ok"u8, head);
-                return behind;
-            case (byte)'-':
-                PushRecord(stack, "err"u8, head);
+            case '$' or '*' when count < 0:
+                stack.Push(value: false);
+                break;
+            case ':':
+                stack.Push(Number(text));
+                break;
+            case '$':
+                stack.Push(text);
+                break;
+            case '+':
+                PushRecord(stack, "ok"u8, text);
+                break;
+            case '-':
+                PushRecord(stack, "err"u8, text);
                 stack.Push(value: true);
                 stack.SetField("ignore_error_stats_update"u8);
-                return behind;
-            case (byte)'*' or (byte)'>':
-                return behind + PushArray(stack, reply[behind..], (int)Number(head));
-            case (byte)'%' or (byte)'~':
-                return behind + PushKeyed(stack, reply[behind..], (int)Number(head), isMap: reply[0] == '%');
-            case (byte)'_':
+                break;
+            case '*' or '>':
+                PushArray(stack, ref values, count);
+                break;
+            case '%' or '~':
+                PushKeyed(stack, ref values, count, isMap: type == '%');
+                break;
+            case '_':
                 stack.PushNil();
-                return behind;
-            case (byte)'#':
-                stack.Push(head is [(byte)'t']);
-                return behind;
-            case (byte)',':
+                break;
+            case '#':
+                stack.Push(text is [(byte)'t']);
+                break;
+            case ',':
                 stack.PushTable(0, 1);
-                stack.Push(Double(head));
+                stack.Push(Double(text));
                 stack.SetField("double"u8);
-                return behind;
-            case (byte)'(':
-                PushRecord(stack, "big_number"u8, head);
-                return behind;
-            case (byte)'=':
-                return behind + PushVerbatim(stack, reply.Slice(behind, (int)Number(head))) + 2;
+                break;
+            case '(':
+                PushRecord(stack, "big_number"u8, text);
+                break;
+            case '=':
+                PushVerbatim(stack, text);
+                break;
             default:
-                throw new InvalidOperationException($"A reply begins with '{(char)reply[0]}'.");
+                throw new InvalidOperationException($"A reply begins with '{type}'.");
         }
     }
 
@@ -79,55 +86,35 @@ internal static class ReplyToLua
         stack.SetField(name);
     }
 
-    private static int PushBulk(LuaStack stack, ReadOnlySpan<byte> body, int length)
+    private static void PushArray(LuaStack stack, ref ReadOnlySpan<byte> values, int count)
     {
-        if (length < 0)
-        {
-            stack.Push(value: false);
-            return 0;
-        }
-        stack.Push(body[..length]);
-        return length + 2;
-    }
-
-    private static int PushArray(LuaStack stack, ReadOnlySpan<byte> body, int count)
-    {
-        if (count < 0)
-        {
-            stack.Push(value: false);
-            return 0;
-        }
         stack.MakeRoom(ValuesPerLevel);
         stack.PushTable(count, 0);
-        var at = 0;
         for (var i = 1; i <= count; i++)
         {
-            at += Push(stack, body[at..]);
+            PushNext(stack, ref values);
             stack.SetAt(i);
         }
-        return at;
     }
 
-    private static int PushKeyed(LuaStack stack, ReadOnlySpan<byte> body, int count, bool isMap)
+    private static void PushKeyed(LuaStack stack, ref ReadOnlySpan<byte> values, int count, bool isMap)
     {
         stack.MakeRoom(ValuesPerLevel);
         stack.PushTable(0, 1);
         stack.PushTable(0, count);
-        var at = 0;
         for (var i = 0; i < count; i++)
         {
-            at += Push(stack, body[at..]);
+            PushNext(stack, ref values);
             if (isMap)
-                at += Push(stack, body[at..]);
+                PushNext(stack, ref values);
             else
                 stack.Push(value: true);
             stack.SetPair();
         }
         stack.SetField(isMap ? "map"u8 : "set"u8);
-        return at;
     }
 
-    private static int PushVerbatim(LuaStack stack, ReadOnlySpan<byte> text)
+    private static void PushVerbatim(LuaStack stack, ReadOnlySpan<byte> text)
     {
         stack.PushTable(0, 1);
         stack.PushTable(0, 2);
@@ -136,6 +123,5 @@ internal static class ReplyToLua
         stack.Push(text[..3]);
         stack.SetField("format"u8);
         stack.SetField("verbatim_string"u8);
-        return text.Length;
     }
 }
