@@ -181,12 +181,14 @@ internal sealed class NodeClock
             HoldTime();
     }
 
-    // A node that has started during a jump of all clocks has the wrong time, so it must not sway one that serves.
+    // A node that has started during a jump of all clocks has the wrong time, so a step needs most peers, and only
+    // those that serve count. One slow peer can set a loading replica back, so half of any peers can undo that.
     private bool IsCorrection()
     {
+        var isLenient = !_isServing && StepMs <= _setBackMs + SmallStepMs;
         var heard = _peers.HeardAt(_monotonicMs).ToList();
-        var near = heard.Count(peer => (peer.IsServing || !_isServing) && IsNearWallClock(peer.OriginMs - _originMs));
-        return near > 0 && (_isServing ? 2 * near > heard.Count : 2 * near >= heard.Count);
+        var near = heard.Count(peer => (peer.IsServing || isLenient) && IsNearWallClock(peer.OriginMs - _originMs));
+        return near > 0 && (isLenient ? 2 * near >= heard.Count : 2 * near > heard.Count);
     }
 
     private bool IsNearWallClock(long aheadMs) =>

@@ -114,6 +114,36 @@ public sealed class ClockStepTests
     }
 
     [Fact]
+    public void A_node_that_starts_during_a_jump_of_all_clocks_does_not_confirm_it_to_a_loading_one()
+    {
+        using var cluster = WithKey(1);
+        cluster.Loses = static (_, _, message) => message is TransferChunk;
+        var loading = cluster.Start();
+        cluster.Run(1_000);
+        Step(cluster, 2, StepMs);
+        var newcomer = cluster.StartUnseen();
+        cluster.AheadMs[newcomer] = StepMs;
+        cluster.Join(newcomer);
+        cluster.Run(1_000);
+        (loading.Ready, loading.NowMs).ShouldBe((false, cluster.NowMs));
+
+        cluster.Loses = static (_, _, _) => false;
+        cluster.Run(DelayMs / 2);
+        cluster.Replicas.Select(static r => ReplicaCluster.Get(r, "k")).ShouldBe(["v", "v", "v"]);
+    }
+
+    [Fact]
+    public void A_loading_replica_that_a_slow_peer_has_set_back_returns_to_its_time_with_half_of_its_peers()
+    {
+        var clock = new NodeClock(new ReplicaSettings());
+        clock.Advance(wallMs: 2 * StepMs, monotonicMs: 0);
+        clock.Hear("slow", new(StepMs, StepMs, IsServing: true), isServing: false);
+        clock.NowMs.ShouldBe(StepMs);
+        clock.Hear("right", new(2 * StepMs, 2 * StepMs, IsServing: false), isServing: false);
+        clock.NowMs.ShouldBe(2 * StepMs);
+    }
+
+    [Fact]
     public void A_second_wrong_clock_does_not_confirm_an_old_step_before_the_delay()
     {
         using var cluster = WithKey(3);
