@@ -274,5 +274,5 @@ public sealed partial class Replica : IDisposable
 
     private MoveParts MovePartsOf(Registrations registrations, ClientWrites writes, MapStore maps) => new(
         _context, _contents, writes, new(_context, _clock, _peers, _origins, _stream), Leadership.Causality,
-        new(_context, registrations, _origins, Leadership.Causality), new(_context, _peers), maps, _scheduler);
+        new(_context, registrations, _peers, _origins, Leadership.Causality), new(_context, _peers), maps, _scheduler);
 }

@@ -121,6 +121,42 @@ public sealed class MoveTests
     }
 
     [Theory]
+    [InlineData("g1")]
+    [InlineData("g2")]
+    public void A_fence_is_lifted_when_the_sender_or_the_importer_begins_to_stop(string group)
+    {
+        using var cluster = new GroupCluster(groups: 2);
+        var key = MovingKey();
+        cluster.Set(key, "v");
+        cluster.Net.Loses = static (_, _, message) => message is SlotChunk { IsLast: true };
+        cluster.Plan();
+        cluster.RunUntil(() => !cluster.Map.Fenced.IsEmpty);
+        cluster.Of(group).Single(static r => r.Leadership.IsLeading).Leadership.Declines = true;
+        // The sender is also the rebalancer here, and its successor may need a second ballot.
+        cluster.Net.Run(1_000);
+        cluster.Serving(key).ShouldBe(cluster.Of("g1"));
+
+        cluster.Net.Loses = static (_, _, _) => false;
+        cluster.RunUntil(() => cluster.IsAtRest);
+        cluster.Of("g2").Select(r => ReplicaCluster.Get(r, key)).ShouldBe(["v", "v", "v"]);
+    }
+
+    [Theory]
+    [InlineData("g1-3")]
+    [InlineData("g2-3")]
+    public void A_fence_is_lifted_at_once_when_another_replica_leaves(string name)
+    {
+        using var cluster = new GroupCluster(groups: 2);
+        cluster.Set(MovingKey(), "v");
+        cluster.Net.Loses = static (_, _, message) => message is SlotChunk { IsLast: true };
+        cluster.Plan();
+        cluster.RunUntil(() => !cluster.Map.Fenced.IsEmpty);
+        cluster.Net.Kill(cluster[name]);
+        cluster.Net.Run(100);
+        cluster.Serving(MovingKey()).ShouldBe(cluster.Of("g1"));
+    }
+
+    [Theory]
     [MemberData(nameof(Deaths))]
     public void A_move_survives_a_power_cut_of_any_node_in_any_phase(string victim, MovePhase phase)
     {

@@ -179,7 +179,12 @@ public sealed class Groups
         Decide();
     }
 
-    internal void MemberRemoved(string member) => _directory.Remove(member, Map);
+    internal void MemberRemoved(string member)
+    {
+        _directory.Remove(member, Map);
+        // The card names a missing replica, which lifts a fence.
+        _cards.Hasten();
+    }
 
     internal void LoseVotes() => _store.LoseVotes();
 

@@ -11,7 +11,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// serves. This replica has one role in a move at a time, and so one wait of each kind.
 /// </summary>
 internal sealed class GroupBarrier(
-    ReplicaContext context, Registrations registrations, Origins origins, Causality causality)
+    ReplicaContext context, Registrations registrations, Peers peers, Origins origins, Causality causality)
 {
     private (long Epoch, ulong Registry, VersionVector Writes, IncarnationId[] Open)? _target;
     private VersionVector? _asked;
@@ -97,5 +97,6 @@ internal sealed class GroupBarrier(
         entry.ReplicaId != context.Identity.ReplicaId
         && !(registrations.ReportOf(entry.ReplicaId) is { Status.Ready: true } report
             && report.Status.Replica == entry.Incarnation
+            && peers.Find(entry.Incarnation) is not null
             && context.ElapsedMs - report.ReceivedMs < context.Settings.LeaderTimeoutMs);
 }

@@ -135,7 +135,9 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         }
         if (imported.Stage == MoveStage.Refused)
             return Stop(map, map.Plan with { Error = imported.Error });
-        if (sender is null || importer is null || sent.Stage == MoveStage.Failed || imported.Stage == MoveStage.Failed)
+        // A node that is stopping, refuses writes or has a wrong clock would keep the ranges fenced in vain.
+        if (sender?.Is(NodeTraits.Eligible) != true || importer?.Is(NodeTraits.Eligible) != true
+            || sent.Stage == MoveStage.Failed || imported.Stage == MoveStage.Failed)
             return Enter(map, MovePhase.Aborted);
         var isWhole = sender.Missing.Length == 0 && importer.Missing.Length == 0;
         if (move.Phase == MovePhase.Copying)
