@@ -17,7 +17,7 @@ public sealed class PolledStream : NetworkStream
     /// </summary>
     private const int MaxReadAtOnce = 1024 * 1024;
 
-    private ReadWatch _watch;
+    private SocketWatch _watch;
 
     // So much may be read before the next wait.
     private int _allowance;
@@ -27,14 +27,14 @@ public sealed class PolledStream : NetworkStream
         : base(socket, ownsSocket: true)
     {
         socket.Blocking = false;
-        _watch = new ReadWatch(loop, (int)socket.Handle);
+        _watch = new SocketWatch(loop, (int)socket.Handle);
     }
 
     /// <summary>Waits on another loop from the next read on. Called by the reader, between two reads.</summary>
     public async Task MoveToAsync(PollLoop loop)
     {
         await _watch.CloseAsync();
-        (_watch, _allowance) = (new ReadWatch(loop, (int)Socket.Handle), 0);
+        (_watch, _allowance) = (new SocketWatch(loop, (int)Socket.Handle), 0);
     }
 
     /// <inheritdoc/>
@@ -49,9 +49,8 @@ public sealed class PolledStream : NetworkStream
             cancellationToken.ThrowIfCancellationRequested();
             if (_allowance <= 0)
             {
-                var interruption = cancellationToken.UnsafeRegister(static w => ((ReadWatch)w!).Interrupt(), _watch);
-                await _watch;
-                interruption.Unregister();
+                if (!await _watch.Until(PollEvents.Read, cancellationToken))
+                    throw new OperationCanceledException();
                 _allowance = MaxReadAtOnce;
             }
             if (Receive(buffer.Span) is { } count)

@@ -54,9 +54,8 @@ internal sealed class NodeActor(
         Context.Watch(store);
         if (settings.Gateway is not { } gateway)
             return;
-        var limits = settings.Limits;
-        _gateway = Context.ActorOf(
-            Props.Create(() => new GatewayActor(gateway, limits, store, clients, time, endpoints)), GatewayName);
+        var environment = new GatewayEnvironment(gateway, settings.Limits, store, clients, time);
+        _gateway = Context.ActorOf(Props.Create(() => new GatewayActor(environment, endpoints)), GatewayName);
         Context.Watch(_gateway);
     }
 

@@ -30,8 +30,8 @@ public abstract class ActorBase
     private protected static ActorCell CurrentCell => ActorCell.Current ?? throw new NotSupportedException(
         "There is no active ActorContext, this is most likely due to use of async operations from within this actor.");
 
-    /// <summary>The actor's handler, made a delegate once for all its messages.</summary>
-    internal Receive Behavior { get; }
+    /// <summary>The actor's current handler.</summary>
+    internal Receive Behavior { get; private set; }
 
     internal bool BelongsTo(ActorCell cell) => ReferenceEquals(_cell, cell);
 
@@ -48,6 +48,9 @@ public abstract class ActorBase
 
     /// <summary>Handles a message; false means unhandled.</summary>
     protected abstract bool Receive(object message);
+
+    /// <summary>Replaces the handler from the next message on, until the actor restarts.</summary>
+    protected void Become(Receive receive) => Behavior = receive;
 
     /// <summary>
     /// Publishes <see cref="Event.UnhandledMessage"/>, or stops the actor if a <see cref="Terminated"/> was ignored.

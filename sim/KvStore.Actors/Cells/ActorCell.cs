@@ -45,6 +45,8 @@ internal sealed partial class ActorCell : IActorContext
 
     public IActorRef Self => _self;
 
+    public IActorRef Parent => ParentRef;
+
     public Props Props { get; }
 
     public IActorRef Sender => _sender ?? SystemImpl.DeadLetters;

@@ -36,6 +36,9 @@ public interface IActorContext : IActorRefFactory, ICanWatch
     /// <summary>The actor itself.</summary>
     IActorRef Self { get; }
 
+    /// <summary>Its supervisor.</summary>
+    IActorRef Parent { get; }
+
     /// <summary>How the actor is made.</summary>
     Props Props { get; }
 

@@ -12,12 +12,14 @@ internal sealed class Dispatchers(Config config, MessageDispatcher? supplied, Ac
     private readonly Dictionary<string, string> _byPath = ReadDeployment(config);
 
     /// <summary>The dispatcher of an actor: the deployment's, else the props', else the default one.</summary>
+    /// <remarks>The last element of a deployment's path may be <c>*</c>.</remarks>
     internal MessageDispatcher For(ActorPath path, Props props)
     {
         if (supplied is not null)
             return supplied;
         if (_byPath.Count > 0 && path.Depth > 1 && path.Elements is ["user", ..] elements
-            && _byPath.TryGetValue(ActorPath.FormatPathElements(elements.Skip(1)), out var id))
+            && (_byPath.TryGetValue(ActorPath.FormatPathElements(elements.Skip(1)), out var id)
+                || _byPath.TryGetValue(ActorPath.FormatPathElements(elements.Skip(1).SkipLast(1).Append("*")), out id)))
         {
             return Lookup(id);
         }

@@ -3,7 +3,6 @@ using KvStore.Hocon;
 using KvStore.Host.Configuration;
 using KvStore.Node;
 using KvStore.Node.Disk;
-using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Host.Lifetime;
 
@@ -48,7 +47,7 @@ internal static class ExitReason
                     return (cause.Message, ExitCodes.Data);
                 case FileNotFoundException or DirectoryNotFoundException or UnauthorizedAccessException:
                     return ($"can't read {arguments?.ConfigFile}: {cause.Message}", ExitCodes.Configuration);
-                case SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } or AddressInUseException:
+                case SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse }:
                     return ($"a port is taken: {error.Message} "
                         + "Choose another with --gateway-port or --remoting-port, or 0 for any free port.",
                         ExitCodes.Bind);

@@ -1,33 +1,47 @@
 using KvStore.Protocol.Resp;
-using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Node.Gateway;
 
 /// <summary>
-/// The messages that wait for one connection. Its loop alone writes to the client, so the loop is woken to send them:
-/// the read that it awaits, or else its next one, ends without input. That happens on a thread of the pool, since the
-/// store must neither send nor be run again from within its own turn.
+/// The pushes that wait for one connection. The store calls <see cref="Wake"/> and <see cref="CutOff"/>, and the
+/// connection's actor uses the rest.
 /// </summary>
-internal sealed class ConnectionPushes(ConnectionContext transport, int maxBytes)
-    : PushQueue(maxBytes), IThreadPoolWorkItem
+internal sealed class ConnectionPushes(IActorRef connection, GatewayEnvironment gateway)
+    : PushQueue(gateway.Settings.SubscriberBytes)
 {
-    private volatile bool _isCutOff;
+    /// <summary>Pushes are sent in portions, so that what the client does not take stays where it is counted.</summary>
+    private const int PortionBytes = 64 * 1024;
 
-    /// <inheritdoc/>
-    public override void CutOff()
+    // Since when more than the soft limit waits; null while it does not.
+    private long? _behindSince;
+
+    /// <summary>True from <see cref="PushesQueued"/> until all have been taken.</summary>
+    public bool AreQueued { get; set; }
+
+    private bool IsBehind => Bytes > gateway.Settings.SubscriberSoftBytes;
+
+    /// <summary>Moves the next portion to the empty output of a batch; false if there is none.</summary>
+    public bool TryTakePortion(CommandBatch batch)
     {
-        _isCutOff = true;
-        Wake();
+        if (!AreQueued)
+            return false;
+        BeginTaking();
+        MoveTo(batch.Reply, PortionBytes);
+        AreQueued = Bytes > 0;
+        if (!IsBehind)
+            _behindSince = null;
+        return batch.Output.Length > 0;
     }
 
-    void IThreadPoolWorkItem.Execute()
-    {
-        if (_isCutOff)
-            transport.Abort(new ConnectionAbortedException("Pending messages exceeded kv.limits.subscriber."));
-        else
-            transport.Transport.Input.CancelPendingRead();
-    }
+    /// <summary>Whether the soft limit has been exceeded for too long. Call it with each check of timeouts.</summary>
+    public bool IsBehindForLong() =>
+        IsBehind
+        && gateway.Time.GetElapsedTime(_behindSince ??= gateway.Time.GetTimestamp())
+            > gateway.Settings.SubscriberSoftTime;
 
     /// <inheritdoc/>
-    protected override void Wake() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    public override void CutOff() => connection.Tell(Disconnected.Instance, ActorRefs.NoSender);
+
+    /// <inheritdoc/>
+    protected override void Wake() => connection.Tell(PushesQueued.Instance, ActorRefs.NoSender);
 }

@@ -1,16 +1,17 @@
+using System.Globalization;
 using KvStore.Node.Clients;
 using KvStore.Node.Observation;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Node.Gateway;
 
 /// <summary>
-/// Owns the gateway: binds it, says where it listens, ends connections that wait for too long, and drains it when the
-/// node stops. The bytes of clients do not pass through here: connections Tell the store themselves.
+/// Listens for clients, and supervises a <see cref="ConnectionActor"/> for each, named by its client id. It has them
+/// check their timeouts, and drains them when the node stops.
 /// </summary>
 internal sealed class GatewayActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan DrainPatience = TimeSpan.FromSeconds(3);
     // Nobody is answered any more by a store that has failed: clients are to find another node soon.
     private static readonly TimeSpan FailedPatience = TimeSpan.FromMilliseconds(200);
@@ -18,53 +19,162 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
     // Enough for short jobs. With the waits above, it stays within the 10 s that Docker gives a process to stop.
     private static readonly TimeSpan WorkersPatience = TimeSpan.FromSeconds(2);
 
-    private readonly GatewayServer _server;
-    private readonly ClientRegistry _clients;
-    private readonly TimeProvider _time;
+    private readonly GatewayEnvironment _environment;
     private readonly NodeEndpoints _endpoints;
-    private readonly IActorRef _store;
+    private readonly ClientListener _listener;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly List<IActorRef> _askers = [];
-    private object? _outcome;
+    private readonly Dictionary<IActorRef, IClientTransport> _connections = [];
+    private readonly InputBurst _burst = new();
+    private readonly TaskCompletionSource<Done> _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private object _bound = null!;
+    private long? _warnedOfHttpAt;
 
-    public GatewayActor(
-        GatewaySettings settings,
-        RequestLimits limits,
-        IActorRef store,
-        ClientRegistry clients,
-        TimeProvider time,
-        NodeEndpoints endpoints)
+    public GatewayActor(GatewayEnvironment environment, NodeEndpoints endpoints)
     {
-        _endpoints = endpoints;
-        _store = store;
-        _clients = clients;
-        _time = time;
-        _server = new GatewayServer(settings, limits, store, clients, time, _log);
+        (_environment, _endpoints) = (environment, endpoints);
+        _listener = new ClientListener(Self, environment, _log);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected override void PreStart()
     {
-        _ = _server.StartAsync().PipeTo(Self);
-        Timers.StartPeriodicTimer(SweepConnections.Instance, SweepConnections.Instance, SweepInterval);
-        var shutdown = CoordinatedShutdown.Get(Context.System);
-        var (server, endpoints, store, clients, time) = (_server, _endpoints, _store, _clients, _time);
+        var self = Self;
+        _environment.Clients.CloseWith(id => self.Tell(new KillClient(id), ActorRefs.NoSender));
+        _bound = Bind();
+        Timers.StartPeriodicTimer(CheckTimeouts.Instance, CheckTimeouts.Instance, SweepInterval);
+        AddShutdownTasks();
+    }
+
+    protected override void PostStop()
+    {
+        _listener.Dispose();
+        _drained.TrySetResult(Done.Instance);
+    }
+
+    // A restarted connection would have lost its place in the client's bytes.
+    protected override SupervisorStrategy SupervisorStrategy() =>
+        new OneForOneStrategy(static _ => Directive.Stop, loggingEnabled: true);
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case ClientConnected client:
+                var connection = Context.ActorOf(Props.Create<ConnectionActor>(client, _environment), Name(client.Id));
+                _connections.Add(Context.Watch(connection), client.Transport);
+                break;
+            case Terminated terminated:
+                _connections.Remove(terminated.ActorRef);
+                break;
+            case KillClient kill:
+                Context.Child(Name(kill.Id)).Tell(kill);
+                break;
+            case SpokeHttp http:
+                WarnOfHttp(http.Address);
+                break;
+            case CheckTimeouts:
+                Sweep();
+                break;
+            case GetGateway:
+                Sender.Tell(_bound);
+                break;
+            case StopGateway stop:
+                _listener.Unbind();
+                Timers.StartPeriodicTimer(Drain.Instance, Drain.Instance, ConnectionActor.Quiet / 4);
+                Timers.StartSingleTimer(DrainTimedOut.Instance, DrainTimedOut.Instance, stop.Patience);
+                DrainConnections();
+                break;
+            case Drain:
+                DrainConnections();
+                break;
+            case DrainTimedOut:
+                Timers.Cancel(Drain.Instance);
+                TellAll(Disconnected.Instance);
+                _drained.TrySetResult(Done.Instance);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private static string Name(long id) => id.ToString(CultureInfo.InvariantCulture);
+
+    private object Bind()
+    {
+        try
+        {
+            var bound = _listener.Bind();
+            _endpoints.Local = new LocalGateway(_environment, _listener);
+            (_endpoints.Gateway, _endpoints.Encrypted) = (bound.EndPoint, bound.Encrypted);
+            _log.Info("gateway listens on {0}", bound.EndPoint);
+            if (bound.Encrypted is not null)
+                _log.Info("gateway listens on {0}, with TLS", bound.Encrypted);
+            return bound;
+        }
+        catch (IOException error)
+        {
+            _listener.Unbind();
+            return new Status.Failure(error);
+        }
+    }
+
+    private void Sweep()
+    {
+        // Thousands of idle connections get no message unless one of them can time out.
+        var limitsIdling = _environment.Clients.IdleTimeout > TimeSpan.Zero;
+        foreach (var (connection, transport) in _connections)
+        {
+            if (limitsIdling || transport.IsStalled)
+                connection.Tell(CheckTimeouts.Instance);
+        }
+        // Gives the system back what a burst of large requests has taken.
+        if (_burst.HasEnded(_environment.Clients.TakePeakInputBytes(), GC.GetTotalMemory(forceFullCollection: false)))
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+    }
+
+    private void DrainConnections()
+    {
+        TellAll(Drain.Instance);
+        if (_connections.Count == 0)
+            _drained.TrySetResult(Done.Instance);
+    }
+
+    private void TellAll(object message)
+    {
+        foreach (var connection in _connections.Keys)
+            connection.Tell(message);
+    }
+
+    // A page can open as many connections as it likes, and must not fill the log.
+    private void WarnOfHttp(string address)
+    {
+        if (_warnedOfHttpAt is { } last && _environment.Time.GetElapsedTime(last) < WarningInterval)
+            return;
+        _warnedOfHttpAt = _environment.Time.GetTimestamp();
+        _log.Warning(
+            "closed the connection from {0}: it sent an HTTP request, possibly a cross-protocol attack", address);
+    }
+
+    private void AddShutdownTasks()
+    {
+        var (shutdown, self) = (CoordinatedShutdown.Get(Context.System), Self);
+        var (_, _, store, clients, time) = _environment;
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "drain-workers", async () =>
         {
             if (shutdown.ShutdownReason is NodeFailed || !clients.Sessions.Any(static session => session.IsWorker))
                 return Done.Instance;
-            endpoints.IsDraining = true;
+            _endpoints.IsDraining = true;
             await Task.Delay(WorkersPatience, time);
             return Done.Instance;
         });
-        shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "stop-gateway", async () =>
+        shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "stop-gateway", () =>
         {
-            endpoints.IsStopping = true;
-            using var patience = new CancellationTokenSource(
-                shutdown.ShutdownReason is NodeFailed ? FailedPatience : DrainPatience);
-            await server.StopAsync(patience.Token);
-            return Done.Instance;
+            _endpoints.IsStopping = true;
+            var patience = shutdown.ShutdownReason is NodeFailed ? FailedPatience : DrainPatience;
+            self.Tell(new StopGateway(patience), ActorRefs.NoSender);
+            return _drained.Task.WaitAsync(CancellationToken.None);
         });
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "await-peers", async () =>
         {
@@ -73,48 +183,5 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
                 await Task.WhenAny(store.Ask<Done>(AwaitPeers.Instance, PeersPatience));
             return Done.Instance;
         });
-    }
-
-    protected override void PostStop() => _server.Abort();
-
-    protected override void OnReceive(object message)
-    {
-        switch (message)
-        {
-            case SweepConnections:
-                _server.CheckTimeouts();
-                _server.ReturnMemory();
-                break;
-            case GetGateway:
-                _askers.Add(Sender);
-                Answer();
-                break;
-            case GatewayBound bound:
-                _endpoints.Local = _server.Local;
-                _endpoints.Gateway = bound.EndPoint;
-                _endpoints.Encrypted = bound.Encrypted;
-                _log.Info("gateway listens on {0}", bound.EndPoint);
-                if (bound.Encrypted is not null)
-                    _log.Info("gateway listens on {0}, with TLS", bound.Encrypted);
-                _outcome = bound;
-                Answer();
-                break;
-            case Status.Failure failure:
-                _outcome = failure;
-                Answer();
-                break;
-            default:
-                Unhandled(message);
-                break;
-        }
-    }
-
-    private void Answer()
-    {
-        if (_outcome is null)
-            return;
-        foreach (var asker in _askers)
-            asker.Tell(_outcome);
-        _askers.Clear();
     }
 }

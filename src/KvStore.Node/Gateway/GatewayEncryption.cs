@@ -1,10 +1,8 @@
-using System.IO.Pipelines;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
+using KvStore.Loop;
 
 namespace KvStore.Node.Gateway;
 
@@ -19,17 +17,28 @@ internal static class GatewayEncryption
     // A client that never finishes its handshake must not keep a socket.
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>
-    /// Has the port speak TLS. Kestrel's <c>UseHttps</c> would suspend and resume four nested reads for each request.
-    /// </summary>
-    public static void Encrypt(this ListenOptions listen, GatewayTls tls, TimeProvider time) =>
-        listen.Use(next => transport => ServeAsync(transport, next, tls, time));
-
-    /// <summary>The common name in the certificate that a client has shown; null without one.</summary>
-    public static string? CommonName(ConnectionContext transport) =>
-        transport.Features.Get<ITlsConnectionFeature>()?.ClientCertificate is { } certificate
-            ? CommonName(certificate)
-            : null;
+    /// <summary>Runs the server's side of a handshake. If it fails, closes the connection and returns null.</summary>
+    public static async Task<SslStream?> TryHandshakeAsync(
+        NetworkStream network, GatewayTls tls, TimeProvider time, CancellationToken cancellation)
+    {
+        // The caller accepts other clients.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var (ssl, polled) = (new SslStream(network), network as ClientStream);
+        try
+        {
+            using var timeout = new CancellationTokenSource(HandshakeTimeout, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+            polled?.IsHandshaking = true;
+            await ssl.AuthenticateAsServerAsync(Options(tls), either.Token);
+            polled?.IsHandshaking = false;
+            return ssl;
+        }
+        catch (Exception error) when (error is AuthenticationException or IOException or OperationCanceledException)
+        {
+            await ssl.DisposeAsync();
+            return null;
+        }
+    }
 
     /// <summary>
     /// The one common name of a certificate; null where it has none, or several. No other field takes its place: an
@@ -62,26 +71,6 @@ internal static class GatewayEncryption
         };
     }
 
-    private static async Task ServeAsync(
-        ConnectionContext transport, ConnectionDelegate next, GatewayTls tls, TimeProvider time)
-    {
-        var records = new TlsRecordStream(transport.Transport);
-        await using var ssl = new SslStream(records);
-        try
-        {
-            using var timeout = new CancellationTokenSource(HandshakeTimeout, time);
-            await ssl.AuthenticateAsServerAsync(Options(tls), timeout.Token);
-        }
-        catch (Exception error) when (error is AuthenticationException or IOException or OperationCanceledException)
-        {
-            return;
-        }
-        transport.Features.Set<ITlsConnectionFeature>(
-            new TlsConnectionFeature { ClientCertificate = ssl.RemoteCertificate as X509Certificate2 });
-        transport.Transport = new Plaintext(new TlsReader(ssl, records), new TlsWriter(ssl, records.Output));
-        await next(transport);
-    }
-
     // The system's authorities don't count, and revocation lists would have to be fetched.
     private static bool IsTrusted(X509Certificate2 certificate, X509Chain? sent, X509Certificate2Collection trusted)
     {
@@ -95,6 +84,4 @@ internal static class GatewayEncryption
             chain.ChainPolicy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
         return chain.Build(certificate);
     }
-
-    private sealed record Plaintext(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

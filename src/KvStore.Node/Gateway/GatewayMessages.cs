@@ -2,9 +2,7 @@ using System.Net;
 
 namespace KvStore.Node.Gateway;
 
-/// <summary>
-/// Asks the gateway where it listens; answered with <see cref="GatewayBound"/>, or a failure, when that is known.
-/// </summary>
+/// <summary>Asks the gateway where it listens; answered with <see cref="GatewayBound"/>, or a failure.</summary>
 internal sealed record GetGateway : INoSerializationVerificationNeeded
 {
     public static readonly GetGateway Instance = new();
@@ -15,8 +13,25 @@ internal sealed record GetGateway : INoSerializationVerificationNeeded
 /// <param name="Encrypted">The port for TLS, where it has one of its own.</param>
 internal sealed record GatewayBound(IPEndPoint EndPoint, IPEndPoint? Encrypted) : INoSerializationVerificationNeeded;
 
-/// <summary>The gateway's timer, once a second. A late one only delays a time-out.</summary>
-internal sealed record SweepConnections : INoSerializationVerificationNeeded
+/// <summary>A client has connected and was counted in, and needs an actor.</summary>
+/// <param name="Id">From the registry of clients.</param>
+/// <param name="Transport">Carries its bytes.</param>
+/// <param name="Remote">Its address.</param>
+/// <param name="Local">The address that it connected to.</param>
+/// <param name="CertificateName">The user that its certificate names; null for none.</param>
+/// <param name="IsInProcess">True for a caller in this process, to which cluster mode does not apply.</param>
+internal sealed record ClientConnected(
+    long Id, IClientTransport Transport, EndPoint? Remote, EndPoint? Local, string? CertificateName, bool IsInProcess)
+    : INoSerializationVerificationNeeded;
+
+/// <summary>A connection has closed because its client spoke HTTP. If this is lost, so is a warning.</summary>
+internal sealed record SpokeHttp(string Address) : INoSerializationVerificationNeeded;
+
+/// <summary>The node stops: the gateway drains its connections, and cuts off those left after the patience.</summary>
+internal sealed record StopGateway(TimeSpan Patience) : INoSerializationVerificationNeeded;
+
+/// <summary>The gateway's timer for the end of that patience.</summary>
+internal sealed record DrainTimedOut : INoSerializationVerificationNeeded
 {
-    public static readonly SweepConnections Instance = new();
+    public static readonly DrainTimedOut Instance = new();
 }

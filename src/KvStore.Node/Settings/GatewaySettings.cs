@@ -16,7 +16,7 @@ public enum GatewayTransport
     /// </summary>
     Epoll,
 
-    /// <summary>Kestrel's own transport, on the sockets of .NET and its thread pool.</summary>
+    /// <summary>The sockets of .NET, with the actors on its thread pool.</summary>
     Sockets,
 }
 
@@ -67,7 +67,7 @@ public sealed record GatewaySettings
 
     /// <summary>
     /// <c>kv.gateway.loops</c>: how many threads share the sockets of clients, where <see cref="Transport"/> has loops.
-    /// They read, parse and send at the same time; the store still executes one batch after the other.
+    /// They read and send at the same time; parsing and executing stay on the store's thread.
     /// </summary>
     public int Loops { get; init; } = 1;
 

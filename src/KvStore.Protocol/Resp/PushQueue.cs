@@ -53,14 +53,16 @@ public abstract class PushQueue(long maxBytes)
         return true;
     }
 
-    /// <summary>Takes all messages out into the connection's batch, before the reply that has just begun.</summary>
-    public void MoveTo(ReplyWriter reply)
+    /// <summary>Takes messages out into the connection's batch, before the reply that has just begun.</summary>
+    /// <param name="reply">The batch's writer.</param>
+    /// <param name="portionBytes">It stops once it has taken this much.</param>
+    public void MoveTo(ReplyWriter reply, long portionBytes = long.MaxValue)
     {
         ArgumentNullException.ThrowIfNull(reply);
         if (_messages is null || _messages.IsEmpty)
             return;
         BeginTaking();
-        while (TryTake(out var message))
+        for (; portionBytes > 0 && TryTake(out var message); portionBytes -= message.Length)
             reply.Insert(message);
     }
 

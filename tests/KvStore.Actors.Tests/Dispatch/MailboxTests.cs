@@ -12,6 +12,7 @@ public sealed class MailboxTests : IDisposable
         pooled { type = Dispatcher, throughput = 7 }
         akka.loglevel = OFF
         akka.actor.deployment { "/deployed" { dispatcher = on-caller }, "/parent/child" { dispatcher = on-caller } }
+        akka.actor.deployment { "/wide/*" { dispatcher = on-caller } }
         """;
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
@@ -227,6 +228,9 @@ public sealed class MailboxTests : IDisposable
         DispatcherOf(_system.ActorOf(ScriptActor.Props([]), "third")).ShouldBe(Dispatchers.DefaultId);
         var parent = (LocalActorRef)_system.ActorOf(ScriptActor.Props([]), "parent");
         DispatcherOf(parent.Cell.ActorOf(ScriptActor.Props([]), "child")).ShouldBe("on-caller");
+        var wide = (LocalActorRef)_system.ActorOf(ScriptActor.Props([]), "wide");
+        DispatcherOf(wide).ShouldBe(Dispatchers.DefaultId);
+        DispatcherOf(wide.Cell.ActorOf(ScriptActor.Props([]), "any")).ShouldBe("on-caller");
         Record.Exception(() => _system.ActorOf(ScriptActor.Props([]).WithDispatcher("none")))
             .ShouldBeOfType<ConfigurationException>();
     }

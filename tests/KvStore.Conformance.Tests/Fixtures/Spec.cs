@@ -90,6 +90,8 @@ public sealed class Scripted : UntypedActor, IWithTimers
     public static Props Of(IActorRef diary, SupervisorStrategy? strategy = null) =>
         Props.Create(() => new Scripted(diary, strategy));
 
+    public void Switch(Receive behavior) => Become(behavior);
+
     public void Refuse(object message) => Unhandled(message);
 
     protected override void OnReceive(object message)

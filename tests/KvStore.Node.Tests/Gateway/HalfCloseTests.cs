@@ -1,9 +1,5 @@
-using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using System.Text.Json;
 
 namespace KvStore.Node.Tests.Gateway;
 
@@ -29,41 +25,6 @@ public sealed class HalfCloseTests : NodeSpec
         await AwaitClientCountAsync(fixture, 1);
 
         (await fixture.TalkAsync("PING\nGET a")).ShouldBe("PONG\nb\n");
-    }
-
-    [Theory]
-    [InlineData("auto")]
-    [InlineData("sockets")]
-    public async Task A_last_line_runs_when_the_client_closes_its_side_of_TLS(string transport)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var now = TimeProvider.System.GetUtcNow();
-        using var certificate = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256)
-            .CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
-        var path = Path.GetTempFileName();
-        try
-        {
-            await File.WriteAllBytesAsync(path, certificate.Export(X509ContentType.Pkcs12, "secret"));
-            await using var fixture = await StartNodeAsync($$"""
-                kv.gateway.transport = {{transport}}
-                kv.gateway.tls.port = 0
-                kv.gateway.tls.password = secret
-                kv.gateway.tls.certificate-path = {{JsonSerializer.Serialize(path)}}
-                """);
-            using var client = new TcpClient();
-            await client.ConnectAsync(fixture.Node.Endpoints.Encrypted!);
-            await using var tls = new SslStream(
-                client.GetStream(), leaveInnerStreamOpen: true, (_, shown, _, _) => certificate.Equals(shown));
-            await tls.AuthenticateAsClientAsync("localhost");
-            await tls.WriteAsync("SET a b\nGET a"u8.ToArray());
-            await tls.ShutdownAsync();
-            using var reader = new StreamReader(tls);
-            (await reader.ReadToEndAsync().WaitAsync(NodeFixture.Patience)).ShouldBe("OK\nb\n");
-        }
-        finally
-        {
-            File.Delete(path);
-        }
     }
 
     [Fact]

@@ -59,6 +59,7 @@ public sealed class ReplyGateTests
         Suspend(second);
         Suspend(third);
         Counts().ShouldBe((0, 3, 0, 0));
+        first.Suspensions.ShouldBe(1);
         _gate.TryResume(out _).ShouldBeFalse();
         second.HasWhatItWaitsFor = third.HasWhatItWaitsFor = true;
         _gate.TryResume(out var resumed).ShouldBeTrue();
@@ -206,7 +207,11 @@ public sealed class ReplyGateTests
 
         public bool HasWhatItWaitsFor { get; set; }
 
+        public int Suspensions { get; private set; }
+
         internal override bool MayResume => HasWhatItWaitsFor;
+
+        public override void OnSuspended() => Suspensions++;
 
         public override void OnExecuted(BatchStatus status)
         {

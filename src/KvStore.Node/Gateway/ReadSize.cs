@@ -1,19 +1,22 @@
-namespace KvStore.Node.Polling;
+namespace KvStore.Node.Gateway;
 
 /// <summary>
 /// How much a connection's next read should take, by the length of its requests. A long request that comes in one read
 /// is executed where it lies, while it is in the processor's cache. A deep pipeline of short ones gets no more than a
-/// block in each round, so that other clients do not wait for it. Used on the connection's loop.
+/// block in each round, so that other clients do not wait for it. It is only a hint, and so needs no lock.
 /// </summary>
 internal sealed class ReadSize
 {
+    /// <summary>Holds a client's whole pipeline as a rule: a request that lies in two reads costs a copy.</summary>
+    public const int BlockBytes = 16 * 1024;
+
     /// <summary>About the most that a socket's buffer holds.</summary>
     public const int MaxBytes = 2 * 1024 * 1024;
 
     private long _unfinishedBytes;
     private int _next;
 
-    /// <summary>The connection's code has taken all that was read, in which so many requests have ended.</summary>
+    /// <summary>So many bytes were taken in, and so many requests have ended in them.</summary>
     public void Observe(long bytes, int requests)
     {
         _unfinishedBytes += bytes;
@@ -23,12 +26,12 @@ internal sealed class ReadSize
     }
 
     /// <summary>
-    /// The most bytes that the next read should take; 0 for a block. Only once, because what is read while a command
-    /// waits stays in memory.
+    /// The size of the next read. It exceeds a block only once, because what is read while a command waits stays in
+    /// memory.
     /// </summary>
     public int Take()
     {
-        var bytes = _next > BlockPool.BlockBytes ? _next : 0;
+        var bytes = Math.Max(_next, BlockBytes);
         _next = 0;
         return bytes;
     }

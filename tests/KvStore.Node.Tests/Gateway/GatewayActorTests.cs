@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Reflection;
@@ -6,7 +5,6 @@ using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
@@ -15,25 +13,16 @@ using KvStore.Node.Gateway;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting;
 using KvStore.Scripting.Sandbox;
-using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Node.Tests.Gateway;
 
 /// <summary>The gateway with a store that tells the test which sessions have ended.</summary>
-public sealed class EndedConnectionTests : NodeSpec
+public sealed class GatewayActorTests : NodeSpec
 {
     [Fact]
     public async Task The_store_is_told_of_the_end_of_a_connection_that_it_keeps_something_for_and_of_no_other()
     {
-        var store = Sys.ActorOf(Props.Create(() => new ListeningStore(TestActor)));
-        var server = new GatewayServer(
-            new GatewaySettings { Port = 0 },
-            RequestLimits.Default,
-            store,
-            new ClientRegistry(),
-            TimeProvider.System,
-            Logging.GetLogger(Sys, "gateway"));
-        var endPoint = (await server.StartAsync()).EndPoint;
+        var endPoint = await StartGatewayAsync();
         string[] requests =
         [
             "PING\n",
@@ -48,40 +37,65 @@ public sealed class EndedConnectionTests : NodeSpec
         await TalkAsync(endPoint, "PING\n");
         await ExpectMsgAsync(2L);
         await ExpectMsgAsync(6L);
-        using var patience = new CancellationTokenSource(NodeFixture.Patience);
-        await server.StopAsync(patience.Token);
         HasMessages.ShouldBeFalse();
     }
 
     [Fact]
-    public async Task A_connection_that_is_killed_does_not_end_on_the_thread_of_the_store_that_kills_it()
+    public async Task The_store_is_told_at_once_of_a_client_that_leaves_while_its_command_blocks()
     {
-        using var isKilling = new ThreadLocal<bool>();
-        var input = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline));
-        var transport = new DefaultConnectionContext
+        using var client = new TcpClient();
+        await client.ConnectAsync(await StartGatewayAsync());
+        await client.GetStream().WriteAsync("PING\nXREAD BLOCK 0 STREAMS s $\n"u8.ToArray());
+        (await NodeFixture.ReadAsync(client, 5)).ShouldBe("PONG\n");
+        client.Client.Shutdown(SocketShutdown.Send);
+        await ExpectMsgAsync("1 left");
+    }
+
+    [Fact]
+    public async Task A_connection_that_fails_is_stopped_and_the_others_go_on()
+    {
+        var endPoint = await StartGatewayAsync();
+        using var failing = await WatchKeyAsync(endPoint);
+        using var other = await WatchKeyAsync(endPoint);
+
+        await EventFilter.Exception<ArgumentOutOfRangeException>().ExpectOneAsync(() =>
         {
-            Transport = new Transport(input.Reader, new Pipe().Writer),
-        };
-        var session = new ClientSession(1, "", "", 0);
-        var connection = new ClientConnection(
-            transport,
-            session,
-            RequestLimits.Default,
-            ActorRefs.Nobody,
-            new ClientRegistry(),
-            TimeProvider.System);
-        // Begun on the pool, as Kestrel does: the test's own context would keep it off the thread that kills.
-        var running = Task.CompletedTask;
-        await Task.Run(() => { running = connection.RunAsync(); });
-        var hasEndedWithin = running.ContinueWith(
-            _ => isKilling.Value,
-            CancellationToken.None,
-            TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default);
-        isKilling.Value = true;
-        connection.Kill();
-        isKilling.Value = false;
-        (await hasEndedWithin.WaitAsync(NodeFixture.Patience)).ShouldBeFalse();
+            Sys.ActorSelection("/user/gateway/1").Tell(new Received([], Length: 1));
+            return Task.CompletedTask;
+        });
+
+        await ExpectMsgAsync(1L);
+        await Should.ThrowAsync<IOException>(NodeFixture.ReadToEndAsync(failing));
+        await other.GetStream().WriteAsync("PING\n"u8.ToArray());
+        (await NodeFixture.ReadAsync(other, 5)).ShouldBe("PONG\n");
+        using var later = await WatchKeyAsync(endPoint);
+    }
+
+    [Fact]
+    public async Task A_port_that_is_taken_is_the_answer_to_who_asks_where_the_gateway_listens()
+    {
+        var taken = await StartGatewayAsync();
+        var error = await Should.ThrowAsync<IOException>(StartGatewayAsync("second", taken.Port));
+        error.Message.ShouldStartWith($"The gateway cannot listen on {taken}: ");
+    }
+
+    private async Task<IPEndPoint> StartGatewayAsync(string name = "gateway", int port = 0)
+    {
+        var store = Sys.ActorOf(Props.Create(() => new ListeningStore(TestActor)));
+        var environment = new GatewayEnvironment(
+            new GatewaySettings { Port = port }, RequestLimits.Default, store, new(), TimeProvider.System);
+        var endpoints = new NodeEndpoints();
+        var gateway = Sys.ActorOf(Props.Create(() => new GatewayActor(environment, endpoints)), name);
+        return (await gateway.Ask<GatewayBound>(GetGateway.Instance, NodeFixture.Patience)).EndPoint;
+    }
+
+    private static async Task<TcpClient> WatchKeyAsync(IPEndPoint endPoint)
+    {
+        var client = new TcpClient();
+        await client.ConnectAsync(endPoint);
+        await client.GetStream().WriteAsync("WATCH a\n"u8.ToArray());
+        (await NodeFixture.ReadAsync(client, 3)).ShouldBe("OK\n");
+        return client;
     }
 
     private static async Task TalkAsync(IPEndPoint endPoint, string request)
@@ -93,8 +107,6 @@ public sealed class EndedConnectionTests : NodeSpec
         client.Client.Shutdown(SocketShutdown.Send);
         await stream.CopyToAsync(Stream.Null).WaitAsync(NodeFixture.Patience);
     }
-
-    private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     private sealed class ListeningStore : UntypedActor
     {
@@ -127,9 +139,20 @@ public sealed class EndedConnectionTests : NodeSpec
         protected override void OnReceive(object message)
         {
             if (message is ClientBatch batch)
-                batch.OnExecuted(_dispatcher.Run(batch.Commands, batch.Session));
+                Run(batch);
             else if (message is ClientGone client)
                 _gone.Tell(client.Session.Id);
+            else if (message is ClientLeft left)
+                _gone.Tell($"{left.Session.Id} left");
+        }
+
+        private void Run(ClientBatch batch)
+        {
+            var status = _dispatcher.Run(batch.Commands, batch.Session);
+            if (status == BatchStatus.Suspended)
+                batch.OnSuspended();
+            else
+                batch.OnExecuted(status);
         }
     }
 

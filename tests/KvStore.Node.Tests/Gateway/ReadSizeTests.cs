@@ -1,6 +1,6 @@
-using KvStore.Node.Polling;
+using KvStore.Node.Gateway;
 
-namespace KvStore.Node.Tests.Polling;
+namespace KvStore.Node.Tests.Gateway;
 
 public sealed class ReadSizeTests
 {
@@ -10,7 +10,7 @@ public sealed class ReadSizeTests
     public void A_pipeline_of_short_requests_is_read_a_block_at_a_time()
     {
         _size.Observe(bytes: 16_000, requests: 200);
-        _size.Take().ShouldBe(0);
+        _size.Take().ShouldBe(ReadSize.BlockBytes);
     }
 
     [Fact]
@@ -24,7 +24,7 @@ public sealed class ReadSizeTests
         _size.Take().ShouldBe(ReadSize.MaxBytes);
         _size.Observe(bytes: 10, requests: 1);
         _size.Observe(bytes: 10, requests: 1);
-        _size.Take().ShouldBe(0);
+        _size.Take().ShouldBe(ReadSize.BlockBytes);
     }
 
     [Fact]
@@ -32,6 +32,6 @@ public sealed class ReadSizeTests
     {
         _size.Observe(bytes: 100_000, requests: 1);
         _size.Take().ShouldBe(200_000);
-        _size.Take().ShouldBe(0);
+        _size.Take().ShouldBe(ReadSize.BlockBytes);
     }
 }

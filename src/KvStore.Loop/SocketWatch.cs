@@ -1,0 +1,117 @@
+using System.Runtime.CompilerServices;
+
+namespace KvStore.Loop;
+
+/// <summary>
+/// Lets one reader and one writer await that a socket is ready, and continue on a loop. The socket stays watched while
+/// the reader waits again from there, so a read costs no call to change that.
+/// </summary>
+internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
+{
+    private readonly PollLoop _loop;
+    private readonly int _file;
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // Set by any thread, which then has the loop look at them.
+    private Action? _reader;
+    private Action? _writer;
+    private volatile bool _isInterrupted;
+    private volatile bool _isClosing;
+
+    // Used on the loop only.
+    private PollEvents _watched;
+    private long _name;
+
+    public SocketWatch(PollLoop loop, int file)
+    {
+        _loop = loop;
+        _file = file;
+        loop.Hold();
+    }
+
+    /// <summary>Waits until the socket is ready. The result is false if the wait was interrupted.</summary>
+    /// <param name="events">Either <see cref="PollEvents.Read"/> or <see cref="PollEvents.Write"/>.</param>
+    /// <param name="cancellation">Interrupts this wait, and all that follow.</param>
+    public Wait Until(PollEvents events, CancellationToken cancellation) =>
+        new(this, events, cancellation.UnsafeRegister(static watch => ((SocketWatch)watch!).Interrupt(), this));
+
+    /// <summary>Completes when the file may be closed: the system gives its descriptor to the next one.</summary>
+    public async Task CloseAsync()
+    {
+        _isInterrupted = true;
+        _isClosing = true;
+        _loop.Run(this);
+        await _closed.Task.WaitAsync(CancellationToken.None);
+    }
+
+    /// <inheritdoc/>
+    public void OnReady(PollEvents events)
+    {
+        // An error or a hang-up ends both waits.
+        if (events != PollEvents.Read)
+            Resume(ref _writer);
+        if (events != PollEvents.Write)
+            Resume(ref _reader);
+        Execute();
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>Watches only for what is awaited: anything else would be reported for ever.</remarks>
+    public void Execute()
+    {
+        if (_isInterrupted)
+        {
+            Resume(ref _writer);
+            Resume(ref _reader);
+        }
+        var isClosing = _isClosing;
+        Watch(isClosing
+            ? PollEvents.None
+            : (Volatile.Read(ref _reader) is null ? PollEvents.None : PollEvents.Read)
+                | (Volatile.Read(ref _writer) is null ? PollEvents.None : PollEvents.Write));
+        if (isClosing && _closed.TrySetResult())
+            _loop.Release();
+    }
+
+    private static void Resume(ref Action? waiter) => Interlocked.Exchange(ref waiter, null)?.Invoke();
+
+    private void Interrupt()
+    {
+        _isInterrupted = true;
+        _loop.Post(this);
+    }
+
+    private void Watch(PollEvents wanted)
+    {
+        if (wanted == _watched)
+            return;
+        if (_watched == PollEvents.None)
+            _name = _loop.Watch(_file, wanted, this);
+        else if (wanted == PollEvents.None)
+            _loop.Forget(_file, _name);
+        else
+            _loop.Change(_file, wanted, _name);
+        _watched = wanted;
+    }
+
+    /// <summary>The awaitable of <see cref="Until"/>. It goes through the loop even if the socket is ready.</summary>
+    internal readonly struct Wait(SocketWatch watch, PollEvents events, CancellationTokenRegistration interruption)
+        : INotifyCompletion
+    {
+        public bool IsCompleted => watch._isInterrupted;
+
+        public Wait GetAwaiter() => this;
+
+        public void OnCompleted(Action continuation)
+        {
+            Volatile.Write(ref events == PollEvents.Read ? ref watch._reader : ref watch._writer, continuation);
+            watch._loop.Run(watch);
+        }
+
+        public bool GetResult()
+        {
+            interruption.Unregister();
+            return !watch._isInterrupted;
+        }
+    }
+}

@@ -1,0 +1,193 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
+using KvStore.Engine;
+using KvStore.Loop;
+
+namespace KvStore.Node.Gateway;
+
+/// <summary>
+/// Accepts clients on the gateway's ports, completes their TLS handshakes, and tells the gateway of those that fit
+/// within the limit of clients. On Linux their sockets are dealt out to the loops, of which the first is the store's.
+/// </summary>
+internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment environment, ILoggingAdapter log)
+    : IDisposable
+{
+    // As Redis has it: a client that is gone is noticed within twice the time.
+    private const int KeepAliveRetries = 3;
+
+    /// <summary>So long no connection is accepted when the process has no file descriptors left for one.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    private static readonly byte[] TooManyClients = "-ERR max number of clients reached\r\n"u8.ToArray();
+
+    private readonly GatewaySettings _settings = environment.Settings;
+    private readonly IPAddress _address = AddressOf(environment.Settings);
+    private readonly List<Socket> _sockets = [];
+    private readonly CancellationTokenSource _unbound = new();
+    private volatile bool _isDisposed;
+
+    /// <summary>Binds the ports, and begins to accept.</summary>
+    /// <exception cref="IOException">A port is taken, or the interface is not there.</exception>
+    public GatewayBound Bind()
+    {
+        var tls = _settings.Tls;
+        tls?.Certificates.Failed =
+            error => log.Warning("cannot load the renewed certificate; keeping the old one: {0}", error.Message);
+        var main = Listen(_settings.Port);
+        var encrypted = tls?.Port is { } port ? Listen(port) : null;
+        _ = ListenAsync(main, encrypted, HoldLoops(), _unbound.Token);
+        return new GatewayBound((IPEndPoint)main.LocalEndPoint!, (IPEndPoint?)encrypted?.LocalEndPoint);
+    }
+
+    /// <summary>Closes the ports, and ends the handshakes in progress.</summary>
+    public void Unbind()
+    {
+        _unbound.Cancel();
+        _sockets.ForEach(static socket => socket.Dispose());
+    }
+
+    /// <summary>Hands a client to the gateway, or closes its connection if there are too many. Any thread.</summary>
+    public async Task AdmitAsync(
+        Stream input, Stream output, EndPoint? remote, EndPoint? local, X509Certificate2? shown, NetworkStream? network)
+    {
+        var transport = new StreamTransport(input, output, network);
+        if (!_isDisposed && environment.Clients.TryEnter(out var id))
+        {
+            var name = shown is not null && _settings.Tls is { NamesUsers: true }
+                ? GatewayEncryption.CommonName(shown)
+                : null;
+            gateway.Tell(
+                new ClientConnected(id, transport, remote, local, name, IsInProcess: network is null),
+                ActorRefs.NoSender);
+            return;
+        }
+        try
+        {
+            if (!_isDisposed)
+                await output.WriteAsync(TooManyClients, CancellationToken.None);
+        }
+        catch (IOException)
+        {
+            // The client has gone already.
+        }
+        await transport.CloseAsync(isAbort: false);
+    }
+
+    /// <summary>Unbinds, and refuses callers in this process too.</summary>
+    public void Dispose()
+    {
+        _isDisposed = true;
+        Unbind();
+        _unbound.Dispose();
+    }
+
+    private static IPAddress AddressOf(GatewaySettings settings) =>
+        string.Equals(settings.Host, "localhost", StringComparison.OrdinalIgnoreCase) ? IPAddress.Loopback
+        : IPAddress.TryParse(settings.Host, out var address) ? address
+        : throw new ArgumentException(
+            $"kv.gateway.host is '{settings.Host}'; it must be an IP address (0.0.0.0 for all) or localhost.",
+            nameof(settings));
+
+    // Connections inherit the socket's options.
+    private Socket Listen(int port)
+    {
+        var endPoint = new IPEndPoint(_address, port);
+        try
+        {
+            var socket = new Socket(_address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            _sockets.Add(socket);
+            socket.NoDelay = true;
+            if (_address.Equals(IPAddress.IPv6Any))
+                socket.DualMode = true;
+            KeepAlive(socket, (int)_settings.TcpKeepAlive.TotalSeconds);
+            socket.Bind(endPoint);
+            socket.Listen();
+            return socket;
+        }
+        catch (SocketException error)
+        {
+            throw new IOException($"The gateway cannot listen on {endPoint}: {error.Message}.", error);
+        }
+    }
+
+    // A client whose machine or network is gone sends no end, and an idle connection would never find out.
+    private static void KeepAlive(Socket socket, int seconds)
+    {
+        if (seconds == 0)
+            return;
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Math.Max(seconds / 3, 1));
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveRetries);
+    }
+
+    private PollLoop[] HoldLoops()
+    {
+        var loops = new PollLoop[_settings.Transport != GatewayTransport.Sockets && PollLoop.IsSupported
+            ? _settings.Loops
+            : 0];
+        for (var i = 0; i < loops.Length; i++)
+        {
+            var ofStore = i == 0 ? ActorEngine.LoopOf(environment.Store) : null;
+            ofStore?.Hold();
+            loops[i] = ofStore ?? new PollLoop("kv-loop", environment.Time, LogFailure);
+            loops[i].Spins = _settings.Spins;
+        }
+        return loops;
+    }
+
+    private async Task ListenAsync(Socket main, Socket? encrypted, PollLoop[] loops, CancellationToken unbound)
+    {
+        await Task.WhenAll(
+            AcceptAsync(main, encrypted is null ? _settings.Tls : null, loops, unbound),
+            encrypted is null ? Task.CompletedTask : AcceptAsync(encrypted, _settings.Tls, loops, unbound));
+        Array.ForEach(loops, static loop => loop.Release());
+    }
+
+    private async Task AcceptAsync(Socket listener, GatewayTls? tls, PollLoop[] loops, CancellationToken unbound)
+    {
+        for (var count = 0L; !unbound.IsCancellationRequested; count++)
+        {
+            try
+            {
+                var socket = await listener.AcceptAsync(unbound);
+                var network = loops.Length == 0
+                    ? new NetworkStream(socket, ownsSocket: true)
+                    : new ClientStream(socket, loops[count % loops.Length]);
+                // A refusal is awaited, so that a storm of clients cannot take the last file descriptors.
+                if (tls is null)
+                    await AdmitAsync(network, network, socket.RemoteEndPoint, socket.LocalEndPoint, null, network);
+                else
+                    _ = HandshakeAsync(network, tls, unbound);
+            }
+            catch (SocketException error) when (error.SocketErrorCode == SocketError.TooManyOpenSockets)
+            {
+                await Task.Delay(Pause, environment.Time, CancellationToken.None);
+            }
+            catch (Exception error)
+            {
+                // A socket fails when its client has gone again.
+                if (error is not SocketException && !unbound.IsCancellationRequested)
+                    LogFailure(error);
+            }
+        }
+    }
+
+    private async Task HandshakeAsync(NetworkStream network, GatewayTls tls, CancellationToken unbound)
+    {
+        try
+        {
+            var (remote, local) = (network.Socket.RemoteEndPoint, network.Socket.LocalEndPoint);
+            if (await GatewayEncryption.TryHandshakeAsync(network, tls, environment.Time, unbound) is { } ssl)
+                await AdmitAsync(ssl, ssl, remote, local, ssl.RemoteCertificate as X509Certificate2, network);
+        }
+        catch (Exception error)
+        {
+            LogFailure(error);
+            await network.DisposeAsync();
+        }
+    }
+
+    private void LogFailure(Exception error) => log.Error(error, "a client's connection failed: {0}", error.Message);
+}

@@ -1,0 +1,310 @@
+using System.Runtime.ExceptionServices;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Node.Clients;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Node.Gateway;
+
+/// <summary>
+/// Serves one client: parses its bytes, sends the store a batch of commands, and writes the replies. Only one batch is
+/// in flight, which keeps the replies in order. Input and pushes that arrive meanwhile wait their turn.
+/// <code>
+/// Idle, Subscribed or Draining → Executing (→ Blocked) → Sending → …
+/// </code>
+/// </summary>
+internal sealed class ConnectionActor : ActorBase
+{
+    /// <summary>A draining connection ends after this much silence. A request sent just then would be lost.</summary>
+    public static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(200);
+
+    private readonly GatewayEnvironment _gateway;
+    private readonly IClientTransport _transport;
+    private readonly ConnectionInput _input;
+    private readonly ConnectionPushes _pushes;
+    private readonly ConnectionBatch _batch;
+
+    // Every request passes through these, and a method group would be allocated each time.
+    private readonly Receive _idle;
+    private readonly Receive _executing;
+    private readonly Receive _sending;
+
+    private Next _afterSend;
+    private long _waitingSince;
+    private bool _isDraining;
+    private bool _isClosedInOrder;
+
+    public ConnectionActor(ClientConnected client, GatewayEnvironment gateway)
+    {
+        (_gateway, _transport) = (gateway, client.Transport);
+        (_idle, _executing, _sending) = (Idle, Executing, Sending);
+        _input = new ConnectionInput(_transport, gateway);
+        _pushes = new ConnectionPushes(Self, gateway);
+        var nowMs = gateway.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var session = new ClientSession(client.Id, $"{client.Remote}", $"{client.Local}", nowMs)
+        {
+            CertificateName = client.CertificateName,
+            Pushes = _pushes,
+            DefaultLevels = gateway.Settings.Levels,
+            WantsForwarding = client.IsInProcess,
+            IsSocketClosed = _transport.IsClosedByClient,
+        };
+        _batch = new ConnectionBatch(session, Self, gateway);
+    }
+
+    /// <summary>The step after a send. Pushes and input take turns, so that neither starves the other.</summary>
+    private enum Next
+    {
+        Pushes,
+        Input,
+        RestOfBatch,
+        Close,
+    }
+
+    private ClientSession Session => _batch.Session;
+
+    private CommandBatch Commands => _batch.Commands;
+
+    private TimeSpan Waited => _gateway.Time.GetElapsedTime(_waitingSince);
+
+    protected override void PreStart()
+    {
+        _gateway.Clients.Add(Session);
+        AwaitInput();
+        _transport.Start(Self);
+    }
+
+    protected override void PostStop()
+    {
+        Session.IsGone = true;
+        if (Commands.Count > 0)
+            ReportLeaving();
+        _input.Abandon();
+        _batch.Release();
+        _ = _transport.CloseAsync(isAbort: !_isClosedInOrder);
+    }
+
+    protected override bool Receive(object message) => Idle(message);
+
+    /// <summary>Waits for the client, with nothing left to do.</summary>
+    private bool Idle(object message)
+    {
+        if (TryQueue(message))
+        {
+            ServeInput();
+            return true;
+        }
+        switch (message)
+        {
+            case CheckTimeouts when _gateway.Clients.IdleTimeout is { Ticks: > 0 } timeout && Waited > timeout:
+                _gateway.Clients.CountEnded(EndReason.Idle);
+                Close();
+                return true;
+            case Drain:
+                BeginDraining();
+                Become(Draining);
+                return Draining(message);
+            case KillClient:
+                Close();
+                return true;
+            default:
+                return InAnyState(message);
+        }
+    }
+
+    /// <summary>Idle, but without a timeout: a subscriber may listen for ever.</summary>
+    private bool Subscribed(object message) => message is CheckTimeouts || Idle(message);
+
+    /// <summary>Idle while the node stops. A busy client stays, to learn from an error that it must go.</summary>
+    private bool Draining(object message)
+    {
+        if (message is not Drain)
+            return Idle(message);
+        if (Waited >= Quiet)
+            Close();
+        return true;
+    }
+
+    /// <summary>Waits for the store, which has the batch.</summary>
+    private bool Executing(object message)
+    {
+        switch (message)
+        {
+            case Executed executed:
+                OnExecuted(executed.Status);
+                return true;
+            case CommandBlocked:
+                Become(Blocked);
+                if (Session.IsGone)
+                    ReportLeaving();
+                return true;
+            default:
+                return TryQueue(message) || InAnyState(message);
+        }
+    }
+
+    /// <summary>Waits in a command such as BLPOP, which must not take an element for a client that has left.</summary>
+    private bool Blocked(object message)
+    {
+        var isHandled = message is CommandBlocked || Executing(message);
+        if (message is InputEnded or Drain)
+            ReportLeaving();
+        return isHandled;
+    }
+
+    /// <summary>Waits until the transport has taken the output.</summary>
+    private bool Sending(object message)
+    {
+        switch (message)
+        {
+            case Sent:
+                Commands.Output.Clear();
+                Proceed(_afterSend);
+                return true;
+            case CheckTimeouts when Waited > _gateway.Settings.WriteTimeout:
+                Abort(EndReason.Write);
+                return true;
+            case CheckTimeouts when _pushes.IsBehindForLong():
+                Abort(EndReason.Messages);
+                return true;
+            case KillClient when !_transport.IsStalled:
+                _afterSend = Next.Close;
+                return true;
+            default:
+                return TryQueue(message) || InAnyState(message);
+        }
+    }
+
+    private bool InAnyState(object message)
+    {
+        switch (message)
+        {
+            case Disconnected or KillClient:
+                Context.Stop(Self);
+                return true;
+            case Drain:
+                BeginDraining();
+                return true;
+            case Status.Failure failure:
+                ExceptionDispatchInfo.Throw(failure.Cause);
+                return true;
+            default:
+                return message is CheckTimeouts;
+        }
+    }
+
+    // Notes new work; false for any other message.
+    private bool TryQueue(object message)
+    {
+        switch (message)
+        {
+            case Received received:
+                _input.Add(received);
+                return true;
+            case InputEnded:
+                _input.HasEnded = Session.IsGone = true;
+                return true;
+            case PushesQueued:
+                _pushes.AreQueued = true;
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private void OnExecuted(BatchStatus status)
+    {
+        if (status != BatchStatus.OutputFull)
+            _input.Reset(Commands);
+        var next = status switch
+        {
+            BatchStatus.OutputFull => Next.RestOfBatch,
+            BatchStatus.Close => Next.Close,
+            _ => Next.Pushes,
+        };
+        if (Commands.Output.Length > 0)
+            SendOutput(next);
+        else
+            Proceed(next);
+    }
+
+    private void Proceed(Next next)
+    {
+        if (next == Next.Close)
+            Close();
+        else if (next == Next.RestOfBatch)
+            Execute();
+        else if (next == Next.Pushes && _pushes.TryTakePortion(Commands))
+            SendOutput(Next.Input);
+        else
+            ServeInput();
+    }
+
+    private void ServeInput()
+    {
+        if (_input.TryParse(Commands))
+        {
+            Execute();
+        }
+        else if (_input.IsHttp)
+        {
+            Context.Parent.Tell(new SpokeHttp(Session.Address), Self);
+            Close();
+        }
+        else if (_input.HasEnded)
+        {
+            Close();
+        }
+        else if (_input.CheckLimits(Session) is { } error)
+        {
+            _gateway.Clients.CountEnded(EndReason.Input);
+            Send(error, Next.Close);
+        }
+        else if (_pushes.TryTakePortion(Commands))
+        {
+            SendOutput(Next.Input);
+        }
+        else
+        {
+            AwaitInput();
+        }
+    }
+
+    private void AwaitInput()
+    {
+        _waitingSince = _gateway.Time.GetTimestamp();
+        Become(_isDraining ? Draining : Session.IsListener ? Subscribed : _idle);
+    }
+
+    private void Execute()
+    {
+        Become(_executing);
+        _batch.Submit();
+    }
+
+    private void SendOutput(Next next) => Send(Commands.Output.Bytes.AsMemory(0, Commands.Output.Length), next);
+
+    private void Send(ReadOnlyMemory<byte> bytes, Next next)
+    {
+        (_afterSend, _waitingSince) = (next, _gateway.Time.GetTimestamp());
+        Become(_sending);
+        _gateway.Clients.CountSent(bytes.Length);
+        _transport.Send(bytes);
+    }
+
+    private void BeginDraining() => _isDraining = Session.IsGone = true;
+
+    private void ReportLeaving() => _gateway.Store.Tell(new ClientLeft(Session), ActorRefs.NoSender);
+
+    private void Close()
+    {
+        _isClosedInOrder = true;
+        Context.Stop(Self);
+    }
+
+    private void Abort(EndReason reason)
+    {
+        _gateway.Clients.CountEnded(reason);
+        Context.Stop(Self);
+    }
+}

@@ -1,0 +1,70 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Sessions;
+using KvStore.Node.Clients;
+
+namespace KvStore.Node.Gateway;
+
+/// <summary>
+/// The message in which a connection's commands go to the store. The actor may stop while the store has it, so the
+/// client is counted out by whichever of the two releases it last.
+/// </summary>
+internal sealed class ConnectionBatch(ClientSession session, IActorRef connection, GatewayEnvironment gateway)
+    : ClientBatch(gateway.Limits)
+{
+    // The actor until it stops, and the store while it has the batch.
+    private int _holders = 1;
+
+    /// <inheritdoc/>
+    public override ClientSession Session => session;
+
+    /// <summary>Sends the batch to the store, after any work that its next command has left to be done.</summary>
+    public void Submit()
+    {
+        Interlocked.Increment(ref _holders);
+        if (session.Waiting is IOutsideWork { IsOver: false } work)
+            _ = SubmitAfterAsync(work);
+        else
+            gateway.Store.Tell(this, ActorRefs.NoSender);
+    }
+
+    /// <inheritdoc/>
+    public override void OnExecuted(BatchStatus status) => Return(Executed.With(status));
+
+    /// <inheritdoc/>
+    public override void OnSuspended()
+    {
+        if (session.Waiting is BlockedClient)
+            connection.Tell(CommandBlocked.Instance, ActorRefs.NoSender);
+    }
+
+    /// <summary>Gives up one hold; true if that was the last.</summary>
+    public bool Release()
+    {
+        if (Interlocked.Decrement(ref _holders) > 0)
+            return false;
+        gateway.Clients.Leave(session.Id);
+        if (session.IsRemembered)
+            gateway.Store.Tell(new ClientGone(session), ActorRefs.NoSender);
+        return true;
+    }
+
+    private void Return(object outcome)
+    {
+        if (!Release())
+            connection.Tell(outcome, ActorRefs.NoSender);
+    }
+
+    private async Task SubmitAfterAsync(IOutsideWork work)
+    {
+        try
+        {
+            await OutsideWork.DoAsync(work, gateway.Time);
+            gateway.Store.Tell(this, ActorRefs.NoSender);
+        }
+        catch (Exception error)
+        {
+            Return(new Status.Failure(error));
+        }
+    }
+}

@@ -1,0 +1,104 @@
+using System.Runtime.InteropServices;
+using KvStore.Commands;
+using KvStore.Commands.Sessions;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Node.Gateway;
+
+/// <summary>
+/// The bytes that a connection has received and not yet executed, and their parser. Commands point into the bytes, so
+/// these are kept until the batch is reset. The transport bounds them.
+/// </summary>
+internal sealed class ConnectionInput(IClientTransport transport, GatewayEnvironment gateway)
+{
+    // What Redis takes of a client that has yet to log in: ten arguments of 16 KiB. Few of them could else hold all
+    // that kv.limits.input allows.
+    private const int MaxBytesBeforeLogin = 10 * 16 * 1024;
+
+    private static readonly byte[] NotLoggedIn = "-NOAUTH Authentication required.\r\n"u8.ToArray();
+
+    private static readonly byte[] TooMuchInput =
+        "-ERR too much memory is used by incomplete requests on this node; see kv.limits.input\r\n"u8.ToArray();
+
+    private readonly RequestParser _parser = new(gateway.Limits, StoreCommands.Table);
+    private readonly List<Received> _chunks = [];
+
+    // The chunks that are parsed whole, and the bytes that are of the next.
+    private int _parsedChunks;
+    private int _parsedBytes;
+
+    // What the registry counts for this connection.
+    private long _countedBytes;
+
+    /// <summary>True once the client has ended its input in order.</summary>
+    public bool HasEnded { get; set; }
+
+    /// <summary>True if the client spoke HTTP. Nothing of what it sent may be executed.</summary>
+    public bool IsHttp => _parser.IsHttp;
+
+    public void Add(Received chunk)
+    {
+        gateway.Clients.CountReceived(chunk.Length);
+        _chunks.Add(chunk);
+    }
+
+    /// <summary>Fills an empty batch with the complete commands; false if there are none.</summary>
+    public bool TryParse(CommandBatch batch)
+    {
+        for (; _parsedChunks < _chunks.Count; _parsedChunks++, _parsedBytes = 0)
+        {
+            var (bytes, length) = _chunks[_parsedChunks];
+            _parsedBytes += _parser.Parse(bytes.AsMemory(_parsedBytes, length - _parsedBytes), batch);
+            if (_parsedBytes < length)
+                break;
+        }
+        if (batch.Count == 0)
+        {
+            Reset(batch);
+            if (HasEnded)
+                _parser.Finish(batch);
+        }
+        return batch.Count > 0 && !IsHttp;
+    }
+
+    /// <summary>Empties the batch, and releases the bytes of its commands.</summary>
+    public void Reset(CommandBatch batch)
+    {
+        var requests = batch.Count;
+        batch.Reset();
+        if (_parsedChunks == 0)
+            return;
+        transport.Release(CollectionsMarshal.AsSpan(_chunks)[.._parsedChunks], requests);
+        _chunks.RemoveRange(0, _parsedChunks);
+        _parsedChunks = 0;
+    }
+
+    /// <summary>
+    /// Counts the incomplete request towards the node's limits. If it exceeds one, drops it and returns the error.
+    /// </summary>
+    public byte[]? CheckLimits(ClientSession session)
+    {
+        var more = _parser.HeldBytes - _countedBytes;
+        if (more == 0)
+            return null;
+        _countedBytes += more;
+        var error = !gateway.Clients.TryHold(more, session.IsSpared) ? TooMuchInput
+            : _countedBytes > MaxBytesBeforeLogin && HasToLogIn(session) ? NotLoggedIn
+            : null;
+        // The error may wait for its client, and meanwhile others would be refused for what this one holds.
+        if (error is not null)
+            Abandon();
+        return error;
+    }
+
+    /// <summary>Drops the incomplete request, and counts it out.</summary>
+    public void Abandon()
+    {
+        _parser.Abandon();
+        gateway.Clients.TryHold(-_countedBytes);
+        _countedBytes = 0;
+    }
+
+    private bool HasToLogIn(ClientSession session) =>
+        session.User == User.Anonymous && session.CertificateName is null && gateway.Clients.NeedsLogin();
+}

@@ -1,0 +1,8 @@
+using KvStore.Node.Clients;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Node.Gateway;
+
+/// <summary>The settings and services that the gateway shares with its connections.</summary>
+internal sealed record GatewayEnvironment(
+    GatewaySettings Settings, RequestLimits Limits, IActorRef Store, ClientRegistry Clients, TimeProvider Time);

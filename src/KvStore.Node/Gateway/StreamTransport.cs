@@ -1,0 +1,171 @@
+using System.Buffers;
+using System.Net.Sockets;
+using KvStore.Loop;
+using KvStore.Node.Polling;
+
+namespace KvStore.Node.Gateway;
+
+/// <summary>
+/// Turns a client's streams into messages: those of a socket, of TLS on one, or of pipes in this process. It reads
+/// ahead of the commands, and so notices a client that leaves while its command blocks.
+/// </summary>
+/// <param name="input">From the client. A read of no bytes must wait for input.</param>
+/// <param name="output">To the client; as a rule the same stream.</param>
+/// <param name="network">The socket's stream, which is or lies below the others; null without a socket.</param>
+internal sealed class StreamTransport(Stream input, Stream output, NetworkStream? network)
+    : IClientTransport, IThreadPoolWorkItem
+{
+    /// <summary>Reading pauses while the actor keeps this much. One read must not reach it.</summary>
+    private const int MaxReadAheadBytes = ReadSize.MaxBytes + (256 * 1024);
+
+    /// <summary>A read up to this size is copied, so that a short request does not occupy a whole buffer.</summary>
+    private const int MaxCopiedBytes = 4 * 1024;
+
+    /// <summary>A message's own memory, which counts too, or a trickling client could queue millions.</summary>
+    private const int ChunkOverheadBytes = 64;
+
+    /// <summary>Shorter replies wait for the end of the loop's round, to share the cost of waking the client.</summary>
+    private const int MinImmediateBytes = 16 * 1024;
+
+    private readonly ReadSize _readSize = new();
+    private IActorRef _connection = ActorRefs.Nobody;
+    private ReadOnlyMemory<byte> _unsent;
+    private volatile bool _isStalled;
+    private volatile bool _isClosed;
+
+    // Raised by the reader and lowered by the actor. The reader waits for _room while they are at the bound.
+    private int _heldBytes;
+    private TaskCompletionSource? _room;
+
+    /// <summary>The loop on which the socket is read and written; null for none.</summary>
+    public PollLoop? Loop { get; } = (network as ClientStream)?.Loop;
+
+    /// <inheritdoc/>
+    public bool IsStalled => _isStalled;
+
+    /// <inheritdoc/>
+    public void Start(IActorRef connection)
+    {
+        _connection = connection;
+        _ = ReadAsync();
+    }
+
+    /// <inheritdoc/>
+    public void Release(ReadOnlySpan<Received> chunks, int requests)
+    {
+        var (bytes, held) = (0, 0);
+        foreach (var chunk in chunks)
+        {
+            bytes += chunk.Length;
+            held += chunk.Bytes.Length + ChunkOverheadBytes;
+            if (chunk.Length > MaxCopiedBytes)
+                ArrayPool<byte>.Shared.Return(chunk.Bytes);
+        }
+        _readSize.Observe(bytes, requests);
+        if (Interlocked.Add(ref _heldBytes, -held) < MaxReadAheadBytes && Volatile.Read(ref _room) is not null)
+            Interlocked.Exchange(ref _room, null)?.SetResult();
+    }
+
+    /// <inheritdoc/>
+    public void Send(ReadOnlyMemory<byte> bytes)
+    {
+        _unsent = bytes;
+        if (Loop is null)
+            Execute();
+        else if (bytes.Length < MinImmediateBytes && PollLoop.Current == Loop && !Loop.IsEndingRound)
+            Loop.AtEndOfRound(this);
+        else
+            Loop.Run(this);
+    }
+
+    /// <inheritdoc/>
+    public bool IsClosedByClient() => network is ClientStream polled && polled.IsClosedByClient();
+
+    /// <inheritdoc/>
+    public async Task CloseAsync(bool isAbort)
+    {
+        _isClosed = true;
+        if (network is ClientStream polled)
+            await polled.StopWatchingAsync();
+        if (isAbort)
+            network?.Socket.Close(timeout: 0);
+        await input.DisposeAsync();
+        await output.DisposeAsync();
+    }
+
+    /// <summary>Sends what was put off to the loop.</summary>
+    public void Execute() => _ = WriteAsync();
+
+    private async Task ReadAsync()
+    {
+        try
+        {
+            while (!_isClosed)
+            {
+                // An idle connection has no buffer.
+                _ = await input.ReadAsync(Memory<byte>.Empty);
+                var buffer = ArrayPool<byte>.Shared.Rent(_readSize.Take());
+                var chunk = Chunk(buffer, await input.ReadAsync(buffer));
+                if (chunk.Length == 0)
+                    break;
+                Interlocked.Add(ref _heldBytes, chunk.Bytes.Length + ChunkOverheadBytes);
+                Tell(chunk);
+                if (Volatile.Read(ref _heldBytes) >= MaxReadAheadBytes)
+                    await WaitForRoomAsync();
+            }
+            Tell(InputEnded.Instance);
+        }
+        catch (Exception error)
+        {
+            Fail(error);
+        }
+    }
+
+    private static Received Chunk(byte[] buffer, int length)
+    {
+        if (length > MaxCopiedBytes)
+            return new Received(buffer, length);
+        var copy = buffer.AsSpan(0, length).ToArray();
+        ArrayPool<byte>.Shared.Return(buffer);
+        return new Received(copy, length);
+    }
+
+    private async Task WaitForRoomAsync()
+    {
+        // The reader must not continue within the actor's turn.
+        var room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Interlocked.Exchange(ref _room, room);
+        // The actor may have made room before it could see that the reader waits.
+        if (Volatile.Read(ref _heldBytes) >= MaxReadAheadBytes)
+            await room.Task;
+    }
+
+    private async Task WriteAsync()
+    {
+        try
+        {
+            var writing = output.WriteAsync(_unsent);
+            (_unsent, _isStalled) = (default, !writing.IsCompleted);
+            await writing;
+            _isStalled = false;
+            // More input waits, so the loop's other sockets have their turn first.
+            if (Loop is not null && Volatile.Read(ref _heldBytes) > 0)
+                Loop.Post(new Reminder(_connection, Sent.Instance));
+            else
+                Tell(Sent.Instance);
+        }
+        catch (Exception error)
+        {
+            Fail(error);
+        }
+    }
+
+    private void Fail(Exception error) =>
+        Tell(error is IOException ? Disconnected.Instance : new Status.Failure(error));
+
+    private void Tell(object message)
+    {
+        if (!_isClosed)
+            _connection.Tell(message, ActorRefs.NoSender);
+    }
+}

@@ -1,0 +1,263 @@
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Node.Clients;
+using KvStore.Node.Gateway;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Node.Tests.Gateway;
+
+/// <summary>
+/// One connection without sockets. The test actor is both its store and its client, so the next expected message also
+/// shows that no other came before it.
+/// </summary>
+public sealed class ConnectionActorTests : NodeSpec
+{
+    private static readonly GatewaySettings Settings = new() { SubscriberSoftBytes = 10 };
+
+    private readonly ClientRegistry _clients = new() { MaxClients = 1, MaxInputBytes = 10_000 };
+    private readonly StoppedClock _time = new();
+    private readonly ProbeTransport _transport;
+    private readonly IActorRef _connection;
+
+    public ConnectionActorTests()
+    {
+        _transport = new ProbeTransport(TestActor);
+        _clients.TryEnter(out var id);
+        var client = new ClientConnected(id, _transport, null, null, CertificateName: null, IsInProcess: false);
+        var gateway = new GatewayEnvironment(Settings, RequestLimits.Default, TestActor, _clients, _time);
+        _connection = Sys.ActorOf(Props.Create(() => new ConnectionActor(client, gateway)));
+    }
+
+    [Fact]
+    public async Task Text_becomes_a_batch_of_commands_and_its_replies_become_bytes()
+    {
+        Type("SET name john\nGET na");
+        await AnswerAsync(await ExpectBatchAsync("SET name john"));
+        Type("me\n");
+        await AnswerAsync(await ExpectBatchAsync("GET name"));
+    }
+
+    [Fact]
+    public async Task Commands_that_arrive_while_the_store_has_a_batch_form_the_next_one()
+    {
+        Type("GET a\n");
+        var batch = await ExpectBatchAsync("GET a");
+        Type("GET b\n");
+        Type("GET c\n");
+        await AnswerAsync(batch);
+        await ExpectBatchAsync("GET b", "GET c");
+    }
+
+    [Fact]
+    public async Task A_batch_whose_output_is_full_goes_back_to_the_store_once_that_is_sent()
+    {
+        Type("GET a\nGET b\n");
+        await AnswerAsync(await ExpectBatchAsync("GET a", "GET b"), BatchStatus.OutputFull);
+        (await ExpectBatchAsync("GET a", "GET b")).Commands.Output.Length.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task A_client_that_ends_its_input_gets_every_reply_before_the_connection_closes()
+    {
+        Type("GET a\nGET b");
+        _connection.Tell(InputEnded.Instance);
+        await AnswerAsync(await ExpectBatchAsync("GET a"));
+        await AnswerAsync(await ExpectBatchAsync("GET b"));
+        await ExpectMsgAsync("closed");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_store_is_told_when_a_blocked_client_leaves(bool leavesFirst)
+    {
+        Type("BLPOP q 0\n");
+        var batch = await ExpectBatchAsync("BLPOP q 0");
+        _connection.Tell(leavesFirst ? InputEnded.Instance : CommandBlocked.Instance);
+        _connection.Tell(leavesFirst ? CommandBlocked.Instance : InputEnded.Instance);
+        await ExpectMsgAsync(new ClientLeft(batch.Session));
+        batch.Session.IsGone.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task A_client_counts_towards_the_limit_until_the_store_has_returned_its_batch()
+    {
+        Type("WAIT 1 0\n");
+        var batch = await ExpectBatchAsync("WAIT 1 0");
+        _connection.Tell(Disconnected.Instance);
+        await ExpectMsgAsync(new ClientLeft(batch.Session));
+        await ExpectMsgAsync("reset");
+        _clients.TryEnter(out _).ShouldBeFalse();
+        batch.OnExecuted(BatchStatus.Done);
+        _clients.TryEnter(out _).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Pushes_wait_for_the_batch_and_then_take_turns_with_the_input()
+    {
+        Type("GET a\n");
+        var batch = await ExpectBatchAsync("GET a");
+        var (first, second) = (new string('1', 100_000), new string('2', 100_000));
+        Push(batch, first);
+        Push(batch, second);
+        Type("GET b\n");
+        await AnswerAsync(batch);
+        await ExpectSentAsync(first);
+        await AnswerAsync(await ExpectBatchAsync("GET b"));
+        await ExpectSentAsync(second);
+    }
+
+    [Fact]
+    public async Task A_draining_connection_answers_its_client_until_that_is_quiet()
+    {
+        _connection.Tell(Drain.Instance);
+        Type("GET a\n");
+        var batch = await ExpectBatchAsync("GET a");
+        _time.Advance(ConnectionActor.Quiet);
+        _connection.Tell(Drain.Instance);
+        await AnswerAsync(batch);
+        await AwaitIdleAsync();
+        _time.Advance(ConnectionActor.Quiet);
+        _connection.Tell(Drain.Instance);
+        await ExpectMsgAsync("closed");
+    }
+
+    [Fact]
+    public async Task The_idle_timeout_does_not_count_the_wait_for_the_store()
+    {
+        _clients.IdleTimeout = TimeSpan.FromSeconds(5);
+        Type("GET a\n");
+        var batch = await ExpectBatchAsync("GET a");
+        CheckTimeoutsAfter(TimeSpan.FromSeconds(6));
+        await AnswerAsync(batch);
+        await AwaitIdleAsync();
+        CheckTimeoutsAfter(TimeSpan.FromSeconds(6));
+        await ExpectMsgAsync("closed");
+        _clients.Ended(EndReason.Idle).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_client_that_does_not_take_its_replies_is_reset()
+    {
+        Type("GET a\n");
+        Answer(await ExpectBatchAsync("GET a"), BatchStatus.Done);
+        await ExpectMsgAsync("OK\n");
+        CheckTimeoutsAfter(Settings.WriteTimeout * 2);
+        await ExpectMsgAsync("reset");
+        _clients.Ended(EndReason.Write).ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(false, "closed")]
+    [InlineData(true, "reset")]
+    public async Task A_killed_connection_finishes_a_send_unless_that_waits_for_the_client(bool isStalled, string end)
+    {
+        Type("GET a\n");
+        Answer(await ExpectBatchAsync("GET a"), BatchStatus.Done);
+        await ExpectMsgAsync("OK\n");
+        _transport.IsStalled = isStalled;
+        Type("GET b\n");
+        _connection.Tell(new KillClient(1));
+        _connection.Tell(Sent.Instance);
+        await ExpectMsgAsync(end);
+    }
+
+    [Fact]
+    public async Task An_incomplete_request_beyond_the_limit_is_dropped_before_the_error_is_sent()
+    {
+        Type("SET a " + new string('v', 20_000));
+        (await ExpectMsgAsync<string>()).ShouldContain("kv.limits.input");
+        _clients.InputBytes.ShouldBe(0);
+        _connection.Tell(Sent.Instance);
+        await ExpectMsgAsync("closed");
+    }
+
+    private static void Push(ClientBatch batch, string text) =>
+        batch.Session.Pushes!.TryAdd(Encoding.ASCII.GetBytes(text)).ShouldBeTrue();
+
+    private static void Answer(ClientBatch batch, BatchStatus status)
+    {
+        batch.Commands.Reply.Begin(ReplyFormat.Text);
+        batch.Commands.Reply.Ok();
+        batch.OnExecuted(status);
+    }
+
+    private static string TextOf(CommandBatch batch, int index)
+    {
+        var arguments = batch.ArgumentsOf(in batch[index]);
+        var words = Enumerable.Range(0, arguments.Count).Select(i => Encoding.ASCII.GetString(arguments[i]));
+        return string.Join(' ', words);
+    }
+
+    private void Type(string text) => _connection.Tell(new Received(Encoding.ASCII.GetBytes(text), text.Length));
+
+    private void CheckTimeoutsAfter(TimeSpan delay)
+    {
+        _time.Advance(delay);
+        _connection.Tell(CheckTimeouts.Instance);
+    }
+
+    private async Task<ClientBatch> ExpectBatchAsync(params string[] commands)
+    {
+        var batch = await ExpectMsgAsync<ClientBatch>();
+        Enumerable.Range(0, batch.Commands.Count).Select(i => TextOf(batch.Commands, i)).ShouldBe(commands);
+        return batch;
+    }
+
+    private Task AnswerAsync(ClientBatch batch, BatchStatus status = BatchStatus.Done)
+    {
+        Answer(batch, status);
+        return ExpectSentAsync("OK\n");
+    }
+
+    private async Task ExpectSentAsync(string text)
+    {
+        await ExpectMsgAsync(text);
+        _connection.Tell(Sent.Instance);
+    }
+
+    // The answer shows that it has handled all earlier messages, and still runs.
+    private async Task AwaitIdleAsync()
+    {
+        _connection.Tell(new Identify(1), TestActor);
+        (await ExpectMsgAsync<ActorIdentity>()).Subject.ShouldBe(_connection);
+    }
+
+    private sealed class StoppedClock : TimeProvider
+    {
+        private long _ticks;
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public void Advance(TimeSpan by) => Interlocked.Add(ref _ticks, by.Ticks);
+
+        public override long GetTimestamp() => Interlocked.Read(ref _ticks);
+    }
+
+    /// <summary>Tells the probe what the client would see: text, "closed" or "reset".</summary>
+    private sealed class ProbeTransport(IActorRef probe) : IClientTransport
+    {
+        public bool IsStalled { get; set; }
+
+        public void Start(IActorRef connection)
+        {
+        }
+
+        // A command that still pointed into these would no longer match.
+        public void Release(ReadOnlySpan<Received> chunks, int requests)
+        {
+            foreach (var chunk in chunks)
+                Array.Clear(chunk.Bytes);
+        }
+
+        public void Send(ReadOnlyMemory<byte> bytes) => probe.Tell(Encoding.ASCII.GetString(bytes.Span));
+
+        public bool IsClosedByClient() => false;
+
+        public Task CloseAsync(bool isAbort)
+        {
+            probe.Tell(isAbort ? "reset" : "closed");
+            return Task.CompletedTask;
+        }
+    }
+}
