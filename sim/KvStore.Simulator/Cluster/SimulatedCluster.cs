@@ -151,10 +151,8 @@ internal sealed class SimulatedCluster
         if (!machine.IsRunning)
             return;
         Note(TraceKind.End, machine, 0, "is killed");
-        Ending(machine);
-        machine.Process!.Kill();
+        End(machine);
         machine.Disk?.Kill();
-        _ended.Add(machine.Process);
     }
 
     /// <summary>The machine loses its power, with what is not synced.</summary>
@@ -162,11 +160,7 @@ internal sealed class SimulatedCluster
     {
         Note(TraceKind.End, machine, 1, machine.IsRunning ? "loses its power" : "loses its power, without a process");
         if (machine.IsRunning)
-        {
-            Ending(machine);
-            machine.Process!.Kill();
-            _ended.Add(machine.Process);
-        }
+            End(machine);
         // Where sectors are written in any order the start may find a hole before what is valid. It cuts there, but not
         // where a reply was promised to outlive this: there it asks.
         machine.MayRefuseStart |= machine.Disk?.CutPower() == PowerLoss.Sectors
@@ -224,6 +218,19 @@ internal sealed class SimulatedCluster
     // The first group, unless it has been removed.
     private string? FoundingGroup =>
         _machines.Where(static m => m.IsWanted).Select(static m => m.Group).Min(StringComparer.Ordinal);
+
+    // The process may end in the middle of a turn, which Watch has not seen.
+    private void End(Machine machine)
+    {
+        var process = machine.Process!;
+        while (process.HasAccepted(out var incarnation))
+            Accepted(machine, incarnation);
+        if (process.HasBegunRebuild())
+            RebuildBegun(machine);
+        Ending(machine);
+        process.Kill();
+        _ended.Add(process);
+    }
 
     private NodeSettings SettingsOf(Machine machine)
     {

@@ -195,9 +195,6 @@ internal sealed class Invariants
     {
         if (machine.Process!.Replica is null)
             return;
-        // What the turn that it ends in the middle of has accepted.
-        while (machine.Process.HasAccepted(out var incarnation))
-            TakeDown(machine, incarnation);
         if (machine.Process.HasRecovered)
             Each(machine, i => i.OnEnding(machine));
         _probe.Look(machine);
