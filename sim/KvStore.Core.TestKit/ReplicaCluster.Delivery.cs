@@ -6,6 +6,9 @@ namespace KvStore.Core.TestKit;
 /// <content>What becomes of the messages under way.</content>
 internal sealed partial class ReplicaCluster
 {
+    /// <summary>Hands a message to a replica, or to its owner.</summary>
+    public Action<Replica, PeerMessage> Receives { get; set; } = static (replica, message) => replica.Receive(message);
+
     public void Deliver(int index, bool keep = false)
     {
         var (_, to, message) = UnderWay[index];
@@ -13,7 +16,7 @@ internal sealed partial class ReplicaCluster
             UnderWay.RemoveAt(index);
         if (_replicas.TryGetValue(to, out var replica)
             || (_former.TryGetValue(to, out replica) && _replicas.ContainsValue(replica)))
-            Turn(replica, r => r.Receive(message));
+            Turn(replica, r => Receives(r, message));
     }
 
     /// <summary>Delivers the first message of a kind that is under way to a replica, and nothing else.</summary>

@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Commands.Forwarding;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.TestKit;
@@ -13,7 +12,8 @@ namespace KvStore.Commands.Tests;
 /// </summary>
 internal sealed class TestNodes : IDisposable
 {
-    private readonly List<(TestStore Store, ForwardedExecutor Executor)> _nodes = [];
+    private readonly List<TestHost> _nodes = [];
+    private long _tickedMs;
 
     public TestNodes(ReplicaSettings? settings = null, Func<IScripts>? scripts = null, RequestLimits? limits = null)
     {
@@ -23,8 +23,10 @@ internal sealed class TestNodes : IDisposable
             var store = new TestStore(limits, scripts: scripts?.Invoke(), replica: Cluster.Start());
             Cluster.Run(2_000);
             store.Resp("CONSISTENCY", "CONDITIONAL", "leader");
-            _nodes.Add((store, new ForwardedExecutor(store.Executor)));
+            _nodes.Add(new TestHost(store, Cluster) { Removes = false });
         }
+
+        Cluster.Receives = (replica, message) => _nodes.Find(node => node.Replica == replica)!.Receive(message);
     }
 
     public ReplicaCluster Cluster { get; }
@@ -35,6 +37,8 @@ internal sealed class TestNodes : IDisposable
 
     public TestStore Other => _nodes[2].Store;
 
+    public TestHost HostOf(TestStore store) => _nodes.Find(node => node.Store == store)!;
+
     /// <summary>Sends lines of text as one pipeline, and returns the replies with blanks between the lines.</summary>
     public string Lines(TestStore node, params string[] commands) =>
         Send(node, string.Join('\n', commands) + "\n").TrimEnd('\n').Replace('\n', ' ');
@@ -43,7 +47,7 @@ internal sealed class TestNodes : IDisposable
     public string Send(TestStore node, string input)
     {
         var output = new StringBuilder();
-        Cluster.Turn(node.Replica, _ => output.Append(node.Send(input)));
+        HostOf(node).Turn(() => output.Append(node.Send(input)));
         for (var ticks = 0; node.IsSuspended; ticks++)
         {
             ticks.ShouldBeLessThan(1_000, "the command is never answered");
@@ -51,7 +55,7 @@ internal sealed class TestNodes : IDisposable
             if (node.Session.Waiting is { IsOver: false })
                 Cluster.Tick();
             else
-                Cluster.Turn(node.Replica, _ => output.Append(node.Resume()));
+                HostOf(node).Turn(() => output.Append(node.Resume()));
         }
         return output.ToString();
     }
@@ -63,22 +67,11 @@ internal sealed class TestNodes : IDisposable
     {
         do
         {
+            var hasTicked = _tickedMs != Cluster.NowMs;
+            _tickedMs = Cluster.NowMs;
             Cluster.DeliverAll();
-            foreach (var (store, executor) in _nodes.Where(n => Cluster.Replicas.Contains(n.Store.Replica)))
-            {
-                Cluster.Turn(store.Replica, replica =>
-                {
-                    store.Executor.Blocked.Tick();
-                    store.Dispatcher.ServeWaiters();
-                    while (replica.Leadership.TryTake(out var request))
-                    {
-                        if (executor.Run(request) is { } reply)
-                            replica.Leadership.Answer(request, reply);
-                    }
-                    while (executor.Served.TryDequeue(out var served))
-                        replica.Leadership.Answer(served.Request, served.Reply);
-                });
-            }
+            foreach (var node in _nodes.Where(node => Cluster.Replicas.Contains(node.Replica)))
+                node.Turn(hasTicked ? node.Tick : node.Store.Executor.Blocked.Tick);
         }
         while (Cluster.UnderWay.Count > 0);
     }

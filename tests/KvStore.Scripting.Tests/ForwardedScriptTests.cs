@@ -25,7 +25,7 @@ public sealed class ForwardedScriptTests : IDisposable
         Eval("return redis.call('incr', 'shop:n')").ShouldBe(":1\r\n");
         Eval("return redis.call('incr', 'bank')").ShouldContain("can't access at least one of the keys");
         Eval("return redis.call('del', 'shop:n')").ShouldContain("can't run this command");
-        _nodes.Leader.Replica.Status.Counters.ForwardsRun.ShouldBe(3);
+        _nodes.Leader.Replica.Leadership.Forwards.Run.ShouldBe(3);
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class ForwardedScriptTests : IDisposable
 
         Eval("return redis.call('incr', 'n')").ShouldContain("MISCONF the disk is full");
         Eval("return redis.call('exists', 'n')").ShouldBe(":0\r\n");
-        _nodes.Leader.Replica.Status.Counters.ForwardsRun.ShouldBe(0);
+        _nodes.Leader.Replica.Leadership.Forwards.Run.ShouldBe(0);
     }
 
     [Theory]

@@ -117,7 +117,7 @@ class Messages:
         """See MutationFormats.cs and EntryRecord.cs."""
         key = b"kept:%d" % self.random.randrange(50)
         record = struct.pack("<BQB", 0, self.clock + self.random.randrange(1000), len(key)) + key + b"\x06forged"
-        head = struct.pack("<BQqi", 5, self.origin, self.random.randrange(1, 1000), 1)
+        head = struct.pack("<BQqii", PEER_VERSION, self.origin, self.random.randrange(1, 1000), 0, 1)
         return self.random.choice(ACTORS[:3:2]), payload(PEER, "M", head + record)
 
     def for_store(self):

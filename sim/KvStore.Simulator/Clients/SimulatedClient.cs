@@ -46,6 +46,9 @@ internal sealed class SimulatedClient(
 
     private void Next()
     {
+        // A watch would keep its link to the leader open.
+        if (!IsActive && _next is not null)
+            Leave();
         if (!IsActive)
             return;
         if (_machine?.Process is { IsStopping: true } || (plan.UsesLeader && random.Next(RoundsPerNode) == 0))
@@ -55,7 +58,8 @@ internal sealed class SimulatedClient(
             queue.After(Reconnect, Next);
             return;
         }
-        var round = _next ?? (plan.UsesLeader ? workload.DrawRound(number, _machine!.Clock.NowMs) : DrawRound());
+        var round = _next
+            ?? (plan.UsesLeader ? workload.DrawRound(number, _machine!.Clock.NowMs, plan.TakesLocks) : DrawRound());
         _next = round.Next;
         foreach (var command in round.Commands)
             _waiting.Enqueue(history.Call(number, _machine!, command));

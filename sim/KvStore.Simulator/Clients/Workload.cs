@@ -16,10 +16,14 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
 
     private CollectionCommands Collections => field ??= new(plan, _ingredients);
 
+    private LockCommands Locks => field ??= new(_ingredients);
+
     /// <summary>The next round of a client at level leader.</summary>
-    public Round DrawRound(int client, long nowMs)
+    public Round DrawRound(int client, long nowMs, bool takesLocks = false)
     {
         (_ingredients.Client, _ingredients.NowMs) = (client, nowMs);
+        if (takesLocks)
+            return Locks.DrawRound();
         return plan.Collections
             ? _ingredients.InOneSlot(Collections.DrawRound)
             : Leader.DrawRound(() => Draw(client, nowMs));

@@ -22,6 +22,7 @@ internal sealed class Connection : ClientBatch
     private readonly Func<TimeSpan> _delay;
     private readonly Queue<(byte[] Replies, BatchStatus Status)> _underWay = new();
     private bool _isBroken;
+    private bool _isExecuting;
 
     /// <summary>Connects.</summary>
     /// <param name="queue">The runtime's events.</param>
@@ -68,6 +69,7 @@ internal sealed class Connection : ClientBatch
     public void Send(ReadOnlyMemory<byte> requests)
     {
         _process.OpenBatches++;
+        _isExecuting = true;
         _queue.After(_delay(), () => Execute(requests), _process.Lifetime);
     }
 
@@ -77,6 +79,7 @@ internal sealed class Connection : ClientBatch
         _isBroken = true;
         Replied = null;
         Broken = null;
+        Release();
     }
 
     /// <summary>Lets the node know that the client has gone, as the end of a socket's input does.</summary>
@@ -107,6 +110,15 @@ internal sealed class Connection : ClientBatch
         }
         Commands.Reset();
         _process.OpenBatches--;
+        _isExecuting = false;
+        Release();
+    }
+
+    // As a real connection does, once its client has left and its batch is back.
+    private void Release()
+    {
+        if (_isBroken && !_isExecuting && Session.IsRemembered)
+            _queue.After(_delay(), () => _process.Store.Tell(new ClientGone(Session), sender: null), _process.Lifetime);
     }
 
     private void Execute(ReadOnlyMemory<byte> requests)

@@ -151,7 +151,7 @@ internal sealed class NodeProcess
     public bool HasOrphanedWaiters()
     {
         var before = _orphanedWaiters;
-        _orphanedWaiters = Replica?.Status.Counters.OrphanedWaiters ?? before;
+        _orphanedWaiters = Replica?.Leadership.Forwards.OrphanedWaiters ?? before;
         return _orphanedWaiters > before;
     }
 

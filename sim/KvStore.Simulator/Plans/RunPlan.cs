@@ -80,6 +80,20 @@ internal sealed record RunPlan
     /// <summary>True if commands may run on another node than their client's, for either reason.</summary>
     [JsonIgnore]
     public bool Forwards => Workload.UsesLeader || Groups > 1;
+
+    /// <summary>More clients, which pass data on under locks in calm runs of groups at level one.</summary>
+    [JsonIgnore]
+    public WorkloadPlan? LockClients =>
+        this is { IsCalm: true, Groups: > 1, Workload: { Level: ConsistencyLevel.One, OneNode: false } }
+            ? Workload with
+            {
+                Clients = 3,
+                Think = TimeSpan.FromMilliseconds(30),
+                Level = ConsistencyLevel.Leader,
+                HasDefaultLevels = true,
+                TakesLocks = true,
+            }
+            : null;
 }
 
 /// <summary>What clients do in a run.</summary>
@@ -115,6 +129,10 @@ internal sealed record WorkloadPlan
 
     /// <summary>True if clients use the other collections; with <see cref="Fields"/>, large ones.</summary>
     public bool Collections { get; init; }
+
+    /// <summary>True for <see cref="RunPlan.LockClients"/>.</summary>
+    [JsonIgnore]
+    public bool TakesLocks { get; init; }
 
     /// <summary>The number of hash tags that keys are spread over; 0 if keys have none.</summary>
     public int Tags { get; init; }

@@ -44,6 +44,8 @@ internal sealed class Simulation
         var workload = new Workload(plan.Workload, streams.Clients);
         for (var i = 0; i < plan.Workload.Clients; i++)
             _clients.Add(new SimulatedClient(i, plan.Workload, workload, _cluster, _queue, streams.Clients, _history));
+        for (var i = 0; i < plan.LockClients?.Clients; i++)
+            _clients.Add(new(_clients.Count, plan.LockClients, workload, _cluster, _queue, streams.Clients, _history));
         _view = new RunView(plan, _cluster, _history, _queue, streams.Checks, Coverage);
         _invariants = new Invariants(_view, options.Invariant);
         if (options.Output is { } output)

@@ -1,17 +1,16 @@
-using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
-using KvStore.Commands.Forwarding;
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Users;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Leading;
-using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Dispatch;
 
 /// <summary>Suspends a batch at a blocking command, and answers the command when its wait is over.</summary>
-internal sealed class BlockedCommands(CommandExecutor executor, MapWaits waits)
+internal sealed class BlockedCommands(BlockedClients blocked, Replica replica)
 {
     /// <summary>Queues the command that has just run here and found nothing to take.</summary>
     public void Wait(Waiter waiter, ref CommandContext context)
@@ -20,7 +19,7 @@ internal sealed class BlockedCommands(CommandExecutor executor, MapWaits waits)
         context.Waiter = null;
         waiter.NeedsLeader =
             spec.Writes && CommandLevels.Of(spec, context.Arguments, session.Levels) == ConsistencyLevel.Leader;
-        context.Suspend(executor.Blocked.Wait(session, waiter));
+        context.Suspend(blocked.Wait(session, waiter));
     }
 
     /// <summary>Answers the batch's current command; null if it must be admitted again, at another node.</summary>
@@ -44,48 +43,58 @@ internal sealed class BlockedCommands(CommandExecutor executor, MapWaits waits)
             context.Reply.Relay(reply);
             return Verdict.Answered;
         }
-        return client.Call?.Outcome switch
-        {
-            ForwardOutcome.Answered when ForwardFormat.EpochIfNotServed(client.Call.Reply.Span) is { } epoch =>
-                AnswerUnserved(client, ref context) ?? waits.AfterBounce(client.Call.Leader, epoch, ref context),
-            ForwardOutcome.Answered => Relay(client.Call, ref context),
-            ForwardOutcome.Unknown => Verdict.Refuse(Errors.LeaderLost),
-            _ => AnswerUnserved(client, ref context),
-        };
+        return AnswerUnserved(client, ref context);
     }
 
-    private Verdict Relay(ForwardedCall call, ref CommandContext context)
+    /// <summary>
+    /// Passes on the verdict for a blocking command, unless a lost leader may have served it. Running it again, or an
+    /// error that says that it did not run, would then hide the loss of an element.
+    /// </summary>
+    public Verdict ResolveDoubt(Verdict verdict, ref readonly CommandContext context)
     {
-        var reply = new ForwardedRun(call, commands: 1, startedAt: 0).TakeReply();
-        if ((RunStatus)call.Reply.Span[0] == RunStatus.Refused)
-            return Verdict.Refuse(Encoding.Latin1.GetString(reply));
-        context.Session.ForwardedWrites.Note(call.Leader, call.LeaderNumber);
-        context.Reply.Relay(reply);
-        if (context.Reply.HasError)
-            executor.CountError(context.Reply);
-        return Verdict.Answered;
+        var (remote, client) = (context.Session.Remote, context.Session.Waiting as BlockedClient);
+        if ((remote?.Doubt ?? client?.Doubt) is not { } doubt
+            || verdict.Kind is VerdictKind.Wait or VerdictKind.Answered)
+            return verdict;
+        remote?.Doubt = null;
+        client?.Doubt = null;
+        return verdict.Kind == VerdictKind.Run && !MayHaveServed(doubt, in context)
+            ? verdict
+            : Verdict.Refuse(Errors.LeaderLost);
+    }
+
+    private bool MayHaveServed(Doubt doubt, ref readonly CommandContext context)
+    {
+        if (doubt.Group != replica.Groups.Name)
+            return true;
+        foreach (var i in KeyAccess.KeysOf(context.Spec, context.Arguments))
+        {
+            var key = new StorageKey(context.Session.Database, context[i]).ToArray();
+            if (replica.Leadership.MayHaveWritten(doubt.Leader, doubt.Number, key))
+                return true;
+        }
+
+        return false;
     }
 
     private Verdict? AnswerUnserved(BlockedClient client, ref CommandContext context)
     {
-        switch (executor.Blocked.EndOf(client))
+        switch (blocked.EndOf(client))
         {
             case WaitEnd.Timeout:
                 context.Reply.NullArray();
                 return Verdict.Answered;
             case WaitEnd.Error:
                 return Verdict.Refuse(Errors.Unblocked);
-            // A guest hands the command back, and its gateway knows why it was withdrawn.
-            case WaitEnd.Gone when context.Server.Stopping || context.Session.Guest is not null:
+            // A remote session hands the command back, and its caller knows why it was withdrawn.
+            case WaitEnd.Gone when context.Server.Stopping || context.Session.Remote is not null:
                 return Verdict.Refuse(Errors.Stopping);
             case WaitEnd.Gone:
                 // As in Redis, neither this command nor those after it get a reply.
                 context.Session.Closing = true;
                 return Verdict.Answered;
             default:
-                return client is { IsBlocked: false, Call.Outcome: ForwardOutcome.NotApplied }
-                    ? Verdict.Refuse(Errors.NoLeader)
-                    : null;
+                return null;
         }
     }
 }

@@ -1,8 +1,8 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
-using KvStore.Commands.Forwarding;
-using KvStore.Commands.Routing;
+using KvStore.Commands.Remote;
+using KvStore.Commands.Remote.Caller;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core;
@@ -23,17 +23,13 @@ public sealed class CommandDispatcher(CommandExecutor executor)
     private readonly QuorumPhases _quorum = new(executor);
     private readonly TrackedCommands _tracked = new(executor);
     private readonly WaiterRunner _waiters = new(executor);
+    private readonly BlockedCommands _blocked = new(executor.Blocked, executor.Views.Replica);
 
     /// <summary>Runs the commands that are admitted.</summary>
     public CommandExecutor Executor => executor;
 
-    internal MapWaits MapWaits { get; } = new(executor);
-
-    internal Router Router => field ??= new(executor, MapWaits);
-
-    private Forwarder Forwarder => field ??= new(executor, MapWaits);
-
-    private BlockedCommands Blocked => field ??= new(executor, MapWaits);
+    /// <summary>Runs commands on other nodes, and theirs on this one.</summary>
+    public RemoteExecution Remote { get; } = new(executor);
 
     /// <summary>True while keys have changed whose waiters <see cref="ServeWaiters"/> has not run yet.</summary>
     public bool HasReadyWaiters => _waiters.HasReady;
@@ -55,7 +51,6 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         session.LastActiveAtMs = _views.Databases[0].NowMs;
         if (session.Closing)
         {
-            session.Forwarded?.Call.IsCancelled = true;
             executor.Blocked.Check(session);
             return Close(batch);
         }
@@ -67,7 +62,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
             if (session.Waiting is null)
             {
                 session.UpdateLevels();
-                (session.IsCaughtUp, session.ExtraBarriers) = (false, 0);
+                (session.IsCaughtUp, session.ExtraBarriers, session.DeletesOnLeader) = (false, 0, false);
             }
             session.Quorum?.BeginBatch();
         }
@@ -105,7 +100,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
     {
         var session = context.Session;
         var isResumed = session.Waiting is not null;
-        var state = _admission.ReadState(isResumed);
+        var state = _admission.ReadState(hasStarted: isResumed || session.Remote is { IsClosed: false });
         while (batch.Next < batch.Count)
         {
             if (batch.Output.Length >= executor.Limits.MaxOutputBytes)
@@ -156,22 +151,24 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         context.Spec = spec;
         context.Session.LastCommand = spec.Name;
         var waiting = context.Session.Waiting;
-        var resumed = context.Session.Routes is not null && Router.Resume(batch, ref context) is { } routed ? routed
+        var resumed = context.Session.Routes is not null && Remote.Replies.Resume(batch, ref context) is { } relayed
+            ? relayed
             : waiting is Removal removal ? RemovalRunner.Resume(removal, ref context)
-            : context.Session.Forwarded is { } run ? Forwarder.Resume(run, ref context)
-            : waiting is BlockedClient client ? Blocked.Resume(client, batch, ref context)
+            : waiting is BlockedClient client ? _blocked.Resume(client, batch, ref context)
             : null;
         var verdict = resumed ?? _admission.Decide(spec, ref context, in state);
         if (spec.Has(CommandFlags.Blocking))
             verdict = WorkerDrain.Admit(verdict, ref context);
         if (verdict.Kind != VerdictKind.Run)
             verdict = InvolveOtherNodes(verdict, batch, ref context);
+        if (spec.Has(CommandFlags.Blocking))
+            verdict = _blocked.ResolveDoubt(verdict, in context);
         switch (verdict.Kind)
         {
             case VerdictKind.Run:
                 executor.Call(spec, ref context);
                 if (context.Waiter is { } waiter)
-                    Blocked.Wait(waiter, ref context);
+                    _blocked.Wait(waiter, ref context);
                 break;
             case VerdictKind.Queue:
                 context.Session.Transaction!.Add(spec, context.Arguments, spec.MaxWrittenBytes(context.Arguments));
@@ -200,12 +197,11 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         verdict = verdict.Kind switch
         {
             VerdictKind.AskVoters => _quorum.Read(batch, ref context),
-            VerdictKind.Forward => Forwarder.Start(batch, ref context),
-            VerdictKind.Route => Router.Start(batch, ref context),
+            VerdictKind.ToLeader or VerdictKind.ToGroups => Remote.Router.Start(verdict.Kind, batch, ref context),
             _ => verdict,
         };
-        // The gateway of a guest tries another node instead.
-        return context.Session.Guest is not null && verdict.Error is Errors.Loading or Errors.Stopping
+        // The caller of a remote session tries another node instead.
+        return context.Session.Remote is not null && verdict.Error is Errors.Loading or Errors.Stopping
             ? Router.HandBack(ref context)
             : verdict;
     }
@@ -270,7 +266,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         batch.Reply.Rollback();
         batch.Next--;
         executor.Counters.Processed--;
-        if (context.Session.Guest is { HasStopped: true })
+        if (context.Session.Remote is { HasStopped: true })
         {
             context.Session.Waiting = null;
             return BatchStatus.Done;

@@ -25,7 +25,7 @@ internal static class PipelineErrors
     {
         var session = context.Session;
         // A refusal discards a transaction as a whole, and cluster clients repeat only the refused commands.
-        if (session.Transaction is not null || session.Guest is not null || context.Reply.Format == ReplyFormat.Text
+        if (session.Transaction is not null || session.Remote is not null || context.Reply.Format == ReplyFormat.Text
             || context.IsClusterClient)
             return error;
         var isUnsafe = error is Errors.Loading or Errors.Stopping
@@ -38,7 +38,7 @@ internal static class PipelineErrors
     // has already sent to other nodes.
     private static bool IsLoadingUnsafe(CommandBatch batch, ref readonly CommandContext context) =>
         batch is { Next: 1, IsContinuation: false }
-            ? context.Session is { Routes.HasReplies: true } or { Forwarded: not null }
+            ? context.Session.Routes is { HasReplies: true }
             : context.Session.LibraryName.StartsWith("redis-py", StringComparison.Ordinal);
 
     // Not only the batch's first command: a proxy may have joined several pipelines.

@@ -49,7 +49,7 @@ internal sealed class Admission(
         if (session.Transaction is { } transaction && spec.Role == TransactionRole.Queued)
             return DecideOnQueueing(spec, context.Arguments, session, transaction, in state);
         // This node's memory and disk do not matter to a command that another group runs.
-        var isRouted = (_groups.IsActive || spec.Has(CommandFlags.NamesNode))
+        var isRouted = (_groups.IsActive || session.Remote is not null || spec.Has(CommandFlags.NamesNode))
             && IsRouted(spec, context.Arguments, session);
         if ((isRouted ? state.ClosedTo(spec) : RefusalByNode(spec, in state)) is { } refusal)
             return Verdict.Refuse(refusal);
@@ -59,14 +59,14 @@ internal sealed class Admission(
             return Verdict.Wait;
         }
         if (isRouted)
-            return new Verdict(VerdictKind.Route);
+            return new Verdict(VerdictKind.ToGroups);
         var level = LevelOf(spec, context.Arguments, session);
         if (CommandLevels.RefusalAt(level, spec, context.Arguments) is { } unsupported)
             return Verdict.Refuse(unsupported, spec.Role);
         if (removals.Count > 0 && level <= ConsistencyLevel.Leader && WaitsForRemoval(spec, ref context))
             return Verdict.Wait;
         if (level == ConsistencyLevel.Leader)
-            return views.Replica.Leadership.IsLeading ? Verdict.Run : new Verdict(VerdictKind.Forward);
+            return views.Replica.Leadership.IsLeading ? Verdict.Run : new Verdict(VerdictKind.ToLeader);
         return level == ConsistencyLevel.One ? Verdict.Run : new Verdict(VerdictKind.AskVoters);
     }
 
@@ -75,7 +75,13 @@ internal sealed class Admission(
     public ConsistencyLevel LevelOf(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         spec.DeletesKeys && MustDeleteOnLeader(arguments, session)
             ? ConsistencyLevel.Leader
-            : CommandLevels.Of(spec, arguments, session.Levels);
+            : CommandLevels.Of(spec, arguments, session);
+
+    /// <summary>Whether a later command of a pipeline passes the checks that only its client's node makes.</summary>
+    public bool MaySendAhead(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        spec.Accepts(arguments.Count)
+        && !pause.Holds(spec, session)
+        && (session.User.MayDoAll || views.Users.FindRefusal(spec, arguments, session.User) is null);
 
     /// <summary>The removal that locks a key of a command, or one of a script's KEYS; null if none.</summary>
     public Removal? RemovalLocking(CommandSpec spec, RequestArguments arguments)
@@ -163,10 +169,10 @@ internal sealed class Admission(
     }
 
     private bool IsRouted(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        !placement.RunsHere(spec, arguments, session)
-        || (session.Guest is { } guest
-            ? guest.IsFull && session.Waiting is null && session.Forwarded is null
-            : placement.NeedsGuests(spec, arguments, session));
+        (_groups.IsActive && !placement.RunsHere(spec, arguments, session))
+        || (session.Remote is { } remote
+            ? (remote.IsFull && session.Waiting is null) || (spec.MayWrite && !remote.HasLease)
+            : placement.NeedsOtherNodes(spec, arguments, session));
 
     private bool WaitsForRemoval(CommandSpec spec, ref CommandContext context)
     {

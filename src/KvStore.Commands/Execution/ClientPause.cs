@@ -57,7 +57,7 @@ internal sealed class ClientPause(TimeProvider time)
         // Redis keeps CLIENT UNPAUSE waiting too, so that a pause can't be ended that is too long.
         return (!_isForWrites || MayWrite(spec, session))
             && (session.Waiting is null or Held)
-            && session.Guest is null
+            && session.Remote is null
             && spec.Name != "client|unpause";
     }
 

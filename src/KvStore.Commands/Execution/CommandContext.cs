@@ -92,9 +92,6 @@ public ref struct CommandContext
     internal readonly TopologyNode? MasterForClient =>
         IsClusterClient ? ClusterTopology.OwnMaster(Replica.Groups) : null;
 
-    /// <summary>True for a nested command that a follower has forwarded outside of any transaction or script.</summary>
-    internal bool IsForwardedAlone { get; init; }
-
     internal CommandExecutor Executor { get; }
 
     internal readonly RequestArguments Arguments => _arguments;

@@ -115,15 +115,12 @@ public sealed partial class CommandExecutor
             CountFailure(statistics, context.Reply);
     }
 
-    /// <summary>Runs a blocking command that no batch dispatches: a forwarded one, or one whose key is ready.</summary>
+    /// <summary>Runs a blocked command again, because its key is ready.</summary>
     internal void CallBlocking(ref CommandContext context)
     {
         try
         {
-            if (context.IsRepeated)
-                Invoke(context.Spec, ref context);
-            else
-                Call(context.Spec, ref context);
+            Invoke(context.Spec, ref context);
             if (context.Reply.HasError)
                 CountFailure(Statistics[context.Spec.Ordinal], context.Reply);
         }

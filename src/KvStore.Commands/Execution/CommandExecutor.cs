@@ -8,6 +8,7 @@ using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Commands.Views.Types;
 using KvStore.Core;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -20,6 +21,7 @@ namespace KvStore.Commands.Execution;
 public sealed partial class CommandExecutor
 {
     private ICommandObserver[] _observers = [];
+    private RangeSet _owned;
 
     /// <summary>Creates the executor of one store.</summary>
     /// <param name="table">The commands. Batches come from parsers that look names up in the same table.</param>
@@ -48,6 +50,8 @@ public sealed partial class CommandExecutor
             Setting.Number(
                 "acllog-max-len", 0, IUsers.MaxLogLength, () => views.Users.LogLength, v => views.Users.LogLength = v),
         ]);
+        _owned = views.Replica.Groups.Owned;
+        views.Replica.Groups.MapChanged += (_, _) => OnMapChanged();
         SlowLog.ThresholdChanged = TimeNextCalls;
         Statistics = [.. table.WithSubcommands.Select(static c => new CommandStatistics(c.Name))];
     }
@@ -64,7 +68,7 @@ public sealed partial class CommandExecutor
     /// <summary>This node's connections that are in a blocking command.</summary>
     public BlockedClients Blocked { get; }
 
-    /// <summary>The blocking commands that wait on this node, whichever gateway they came from.</summary>
+    /// <summary>The blocking commands that wait on this node, whichever node they came from.</summary>
     internal WaitQueues Waiters { get; }
 
     /// <summary>The large removals that are being written in slices.</summary>
@@ -127,7 +131,7 @@ public sealed partial class CommandExecutor
         session.Watch = null;
     }
 
-    /// <summary>Whether a watched key has changed, or is in another group. Expires keys that are due.</summary>
+    /// <summary>Whether a watched key has changed, or is watched on another node. Expires keys that are due.</summary>
     internal bool IsWatchBroken(ClientSession session)
     {
         if (session.Watch is not { IsBroken: false, RemoteNumber: 0 } watch)
@@ -152,7 +156,7 @@ public sealed partial class CommandExecutor
     internal void RemoveObserver(ICommandObserver observer) =>
         _observers = [.. _observers.Where(o => o != observer)];
 
-    /// <summary>Tells the observers of a command that the leader has run for a connection.</summary>
+    /// <summary>Tells the observers of a command that another node has run for a connection.</summary>
     internal void NoteRelayed(CommandSpec spec, RequestArguments arguments, ClientSession session, ReplyWriter reply)
     {
         if (_observers.Length == 0)
@@ -168,12 +172,9 @@ public sealed partial class CommandExecutor
     /// <param name="arguments">Its arguments, the name included.</param>
     /// <param name="reply">Receives exactly one value, which is an error if the command throws.</param>
     /// <param name="session">The connection for which it runs.</param>
-    /// <param name="isAlone">As <see cref="CommandContext.IsForwardedAlone"/>; a removal writes no reply.</param>
-    internal void CallNested(
-        CommandSpec spec, RequestArguments arguments, ReplyWriter reply, ClientSession session, bool isAlone = false)
+    internal void CallNested(CommandSpec spec, RequestArguments arguments, ReplyWriter reply, ClientSession session)
     {
-        var context =
-            new CommandContext(this, session, reply) { Spec = spec, IsNested = true, IsForwardedAlone = isAlone };
+        var context = new CommandContext(this, session, reply) { Spec = spec, IsNested = true };
         context.Point(arguments);
         var outer = reply.BeginNested();
         try
@@ -201,7 +202,7 @@ public sealed partial class CommandExecutor
         Running.Resume();
     }
 
-    /// <summary>Writes the leader's reply to one command of a transaction.</summary>
+    /// <summary>Writes another node's reply to one command of a transaction.</summary>
     internal void RelayNested(ReadOnlySpan<byte> relayed, ref CommandContext context)
     {
         var outer = context.Reply.BeginNested();
@@ -263,6 +264,17 @@ public sealed partial class CommandExecutor
             Statistics[spec.Ordinal].Calls += context.IsRepeated ? 0 : 1;
             CountFailure(Statistics[spec.Ordinal], context.Reply);
         }
+    }
+
+    // This node sees no further change of the keys that have moved away.
+    private void OnMapChanged()
+    {
+        var lost = _owned.Without(Views.Replica.Groups.Owned);
+        _owned = Views.Replica.Groups.Owned;
+        if (lost.IsEmpty)
+            return;
+        Watched.BreakIn(lost);
+        Tracking.InvalidateAll();
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -77,7 +77,7 @@ public enum CommandFlags
     /// </summary>
     Linearizable = 262144,
 
-    /// <summary>WATCH. It catches up with the leader as a read does, or the read would break the watch.</summary>
+    /// <summary>WATCH. It runs on the node that will run the transaction.</summary>
     Watches = 1 << 22,
 
     /// <summary>Refused below level linearizable, where it could not keep its guarantee.</summary>

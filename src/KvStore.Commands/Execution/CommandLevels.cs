@@ -8,13 +8,21 @@ namespace KvStore.Commands.Execution;
 /// <summary>The consistency level at which a command runs, and the commands that each level supports.</summary>
 internal static class CommandLevels
 {
+    /// <summary>The level of a connection's command. An EXEC that only reads runs where its watch is.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static ConsistencyLevel Of(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        Of(spec, arguments, session.Levels) is var level
+        && level == ConsistencyLevel.Leader && spec.Role != TransactionRole.Queued && !NeedsLeader(spec, session)
+            ? ConsistencyLevel.One
+            : level;
+
     /// <summary>The level of a command on a connection with the given levels.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ConsistencyLevel Of(CommandSpec spec, RequestArguments arguments, ConsistencyLevels levels) =>
         spec.ExecutesOthers ? levels.Strongest
             : spec.Writes ? OfWrite(spec, arguments, levels)
             : spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin | CommandFlags.OwnReplica) ? levels.Read
-            : spec.Has(CommandFlags.Watches) && levels.Read == ConsistencyLevel.Leader ? ConsistencyLevel.Leader
+            : spec.Has(CommandFlags.Watches) && levels.Strongest == ConsistencyLevel.Leader ? ConsistencyLevel.Leader
             : ConsistencyLevel.One;
 
     /// <summary>Why a level does not support a command; null if it does.</summary>
@@ -33,6 +41,13 @@ internal static class CommandLevels
         IsReadModifyWrite(spec, arguments) ? levels.OfConditionals
             : spec.Has(CommandFlags.Leader) ? levels.OfOrderedWrites
             : levels.Write;
+
+    // WATCH inside MULTI, and EXEC outside, are errors on any node.
+    private static bool NeedsLeader(CommandSpec spec, ClientSession session) => spec.Has(CommandFlags.Watches)
+        ? session.Transaction is null
+        : session.Transaction is { IsAborted: false } transaction
+            && (transaction.MayWrite || session.Watch is { RemoteNumber: > 0 }
+                || session.Levels.Read == ConsistencyLevel.Leader);
 
     private static string? FindRefusal(ConsistencyLevel level, CommandSpec spec, RequestArguments arguments)
     {

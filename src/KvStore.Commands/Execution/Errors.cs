@@ -90,7 +90,7 @@ internal static class Errors
     public const string LeaderLost =
         "TIMEOUT the leader failed or did not answer in time; the command may have been applied";
 
-    public const string HostLost =
+    public const string NodeLost =
         "TIMEOUT a node of the key's group failed or did not answer in time; the command may have been applied";
 
     public const string CrossSlot =
@@ -120,10 +120,6 @@ internal static class Errors
         $"TIMEOUT the command was applied in some groups, and another answered: {error}";
 
     public const string Unblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
-
-    public static string TooLongToForward(int bytes) =>
-        $"ERR a request of {bytes} bytes is too large to forward to the leader; not applied. "
-        + "Split it, or raise maximum-frame-size";
 
     public static string ReplyTooLong(int limit) => $"ERR reply exceeds kv.limits.reply ({limit} bytes)";
 

@@ -113,10 +113,10 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
 
     /// <summary>Whether a connection finds the groups itself, and gets MOVED instead of being forwarded.</summary>
     public bool IsClusterClient(ClientSession session) =>
-        server.IsClusterMode && session is { WantsForwarding: false, Guest: null };
+        server.IsClusterMode && session is { WantsForwarding: false, Remote: null };
 
     /// <summary>Whether a client's command needs other nodes, wherever its keys are.</summary>
-    public bool NeedsGuests(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
+    public bool NeedsOtherNodes(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
     {
         Reach.Cursor when IsClusterClient(session) => false,
         Reach.Cursor or Reach.MemberCursor => CursorOf(spec, arguments) is var cursor

@@ -18,11 +18,11 @@ internal enum VerdictKind
     /// <summary>Run the command between the read phase and the write phase of a quorum.</summary>
     AskVoters,
 
-    /// <summary>Have the leader run the command, or catch up with the leader before a read.</summary>
-    Forward,
+    /// <summary>Send the command to this group's leader, or catch up with the leader before a read.</summary>
+    ToLeader,
 
-    /// <summary>Have another group run the command, or wait until its slot has moved.</summary>
-    Route,
+    /// <summary>Send the command to the groups or the node that it concerns, once its slots are not fenced.</summary>
+    ToGroups,
 
     /// <summary>Another node has run the command, and its reply is written.</summary>
     Answered,

@@ -129,17 +129,9 @@ public sealed class ClientSession
     /// <summary>Whether a command may wait for so many milliseconds more.</summary>
     internal bool MayWait(long ms) => !IsGone || ms <= MaxMsWithoutClient;
 
-    /// <summary>A session with what a forwarded request carries, for a command that outlasts its turn.</summary>
-    internal ClientSession CopyForLeader() => new(id: 0, Address, localAddress: "", connectedAtMs: 0)
-    {
-        Database = Database,
-        RespVersion = RespVersion,
-        User = User,
-    };
-
     /// <summary>
     /// True when the store keeps something for the connection that has to go with it: subscriptions, watched keys,
-    /// tracking, or guests in other groups.
+    /// tracking, or sessions on other nodes.
     /// </summary>
     public bool IsRemembered => IsListener || Watch is not null || Tracking is not null || Routes is not null;
 
@@ -202,14 +194,11 @@ public sealed class ClientSession
     /// <summary>Its quorum phases; null until a command asks the voters.</summary>
     internal QuorumState? Quorum { get; set; }
 
-    /// <summary>The commands that it has with the leader; null for none.</summary>
-    internal ForwardedRun? Forwarded { get; set; }
-
-    /// <summary>Its state in other groups; null until a command is routed.</summary>
+    /// <summary>Its state on other nodes; null until a command is sent to one.</summary>
     internal IRoutes? Routes { get; set; }
 
-    /// <summary>Set if it stands in for a connection of another gateway.</summary>
-    internal GuestState? Guest { get; init; }
+    /// <summary>Set if it runs the commands of a connection of another node.</summary>
+    internal IRemoteSession? Remote { get; init; }
 
     /// <summary>For a group's part of a command on all keys: the ranges that the group must serve.</summary>
     internal RangeSet ExpectedRanges { get; set; }
@@ -223,10 +212,13 @@ public sealed class ClientSession
     /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
     internal bool IsCaughtUp { get; set; }
 
+    /// <summary>True once a replica has handed back a DEL of the current batch, because it needs the leader.</summary>
+    internal bool DeletesOnLeader { get; set; }
+
     /// <summary>The read barriers that the current batch has repeated.</summary>
     internal int ExtraBarriers { get; set; }
 
-    /// <summary>Its writes that ran on a leader.</summary>
+    /// <summary>Its writes that ran on other nodes of this group.</summary>
     internal ForwardedWrites ForwardedWrites => field ??= new ForwardedWrites();
 
     /// <summary>The levels that its client has asked for; they stay whatever user it becomes.</summary>
@@ -257,8 +249,7 @@ public sealed class ClientSession
     /// </summary>
     internal void MovePushesTo(ReplyWriter reply)
     {
-        var hasRead = Waiting is { HasRead: true } || Forwarded is { IsBarrier: false }
-            || Routes is { HasReplies: true };
+        var hasRead = Waiting is { HasRead: true } || Routes is { HasRead: true };
         if (Tracking is null || !hasRead)
             Pushes?.MoveTo(reply);
     }

@@ -1,41 +1,66 @@
+using KvStore.Core;
 using KvStore.Core.Slots;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Sessions;
 
-/// <summary>A connection's commands in other groups, as far as the rest of the store needs to know them.</summary>
+/// <summary>A connection's commands on other nodes, as far as the rest of the store needs to know them.</summary>
 internal interface IRoutes
 {
-    /// <summary>True while other groups run commands of the batch, or their replies are not relayed yet.</summary>
+    /// <summary>True while other nodes run commands of the batch, or their replies are not relayed yet.</summary>
     bool HasReplies { get; }
 
-    /// <summary>True once it has sent a write to a guest.</summary>
+    /// <summary>True if those replies may contain data that a tracking client caches.</summary>
+    bool HasRead { get; }
+
+    /// <summary>True once it has written to another group.</summary>
     bool HasWritten { get; }
 
-    /// <summary>Whether another group has already answered a request of the batch.</summary>
-    bool HasAnswered(int request);
-
-    /// <summary>Ends its guests on other nodes.</summary>
+    /// <summary>Ends its sessions on other nodes.</summary>
     void Close();
 }
 
-/// <summary>Marks the session of a guest, which runs commands for a connection of another gateway.</summary>
-/// <param name="isLocal">True if that gateway is this node.</param>
-/// <param name="invalidate">Sends an invalidation to the gateway; null stands for all keys.</param>
-internal sealed class GuestState(bool isLocal, Action<IReadOnlyList<byte[]>?> invalidate)
+/// <summary>The link of a session that runs commands for a connection of another node, the caller.</summary>
+internal interface IRemoteSession
 {
-    public bool IsLocal => isLocal;
+    /// <summary>True if the caller is this node.</summary>
+    bool IsLocal { get; }
 
-    public Action<IReadOnlyList<byte[]>?> Invalidate => invalidate;
+    /// <summary>True if this node loads, or stops and wants the caller to use another.</summary>
+    bool IsClosed { get; }
 
-    /// <summary>True once it has met a command that it must hand back to its gateway, with the rest.</summary>
-    public bool HasStopped { get; set; }
+    /// <summary>False if the caller may have given its request up, which must then write nothing.</summary>
+    bool HasLease { get; }
 
     /// <summary>True once its replies are so large that it must begin no further command.</summary>
-    public bool IsFull { get; set; }
+    bool IsFull { get; }
 
-    /// <summary>For how long its blocking command has already waited elsewhere.</summary>
-    public long WaitedMs { get; set; }
+    /// <summary>True after <see cref="Stop"/>.</summary>
+    bool HasStopped { get; }
+
+    /// <summary>Set if its blocking command has waited at a leader which was lost.</summary>
+    Doubt? Doubt { get; set; }
+
+    /// <summary>Hands the current command and the rest of the request back to the caller.</summary>
+    void Stop(bool needsLeader);
+
+    /// <summary>Sends an invalidation to the caller; null stands for all keys.</summary>
+    void Invalidate(IReadOnlyList<byte[]>? keys);
+
+    /// <summary>Tells the caller that its command has found nothing to take. The caller enforces the timeout.</summary>
+    /// <param name="timeoutMs">0 for no limit.</param>
+    /// <param name="resolved">The arguments with which it must go on at another node; null for its own.</param>
+    void OnBlocked(long timeoutMs, RequestArguments? resolved);
+
+    /// <summary>Tells the caller that its command has left the queues.</summary>
+    void OnUnblocked();
 }
+
+/// <summary>A leader that was lost while a pop was blocked there. It may have served the pop unseen.</summary>
+/// <param name="Group">Its group.</param>
+/// <param name="Leader">The leader.</param>
+/// <param name="Number">It has reported that its mutations up to this one did not.</param>
+internal sealed record Doubt(string Group, IncarnationId Leader, long Number);
 
 /// <summary>The slots that a command or transaction uses.</summary>
 /// <param name="Ranges">Their ranges; empty if it uses no data.</param>

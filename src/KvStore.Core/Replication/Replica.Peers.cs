@@ -12,9 +12,11 @@ public sealed partial class Replica
         switch (message)
         {
             case Mutations mutations:
+                Groups.Dependencies.Learn(mutations.Dependencies);
                 _stream.Receive(mutations);
                 break;
             case MutationsPart part:
+                Groups.Dependencies.Learn(part.Part.Dependencies);
                 _stream.Receive(part);
                 break;
             case Acknowledge acknowledge:
@@ -49,7 +51,7 @@ public sealed partial class Replica
             case QuorumRead or QuorumReport or QuorumHold or QuorumHeld:
                 Quorum.Receive(message);
                 break;
-            case ForwardRequests or ForwardReplies or LeaderMove or StillBusy or GroupMessage:
+            case LeaderMove or StillBusy or GroupMessage or LinkMessage:
                 break;
             default:
                 OnSyncMessage(message);

@@ -24,7 +24,6 @@ namespace KvStore.Core.Replication;
 /// <see cref="Quorum.CheckBallots"/> when due, or client commands. Commands need <see cref="Ready"/>, and wait for
 /// <see cref="Persistence.MayStamp"/>.</item>
 /// <item>Optionally call <see cref="Tick"/> ahead of its time if <see cref="NeedsTick"/>.</item>
-/// <item>Run the requests that <see cref="Leadership.TryTake"/> gives, like client commands.</item>
 /// <item>Call <see cref="Flush"/> after a tick, and soon after any turn that leaves <see cref="NeedsFlush"/> true. One
 /// flush may cover many turns.</item>
 /// <item>End every turn by draining the outbox: write its items to the log, send its effects in order, and clear it. An
@@ -151,7 +150,7 @@ public sealed partial class Replica : IDisposable
     /// <summary>Quorum rounds, ballots, acknowledgements and session tokens.</summary>
     public Quorum Quorum { get; }
 
-    /// <summary>The elected leader, and forwarding to it.</summary>
+    /// <summary>The elected leader.</summary>
     public Leadership Leadership { get; }
 
     /// <summary>The slot map, the nodes of all groups, and rebalancing.</summary>
@@ -185,7 +184,7 @@ public sealed partial class Replica : IDisposable
     /// True if <see cref="Flush"/> has something to put into the outbox. A loading replica's acknowledgements do not
     /// count: they cannot leave yet, and the owner would flush in a loop.
     /// </summary>
-    public bool NeedsFlush => _stream.NeedsFlush || Quorum.NeedsFlush || Leadership.NeedsFlush || Groups.NeedsFlush;
+    public bool NeedsFlush => _stream.NeedsFlush || Quorum.NeedsFlush || Groups.NeedsFlush;
 
     /// <summary>
     /// True if a step towards serving, this replica's or a peer's, waits for the next <see cref="Tick"/>. Ticking now
@@ -266,7 +265,6 @@ public sealed partial class Replica : IDisposable
         _stream.PublishPending();
         Quorum.Flush();
         _stream.Flush();
-        Leadership.Flush();
     }
 
     /// <inheritdoc/>

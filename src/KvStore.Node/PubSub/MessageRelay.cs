@@ -48,7 +48,8 @@ internal sealed class MessageRelay : ISubscriptionsHost
         switch (message)
         {
             case PublishedBatch batch:
-                _inbox.Receive(batch, _replica.ElapsedMs);
+                var lacking = _replica.Groups.Dependencies.Learn(batch.Dependencies);
+                _inbox.Receive(lacking.Count > 0 ? batch with { Position = lacking } : batch, _replica.ElapsedMs);
                 return true;
             case ForwardMessages:
                 _isForwardQueued = false;
@@ -102,12 +103,17 @@ internal sealed class MessageRelay : ISubscriptionsHost
         if (_collector.Length == 0)
             return;
         var position = _replica.Leadership.Causality.Position();
-        _shard.Peers.Broadcast(new PublishedBatch(_replica.Incarnation, ++_lastBatch, position, _collector.Take()));
+        var batch = new PublishedBatch(_replica.Incarnation, ++_lastBatch, position, _collector.Take());
+        _shard.Peers.Broadcast(batch with { Dependencies = _replica.Groups.Dependencies.Position });
     }
 
-    // Without a position: the receiver does not store this group's writes, so it has nothing to wait for.
-    private void SendOutside(IncarnationId node, byte[] messages) =>
-        _shard.Peers.Send(node, new PublishedBatch(_replica.Incarnation, ++_lastBatch, VersionVector.Empty, messages));
+    // To the receiver, this group's writes are those of another group.
+    private void SendOutside(IncarnationId node, byte[] messages)
+    {
+        var seen = VersionVector.Max(_replica.Leadership.Causality.Position(), _replica.Groups.Dependencies.Position);
+        var batch = new PublishedBatch(_replica.Incarnation, ++_lastBatch, VersionVector.Empty, messages);
+        _shard.Peers.Send(node, batch with { Dependencies = seen });
+    }
 
     private void QueueForward()
     {

@@ -119,10 +119,10 @@ internal sealed class StatusReporter(
     private LeaderFigures Leader() => new(
         replica.Leadership.LeaderName,
         replica.Leadership.IsLeading,
-        replica.Status.Counters.Forwarded,
-        replica.Status.Counters.ForwardsFailed,
-        replica.Leadership.PendingCalls,
-        replica.Status.Counters.ForwardsRun);
+        replica.Leadership.Forwards.Sent,
+        replica.Leadership.Forwards.Failed,
+        replica.Leadership.Forwards.Pending,
+        replica.Leadership.Forwards.Run);
 
     private MemberFigures[] Members()
     {

@@ -10,14 +10,14 @@ namespace KvStore.Node.Shards;
 /// </summary>
 internal sealed class Departure(Replica replica)
 {
-    /// <summary>Time for this node's card to tell the gateways of other groups to open no new link to it.</summary>
+    /// <summary>Time for this node's heartbeat to tell the nodes of other groups to open no new link to it.</summary>
     private const long NoticeMs = 500;
 
     private readonly List<IActorRef> _waiting = [];
     private long? _askedMs;
 
-    /// <summary>Whether gateways of other groups may still send commands to this node.</summary>
-    public Func<bool> IsHosting { get; set; } = static () => false;
+    /// <summary>Whether other nodes may still send commands to this node.</summary>
+    public Func<bool> HasCallers { get; set; } = static () => false;
 
     /// <summary>Takes the question whether the peers have all; false for any other message.</summary>
     public bool Receive(object message, IActorRef sender)
@@ -34,7 +34,7 @@ internal sealed class Departure(Replica replica)
     public void Observe()
     {
         if (_waiting.Count == 0 || !replica.Status.Peers.All(HasAll) || !replica.Leadership.HasHandedOver
-            || IsHosting() || (replica.Groups.IsActive && replica.ElapsedMs - _askedMs < NoticeMs))
+            || HasCallers() || (replica.Groups.IsActive && replica.ElapsedMs - _askedMs < NoticeMs))
             return;
         foreach (var asker in _waiting)
             asker.Tell(Done.Instance);

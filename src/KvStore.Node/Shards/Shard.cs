@@ -128,21 +128,20 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         outbox.Clear();
         Settle(isWritten, isEndOfRound);
         WakeForBallots();
-        if (replica.NeedsFlush
-            && (!log.DefersFlush || replica.Quorum.NeedsFlush || replica.Leadership.NeedsFlush
-                || replica.Groups.NeedsFlush))
+        if (replica.NeedsFlush && (!log.DefersFlush || replica.Quorum.NeedsFlush || replica.Groups.NeedsFlush))
             QueueFlush();
         // A quorum phase costs every voter a wake-up, and perhaps a sync, however few commands share it.
         if (replica.Quorum.NeedsFlush)
             PollLoop.Current?.ExtendRound();
     }
 
-    /// <summary>Sends the leader's replies now, without waiting for the end of another round.</summary>
-    public void SendReplies()
+    /// <summary>Publishes the mutations so far, even during a sync, because a position names them.</summary>
+    public void PublishNow()
     {
+        if (!replica.NeedsFlush)
+            return;
         replica.Flush();
         Drain();
-        ActorEngine.SendDeferred();
     }
 
     private void Settle(bool isWritten, bool isEndOfRound)

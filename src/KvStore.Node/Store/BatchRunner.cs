@@ -2,9 +2,8 @@ using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
-using KvStore.Commands.Forwarding;
-using KvStore.Commands.Hosting;
 using KvStore.Commands.Messaging;
+using KvStore.Commands.Remote;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
 using KvStore.Node.Clients;
@@ -24,39 +23,35 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
 
     private readonly ReplyGate _gate = shard.Gate;
     private readonly Reminder _nextSlice = new(store, NextSlice.Instance);
-    private readonly ForwardedRunner _forwarded = new(shard, new ForwardedExecutor(dispatcher.Executor), links);
     private readonly BlockedClients _blocked = dispatcher.Executor.Blocked;
     private readonly RemovalRunner _removals = new(dispatcher.Executor);
-    private readonly GroupLinks _groups =
-        new(dispatcher, shard.Peers.Send, new Reminder(store, FlushLinks.Instance).TellAtEndOfRound);
-
+    private readonly RemoteExecution _remote = dispatcher.Remote;
     private ITimerScheduler _timers = null!;
     private bool _isSliceQueued;
 
     // When the timer for blocking commands fires, on the replica's clock.
     private long _timerAtMs = long.MaxValue;
 
-    private bool HasUnblocked => _gate.HasWoken || _forwarded.HasServed;
-
     /// <summary>Call it before the first batch.</summary>
     public void Start(ITimerScheduler timers)
     {
         (_timers, _blocked.Woken) = (timers, _gate.Wake);
-        shard.Departure.IsHosting = () => _groups.IsHosting;
+        _remote.Connect(shard.Peers.Send, new Reminder(store, FlushLinks.Instance).TellAtEndOfRound);
+        shard.Departure.HasCallers = () => _remote.HasCallers;
     }
 
     /// <summary>Does the periodic work.</summary>
     public void Tick()
     {
         _blocked.Tick();
-        _groups.Tick();
+        _remote.Tick();
     }
 
     /// <summary>Runs a batch that has arrived, and those of the blocking commands that it has served.</summary>
     public void Run(ClientBatch batch)
     {
         Admit(batch);
-        if (HasUnblocked || dispatcher.HasReadyWaiters || _blocked.DueAtMs < _timerAtMs)
+        if (_gate.HasWoken || dispatcher.HasReadyWaiters || _blocked.DueAtMs < _timerAtMs)
             RunWaiting();
     }
 
@@ -66,17 +61,17 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
         do
         {
             ServeBlocked();
-            _forwarded.RunWaiting();
+            _remote.Settle();
             dispatcher.Executor.Tracking.Flush();
             while (_gate.TryAdmit(shard.AwaitsClockReservation, out var batch))
                 Execute(batch);
-            while (_groups.TryTake(out var guest))
-                Admit(GuestBatch.Of(guest));
+            while (_remote.TryTake(out var session))
+                Admit(RemoteBatch.Of(session));
             while (_gate.TryResume(out var resumed))
                 Admit(resumed);
             ServeBlocked();
         }
-        while (HasUnblocked);
+        while (_gate.HasWoken);
         // A slow sync can make a reservation durable only after it has run out, and an idle node asks for no other.
         if (_gate.Count(HoldReason.ClockReservation) > 0 || (_removals.HasWork && shard.AwaitsClockReservation))
             ExtendClockReservation();
@@ -98,10 +93,11 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
                 _blocked.Check(left.Session);
                 return true;
             case LinkMessage ofLink:
-                _groups.Receive(ofLink);
+                _remote.Receive(ofLink);
                 return true;
             case FlushLinks:
-                _groups.Flush();
+                shard.PublishNow();
+                _remote.Flush();
                 ActorEngine.SendDeferred();
                 return true;
             case BlockedDue:

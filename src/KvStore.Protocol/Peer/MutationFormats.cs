@@ -11,10 +11,9 @@ internal static class MutationFormats
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
-        new ByteFormat<PeerMessage, Mutations>(
-            (byte)'M', Write, ReadMutations, static m => HeadBytes + m.Records.Length),
+        new ByteFormat<PeerMessage, Mutations>((byte)'M', Write, ReadMutations, SizeOf),
         new ByteFormat<PeerMessage, MutationsPart>(
-            (byte)'t', Write, ReadPart, static m => (2 * sizeof(long)) + HeadBytes + m.Part.Records.Length),
+            (byte)'t', Write, ReadPart, static m => (2 * sizeof(long)) + SizeOf(m.Part)),
         new ByteFormat<PeerMessage, Acknowledge>(
             (byte)'A',
             static (to, m) => WritePlace(to, m.Replica, m.Origin, m.Applied),
@@ -30,19 +29,24 @@ internal static class MutationFormats
         new ByteFormat<PeerMessage, BackfillEnd>((byte)'E', Write, ReadEnd),
     ];
 
+    public static int SizeOf(Mutations message) =>
+        HeadBytes + sizeof(int) + (message.Dependencies.Count * ReplicationFields.VectorEntryBytes)
+        + message.Records.Length;
+
     public static void Write(ByteWriter to, Mutations message)
     {
         to.Incarnation(message.Origin);
         to.Int64(message.First);
+        to.Vector(message.Dependencies);
         to.Records(message.Count, message.Records);
     }
 
     public static Mutations ReadMutations(ref ByteReader from)
     {
-        var (origin, first) = (from.Incarnation(), from.Number());
+        var (origin, first, dependencies) = (from.Incarnation(), from.Number(), from.Vector());
         var (count, records) = from.Records();
         return origin != IncarnationId.None && first > 0 && count > 0 && first <= long.MaxValue - count
-            ? new Mutations(origin, first, count, records)
+            ? new Mutations(origin, first, count, records) { Dependencies = dependencies }
             : throw from.Malformed("mutations without an origin, a number or a record");
     }
 

@@ -6,7 +6,7 @@ namespace KvStore.Protocol.Peer;
 /// <summary>
 /// The messages between the services of nodes.
 /// <code>
-/// published  sender 8, number 8, position, messages to the end
+/// published  sender 8, number 8, position, dependencies, messages to the end
 /// named      count 4, each: class 4, name as short text, database 4, key block; then mutations
 /// update     sender 8, receiver 8, epoch 8, receiver's epoch 8, sequence 8, acknowledged 8,
 ///            count 4, each: kind 1, name block, number 8, text block
@@ -28,11 +28,11 @@ internal static class ServiceFormats
     ];
 
     private static int SizeOf(PublishedBatch batch) =>
-        sizeof(ulong) + sizeof(long) + sizeof(int) + (batch.Position.Count * ReplicationFields.VectorEntryBytes)
-        + batch.Messages.Length;
+        sizeof(ulong) + sizeof(long) + (2 * sizeof(int)) + batch.Messages.Length
+        + ((batch.Position.Count + batch.Dependencies.Count) * ReplicationFields.VectorEntryBytes);
 
     private static int SizeOf(NamedMutations named) =>
-        FixedBytes + named.Mutations.Records.Length
+        FixedBytes + MutationFormats.SizeOf(named.Mutations)
         + named.Events.Sum(static e => EventBytes + e.Name.Length + e.Key.Length);
 
     private static int SizeOf(SharedUpdate update) => FixedBytes + update.Items.Sum(static item => item.SizeBytes);
@@ -42,12 +42,14 @@ internal static class ServiceFormats
         to.Incarnation(batch.Sender);
         to.Int64(batch.Number);
         to.Vector(batch.Position);
+        to.Vector(batch.Dependencies);
         to.Rest(batch.Messages.Span);
     }
 
     private static PublishedBatch ReadPublished(ref ByteReader from)
     {
-        var batch = new PublishedBatch(from.Incarnation(), from.Number(), from.Vector(), from.Rest());
+        var (sender, number, position, others) = (from.Incarnation(), from.Number(), from.Vector(), from.Vector());
+        var batch = new PublishedBatch(sender, number, position, from.Rest()) { Dependencies = others };
         PublishedMessages.Validate(batch.Messages.Span);
         return batch;
     }

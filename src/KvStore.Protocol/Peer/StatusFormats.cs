@@ -62,7 +62,6 @@ internal static class StatusFormats
         to.Int64(status.Leader.Term);
         to.Flag(status.Leader.IsActive);
         to.Flag(status.Leader.IsEligible);
-        to.Flag(status.Leader.HasOldCalls);
         to.Int64(status.MapEpoch);
     }
 
@@ -84,10 +83,7 @@ internal static class StatusFormats
             Users = from.UInt64(),
             Vote = new VoteState(from.UInt64(), from.Flag()),
             Limits = ReadLimits(ref from),
-            Leader = new LeaderView(from.Number(), from.Incarnation(), from.Number(), from.Flag(), from.Flag())
-            {
-                HasOldCalls = from.Flag(),
-            },
+            Leader = new LeaderView(from.Number(), from.Incarnation(), from.Number(), from.Flag(), from.Flag()),
             MapEpoch = from.Number(),
         };
 

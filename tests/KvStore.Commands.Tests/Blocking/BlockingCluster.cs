@@ -15,12 +15,8 @@ internal sealed class BlockingCluster : IDisposable
 {
     private readonly List<Client> _clients = [];
 
-    public BlockingCluster(ReplicaSettings? settings = null, RequestLimits? limits = null)
-    {
+    public BlockingCluster(ReplicaSettings? settings = null, RequestLimits? limits = null) =>
         Nodes = new TestNodes(settings, limits: limits);
-        for (var node = 0; node < 3; node++)
-            this[node].Executor.Blocked.Woken = session => _clients.Find(c => c.Session == session)!.IsWoken = true;
-    }
 
     public TestNodes Nodes { get; }
 
@@ -37,10 +33,10 @@ internal sealed class BlockingCluster : IDisposable
     /// <summary>Sends bytes on a new connection, and delivers no message.</summary>
     public Client Post(int node, string input)
     {
-        var client = new Client(this[node], id: 100 + _clients.Count, input);
+        var client = new Client(Nodes.HostOf(this[node]), id: 100 + _clients.Count, input);
         _clients.Add(client);
         this[node].ServerInfo.Sessions.Add(client.Session);
-        Nodes.Cluster.Turn(this[node].Replica, _ => client.Run());
+        Nodes.HostOf(this[node]).Turn(client.Run);
         return client;
     }
 
@@ -60,7 +56,7 @@ internal sealed class BlockingCluster : IDisposable
         Nodes.Exchange();
         while (_clients.Find(c => c.MayResume && Nodes.Cluster.Replicas.Contains(c.Store.Replica)) is { } client)
         {
-            Nodes.Cluster.Turn(client.Store.Replica, _ => client.Run());
+            Nodes.HostOf(client.Store).Turn(client.Run);
             Nodes.Exchange();
         }
     }
@@ -70,12 +66,13 @@ internal sealed class BlockingCluster : IDisposable
     /// <summary>A connection that sends one pipeline.</summary>
     internal sealed class Client
     {
+        private readonly TestHost _host;
         private readonly CommandBatch _batch;
 
-        public Client(TestStore store, long id, string input)
+        public Client(TestHost host, long id, string input)
         {
-            _batch = new CommandBatch(store.Limits);
-            Store = store;
+            var store = Store = host.Store;
+            (_host, _batch) = (host, new CommandBatch(store.Limits));
             Session = new ClientSession(id, "10.0.0.9:5000", "10.0.0.1:6100", TestStore.StartMs)
             {
                 DefaultLevels = new(ConsistencyLevel.One, ConsistencyLevel.One, ConsistencyLevel.Leader),
@@ -89,19 +86,17 @@ internal sealed class BlockingCluster : IDisposable
 
         public BatchStatus Status { get; private set; }
 
-        public bool IsWoken { get; set; }
-
         public string Output { get; private set; } = "";
 
         /// <summary>The text replies so far, with blanks between the lines.</summary>
         public string Replies => string.Join(' ', Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
 
         public bool MayResume => Status == BatchStatus.Suspended
-            && (Session.Waiting is Commands.Execution.Blocking.BlockedClient ? IsWoken : Session.Waiting!.IsOver);
+            && (Session.Waiting!.IsWoken ? _host.Woken.Contains(Session) : Session.Waiting.IsOver);
 
         public void Run()
         {
-            IsWoken = false;
+            _host.Woken.Remove(Session);
             do
             {
                 Status = Store.Dispatcher.Run(_batch, Session);

@@ -31,14 +31,14 @@ public sealed class LeaderChangeTests : IDisposable
     public void A_reply_that_is_lost_during_a_handover_is_delivered_once()
     {
         var waiter = _cluster.Send(1, "BLPOP q 0");
-        Network.Loses = static (_, _, message) => message is ForwardReplies;
+        Network.Loses = static (_, _, message) => IsReply(message);
         _cluster.Send(0, "RPUSH q a b");
         _cluster[0].Replica.Leadership.Declines = true;
         _cluster.Pass(1_000);
-        _cluster[0].Replica.Leadership.HasHandedOver.ShouldBeFalse();
+        _cluster[0].Dispatcher.Remote.HasCallers.ShouldBeTrue();
 
         Network.Loses = static (_, _, _) => false;
-        _cluster.Pass(600);
+        _cluster.Pass(1_000);
 
         waiter.Replies.ShouldBe("q a");
         _cluster.Ask(2, "LRANGE q 0 -1").ShouldBe("b");
@@ -81,8 +81,8 @@ public sealed class LeaderChangeTests : IDisposable
     [InlineData("ZADD q 1 a 2 b", "BZPOPMIN q 0", "ZCARD q")]
     public void A_pop_whose_leader_falls_silent_is_not_run_again(string push, string pop, string count)
     {
-        _cluster.Send(0, push);
-        Network.Loses = static (_, _, message) => message is ForwardReplies;
+        _cluster.Send(1, push);
+        Network.Loses = static (_, _, message) => IsReply(message);
         var waiter = _cluster.Send(1, pop);
         Network.Crash(_cluster[0].Replica);
         Network.Loses = static (_, _, _) => false;
@@ -93,22 +93,45 @@ public sealed class LeaderChangeTests : IDisposable
         _cluster.Ask(2, count).ShouldBe("1");
     }
 
-    [Theory]
-    [InlineData(typeof(ForwardReplies), "", "b")]
-    [InlineData(typeof(Mutations), "q a", "")]
-    public void A_pop_of_a_crashed_leader_is_delivered_if_its_reply_arrived(Type lost, string first, string rest)
+    [Fact]
+    public void A_pop_of_a_crashed_leader_is_delivered_if_its_reply_arrived()
     {
         var waiter = _cluster.Send(2, "BLPOP q 0");
-        Network.Loses = (_, _, message) => message.GetType() == lost;
-        _cluster.Send(0, "RPUSH q a");
-        Network.Crash(_cluster[0].Replica);
-        Network.Loses = static (_, _, _) => false;
+        PushAndCrash(static message => message is Mutations);
+        waiter.Replies.ShouldBe("q a");
+    }
 
-        _cluster.Pass(5_000);
+    [Theory]
+    [InlineData(1, "BLPOP q 0")]
+    [InlineData(2, "BLPOP q 0")]
+    [InlineData(2, "BLPOP q 1")]
+    [InlineData(2, "BLMPOP 0 2 other q LEFT")]
+    public void A_waiter_that_a_crashed_leader_has_served_unseen_gets_an_error(int node, string pop)
+    {
+        var (served, other) = (_cluster.Send(node, pop), _cluster.Send(node, "BLPOP idle 0"));
+        PushAndCrash(IsReply);
+        served.Replies.ShouldContain(LeaderLost);
+        _cluster.Send(1, "RPUSH idle b");
+        other.Replies.ShouldBe("idle b");
+    }
 
-        waiter.Replies.ShouldBe(first);
+    [Fact]
+    public void A_waiter_survives_a_leader_that_has_served_others_from_its_queue()
+    {
+        var (first, second) = (_cluster.Send(0, "BLPOP q 0"), _cluster.Send(2, "BLPOP q 0"));
+        PushAndCrash(static _ => false);
         _cluster.Send(1, "RPUSH q b");
-        waiter.Replies.ShouldBe(rest == "" ? first : "q " + rest);
+        (first.Replies, second.Replies).ShouldBe(("q a", "q b"));
+    }
+
+    [Fact]
+    public void A_waiter_on_a_node_that_is_cut_off_gets_an_error_because_the_leader_may_serve_it()
+    {
+        var (waiter, node) = (_cluster.Send(2, "BLPOP q 0"), _cluster[2].Replica.Incarnation);
+        Network.Loses = (from, to, _) => from == node || to == node;
+        _cluster.Ask(0, "RPUSH q a", "LLEN q").ShouldBe("1 0");
+        _cluster.Pass(5_000);
+        waiter.Replies.ShouldContain(LeaderLost);
     }
 
     [Fact]
@@ -125,12 +148,12 @@ public sealed class LeaderChangeTests : IDisposable
     }
 
     [Fact]
-    public void The_waiters_of_a_silent_gateway_are_dropped_within_the_leader_timeout()
+    public void The_waiters_of_a_silent_node_take_nothing_once_their_lease_has_run_out()
     {
         _cluster.Send(2, "BLPOP q 0");
 
         Network.Crash(_cluster[2].Replica);
-        _cluster.Pass(2_100);
+        _cluster.Pass(1_600);
 
         _cluster.Ask(1, "RPUSH q a", "LLEN q").ShouldBe("1 1");
     }
@@ -139,41 +162,14 @@ public sealed class LeaderChangeTests : IDisposable
     public void A_waiter_whose_lease_ran_out_waits_again()
     {
         var waiter = _cluster.Send(1, "BLPOP q 0");
-        Network.Loses = static (_, _, message) => message is ForwardRequests;
-        _cluster.Pass(2_100);
+        Network.Loses = static (_, _, message) => message is LinkSegment { Address.IsFromCaller: true };
+        _cluster.Pass(1_600);
         _cluster.Ask(0, "RPUSH q a", "LLEN q").ShouldBe("1 1");
 
         Network.Loses = static (_, _, _) => false;
         _cluster.Pass(600);
 
         waiter.Replies.ShouldBe("q a");
-    }
-
-    [Fact]
-    public void A_request_whose_notice_is_lost_is_parked_once_and_its_long_reply_comes_in_pieces()
-    {
-        var element = new string('x', 10_000);
-        Network.Loses = static (_, _, message) => message is ForwardReplies;
-        var waiter = _cluster.Send(1, "BLPOP q 0");
-        Network.Loses = static (_, _, _) => false;
-        _cluster.Pass(600);
-
-        _cluster.Ask(0, $"RPUSH q {element} b", "LLEN q").ShouldBe("2 1");
-
-        waiter.Replies.ShouldBe("q " + element);
-    }
-
-    [Fact]
-    public void A_parked_call_does_not_hold_back_the_floor_of_its_gateway()
-    {
-        var floor = 0L;
-        Network.Loses = (_, _, message) => (floor = (message as ForwardRequests)?.Floor ?? floor) < 0;
-        var waiter = _cluster.Send(1, "BLPOP q 0");
-
-        _cluster.Send(1, "INCR n");
-        _cluster.Send(1, "RPUSH q a");
-
-        (floor, waiter.Replies).ShouldBe((3, "q a"));
     }
 
     [Fact]
@@ -190,22 +186,14 @@ public sealed class LeaderChangeTests : IDisposable
         waiter.Replies.ShouldBe("q a");
     }
 
-    [Fact]
-    public void All_served_calls_are_released_by_the_next_tick_in_messages_of_bounded_size()
+    private static bool IsReply(PeerMessage message) => message is LinkSegment { Address.IsFromCaller: false };
+
+    private void PushAndCrash(Func<PeerMessage, bool> isLost)
     {
-        var releases = new List<int>();
-        for (var i = 0; i < 300; i++)
-            _cluster.Send(1, "BLPOP q 0");
-        Network.Loses = (_, _, message) =>
-        {
-            if (message is ForwardRequests forwarded)
-                releases.Add(forwarded.Requests.Count(static request => request.Step == ForwardStep.Release));
-            return false;
-        };
-
-        _cluster.Send(0, "RPUSH q" + string.Concat(Enumerable.Repeat(" a", 300)));
-        _cluster.Pass(100);
-
-        (releases.Sum(), releases.Max()).ShouldBe((300, 256));
+        Network.Loses = (_, _, message) => isLost(message);
+        _cluster.Send(0, "RPUSH q a");
+        Network.Crash(_cluster[0].Replica);
+        Network.Loses = static (_, _, _) => false;
+        _cluster.Pass(5_000);
     }
 }

@@ -140,10 +140,10 @@ public sealed class ServingTests : IDisposable
     [Fact]
     public void A_pop_breaks_a_watch_and_a_wait_does_not()
     {
-        _cluster[2].Send("WATCH to\n");
+        _cluster.Nodes.Lines(_cluster[2], "WATCH to");
         _cluster.Send(1, "BLMOVE q to LEFT LEFT 0");
         _cluster.Nodes.Lines(_cluster[2], "MULTI", "INCR n", "EXEC").ShouldBe("OK QUEUED 1");
-        _cluster[2].Send("WATCH to\n");
+        _cluster.Nodes.Lines(_cluster[2], "WATCH to");
 
         _cluster.Send(0, "RPUSH q a");
 

@@ -4,7 +4,7 @@ public sealed class CollectionLevelTests : IDisposable
 {
     private readonly TestNodes _nodes = new();
 
-    private long Requests => _nodes.Follower.Replica.Status.Counters.Forwarded;
+    private long Requests => _nodes.Follower.Replica.Leadership.Forwards.Sent;
 
     public void Dispose() => _nodes.Dispose();
 

@@ -20,7 +20,7 @@ public sealed class ForwardedCommandTests : IDisposable
 
     private TestStore Follower => _nodes.Follower;
 
-    private long Requests => Follower.Replica.Status.Counters.Forwarded;
+    private long Requests => Follower.Replica.Leadership.Forwards.Sent;
 
     public void Dispose() => _nodes.Dispose();
 
@@ -105,9 +105,8 @@ public sealed class ForwardedCommandTests : IDisposable
         var cluster = _nodes.Cluster;
         _nodes.Lines(Follower, "CONSISTENCY READ leader");
         cluster.Turn(Follower.Replica, _ => Follower.Send("MGET a b\n"));
-        cluster.DeliverAll();
-        cluster.Turn(Leader.Replica, static r => r.Leadership.TryTake(out _).ShouldBeFalse("it is only a barrier"));
-        cluster.DeliverAll();
+        _nodes.Exchange();
+        Leader.Replica.Leadership.Forwards.Run.ShouldBe(0, "it is only a barrier");
         cluster.Loses = static (_, _, m) => m is Mutations { First: 1 };
         _nodes.Lines(Leader, "SET a 1");
         _nodes.Lines(Leader, "SET b 1");
@@ -137,20 +136,31 @@ public sealed class ForwardedCommandTests : IDisposable
     [InlineData("SET other 1", "OK")]
     public void A_watch_detects_a_write_that_only_the_leader_has_seen(string write, string expected)
     {
-        _nodes.Lines(Follower, "WATCH k", "MULTI", "SET k mine");
+        _nodes.Lines(Follower, "HSET k f 0", "WATCH k", "MULTI", "SET k mine");
         _nodes.Lines(Leader, write, "SET later 1");
 
         _nodes.Lines(Follower, "EXEC").ShouldBe(expected);
     }
 
     [Fact]
-    public void A_watch_fails_if_the_backlog_cannot_tell_what_the_follower_missed()
+    public void A_watch_is_on_the_leader_so_the_read_after_it_is_current()
     {
-        using var nodes = new TestNodes(new ReplicaSettings { BacklogBytes = 16 });
-        nodes.Lines(nodes.Follower, "WATCH k", "MULTI", "SET k mine");
-        nodes.Lines(nodes.Leader, "SET k theirs");
+        _nodes.Lines(Leader, "SET k 1");
+        _nodes.Lines(Follower, "WATCH k", "GET k", "MULTI", "GET k", "EXEC").ShouldBe("OK 1 OK QUEUED 1");
+        _nodes.Lines(Follower, "WATCH k", "SET k 2", "MULTI", "GET k", "EXEC").ShouldBe("OK OK OK QUEUED (nil)");
+    }
 
-        nodes.Lines(nodes.Follower, "EXEC").ShouldBe("(nil)");
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_watch_breaks_when_the_leader_changes(bool isOnLeader)
+    {
+        var node = isOnLeader ? Leader : Follower;
+        _nodes.Lines(node, "WATCH k");
+        _nodes.Cluster.Turn(Leader.Replica, static r => r.Leadership.MoveTo("n3"));
+        _nodes.Cluster.Run(300);
+        _nodes.Lines(_nodes.Other, "INCR k");
+        _nodes.Lines(node, "MULTI", "SET k mine", "EXEC").ShouldBe("OK QUEUED (nil)");
     }
 
     [Fact]
@@ -174,18 +184,18 @@ public sealed class ForwardedCommandTests : IDisposable
     [Fact]
     public void Commands_in_flight_when_the_leader_dies_get_an_error_each_and_the_next_one_runs()
     {
+        _nodes.Lines(_nodes.Other, "INCR linked");
         _nodes.Cluster.Crash(Leader.Replica);
 
         var replies = _nodes.Send(_nodes.Other, "INCR a\nGET a\nSET c 1\nINCR b\nPING\nINCR a\n").Split('\n');
-        replies[1].ShouldBe("(nil)", "a plain read needs no leader");
-        new[] { replies[0], replies[2], replies[3] }
-            .ShouldAllBe(static r => r.StartsWith("ERR TIMEOUT ") && r.EndsWith("may have been applied"));
+        replies[..4].ShouldAllBe(static r => r.StartsWith("ERR TIMEOUT ") && r.EndsWith("may have been applied"));
         replies[4..].ShouldBe(["PONG", "1", ""]);
     }
 
     [Fact]
     public void A_transaction_with_an_unknown_outcome_is_not_reported_as_discarded()
     {
+        _nodes.Lines(Follower, "INCR linked");
         _nodes.Cluster.Crash(Leader.Replica);
 
         _nodes.Lines(Follower, "MULTI", "INCR a", "EXEC", "INCR a").ShouldMatch("^OK QUEUED ERR TIMEOUT .* 1$");
@@ -212,12 +222,12 @@ public sealed class ForwardedCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_request_that_fits_no_message_is_refused_and_not_applied()
+    public void A_request_and_its_reply_may_be_longer_than_a_message()
     {
-        using var nodes = new TestNodes(new ReplicaSettings { LongestMessageBytes = 20_000 });
-
-        nodes.Lines(nodes.Follower, $"APPEND k {new string('x', 5_000)}", "EXISTS k")
-            .ShouldMatch("too large to forward to the leader; not applied.* 0$");
+        using var nodes = new TestNodes(new ReplicaSettings { LongestMessageBytes = 2_000 });
+        var value = new string('x', 1_500);
+        nodes.Lines(nodes.Follower, "MULTI", $"GETSET a {value}", $"GETSET b {value}", "MGET a b", "EXEC")
+            .ShouldEndWith($"(nil) (nil) {value} {value}");
     }
 
     [Fact]

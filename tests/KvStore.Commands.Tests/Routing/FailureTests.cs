@@ -20,9 +20,9 @@ public sealed class FailureTests : RoutingSpec
         Client.Lines($"INCR {Far}").ShouldBe("1");
         Groups.Net.Loses = static (_, _, message) => message is LinkSegment;
         Groups.Run(11_000);
-        host.Links.IsHosting.ShouldBeFalse();
+        host.Remote.HasCallers.ShouldBeFalse();
         sent.ForEach(message => host.Turn(() => host.Receive(message)));
-        host.Links.IsHosting.ShouldBeFalse();
+        host.Remote.HasCallers.ShouldBeFalse();
         Groups.Connect("g2-1").Lines($"GET {Far}").ShouldBe("1");
     }
 
@@ -45,7 +45,7 @@ public sealed class FailureTests : RoutingSpec
         Groups.Run(300);
         Groups.Delays = static (_, _) => false;
         Client.AwaitLines().ShouldBe("mine");
-        host.Links.IsHosting.ShouldBeFalse();
+        host.Remote.HasCallers.ShouldBeFalse();
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class FailureTests : RoutingSpec
     public void A_watch_breaks_when_the_connection_goes_on_to_another_node()
     {
         Client.Lines($"WATCH {Far}");
-        HostOfClient().Store.ServerInfo.Stopping = true;
+        (Groups["g2-1"].Store.ServerInfo.Stopping, Groups["g2-1"].Replica.Leadership.Declines) = (true, true);
         Client.Lines($"WATCH {{{Far}}}other", "MULTI", $"SET {Far} 1", "EXEC").ShouldBe("OK OK QUEUED (nil)");
     }
 

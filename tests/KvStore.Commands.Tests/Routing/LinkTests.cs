@@ -1,4 +1,4 @@
-using KvStore.Commands.Links;
+using KvStore.Commands.Remote.Links;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Tests.Routing;
@@ -7,7 +7,7 @@ public sealed class LinkTests
 {
     private const int SegmentBytes = 64;
 
-    private static readonly LinkAddress Address = new(new(1), new(2), Link: 1, IsFromGateway: true);
+    private static readonly LinkAddress Address = new(new(1), new(2), Link: 1, IsFromCaller: true);
 
     [Fact]
     public void Every_frame_arrives_once_and_in_order_despite_loss_duplication_and_reordering()
@@ -35,7 +35,7 @@ public sealed class LinkTests
                 }
                 else if (TakeUnreliably(inFlight, random) is { } segment)
                 {
-                    var from = segment.Address.IsFromGateway ? 0 : 1;
+                    var from = segment.Address.IsFromCaller ? 0 : 1;
                     ends[1 - from].Receive(segment, frame => received[from].Add(Convert.ToHexString(frame.Span)));
                 }
                 ends[side].Flush();
@@ -55,7 +55,7 @@ public sealed class LinkTests
     }
 
     private static Link Open(LinkAddress address, List<LinkSegment> inFlight) =>
-        new(address, SegmentBytes, message => inFlight.Add((LinkSegment)message));
+        new(address, SegmentBytes, static () => 1, message => inFlight.Add((LinkSegment)message));
 
     private static LinkSegment? TakeUnreliably(List<LinkSegment> inFlight, Random random)
     {

@@ -17,7 +17,7 @@ public sealed class MovingSlotTests : RoutingSpec
         var client = Groups.Connect("g2-2");
         Groups.Cluster.Plan(0, "g2");
         Groups.RunUntil(() => Groups.Cluster.Map.Move is not null);
-        Groups.Delays = static (_, message) => message is ForwardRequests or QuorumRead;
+        Groups.Delays = static (_, message) => message is LinkSegment or QuorumRead;
         client.Begin(commands.Replace("{far}", Far, StringComparison.Ordinal));
         Groups.RunUntil(() => Groups["g2-1"].Replica.Groups.Owned.IsEmpty);
         Groups.Delays = static (_, _) => false;
@@ -34,6 +34,15 @@ public sealed class MovingSlotTests : RoutingSpec
         Client.Lines($"SET {Far} 1", "DBSIZE", $"INCR {Near}").ShouldMatch("^(ERR TRYAGAIN .*not applied ){2}1$");
         Client.Resp($"SET {Far} 1").ShouldStartWith("-TRYAGAIN ");
         Client.Resp($"SET {Far} 1", $"INCR {Near}").ShouldMatch("^-UNAVAILABLE TRYAGAIN .*not applied :2$");
+    }
+
+    [Fact]
+    public void A_stopping_node_refuses_a_command_that_waits_for_a_fence()
+    {
+        RunUntilFenced();
+        Client.Begin($"SET {Far} 1");
+        Groups["g1-2"].Store.ServerInfo.Stopping = true;
+        Client.AwaitLines().ShouldStartWith("ERR LOADING this node is shutting down");
     }
 
     [Fact]

@@ -16,8 +16,8 @@ public sealed class OnNodeTests
         groups.Delays = static (_, _) => false;
         groups.Run(500);
         client.Resp("KVCLUSTER ON n2 KVDATA VERSION k").ShouldBe(client.Resp("KVDATA VERSION k"));
-        groups.Run(300);
-        groups["n2"].Links.IsHosting.ShouldBeFalse();
+        groups.Run(10_300);
+        groups["n2"].Remote.HasCallers.ShouldBeFalse();
     }
 
     [Fact]

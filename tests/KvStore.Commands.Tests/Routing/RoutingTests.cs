@@ -1,3 +1,4 @@
+using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 
@@ -15,17 +16,43 @@ public sealed class RoutingTests : RoutingSpec
     }
 
     [Fact]
-    public void A_pipeline_costs_one_request_and_keeps_the_order_of_its_replies()
+    public void A_pipeline_costs_one_request_for_each_group_and_keeps_the_order_of_its_replies()
     {
         var requests = 0;
         Groups.Net.Loses = (_, _, message) =>
         {
-            requests += message is LinkSegment { Address.IsFromGateway: true, Number: > 0 } ? 1 : 0;
+            requests += message is LinkSegment { Address.IsFromCaller: true, Number: > 0 } ? 1 : 0;
             return false;
         };
         Client.Lines($"INCR {Far}", $"INCRBY {Near} 10", $"INCR {Far}", $"INCR {Near}", $"GET {Far}")
             .ShouldBe("1 10 2 11 2");
-        requests.ShouldBe(1);
+        requests.ShouldBe(2);
+    }
+
+    [Fact]
+    public void A_command_for_the_leader_of_another_group_reaches_it_in_one_hop()
+    {
+        HashSet<(IncarnationId From, IncarnationId To)> links = [];
+        Groups.Net.Loses = (from, to, message) =>
+        {
+            if (message is LinkSegment { Address.IsFromCaller: true })
+                links.Add((from, to));
+            return false;
+        };
+        Client.Lines($"RPUSH {Far} job", $"BLPOP {Far} 0").ShouldBe($"1 {Far} job");
+        links.ShouldBe([(Groups["g1-2"].Replica.Incarnation, Groups["g2-1"].Replica.Incarnation)]);
+    }
+
+    [Fact]
+    public void The_deletion_of_a_collection_goes_on_to_the_leader_of_its_group()
+    {
+        for (var run = 1; run <= 2; run++)
+        {
+            Client.Lines($"SADD {Far} m", $"SADD {Near} m");
+            Groups.Connect("g1-2").Lines($"DEL {Far}", $"DEL {Near} {Far}").ShouldBe("1 1");
+        }
+
+        Groups.Hosts.Select(static host => host.Replica.Status.LastNumber > 0).ShouldBe([true, false, true, false]);
     }
 
     [Fact]
@@ -89,7 +116,7 @@ public sealed class RoutingTests : RoutingSpec
     }
 
     [Fact]
-    public void Replies_larger_than_a_guest_may_buffer_all_arrive()
+    public void Replies_larger_than_a_remote_session_may_buffer_all_arrive()
     {
         Client.Lines($"SETRANGE {Far} 599999 x").ShouldBe("600000");
         var replies = Client.Resp([.. Enumerable.Repeat($"GET {Far}", 5), $"APPEND {Far} y"]);

@@ -27,7 +27,7 @@ internal sealed class TestGroups : IDisposable
         if (isBalanced)
             Cluster.Rebalance();
         foreach (var replica in Net.Replicas)
-            _hosts.Add(replica, new TestHost(replica, Net, scripts?.Invoke()));
+            _hosts.Add(replica, new(new TestStore(scripts: scripts?.Invoke(), replica: replica), Net));
     }
 
     public GroupCluster Cluster { get; }
@@ -36,6 +36,9 @@ internal sealed class TestGroups : IDisposable
 
     /// <summary>The messages that stay in flight while this returns true.</summary>
     public Func<Replica, PeerMessage, bool> Delays { get; set; } = static (_, _) => false;
+
+    /// <summary>A node whose links get no ticks.</summary>
+    public TestHost? Paused { get; set; }
 
     public IEnumerable<TestHost> Hosts => Net.Replicas.Select(replica => _hosts[replica]);
 
@@ -49,7 +52,7 @@ internal sealed class TestGroups : IDisposable
         {
             var replica = groups.Cluster.Start(name, SlotMap.DefaultGroup);
             groups.Net.Run(1_500);
-            groups._hosts.Add(replica, new TestHost(replica, groups.Net, scripts: null));
+            groups._hosts.Add(replica, new(new TestStore(replica: replica), groups.Net));
         }
         return groups;
     }
@@ -95,7 +98,7 @@ internal sealed class TestGroups : IDisposable
     public void Tick()
     {
         Net.Tick();
-        foreach (var host in Hosts)
+        foreach (var host in Hosts.Where(host => host != Paused))
             host.Turn(host.Tick);
     }
 

@@ -111,9 +111,6 @@ public sealed class PeerCodecTests
         new MutationsPart(3, 9, new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new StillBusy(new(1)),
         new ReplicaStatus(new(7), "", "", Ready: true, 0, Vector) { Leader = new(1, new(2), 3, true, false) },
-        new ForwardRequests(new(1), new(2), Vector, 3, [new(4, 0, new byte[] { 5, 6 }), new(7, 8, default)]),
-        new ForwardRequests(new(1), new(2), Vector, 3, [new(4, 0, default, ForwardStep.Release)]),
-        new ForwardReplies(new(1), new(2), Vector, [new(3, ForwardOutcome.Answered, 4, true, new byte[] { 5 })]),
         new LeaderMove(new(9)),
     ];
 
@@ -122,7 +119,8 @@ public sealed class PeerCodecTests
 
     private static readonly PeerMessage[] OfServices =
     [
-        new PublishedBatch(new(7), 8, Vector, default),
+        new PublishedBatch(new(7), 8, Vector, default) { Dependencies = Vector },
+        new Mutations(new(7), 100, 2, Records(2)) { Dependencies = Vector },
         new NamedMutations(new Mutations(new(7), 100, 2, Records(2)), [new(4, "incrby", 3, "key"u8.ToArray())]),
         new SharedUpdate(new(1), new(2), 3, 4, 5, 6, [new(SharedKind.Script, [7], 8, "return 1"u8.ToArray())]),
     ];
@@ -149,8 +147,8 @@ public sealed class PeerCodecTests
         new SyncRequest(Vector),
         new SlotChunk(1, 2, 3, IsLast: true, default),
         new SlotChunkAck(1, 2),
-        new LinkSegment(new(new(1), new(2), 3, IsFromGateway: true), 4, 5, new byte[] { 6, 7 }),
-        new LinkReset(new(new(1), new(2), 3, IsFromGateway: false)),
+        new LinkSegment(new(new(1), new(2), 3, IsFromCaller: true), 4, 5, 6, new byte[] { 7, 8 }),
+        new LinkReset(new(new(1), new(2), 3, IsFromCaller: false)),
     ];
 
     public static TheoryData<PeerMessage> Messages() =>
@@ -191,7 +189,7 @@ public sealed class PeerCodecTests
         var bytes = PeerCodec.Encode(
             new ReplicaStatus(new(7), "", "", Ready: true, 0, VersionVector.Empty) { Limits = Limits });
         PeerCodec.Decode(bytes, "S").ShouldBeOfType<ReplicaStatus>().Limits.ShouldBe(Limits);
-        const int LeaderViewBytes = 27;
+        const int LeaderViewBytes = 26;
         bytes[^(sizeof(long) + LeaderViewBytes + (2 * sizeof(int)) + 1)] = 2;
         Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, "S")).Message.ShouldContain("eviction");
     }

@@ -16,11 +16,11 @@ internal sealed class OneLeader(RunView view) : Invariant(view)
         if (nodes.Count == 0)
             return null;
         if (nodes.FindAll(static n => n.Leadership.IsLeading) is [var leader]
-            && nodes.TrueForAll(n => n.Leadership.LeaderName == leader.Name && n.Leadership.PendingCalls == 0))
+            && nodes.TrueForAll(n => n.Leadership.LeaderName == leader.Name && n.Leadership.Forwards.Pending == 0))
             return null;
         var views = nodes.Select(static n =>
             $"{n.Name} {(n.Leadership.IsLeading ? "leads" : $"follows {n.Leadership.LeaderName ?? "nobody"}")} "
-            + $"with {n.Leadership.PendingCalls} calls");
+            + $"with {n.Leadership.Forwards.Pending} calls");
         return $"there is no single idle leader: {string.Join(", ", views)}";
     }
 }

@@ -6,8 +6,11 @@ namespace KvStore.Simulator.Checks.Rest;
 /// </summary>
 internal sealed class QuietAtRest(RunView view) : Invariant(view)
 {
+    private const string SegmentManifest = "x";
+
     private readonly RestWatch _watch = new();
     private long _expiring;
+    private long _segments;
 
     public override string Name => "quiet at rest";
 
@@ -20,11 +23,16 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
         var replicas = View.Cluster.Running.Select(static m => m.Process!.Replica!).ToList();
         var expiringBefore = _expiring;
         _expiring = replicas.Sum(static r => r.Data.ExpiringCount);
+
+        // Links end by themselves once they are unused.
+        var (sent, segmentsBefore) = (View.Cluster.Network.StoreMessages(), _segments);
+        _segments = sent.GetValueOrDefault(SegmentManifest);
         var traffic = _watch.Look(
             View.Now,
-            changes: _expiring != expiringBefore || replicas.Exists(static r => r.Data.Tombstones > 0),
+            changes: _expiring != expiringBefore || _segments != segmentsBefore
+                || replicas.Exists(static r => r.Data.Tombstones > 0),
             compares: replicas.Exists(static r => r.Status.CurrentSyncSession is not null),
-            View.Cluster.Network.StoreMessages());
+            sent);
         if (traffic is not null)
         {
             Checked();
@@ -39,9 +47,9 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
         var settings = View.Plan.Replica;
         var durationMs = (long)traffic.Duration.TotalMilliseconds;
         var bound = Bound(nodes, durationMs, settings.StatusIntervalMs, settings.AntiEntropyIntervalMs);
-        // With groups, a node sends its card to all, and both ends of its link to any node send heartbeats.
+        // With groups, a node sends its heartbeat to all.
         if (View.Plan.Groups > 1)
-            bound += 2 * Bound(nodes, durationMs, settings.StatusIntervalMs, antiEntropyIntervalMs: 0);
+            bound += Bound(nodes, durationMs, settings.StatusIntervalMs, antiEntropyIntervalMs: 0);
         if (total <= bound)
             return;
         var kinds = traffic.Sent

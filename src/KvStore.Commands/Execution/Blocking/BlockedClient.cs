@@ -1,7 +1,4 @@
-using System.Buffers.Binary;
 using KvStore.Commands.Sessions;
-using KvStore.Core.Replication.Leading;
-using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Blocking;
@@ -26,11 +23,11 @@ internal enum WaitEnd
 }
 
 /// <summary>
-/// A connection's blocking command, as its gateway sees it. It waits in this node's queues, at the leader or in
-/// another group, and moves among them when the leader or the slot map changes. It is never polled:
+/// A connection's blocking command. It waits in this node's queues or in another's, and moves among them when the
+/// leader or the slot map changes. It is never polled:
 /// <see cref="BlockedClients.Woken"/> reports when its batch must run again.
 /// </summary>
-public sealed class BlockedClient : ISuspension, IBlockingCaller
+public sealed class BlockedClient : ISuspension
 {
     private readonly BlockedClients _all;
 
@@ -41,7 +38,7 @@ public sealed class BlockedClient : ISuspension, IBlockingCaller
     public ClientSession Session { get; }
 
     /// <inheritdoc/>
-    public bool IsOver => Waiter is null && Withdraw is null && Call is not { Outcome: ForwardOutcome.Pending };
+    public bool IsOver => Waiter is null && Withdraw is null;
 
     /// <inheritdoc/>
     public bool HasRead => Reply is not null;
@@ -58,7 +55,7 @@ public sealed class BlockedClient : ISuspension, IBlockingCaller
     /// <summary>When the command arrived, on the replica's monotonic clock.</summary>
     internal long StartedMs { get; }
 
-    /// <summary>When its time is up; 0 until a node has parsed the command and parked it.</summary>
+    /// <summary>When its time is up; 0 until a node has parsed the command and queued it.</summary>
     internal long DeadlineMs { get; set; }
 
     internal WaitEnd End { get; set; }
@@ -66,21 +63,20 @@ public sealed class BlockedClient : ISuspension, IBlockingCaller
     /// <summary>Set while it waits on this node.</summary>
     internal Waiter? Waiter { get; set; }
 
-    /// <summary>Set if it was last sent to the leader.</summary>
-    internal ForwardedCall? Call { get; set; }
-
-    /// <summary>Set while it waits in another group, or for the slot map. Asks for the end of that wait.</summary>
+    /// <summary>Set while it is at another node, or waits to be sent to one. Asks for the end of that wait.</summary>
     internal Action? Withdraw { get; set; }
 
-    /// <summary>The rules of its user when it was last sent to the leader, which keeps a copy of them.</summary>
+    /// <summary>Set from the loss of its leader until the next one has queued it.</summary>
+    internal Doubt? Doubt { get; set; }
+
+    /// <summary>The rules of its user when it was last sent to another node, which keeps a copy of them.</summary>
     internal UserRules? SentRules { get; set; }
 
-    /// <summary>True if the leader has parked it with permissions that its user may have lost since.</summary>
+    /// <summary>True if it waits at another node with permissions that its user may have lost since.</summary>
     internal bool HasOutdatedRules =>
-        (Call is not null || Withdraw is not null) && IsBlocked
-        && !Session.User.MayDoAll && !ReferenceEquals(SentRules, Session.User.Rules);
+        Withdraw is not null && IsBlocked && !Session.User.MayDoAll && !ReferenceEquals(SentRules, Session.User.Rules);
 
-    /// <summary>The arguments with which XREAD has waited here, once it has left the queues unserved.</summary>
+    /// <summary>The arguments with which XREAD has waited, for its next node.</summary>
     internal RequestArguments? Resolved { get; set; }
 
     /// <summary>Its reply, if it was served on this node.</summary>
@@ -93,15 +89,5 @@ public sealed class BlockedClient : ISuspension, IBlockingCaller
             return false;
         _all.End(this, withError ? WaitEnd.Error : WaitEnd.Timeout);
         return true;
-    }
-
-    // The note is the command's timeout.
-    void IBlockingCaller.OnParked(ReadOnlySpan<byte> note) =>
-        _all.SetDeadline(this, BinaryPrimitives.TryReadInt64LittleEndian(note, out var timeoutMs) ? timeoutMs : 0);
-
-    void IBlockingCaller.OnEnded(ForwardedCall forwarded)
-    {
-        if (forwarded == Call)
-            _all.Finish(this);
     }
 }

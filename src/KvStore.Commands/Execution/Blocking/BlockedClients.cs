@@ -1,6 +1,7 @@
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Blocking;
 
@@ -11,8 +12,8 @@ namespace KvStore.Commands.Execution.Blocking;
 public sealed class BlockedClients
 {
     /// <summary>
-    /// A forwarded command is not withdrawn for this long unless it is parked. As in Redis, a client that ends its
-    /// input right after the command still gets an element that is already there.
+    /// A command at another node is not withdrawn for this long unless it is queued. As in Redis, a client that ends
+    /// its input right after the command still gets an element that is already there.
     /// </summary>
     private const long FirstTryMs = 100;
 
@@ -66,12 +67,14 @@ public sealed class BlockedClients
             End(client, WaitEnd.None);
     }
 
-    /// <summary>Why a command must not wait any longer.</summary>
+    /// <summary>Why a command must not wait any longer. A timeout would hide a doubt, so it waits for that.</summary>
     internal WaitEnd EndOf(BlockedClient client) =>
-        client.End != WaitEnd.None ? client.End
-            : client.Session.IsGone || client.Session.Closing || _server.Stopping ? WaitEnd.Gone
-            : client.IsBlocked && client.DeadlineMs <= _replica.ElapsedMs ? WaitEnd.Timeout
-            : _server.Draining ? WaitEnd.Draining
+        client.End is not (WaitEnd.None or WaitEnd.Timeout) ? client.End
+            : client is { End: WaitEnd.Timeout, Doubt: null } ? WaitEnd.Timeout
+            : client.Session.IsGone || client.Session.Closing ? WaitEnd.Gone
+            : client.Session.Remote?.IsClosed ?? _server.Stopping ? WaitEnd.Gone
+            : client is { IsBlocked: true, Doubt: null } && client.DeadlineMs <= _replica.ElapsedMs ? WaitEnd.Timeout
+            : _server.Draining && client.Session.Remote is null ? WaitEnd.Draining
             : WaitEnd.None;
 
     /// <summary>Queues a connection's command on this node.</summary>
@@ -87,34 +90,34 @@ public sealed class BlockedClients
         waiter.Evict = () => End(client, WaitEnd.None);
         _queues.Add(waiter);
         _local += waiter.NeedsLeader ? 1 : 0;
-        SetDeadline(client, waiter.TimeoutMs);
+        SetDeadline(client, session.Remote is null ? waiter.TimeoutMs : 0);
+        session.Remote?.OnBlocked(waiter.TimeoutMs, waiter.Command.MayWrite ? null : waiter.Arguments);
         return client;
     }
 
-    /// <summary>Sends a connection's command to the leader.</summary>
-    internal BlockedClient Forward(ClientSession session, byte[] payload)
-    {
-        var client = Begin(session);
-        client.SentRules = session.User.Rules;
-        client.Call = _replica.Leadership.Forward(payload, client);
-        return client;
-    }
-
-    /// <summary>Has a command wait elsewhere until <see cref="Wake"/>. Its host enforces its timeout.</summary>
+    /// <summary>Has a command wait elsewhere until <see cref="Wake"/>.</summary>
     internal BlockedClient WaitElsewhere(ClientSession session, Action withdraw)
     {
         var client = Begin(session);
-        _byDeadline.Remove(client);
-        (client.Withdraw, client.SentRules, client.DeadlineMs) = (withdraw, session.User.Rules, long.MaxValue);
+        (client.Withdraw, client.SentRules) = (withdraw, session.User.Rules);
         return client;
     }
 
-    /// <summary>Resumes a connection whose command, blocking or not, has waited for another group or the map.</summary>
+    /// <summary>Starts the timeout of a command that another node has queued.</summary>
+    internal void OnBlockedElsewhere(ClientSession session, long timeoutMs, RequestArguments? resolved)
+    {
+        if (session.Waiting is not BlockedClient { Withdraw: not null } client)
+            return;
+        (client.Doubt, client.Resolved) = (null, resolved);
+        SetDeadline(client, timeoutMs);
+    }
+
+    /// <summary>Resumes a connection whose command, blocking or not, has waited for another node or the map.</summary>
     internal void Wake(ClientSession session)
     {
         if (session.Waiting is BlockedClient { Withdraw: not null } client)
         {
-            (client.Withdraw, client.DeadlineMs) = (null, 0);
+            client.Withdraw = null;
             Finish(client);
         }
         else
@@ -123,7 +126,7 @@ public sealed class BlockedClients
         }
     }
 
-    /// <summary>Takes commands out of this node's queues once it has lost the leadership, to forward them.</summary>
+    /// <summary>Takes commands out of this node's queues once it has lost the leadership, to send them on.</summary>
     internal void FollowLeader()
     {
         if (_local == 0 || _replica.Leadership.IsClaiming)
@@ -132,7 +135,7 @@ public sealed class BlockedClients
             End(client, WaitEnd.None);
     }
 
-    internal void SetDeadline(BlockedClient client, long timeoutMs)
+    private void SetDeadline(BlockedClient client, long timeoutMs)
     {
         // One more, because the clock is in whole milliseconds and the wait must not be short.
         var deadlineMs = timeoutMs is <= 0 or > long.MaxValue / 2 ? long.MaxValue : client.StartedMs + timeoutMs + 1;
@@ -147,7 +150,7 @@ public sealed class BlockedClients
         DueAtMs = Math.Min(DueAtMs, client.DeadlineMs);
     }
 
-    /// <summary>Ends a wait. A forwarded command may still be served before the leader hears of this.</summary>
+    /// <summary>Ends a wait. A command at another node may still be served before that one hears of this.</summary>
     internal void End(BlockedClient client, WaitEnd end)
     {
         client.End = end;
@@ -157,20 +160,18 @@ public sealed class BlockedClients
             client.Resolved = waiter.Command.MayWrite ? null : waiter.Arguments;
             Finish(client);
         }
-        else if (client.Withdraw is { } withdraw)
+        else if (!(end == WaitEnd.Timeout && EndOf(client) == WaitEnd.None)
+            && (client.IsBlocked || client.Session.Closing || _replica.ElapsedMs - client.StartedMs >= FirstTryMs))
         {
-            withdraw();
-        }
-        else if (client.IsBlocked || client.Session.Closing || _replica.ElapsedMs - client.StartedMs >= FirstTryMs)
-        {
-            _replica.Leadership.Withdraw(client.Call!);
+            client.Withdraw?.Invoke();
         }
     }
 
-    internal void Finish(BlockedClient client)
+    private void Finish(BlockedClient client)
     {
         _local -= client.Waiter is { NeedsLeader: true } ? 1 : 0;
         client.Waiter = null;
+        client.Session.Remote?.OnUnblocked();
         _byDeadline.Remove(client);
         if (_waiting.Remove(client))
             Woken?.Invoke(client.Session);
@@ -179,9 +180,7 @@ public sealed class BlockedClients
     // A command that moves to another leader keeps its deadline.
     private BlockedClient Begin(ClientSession session)
     {
-        var client = session.Waiting as BlockedClient
-            ?? new BlockedClient(this, session, _replica.ElapsedMs - (session.Guest?.WaitedMs ?? 0), ++_count);
-        client.Call = null;
+        var client = session.Waiting as BlockedClient ?? new BlockedClient(this, session, _replica.ElapsedMs, ++_count);
         _waiting.Add(client);
         if (client.IsBlocked)
             SetDeadline(client, timeoutMs: 0);

@@ -25,6 +25,9 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
     /// <summary>How many waiters have <see cref="Waiter.NeedsLeader"/>.</summary>
     public int NeedingLeader { get; private set; }
 
+    /// <summary>Grows with each write to a key that has waiters.</summary>
+    public long Changes { get; private set; }
+
     public bool HasRoomFor(Waiter waiter) => _bytes + waiter.Bytes <= MaxBytes;
 
     /// <summary>Puts a waiter at the end of the queue of each of its keys.</summary>
@@ -75,7 +78,10 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
     /// <inheritdoc/>
     public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry)
     {
-        if (QueueOf(key) is { IsReady: false } queue && CanEndWait(StorageKey.Parse(key)))
+        if (QueueOf(key) is not { } queue)
+            return;
+        Changes++;
+        if (!queue.IsReady && CanEndWait(StorageKey.Parse(key)))
             MarkReady(queue);
     }
 
@@ -89,6 +95,7 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
     /// <inheritdoc/>
     public void OnFlushed()
     {
+        Changes++;
         foreach (var queue in _queues.Values)
             MarkReady(queue);
     }

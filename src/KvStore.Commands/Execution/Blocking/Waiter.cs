@@ -9,7 +9,7 @@ namespace KvStore.Commands.Execution.Blocking;
 /// <param name="arguments">Its own copy of the arguments.</param>
 /// <param name="keyPositions">The arguments that it waits on.</param>
 /// <param name="type">The type that it waits for.</param>
-/// <param name="timeoutMs">0 for no limit. The client's gateway enforces it.</param>
+/// <param name="timeoutMs">0 for no limit. The client's own node enforces it.</param>
 internal sealed class Waiter(
     CommandShape command, RequestArguments arguments, int[] keyPositions, KeyType type, long timeoutMs)
 {
@@ -41,7 +41,7 @@ internal sealed class Waiter(
     /// <summary>Takes its reply, once it has left the queues.</summary>
     public Action<ReadOnlySpan<byte>> Answer { get; set; } = null!;
 
-    /// <summary>Takes it out of the queues and has it admitted again, because its slot is moving.</summary>
+    /// <summary>Takes it out of the queues and has it admitted again, because it may not run here now.</summary>
     public Action Evict { get; set; } = null!;
 
     /// <summary>Its places in the queues of its keys.</summary>

@@ -68,8 +68,9 @@ internal sealed class WaiterRunner(CommandExecutor executor)
     private void Try(Waiter waiter, ReadOnlySpan<byte> key, KeyType type)
     {
         var spec = (CommandSpec)waiter.Command;
-        // The destination of a BLMOVE may have moved away without the key that it waits on.
-        if (!executor.Placement.RunsHere(spec, waiter.Arguments, waiter.Session))
+        // The destination of a BLMOVE may have moved away without the key that it waits on, or its caller may be dead.
+        if (!executor.Placement.RunsHere(spec, waiter.Arguments, waiter.Session)
+            || (spec.MayWrite && waiter.Session.Remote is { HasLease: false }))
         {
             waiter.Evict();
             return;

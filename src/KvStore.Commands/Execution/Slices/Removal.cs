@@ -19,9 +19,6 @@ internal abstract class Removal : ISuspension
     /// <summary>The command. Set when the removal begins.</summary>
     public RemovingCommand Command { get; set; } = null!;
 
-    /// <summary>Called once it is over, for forwarded requests. A local client polls <see cref="IsOver"/>.</summary>
-    public Action? Ended { get; set; }
-
     /// <inheritdoc/>
     public bool IsOver { get; private set; }
 
@@ -33,11 +30,7 @@ internal abstract class Removal : ISuspension
     public abstract bool RemoveSlice(IKeyspace keyspace);
 
     /// <summary>Ends it, with an error if it could not be completed.</summary>
-    public void End(string? error)
-    {
-        (IsOver, _error) = (true, error);
-        Ended?.Invoke();
-    }
+    public void End(string? error) => (IsOver, _error) = (true, error);
 
     /// <summary>Writes the command's reply, once it is over.</summary>
     public void WriteReply(ReplyWriter writer)

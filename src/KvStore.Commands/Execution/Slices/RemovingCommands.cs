@@ -15,7 +15,7 @@ internal static class RemovingCommands
 
     /// <summary>Whether other clients' commands may run before this one is complete.</summary>
     public static bool MayBeginRemoval(this ref CommandContext context) =>
-        (context.IsNested ? context.IsForwardedAlone : context.MayRunInSlices) && context.Executor.Removals.HasRoom;
+        !context.IsNested && context.MayRunInSlices && context.Executor.Removals.HasRoom;
 
     /// <summary>Suspends the command, which must write no reply. Its method does not run again.</summary>
     public static void Begin(this ref CommandContext context, MemberRemoval removal)
@@ -35,9 +35,8 @@ internal static class RemovingCommands
     {
         var arguments = new ArgumentList();
         arguments.Add(context.Arguments);
-        // The session of forwarded requests is reused for the next one.
-        var session = context.IsForwardedAlone ? context.Session.CopyForLeader() : context.Session;
-        removal.Command = new(context.Spec, arguments, session, key, ranges, context.Keyspace.NextStamp().Clock);
+        var clock = context.Keyspace.NextStamp().Clock;
+        removal.Command = new(context.Spec, arguments, context.Session, key, ranges, clock);
         context.Executor.Removals.Add(removal);
         (context.Session.Waiting, context.IsSuspended) = (removal, true);
     }

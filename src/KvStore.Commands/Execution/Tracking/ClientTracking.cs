@@ -47,7 +47,7 @@ public sealed class ClientTracking : IKeyspaceObserver
 
     /// <summary>This node's own clients in BCAST mode.</summary>
     internal IEnumerable<ClientSession> Broadcasting => _trackers.Values.Select(static tracker => tracker.Session)
-        .Where(static session => session is { Guest: null, Tracking.Mode: TrackingMode.Broadcast });
+        .Where(static session => session is { Remote: null, Tracking.Mode: TrackingMode.Broadcast });
 
     /// <summary>Sends the pending invalidations. Called after each command and each other turn of the store.</summary>
     public void Flush()

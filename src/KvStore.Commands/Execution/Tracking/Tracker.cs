@@ -25,9 +25,9 @@ internal sealed class Tracker(ClientSession session, ISubscriptions subscription
     /// <summary>Sends one invalidation message; null stands for all keys.</summary>
     public void Invalidate(IReadOnlyList<byte[]>? keys)
     {
-        if (session.Guest is { } guest)
+        if (session.Remote is { } remote)
         {
-            guest.Invalidate(keys);
+            remote.Invalidate(keys);
         }
         else if (State.RedirectId == 0)
         {

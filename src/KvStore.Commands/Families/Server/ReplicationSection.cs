@@ -47,10 +47,10 @@ internal static class ReplicationSection
         var (leadership, counters) = (replica.Leadership, replica.Status.Counters);
         info.Field("leader", leadership.LeaderName ?? "");
         info.Field("is_leader", leadership.IsLeading ? 1 : 0);
-        info.Field("forwards_sent", counters.Forwarded);
-        info.Field("forwards_failed", counters.ForwardsFailed);
-        info.Field("forwards_pending", leadership.PendingCalls);
-        info.Field("forwards_run", counters.ForwardsRun);
+        info.Field("forwards_sent", leadership.Forwards.Sent);
+        info.Field("forwards_failed", leadership.Forwards.Failed);
+        info.Field("forwards_pending", leadership.Forwards.Pending);
+        info.Field("forwards_run", leadership.Forwards.Run);
     }
 
     private static void WriteMutations(ReplicaCounters counters, InfoText info)

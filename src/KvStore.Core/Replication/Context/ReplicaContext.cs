@@ -61,6 +61,9 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
     /// <summary>True while a command that began before the fence still writes to the fenced ranges.</summary>
     public Func<bool> IsWritingFenced { get; set; } = static () => false;
 
+    /// <summary>The writes of other groups on which the mutations that leave now may depend.</summary>
+    public Func<VersionVector> Dependencies { get; set; } = static () => VersionVector.Empty;
+
     /// <summary>False while the replica must wait for a newer slot map before it serves.</summary>
     public Func<bool> IsMapCurrent { get; set; } = static () => true;
 

@@ -184,9 +184,6 @@ public sealed class ReplicaCounters
     /// <summary>Times that no clock has, found in what was read from disk and left out.</summary>
     public long ImpossibleClocks { get; internal set; }
 
-    /// <summary>Parked calls whose leader was lost. It may have served them unseen.</summary>
-    public long OrphanedWaiters { get; internal set; }
-
     /// <summary>
     /// Slots whose records were found to be other than they were written: memory has changed by itself.
     /// </summary>
@@ -292,15 +289,6 @@ public sealed class ReplicaCounters
 
     /// <summary>Promises to coordinators that made room for others before their ballots had ended.</summary>
     public long PromisesDropped { get; internal set; }
-
-    /// <summary>Requests sent to a leader, without repetitions.</summary>
-    public long Forwarded { get; internal set; }
-
-    /// <summary>Forwarded requests that ended with an error.</summary>
-    public long ForwardsFailed { get; internal set; }
-
-    /// <summary>Requests of other nodes that ran here.</summary>
-    public long ForwardsRun { get; internal set; }
 
     /// <summary>Entries whose expiry was found to have passed.</summary>
     public long Expired { get; internal set; }

@@ -40,6 +40,8 @@ public sealed class Groups
     {
         (_context, _peers, _status) = (parts.Context, peers, status);
         (_store, _directory, _barrier) = (parts.Store, parts.Directory, parts.Barrier);
+        Dependencies = new(_context, _directory, parts.Causality);
+        _context.Dependencies = () => Dependencies.Position;
         _post = new(_context);
         _users = new(_context, lifecycle, registrations, users, _directory, _store);
         _intake = new(_context, lifecycle, registrations, peers, parts.Contents, _directory, _store, _users, _post);
@@ -56,6 +58,9 @@ public sealed class Groups
 
     /// <summary>Raised when <see cref="Map"/> has changed. Handlers must not call the replica's driver.</summary>
     public event EventHandler? MapChanged;
+
+    /// <summary>The writes of other groups that this node's clients may have seen.</summary>
+    public Dependencies Dependencies { get; }
 
     /// <summary>The name of this replica's group.</summary>
     public string Name => _context.Settings.Group.Name;
@@ -191,6 +196,7 @@ public sealed class Groups
     internal void Tick()
     {
         _directory.Tick();
+        Dependencies.Tick();
         if (IsActive)
             Decide();
     }

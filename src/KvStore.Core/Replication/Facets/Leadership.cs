@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using KvStore.Core.Replication.AntiEntropy;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Leading;
@@ -8,18 +7,14 @@ using KvStore.Core.Replication.Streams;
 
 namespace KvStore.Core.Replication.Facets;
 
-/// <summary>The elected leader, and the forwarding of commands to it.</summary>
+/// <summary>The elected leader.</summary>
 public sealed class Leadership
 {
-    /// <summary>The room in a message for the position and the fixed fields.</summary>
-    private const int HeaderBytes = 16 * 1024;
-
     private readonly ReplicaContext _context;
+    private readonly Registrations _registrations;
     private readonly Peers _peers;
     private readonly Origins _origins;
     private readonly Election _election;
-    private readonly OutgoingCalls _outgoing;
-    private readonly IncomingRequests _incoming;
     private readonly RecentWrites _recent;
     private readonly RenewalHorizon _renewals;
 
@@ -35,11 +30,9 @@ public sealed class Leadership
         MutationStream stream,
         SyncScheduler scheduler)
     {
-        (_context, _peers, _origins) = (context, peers, origins);
+        (_context, _registrations, _peers, _origins) = (context, registrations, peers, origins);
         Causality = new(context, watermark, origins, backfills);
         _election = new(context, lifecycle, peers, guard, Causality, scheduler);
-        _outgoing = new(context, peers, _election, Causality);
-        _incoming = new(context, registrations, peers, _election, Causality);
         _recent = new(context, origins, stream);
         _renewals = new(context, registrations, peers, origins, _election);
     }
@@ -52,6 +45,15 @@ public sealed class Leadership
 
     /// <summary>True if this replica has the role, even if it may not run commands yet.</summary>
     public bool IsClaiming => _election.IsClaiming;
+
+    /// <summary>The peer that this replica follows; null if it has the role itself, or during an election.</summary>
+    public IncarnationId? Followed => _election.Followed?.Replica;
+
+    /// <summary>Grows whenever this replica's view of the leadership changes.</summary>
+    public long Changes => _election.View.Sequence;
+
+    /// <summary>The requests that this node has sent to leaders, and has run as one.</summary>
+    public ForwardCounters Forwards { get; } = new();
 
     /// <summary>The name of the leader as this replica sees it; null during an election.</summary>
     public string? LeaderName => _election.IsClaiming ? _context.Identity.Name : _election.Followed?.Name;
@@ -70,8 +72,8 @@ public sealed class Leadership
     /// True if no live peer depends on this replica as its leader, so that it can stop without errors. A successor
     /// depends on it until it is active, because it may be fetching values that only this replica has.
     /// </summary>
-    public bool HasHandedOver => !_peers.All.Where(_election.IsAlive).Any(p => p.Leader.HasOldCalls
-        || (p.Leader.IsEligible && (p.Leader.Leader == Self || (p.Leader.Leader == p.Replica && !p.Leader.IsActive))));
+    public bool HasHandedOver => !_peers.All.Where(_election.IsAlive).Any(p =>
+        p.Leader.IsEligible && (p.Leader.Leader == Self || (p.Leader.Leader == p.Replica && !p.Leader.IsActive)));
 
     /// <summary>
     /// True while this replica has writes of a live peer out of order, from beyond a gap or from anti-entropy. A read
@@ -90,81 +92,21 @@ public sealed class Leadership
         }
     }
 
-    /// <summary>The calls of this replica's clients that are neither finished nor parked.</summary>
-    public int PendingCalls => _outgoing.Count;
-
-    /// <summary>The longest payload of a call.</summary>
-    public int MaxPayloadBytes => _context.Settings.LongestMessageBytes - HeaderBytes;
-
-    /// <summary>True while a request or reply waits for the next flush.</summary>
-    public bool NeedsFlush => _outgoing.NeedsFlush || _incoming.NeedsFlush;
-
-    /// <summary>True while forwarded requests wait to run here.</summary>
-    public bool HasRequests => _incoming.HasWaiting;
-
-    /// <summary>True while replies wait for a flush. Flush at once: a follower's round trip is waiting.</summary>
-    public bool HasReplies => _incoming.NeedsFlush;
-
     private IncarnationId Self => _context.Identity.Incarnation;
 
-    /// <summary>Has the leader run a payload at most once, after everything that this replica has applied.</summary>
-    /// <param name="payload">
-    /// The commands. An empty payload is a read barrier: when it is answered, this replica has applied everything that
-    /// the leader had at some moment after this call.
-    /// </param>
-    /// <param name="caller">
-    /// Set for a blocking command. The leader may park it for any time. Once parked, it is sent to the next leader if
-    /// that one is lost, so it may run twice.
-    /// </param>
-    public ForwardedCall Forward(ReadOnlyMemory<byte> payload, IBlockingCaller? caller = null)
-    {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(payload.Length, MaxPayloadBytes, nameof(payload));
-        return _outgoing.Add(payload, caller);
-    }
-
-    /// <inheritdoc cref="OutgoingCalls.Withdraw"/>
-    public void Withdraw(ForwardedCall call)
-    {
-        ArgumentNullException.ThrowIfNull(call);
-        _outgoing.Withdraw(call);
-    }
+    /// <summary>Whether a peer serves, and has been heard within the leader timeout.</summary>
+    public bool IsAlive(IncarnationId peer) => _election.IsAlive(_peers.Find(peer));
 
     /// <summary>
-    /// Parks a blocking request on the turn that took it. Call <see cref="Reserve"/> as soon as it has been served.
+    /// Whether a leader may have written a storage key after its mutation <paramref name="number"/>. Only a leader that
+    /// half of the replicas follow can rule that out for another, which may otherwise lead a larger side.
     /// </summary>
-    /// <param name="request">The request.</param>
-    /// <param name="note">A few bytes for its gateway.</param>
-    /// <param name="drop">
-    /// Called if it must no longer be served: it was withdrawn, its gateway is silent, or the leadership has moved.
-    /// </param>
-    public void Park(IncomingRequest request, ReadOnlyMemory<byte> note, Action drop)
+    public bool MayHaveWritten(IncarnationId leader, long number, ReadOnlySpan<byte> key)
     {
-        ArgumentNullException.ThrowIfNull(request);
-        _incoming.Park(request, note, drop);
+        var side = 1 + _peers.All.Count(peer => _election.IsAlive(peer) && peer.Leader.Leader == Self);
+        return (leader != Self && 2 * side < _registrations.Registry.Current.Count())
+            || _recent.MayTouch(leader, number, key);
     }
-
-    /// <summary>
-    /// Takes the next forwarded request that must run on this turn. Follow with <see cref="Answer"/> or
-    /// <see cref="Fail"/>, on any later turn.
-    /// </summary>
-    public bool TryTake([NotNullWhen(true)] out IncomingRequest? request) => _incoming.TryTake(out request);
-
-    /// <inheritdoc cref="IncomingRequests.PutBack"/>
-    public void PutBack(IncomingRequest request) => _incoming.PutBack(request);
-
-    /// <summary>Counts a reply that is not sent yet towards the bound at which <see cref="TryTake"/> pauses.</summary>
-    public void Reserve(IncomingRequest request, int replyBytes) => _incoming.Reserve(request, replyBytes);
-
-    /// <summary>Sends the reply to a request, once its writes are as durable as the fsync policy promises.</summary>
-    public void Answer(IncomingRequest request, ReadOnlyMemory<byte> reply) =>
-        _incoming.Complete(request, ForwardOutcome.Answered, reply);
-
-    /// <summary>Tells the gateway that a request may or may not have been applied.</summary>
-    public void Fail(IncomingRequest request) => _incoming.Complete(request, ForwardOutcome.Unknown, default);
-
-    /// <inheritdoc cref="RecentWrites.Touch"/>
-    public bool HasWrittenSince(VersionVector seen, Func<ReadOnlySpan<byte>, bool> matches) =>
-        _recent.Touch(seen, matches);
 
     /// <inheritdoc cref="RenewalHorizon.Advance"/>
     public long SettleRenewals() => _renewals.Advance();
@@ -194,29 +136,17 @@ public sealed class Leadership
     internal void Tick()
     {
         _election.Tick();
-        _outgoing.Tick();
-        _incoming.Tick();
-        Settle();
+        _recent.Forget();
     }
 
     /// <summary>Applies the election's rules again, after the replica's own state may have changed.</summary>
-    internal void Update()
-    {
-        _election.Update();
-        Settle();
-    }
+    internal void Update() => _election.Update();
 
     /// <summary>Takes in any peer message, after the rest of the replica has.</summary>
     internal void Receive(PeerMessage message)
     {
         switch (message)
         {
-            case ForwardRequests requests:
-                _incoming.OnRequests(requests);
-                break;
-            case ForwardReplies replies:
-                _outgoing.OnReplies(replies);
-                break;
             case ReplicaStatus status:
                 _election.OnStatus(status);
                 break;
@@ -232,18 +162,5 @@ public sealed class Leadership
                     _election.Update();
                 break;
         }
-        Settle();
-    }
-
-    internal void Flush()
-    {
-        _outgoing.Flush();
-        _incoming.Flush();
-    }
-
-    private void Settle()
-    {
-        _outgoing.Settle();
-        _incoming.Settle();
     }
 }

@@ -128,6 +128,7 @@ public sealed class Quorum
     {
         ArgumentNullException.ThrowIfNull(forwarded);
         return new(forwarded.Marks.Append((Leader: _context.Identity.Incarnation, Number: number))
+            .Where(static mark => mark.Number > 0)
             .GroupBy(static mark => mark.Leader, static mark => mark.Number)
             .Select(static origin => KeyValuePair.Create(origin.Key, new OriginMark(origin.Max(), Clock: 0))));
     }

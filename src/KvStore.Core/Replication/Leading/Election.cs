@@ -99,8 +99,6 @@ internal sealed class Election(
             peer.AliveAtMs = RunningMs;
     }
 
-    public void ReportOldCalls(bool hasOldCalls) => Report(View with { HasOldCalls = hasOldCalls });
-
     /// <summary>Hands the role to a live, eligible peer; does nothing unless this replica has it.</summary>
     public void HandOver(IncarnationId successor)
     {

@@ -1,46 +1,61 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Leading;
 
 /// <summary>
-/// Searches the mutations that this replica has applied and another had not, for WATCH through a follower. They are the
-/// newest in the backlog, so the cost depends on the follower's lag and not on the size of the watched keys.
+/// Searches the backlog for the last writes of a leader, to tell whether it may have served a blocked command.
 /// </summary>
 internal sealed class RecentWrites(ReplicaContext context, Origins origins, MutationStream stream)
 {
+    // All waiters of one caller ask about the same writes, within a moment.
+    private (IncarnationId Origin, long After, long Applied) _searched;
+    private HashSet<byte[]>? _keys;
+
     /// <summary>
-    /// Whether a mutation beyond <paramref name="seen"/> flushed the data or wrote a matching storage key. Also true if
-    /// the backlog no longer has them all.
+    /// Whether a mutation of an origin beyond a number wrote a storage key or one of its members. Also true if this
+    /// replica has such a mutation and cannot tell.
     /// </summary>
-    public bool Touch(VersionVector seen, Func<ReadOnlySpan<byte>, bool> matches)
+    public bool MayTouch(IncarnationId origin, long after, ReadOnlySpan<byte> key)
     {
-        var self = context.Identity.Incarnation;
-        var missing = origins.Others.Keys.Append(self).Sum(o => Math.Max(0, origins.AppliedOf(o) - SeenOf(o)));
-        var pending = origins.Pending;
-        var unpublished = new Mutations(self, pending.Last - pending.Count + 1, pending.Count, pending.Records);
-        foreach (var message in stream.Backlog.NewestFirst(IsUnseen).Prepend(unpublished))
+        if (origins.HoldsBeyond(origin))
+            return true;
+        if ((origin, after, origins.AppliedOf(origin)) is var search && search != _searched)
+            (_searched, _keys) = (search, KeysWritten(origin, after));
+        return _keys is null || _keys.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(key);
+    }
+
+    /// <summary>Frees the result of the last search.</summary>
+    public void Forget() => (_searched, _keys) = (default, null);
+
+    // Null after a flush, or if the backlog has lost some of the mutations.
+    private HashSet<byte[]>? KeysWritten(IncarnationId origin, long after)
+    {
+        var messages = stream.Backlog.NewestFirst((from, last) => from == origin && last > after);
+        if (origin == context.Identity.Incarnation && origins.Pending is { Count: > 0 } pending)
+            messages = messages.Append(new(origin, pending.Last - pending.Count + 1, pending.Count, pending.Records));
+        var (keys, reached) = (new HashSet<byte[]>(BytesComparer.Instance), after);
+        foreach (var message in messages.OrderBy(static message => message.First))
         {
+            if (message.First > reached + 1)
+                return null;
             var records = message.Records.Span;
             for (var number = message.First; number <= message.Last; number++)
             {
-                var record = EntryRecord.Read(ref records, message.Origin);
-                if (number <= SeenOf(message.Origin))
-                    continue;
-                if (record.Kind == RecordKind.Flush || matches(record.Key))
-                    return true;
-                if (number <= origins.AppliedOf(message.Origin))
-                    missing--;
+                var record = EntryRecord.Read(ref records, origin);
+                if (number > after && record.Kind == RecordKind.Flush)
+                    return null;
+                if (number > after)
+                    keys.Add(StorageKey.Parse(record.Key).Owner.ToArray());
             }
-            if (missing <= 0)
-                return false;
+
+            reached = Math.Max(reached, message.Last);
         }
-        return true;
 
-        bool IsUnseen(IncarnationId origin, long last) => last > SeenOf(origin);
-
-        // Not the watermark: while a request waits, it may pass mutations that the gateway had not seen.
-        long SeenOf(IncarnationId origin) => seen[origin].IsClosed ? long.MaxValue : seen[origin].Number;
+        return reached >= origins.AppliedOf(origin) ? keys : null;
     }
 }

@@ -51,7 +51,9 @@ public static class ReplicationFields
     /// <exception cref="FormatException">The bytes are none.</exception>
     public static VersionVector Vector(this ref ByteReader from)
     {
-        var entries = new KeyValuePair<IncarnationId, OriginMark>[from.Count(VectorEntryBytes)];
+        if (from.Count(VectorEntryBytes) is not (> 0 and var count))
+            return VersionVector.Empty;
+        var entries = new KeyValuePair<IncarnationId, OriginMark>[count];
         for (var i = 0; i < entries.Length; i++)
         {
             entries[i] = new(from.Incarnation(), new OriginMark(from.Number(), from.UInt64()));

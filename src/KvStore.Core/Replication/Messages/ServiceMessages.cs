@@ -12,7 +12,11 @@ public abstract record ServiceMessage : PeerMessage;
 /// <param name="Position">The mutations that the receiver must have applied before it delivers the messages.</param>
 /// <param name="Messages">The encoded messages, checked when the batch was decoded.</param>
 public sealed record PublishedBatch(
-    IncarnationId Sender, long Number, VersionVector Position, ReadOnlyMemory<byte> Messages) : ServiceMessage;
+    IncarnationId Sender, long Number, VersionVector Position, ReadOnlyMemory<byte> Messages) : ServiceMessage
+{
+    /// <summary>Further writes that the sender knew of. The receiver waits for those of its own group.</summary>
+    public VersionVector Dependencies { get; init; } = VersionVector.Empty;
+}
 
 /// <summary>
 /// Mutations with the keyspace events of the commands that wrote them. It replaces <see cref="Mutations"/> while a peer

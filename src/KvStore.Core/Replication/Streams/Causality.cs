@@ -58,7 +58,7 @@ public sealed class Causality
         _backfills.RequestAll();
     }
 
-    private bool Lacks(IncarnationId origin, long number) =>
+    internal bool Lacks(IncarnationId origin, long number) =>
         origin != _context.Identity.Incarnation
         && _origins.AppliedOf(origin) < number
         && _watermark.Collected[origin].Number < number

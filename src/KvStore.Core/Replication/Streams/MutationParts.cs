@@ -65,7 +65,7 @@ internal sealed class MutationParts(ReplicaContext context)
     }
 
     private static MutationsPart PartOf(Mutations whole, long first, long end, ReadOnlyMemory<byte> records) =>
-        new(whole.First, whole.Last, new Mutations(whole.Origin, first, (int)(end - first), records));
+        new(whole.First, whole.Last, whole with { First = first, Count = (int)(end - first), Records = records });
 
     private sealed class Arrival(long first, long last)
     {

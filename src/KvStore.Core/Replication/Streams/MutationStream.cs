@@ -191,7 +191,7 @@ internal sealed partial class MutationStream(
         var bytes = 0;
         foreach (var message in _backlog.From(request.Origin, request.From))
         {
-            foreach (var part in _parts.Split(message))
+            foreach (var part in _parts.Split(WithDependencies(message)))
                 context.Outbox.SendAfterWrite(request.Replica, part);
             context.Counters.BackfillsSent++;
             sent += message.Count;
@@ -238,6 +238,7 @@ internal sealed partial class MutationStream(
         context.Settings.MutationTap?.Invoke(message);
         log.PersistNow(new MutationsItem(message));
         context.Counters.MessagesPublished++;
+        message = WithDependencies(message);
         if (_parts.IsOneMessage(message))
         {
             context.Outbox.PublishAfterWrite(message);
@@ -246,6 +247,9 @@ internal sealed partial class MutationStream(
         foreach (var part in _parts.Split(message))
             context.Outbox.PublishAfterWrite(part);
     }
+
+    private Mutations WithDependencies(Mutations message) =>
+        context.Dependencies() is { Count: > 0 } writes ? message with { Dependencies = writes } : message;
 
     private void AcknowledgeOrigins()
     {

@@ -1,0 +1,221 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Remote.Links;
+using KvStore.Core.Binary;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Remote.Callee;
+
+/// <summary>
+/// A callee's end of the link from one caller, with the sessions of that caller's connections. A request starts once
+/// the link has a lease and this node has the caller's position. One for the leader also waits while this node has
+/// claimed that role and is still catching up.
+/// </summary>
+/// <param name="link">The link.</param>
+/// <param name="isPeer">True if the caller is in this node's group.</param>
+/// <param name="all">The links of this node.</param>
+/// <param name="replica">This node's replica.</param>
+/// <param name="transport">Sends frames.</param>
+internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Replica replica, LinkTransport transport)
+{
+    /// <summary>Far above a node's default limit of clients. A caller that exceeds it loses its link.</summary>
+    private const int MaxSessions = 256 * 1024;
+
+    /// <summary>A link that is this far behind is ended rather than given another invalidation.</summary>
+    private const long MaxBacklogBytes = 512L * 1024 * 1024;
+
+    private readonly Dictionary<long, RemoteSession> _sessions = [];
+    private readonly PositionQueue<(RemoteSession Session, long Number)> _forLeader = new(replica, isStrict: isPeer);
+    private readonly PositionQueue<(RemoteSession Session, long Number)> _forReplica = new(replica, isStrict: false);
+    private int _blocked;
+    private bool _hasSaidLeaving;
+    private bool _isOverrun;
+    private bool _hasEnded;
+
+    public Link Link => link;
+
+    public bool IsLocal => link.IsLocal;
+
+    public bool HasLease => !_hasEnded && (link.IsLocal || link.Lease.IsValid);
+
+    /// <summary>True while this node loads or stops. A leader serves its peers until it has a successor.</summary>
+    public bool IsClosed => all.Server.Loading || (all.Server.Stopping && !IsFromFollower);
+
+    public bool IsFromFollower => isPeer && !IsLocal && replica.Leadership.IsClaiming;
+
+    public bool IsLost => _isOverrun || transport.IsLost(link);
+
+    /// <summary>True while <see cref="StartRequests"/> has requests to look at.</summary>
+    public bool HasWaiting => !_hasEnded && (_forLeader.HasWaiting || _forReplica.HasWaiting);
+
+    /// <summary>Takes in a frame of the caller.</summary>
+    /// <exception cref="FormatException">The frame is malformed.</exception>
+    public void OnFrame(ReadOnlyMemory<byte> frame)
+    {
+        var from = new ByteReader(frame, "frame of a link");
+        var (kind, id) = ((FrameKind)from.Byte(), from.Number());
+        if (!_sessions.TryGetValue(id, out var session) && kind is FrameKind.Run or FrameKind.Track)
+        {
+            if (_sessions.Count >= MaxSessions)
+                throw from.Malformed("too many sessions");
+            _sessions.Add(id, session = all.CreateSession(this, id));
+        }
+
+        switch (kind)
+        {
+            case FrameKind.Run:
+                var request = all.Reader.Read(ref from, session!);
+                session!.Begin(request);
+                (request.IsForLeader ? _forLeader : _forReplica).Add((session, request.Number));
+                break;
+            case FrameKind.Position:
+                var position = Position.Read(ref from, replica, link.Address.To, isPeer);
+                _forLeader.OnPosition(position);
+                _forReplica.OnPosition(isPeer ? position with { Awaited = VersionVector.Empty } : position);
+                break;
+            case FrameKind.Track:
+                all.Reader.ReadTracking(ref from, session!.Session);
+                Send(FrameKind.Track, id);
+                break;
+            case FrameKind.Cancel:
+                session?.Cancel((Cancellation)from.Byte());
+                break;
+            case FrameKind.Close:
+                _sessions.Remove(id);
+                session?.Close();
+                break;
+            default:
+                throw from.Malformed("an unknown kind");
+        }
+    }
+
+    /// <summary>Gives the store the requests whose wait is over, and answers those that cannot run here.</summary>
+    public void StartRequests()
+    {
+        var leadership = replica.Leadership;
+        var isDeposed = IsClosed || !leadership.IsClaiming;
+        while (_forLeader.TryTake(HasLease && leadership.IsLeading, isDeposed, out var next, out var reached))
+            Start(next, reached is not null ? null : isDeposed ? RunOutcome.NeedsLeader : RunOutcome.Overdue);
+        while (_forReplica.TryTake(HasLease, isRefused: false, out var next, out var reached))
+            Start(next, reached is not null ? null : RunOutcome.Ran);
+    }
+
+    /// <summary>Has the store run a session's batch again.</summary>
+    public void Continue(RemoteSession session) => all.Queue(session);
+
+    /// <summary>Sends the replies to a request: those that were set aside, and then the batch's output.</summary>
+    public void Reply(RemoteSession session, RunOutcome outcome, List<byte[]> earlier)
+    {
+        // The caller has counted them, for the same data.
+        if (isPeer)
+            all.Counters.Processed -= session.Commands.Next;
+        if (!IsOpen(session))
+            return;
+        var to = transport.BeginFrame(FrameKind.Reply, session.Id);
+        to.Byte((byte)outcome);
+        to.Int64(replica.Groups.Map.Epoch);
+        foreach (var replies in earlier)
+            to.Rest(replies);
+        to.Rest(session.Commands.Output.Written);
+        transport.EndFrame(link);
+        transport.AppendPosition(link);
+    }
+
+    public void OnBlocked(RemoteSession session, long timeoutMs, RequestArguments? resolved)
+    {
+        _blocked++;
+        if (!IsOpen(session))
+            return;
+        var to = transport.BeginFrame(FrameKind.Blocked, session.Id);
+        to.Int64(timeoutMs);
+        if (resolved is { } arguments)
+            RequestFormat.WriteCommand(to, arguments);
+        transport.EndFrame(link);
+        transport.AppendPosition(link);
+    }
+
+    public void OnUnblocked(RemoteSession session)
+    {
+        _blocked--;
+        if (IsOpen(session))
+            Send(FrameKind.Unblocked, session.Id);
+    }
+
+    /// <summary>Tells the caller that this node's writes so far have served none of its blocked commands.</summary>
+    public void ConfirmBlocked()
+    {
+        if (_blocked > 0 && !IsLocal)
+            transport.AppendPosition(link);
+    }
+
+    public void Invalidate(RemoteSession session, IReadOnlyList<byte[]>? keys)
+    {
+        _isOverrun |= link.BacklogBytes > MaxBacklogBytes;
+        if (_isOverrun || !IsOpen(session))
+            return;
+        var to = transport.BeginFrame(FrameKind.Invalidate, session.Id);
+        to.Int32(keys?.Count ?? 0);
+        foreach (var key in keys ?? [])
+            to.Block(key);
+        transport.EndFrame(link);
+    }
+
+    /// <summary>Asks the caller to end the link once its requests are answered.</summary>
+    public void SayLeaving()
+    {
+        if (_hasSaidLeaving || IsLocal || IsFromFollower)
+            return;
+        _hasSaidLeaving = true;
+        Send(FrameKind.Leaving, session: 0);
+    }
+
+    public void Tick(long passedMs)
+    {
+        link.Tick(passedMs);
+        _forLeader.Tick();
+        _forReplica.Tick();
+    }
+
+    public void End()
+    {
+        _hasEnded = true;
+        transport.End(link);
+        var ended = _sessions.Values.ToList();
+        _sessions.Clear();
+        ended.ForEach(static session => session.Close());
+    }
+
+    private void Start((RemoteSession Session, long Number) request, RunOutcome? refusal)
+    {
+        var (session, commands) = (request.Session, request.Session.Commands);
+
+        // It was withdrawn or closed meanwhile.
+        if (session.Request?.Number != request.Number)
+            return;
+
+        // An operator needs KVCLUSTER ON most for a node that does not serve.
+        if (IsClosed && !(commands.Count > 0 && commands[0].Command is CommandSpec { Name: "kvcluster" }))
+        {
+            session.Finish(RunOutcome.Closed);
+        }
+        else if (refusal is not null || commands.Count == 0)
+        {
+            session.Finish(refusal ?? RunOutcome.Ran);
+        }
+        else
+        {
+            session.HasStarted = true;
+            replica.Leadership.Forwards.Run += session.Request.Value.IsForLeader ? 1 : 0;
+            all.Queue(session);
+        }
+    }
+
+    private bool IsOpen(RemoteSession session) => _sessions.ContainsKey(session.Id);
+
+    private void Send(FrameKind kind, long session)
+    {
+        transport.BeginFrame(kind, session);
+        transport.EndFrame(link);
+    }
+}

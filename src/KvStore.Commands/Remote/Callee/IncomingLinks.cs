@@ -1,0 +1,133 @@
+using System.Diagnostics.CodeAnalysis;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Views;
+using KvStore.Commands.Views.Statistics;
+using KvStore.Core;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Commands.Remote.Callee;
+
+/// <summary>A callee's links from other nodes, and the remote sessions that are ready to run.</summary>
+internal sealed class IncomingLinks(
+    Replica replica,
+    IServerInfo server,
+    LinkTransport transport,
+    RequestReader reader,
+    WaitQueues waiters,
+    CommandExecutor executor)
+{
+    /// <summary>Beyond this many, the callers that are no longer members are forgotten.</summary>
+    private const int MaxCallers = 4096;
+
+    /// <summary>Keeps the search of the backlog short, should a blocked command lose this node.</summary>
+    private const long ConfirmAfterMs = 500;
+
+    private readonly Dictionary<IncarnationId, IncomingLink> _links = [];
+
+    // The last link of each caller. A late duplicate must not open one again, or its commands would run twice.
+    private readonly Dictionary<IncarnationId, long> _lastLinks = [];
+    private readonly List<IncomingLink> _waiting = [];
+    private readonly Queue<RemoteSession> _ready = new();
+    private (long Changes, long Number, long AtMs) _confirmed;
+
+    public RequestReader Reader => reader;
+
+    public CommandCounters Counters => executor.Counters;
+
+    public IServerInfo Server => server;
+
+    /// <summary>True while a live node has a link that it will end once this one says that it is leaving.</summary>
+    public bool HasCallers =>
+        _links.Any(link => link.Value is { IsLocal: false, IsFromFollower: false } && transport.IsAlive(link.Key));
+
+    public void Receive(LinkMessage message)
+    {
+        var (caller, address) = (message.Address.From, message.Address.Reversed());
+        if (address.Link > _lastLinks.GetValueOrDefault(caller))
+        {
+            // Replies could not be sent before its heartbeat or status has come. The caller repeats the segment.
+            if (replica.Groups.Find(caller) is null && !transport.IsAlive(caller))
+                return;
+            Open(address);
+        }
+
+        if (_links.GetValueOrDefault(caller) is not { } link || link.Link.Address != address)
+            transport.Reject(message);
+        else if (!transport.TryDeliver(message, link.Link, link.OnFrame))
+            End(link);
+        else if (link.HasWaiting && !_waiting.Contains(link))
+            _waiting.Add(link);
+    }
+
+    /// <summary>Starts the requests whose wait is over. Call it after every input.</summary>
+    public void Settle()
+    {
+        foreach (var link in _waiting)
+        {
+            if (link.HasWaiting)
+                link.StartRequests();
+        }
+
+        _waiting.RemoveAll(static link => !link.HasWaiting);
+        if (waiters.Changes != _confirmed.Changes)
+            ConfirmBlocked();
+    }
+
+    public bool TryTake([NotNullWhen(true)] out RemoteSession? session) => _ready.TryDequeue(out session);
+
+    public void Tick(long passedMs)
+    {
+        foreach (var link in _links.Values.ToList())
+        {
+            link.Tick(passedMs);
+            if (link.IsLost)
+                End(link);
+            else if (server.Stopping)
+                link.SayLeaving();
+        }
+
+        if (replica.Status.LastNumber != _confirmed.Number && replica.ElapsedMs - _confirmed.AtMs >= ConfirmAfterMs)
+            ConfirmBlocked();
+    }
+
+    public RemoteSession CreateSession(IncomingLink link, long id) => new(link, id, executor);
+
+    /// <summary>Queues a session whose batch must run. The flush gives the store a turn, and takes the reply.</summary>
+    public void Queue(RemoteSession session)
+    {
+        _ready.Enqueue(session);
+        transport.RequestFlush();
+    }
+
+    private void ConfirmBlocked()
+    {
+        _confirmed = (waiters.Changes, replica.Status.LastNumber, replica.ElapsedMs);
+        foreach (var link in _links.Values)
+            link.ConfirmBlocked();
+    }
+
+    private void Open(LinkAddress address)
+    {
+        if (_links.TryGetValue(address.To, out var former))
+            End(former);
+        if (_lastLinks.Count >= MaxCallers)
+        {
+            foreach (var gone in _lastLinks.Keys.Where(node => !_links.ContainsKey(node)).ToList())
+                _lastLinks.Remove(gone);
+        }
+
+        // Only a cluster with several groups sends heartbeats that name the group.
+        var isPeer = replica.Groups.Find(address.To) is not { } caller || caller.Group == replica.Groups.Name;
+        _lastLinks[address.To] = address.Link;
+        _links[address.To] = new IncomingLink(transport.Open(address), isPeer, this, replica, transport);
+    }
+
+    private void End(IncomingLink link)
+    {
+        _links.Remove(link.Link.Address.To);
+        link.End();
+    }
+}

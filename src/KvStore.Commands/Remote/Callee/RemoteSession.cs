@@ -1,0 +1,160 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
+using KvStore.Core;
+using KvStore.Core.Binary;
+using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Remote.Callee;
+
+/// <summary>
+/// Runs the requests of a connection of another node. The store runs its batch like that of any client, so consistency
+/// levels, transactions, blocking and the wait for the log all apply. Used on the store's turn.
+/// </summary>
+public sealed class RemoteSession : IRemoteSession
+{
+    private readonly IncomingLink _link;
+    private readonly CommandExecutor _executor;
+    private readonly List<byte[]> _replies = [];
+    private long _replyBytes;
+    private long _watchNumber;
+    private bool _isBlocked;
+    private RunOutcome? _stoppedAs;
+
+    internal RemoteSession(IncomingLink link, long id, CommandExecutor executor)
+    {
+        (_link, Id, _executor, Commands) = (link, id, executor, new(executor.Limits));
+        Session = new(id: 0, address: "", localAddress: "", connectedAtMs: 0) { Remote = this };
+    }
+
+    /// <summary>The commands of its request, and their replies.</summary>
+    public CommandBatch Commands { get; }
+
+    /// <summary>Its session.</summary>
+    public ClientSession Session { get; }
+
+    /// <summary>For the store, to keep its own state with the session.</summary>
+    public object? Owner { get; set; }
+
+    internal long Id { get; }
+
+    /// <summary>Holds the arguments of <see cref="Commands"/>.</summary>
+    internal ArgumentList Arguments { get; } = new();
+
+    /// <summary>Its current request; null between a reply and the next.</summary>
+    internal Request? Request { get; private set; }
+
+    /// <summary>True once the store has been given that request.</summary>
+    internal bool HasStarted { get; set; }
+
+    bool IRemoteSession.IsLocal => _link.IsLocal;
+
+    bool IRemoteSession.IsClosed => _link.IsClosed;
+
+    bool IRemoteSession.HasLease => _link.HasLease;
+
+    bool IRemoteSession.IsFull => _replyBytes >= _executor.Limits.MaxOutputBytes;
+
+    bool IRemoteSession.HasStopped => _stoppedAs is not null;
+
+    Doubt? IRemoteSession.Doubt { get; set; }
+
+    /// <summary>Takes the batch back from the store, once its replies may leave.</summary>
+    public void OnExecuted(BatchStatus status)
+    {
+        // No caller sends a command that needs a connection's own thread, and this would never get past it.
+        if (Session.Waiting is IOutsideWork)
+        {
+            Commands.Abandon("ERR this command cannot be forwarded");
+            status = BatchStatus.Close;
+        }
+
+        if (status != BatchStatus.OutputFull || Session.Closing)
+        {
+            Finish(status == BatchStatus.Close ? RunOutcome.Failed : _stoppedAs ?? RunOutcome.Ran);
+            return;
+        }
+
+        _replies.Add(Commands.Output.Written.ToArray());
+        _replyBytes += Commands.Output.Length;
+        Commands.Output.Clear();
+        _link.Continue(this);
+    }
+
+    void IRemoteSession.Stop(bool needsLeader) =>
+        _stoppedAs = _link.IsClosed ? RunOutcome.Closed : needsLeader ? RunOutcome.NeedsLeader : RunOutcome.Ran;
+
+    void IRemoteSession.Invalidate(IReadOnlyList<byte[]>? keys) => _link.Invalidate(this, keys);
+
+    void IRemoteSession.OnBlocked(long timeoutMs, RequestArguments? resolved)
+    {
+        _isBlocked = true;
+        _link.OnBlocked(this, timeoutMs, resolved);
+    }
+
+    void IRemoteSession.OnUnblocked()
+    {
+        if (_isBlocked)
+            _link.OnUnblocked(this);
+        _isBlocked = false;
+    }
+
+    /// <summary>Accepts a request that has been read into the session and the batch.</summary>
+    internal void Begin(Request request)
+    {
+        (Request, Session.IsGone) = (request, false);
+
+        // A watch that began in another session, or has ended here, has missed changes.
+        if (request.Watch == 0)
+            _executor.Unwatch(Session);
+        else if (request.Watch != _watchNumber || Session.Watch is null)
+            (Session.Watch ??= new Watch()).IsBroken = true;
+    }
+
+    /// <summary>Ends the request, and sends its replies.</summary>
+    internal void Finish(RunOutcome outcome)
+    {
+        if (Request is not { } request || _isBlocked)
+            throw new CorruptStateException("A remote session was answered without a request, or while it was queued.");
+        if (Commands.Count > 0 && Commands[0].Command is CommandSpec { Name: "watch" }
+            && Commands.Output.Written is [(byte)'+', ..])
+            _watchNumber = request.Number;
+        _link.Reply(this, outcome, _replies);
+
+        Commands.Output.Clear();
+        Commands.Reset();
+        _replies.Clear();
+        if (request.IsLarge)
+            Arguments.Release();
+        (Request, HasStarted, _replyBytes, _stoppedAs, Session.Transaction) = (null, false, 0, null, null);
+        if (Session.Closing)
+            _executor.End(Session);
+    }
+
+    /// <summary>Ends a wait early. Does nothing to a command that has run.</summary>
+    internal void Cancel(Cancellation why)
+    {
+        if (Request is null)
+            return;
+        Session.IsGone |= why == Cancellation.Withdrawn;
+        if (why != Cancellation.Withdrawn)
+            Session.Waiting?.TryEnd(withError: why == Cancellation.Error);
+        else if (HasStarted)
+            _executor.Blocked.Check(Session);
+        else if (Commands.HasWrites)
+            Finish(RunOutcome.Ran);
+    }
+
+    /// <summary>Ends it. A request that has started runs no further command, and ends it when it is back.</summary>
+    internal void Close()
+    {
+        (Session.Closing, Session.IsGone) = (true, true);
+        if (HasStarted)
+            _executor.Blocked.Check(Session);
+        else if (Request is null)
+            _executor.End(Session);
+        else
+            Finish(RunOutcome.Ran);
+    }
+}

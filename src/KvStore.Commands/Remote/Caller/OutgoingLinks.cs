@@ -1,0 +1,66 @@
+using KvStore.Commands.Remote.Links;
+using KvStore.Core;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Commands.Remote.Caller;
+
+/// <summary>A caller's links, at most one to each node.</summary>
+internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, NodeChooser nodes)
+{
+    /// <summary>An unused link ends, so that an idle cluster is quiet. A new one waits a round trip for a lease.</summary>
+    private const long MaxUnusedMs = 10_000;
+
+    private readonly Dictionary<IncarnationId, OutgoingLink> _links = [];
+    private readonly List<OutgoingLink> _waiting = [];
+    private long _lastLink;
+
+    /// <summary>The link to a node, which is opened if there is none.</summary>
+    public OutgoingLink To(IncarnationId node, string group)
+    {
+        if (_links.TryGetValue(node, out var link))
+            return link;
+        var address = new LinkAddress(replica.Incarnation, node, ++_lastLink, IsFromCaller: true);
+        return _links[node] = new OutgoingLink(transport.Open(address), group, replica, transport, nodes);
+    }
+
+    public void Receive(LinkMessage message)
+    {
+        var link = _links.GetValueOrDefault(message.Address.From);
+        if (link is null || link.Link.Address != message.Address.Reversed())
+            transport.Reject(message);
+        else if (!transport.TryDeliver(message, link.Link, link.OnFrame))
+            End(link);
+        else if (link.HasWaiting && !_waiting.Contains(link))
+            _waiting.Add(link);
+    }
+
+    /// <summary>Delivers the replies whose wait is over. Call it after every input.</summary>
+    public void Settle()
+    {
+        foreach (var link in _waiting)
+            link.DeliverReplies();
+        _waiting.RemoveAll(static link => !link.HasWaiting);
+    }
+
+    public void Tick(long passedMs)
+    {
+        foreach (var link in _links.Values.ToList())
+        {
+            link.Tick(passedMs);
+            var isLost = transport.IsLost(link.Link);
+            if (isLost && transport.IsAlive(link.Node))
+                nodes.AvoidUnreachable(link.Node);
+            var isUnused = replica.ElapsedMs - link.UsedAtMs >= MaxUnusedMs && link.IsIdle && !link.HasState;
+            if (isLost || isUnused || (link.IsLeaving && link.IsIdle))
+                End(link);
+        }
+    }
+
+    private void End(OutgoingLink link)
+    {
+        _links.Remove(link.Node);
+        _waiting.Remove(link);
+        link.End();
+    }
+}

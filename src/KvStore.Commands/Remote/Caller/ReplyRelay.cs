@@ -1,0 +1,173 @@
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Remote.Caller.Splitting;
+using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Leading;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Remote.Caller;
+
+/// <summary>
+/// Answers commands with the replies of other nodes. It has the one rule for failures: a write is sent again only if
+/// it is known not to have run, and otherwise its outcome is reported as unknown.
+/// </summary>
+internal sealed class ReplyRelay(
+    CommandExecutor executor,
+    Placement placement,
+    BlockedClients blocked,
+    ForwardCounters forwards,
+    Targets targets,
+    Retries retries,
+    LocalTracking reads,
+    Scatterer scatterer)
+{
+    private static readonly byte[] LeaderLost = Line(Errors.LeaderLost);
+    private static readonly byte[] NodeLost = Line(Errors.NodeLost);
+    private static readonly byte[] NoLeader = Line(Errors.NoLeader);
+    private static readonly byte[] SlotMoving = Line(Errors.SlotMoving);
+
+    /// <summary>The reply to a command that may have run on a node whose link was lost.</summary>
+    public static ReadOnlyMemory<byte> UnknownOutcome(SessionHandle handle) =>
+        handle is { Target: Target.Leader, Link.IsPeer: true } ? LeaderLost : NodeLost;
+
+    /// <summary>Whether a callee has refused a command because its slot is moving.</summary>
+    public static bool IsSlotMoving(ReadOnlyMemory<byte> reply) => reply.Span.SequenceEqual(SlotMoving);
+
+    /// <summary>Answers the batch's current command from another node; null if it must be admitted.</summary>
+    public Verdict? Resume(CommandBatch batch, ref CommandContext context)
+    {
+        var (session, client) = (context.Session, (ClientRoutes)context.Session.Routes!);
+        if (!client.HasReplies)
+            return null;
+        if (session.IsListener)
+            session.MovePushesTo(context.Reply);
+        if (!client.IsOver)
+        {
+            context.Suspend(session.Waiting!);
+            return Verdict.Wait;
+        }
+
+        if (session.Waiting == client)
+            session.Waiting = null;
+        if (client.Gather is not null)
+            return scatterer.Continue(client, ref context);
+        if (client.Asked is [{ Target: Target.Named } called])
+            return NodeCalls.Finish(called, ref context);
+
+        // The first request is that of the current command.
+        var first = client.Asked.Count > 0 ? client.Asked[0] : null;
+        foreach (var handle in client.Asked)
+            StoreReplies(batch, handle);
+        client.ClearAsked();
+        if (client.TryTake(batch.Next - 1, out var reply))
+            return Relay(reply, client, ref context);
+        return first is null or { IsBarrier: true, Outcome: RunOutcome.Ran }
+            || (session.Waiting is BlockedClient waiter && blocked.EndOf(waiter) != WaitEnd.None)
+            ? null
+            : retries.AfterBounce(first, ref context);
+    }
+
+    private void StoreReplies(CommandBatch batch, SessionHandle handle)
+    {
+        var (client, items, replies) = (handle.Client, handle.Items, handle.Replies);
+        if (handle.Target == Target.Leader)
+            NoteLeaderCall(handle);
+
+        // After a lost link, a read before a write fails too: if it were sent again, it could see that write. After an
+        // overdue request, each later command for the leader would wait as long again.
+        for (var i = 0; i < items.Count; i++)
+        {
+            var at = items[i];
+            if (i < replies.Count || handle.Outcome == RunOutcome.Failed)
+                client.Store(at, replies[Math.Min(i, replies.Count - 1)]);
+            else if (handle.Outcome == RunOutcome.Lost && i < handle.Unrepeatable)
+                client.Store(at, UnknownOutcome(handle));
+            else if (handle.Outcome == RunOutcome.Overdue && at >= batch.Next && NeedsLeader(batch, at, handle))
+                client.Store(at, NoLeader);
+        }
+    }
+
+    private bool NeedsLeader(CommandBatch batch, int at, SessionHandle handle) => Target.Leader == targets.Of(
+        handle.Link.Group, PipelineSender.SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]), handle.Client.Session);
+
+    private void NoteLeaderCall(SessionHandle handle)
+    {
+        forwards.Failed += handle is { Outcome: RunOutcome.Lost, Unrepeatable: > 0 } ? 1 : 0;
+        if (handle.Replies.Count == 0 && handle is not { IsBarrier: true, Outcome: RunOutcome.Ran })
+            return;
+
+        // The round trip began after the whole batch had arrived, so it is a barrier for the batch's later reads.
+        handle.Client.Session.IsCaughtUp |= handle.Link.IsPeer && !handle.Client.IsInBlockingCommand;
+        if (!handle.Client.IsInBlockingCommand)
+            executor.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, Math.Max(handle.Replies.Count, 1));
+    }
+
+    private Verdict Relay(ReadOnlyMemory<byte> reply, ClientRoutes client, ref CommandContext context)
+    {
+        var (spec, session) = (context.Spec, context.Session);
+        session.Bounces = default;
+
+        // Only this node knows whether the command is part of a pipeline.
+        if (IsSlotMoving(reply))
+            return Verdict.Refuse(Errors.SlotMoving, spec.Role);
+        if (spec.Role == TransactionRole.Executes)
+            RelayTransaction(reply, client.IsLastInGroup, ref context);
+        else
+            context.Reply.Relay(reply.Span);
+        if (spec.Has(CommandFlags.Watches) && !RespValues.IsError(reply))
+        {
+            var watch = session.Watch ??= new Watch();
+            watch.RemoteSlots = watch.RemoteSlots.With(placement.Of(spec, context.Arguments, session));
+            watch.RemoteNumber = client.Requests;
+        }
+
+        if (!spec.Has(CommandFlags.Blocking))
+            executor.NoteRelayed(spec, context.Arguments, session, context.Reply);
+        if (context.Reply.HasError)
+            executor.CountError(context.Reply);
+        return Verdict.Answered;
+    }
+
+    // Also runs the commands that concern this node.
+    private void RelayTransaction(ReadOnlyMemory<byte> replies, bool isPeer, ref CommandContext context)
+    {
+        var (session, reply, transaction) = (context.Session, context.Reply, context.Session.Transaction!);
+        executor.Discard(session);
+        if (RespValues.IsError(replies) || RespValues.IsNull(replies))
+        {
+            reply.Relay(replies.Span);
+            return;
+        }
+
+        replies = RespValues.ElementsOf(replies);
+        reply.Array(transaction.Count);
+        var hasTrackingChanged = false;
+        foreach (ref readonly var command in transaction.Commands)
+        {
+            var (spec, arguments) = ((CommandSpec)command.Command, transaction.ArgumentsOf(command));
+            reply.SwitchTo(session.Format);
+            var remote = RequestFormat.RunsRemotely(spec, isPeer) ? RespValues.Take(ref replies) : default;
+            hasTrackingChanged |= spec.Name is "client|tracking" or "client|caching";
+            if (hasTrackingChanged)
+                reads.Invalidate(session, spec, arguments);
+
+            // SELECT runs on both nodes.
+            if (remote.IsEmpty || spec.Name == "select")
+            {
+                executor.CallInTransaction(spec, arguments, reply, session);
+                continue;
+            }
+
+            executor.RelayNested(remote.Span, ref context);
+            executor.NoteRelayed(spec, arguments, session, reply);
+        }
+
+        context.Select(session.Database);
+        session.UpdateLevels();
+    }
+
+    private static byte[] Line(string error) => Encoding.ASCII.GetBytes($"-{error}\r\n");
+}

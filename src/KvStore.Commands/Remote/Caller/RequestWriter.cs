@@ -1,0 +1,156 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Binary;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Remote.Caller;
+
+/// <summary>Writes requests in <see cref="RequestFormat"/>, one at a time.</summary>
+internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads, TimeProvider time)
+{
+    private SessionHandle _handle = null!;
+    private int _commands;
+
+    private static RequestArguments Exec { get; } = OneArgument("exec"u8);
+
+    /// <summary>Begins a request for which <see cref="ClientRoutes.Ask"/> was called.</summary>
+    /// <param name="handle">The session.</param>
+    /// <param name="context">The connection's current command.</param>
+    /// <param name="ranges">For a command on all keys: the ranges that the callee's group must serve.</param>
+    /// <param name="writes">For WAIT: the connection's writes in that group.</param>
+    public void Begin(
+        SessionHandle handle, ref readonly CommandContext context, RangeSet ranges = default,
+        VersionVector? writes = null)
+    {
+        var session = context.Session;
+        (_handle, _commands, handle.SentAt) = (handle, 0, handle.Target == Target.Leader ? time.GetTimestamp() : 0);
+        WriteTracking(handle, isLate: true);
+
+        var (user, doubt) = (session.User.Forwarded, (session.Waiting as BlockedClient)?.Doubt);
+        var flags = FlagsOf(handle, in context)
+            | (ReferenceEquals(handle.SentRules, user.Permissions) ? RequestFlags.None : RequestFlags.Client)
+            | (ranges.IsEmpty ? RequestFlags.None : RequestFlags.Ranges)
+            | (doubt is null ? RequestFlags.None : RequestFlags.Doubt)
+            | (writes is null ? RequestFlags.None : RequestFlags.Writes);
+        var to = transport.BeginFrame(FrameKind.Run, handle.Id);
+        to.Byte((byte)flags);
+        to.Byte((byte)session.Database);
+        WriteLevels(to, session.Levels, isScanning: handle.Target == Target.Cursor);
+        to.Int64(++handle.Client.Requests);
+        to.Int64(session.Watch?.RemoteNumber ?? 0);
+        if (flags.HasFlag(RequestFlags.Client))
+        {
+            to.ShortText(session.Address);
+            to.Block(user.Name);
+            to.Block(session.User.MayDoAll ? [] : user.Permissions);
+            handle.SentRules = user.Permissions;
+        }
+
+        if (!ranges.IsEmpty)
+            to.UInt64(ranges.Bits);
+        if (doubt is not null)
+        {
+            to.ShortText(doubt.Group);
+            to.Incarnation(doubt.Leader);
+            to.Int64(doubt.Number);
+        }
+
+        if (writes is not null)
+            to.Vector(writes);
+    }
+
+    public void Add(CommandSpec spec, RequestArguments arguments)
+    {
+        Write(spec, arguments);
+        _commands++;
+        if (spec.MayWrite)
+            _handle.Unrepeatable = _commands;
+    }
+
+    /// <summary>Adds the commands of a transaction, which has one reply.</summary>
+    public void Add(Transaction transaction)
+    {
+        RequestFormat.WriteCommand(transport.Frame, Exec);
+        foreach (ref readonly var command in transaction.Commands)
+        {
+            if (command.Command is CommandSpec spec && RequestFormat.RunsRemotely(spec, _handle.Link.IsPeer))
+                Write(spec, transaction.ArgumentsOf(command));
+        }
+
+        _handle.Unrepeatable = transaction.MayWrite ? 1 : 0;
+    }
+
+    public void End()
+    {
+        transport.EndFrame(_handle.Link.Link);
+        transport.AppendPosition(_handle.Link.Link);
+    }
+
+    /// <summary>Sends a session in another group the connection's options of CLIENT TRACKING, if they are new.</summary>
+    /// <param name="handle">The session.</param>
+    /// <param name="isLate">True if the connection may already rely on them.</param>
+    public void WriteTracking(SessionHandle handle, bool isLate)
+    {
+        var tracking = handle.Client.Session.Tracking;
+        if (handle.TrackingVersion == (tracking?.Version ?? 0) || handle.Link.IsPeer || handle.Target == Target.Named)
+            return;
+        handle.TrackingVersion = tracking?.Version ?? 0;
+        handle.UnconfirmedOptions++;
+        var to = transport.BeginFrame(FrameKind.Track, handle.Id);
+        to.Flag(tracking is not null);
+        to.Flag(tracking is { SkipsOwnWrites: true });
+        to.Flag(tracking is { Mode: TrackingMode.Broadcast });
+
+        // One session reports the changes of each group.
+        var prefixes = handle.Target == Target.Replica ? tracking?.Prefixes ?? [] : [];
+        handle.HasMissedChanges |= isLate && prefixes.Count > 0;
+        foreach (var prefix in prefixes)
+            to.Block(prefix);
+        transport.EndFrame(handle.Link.Link);
+    }
+
+    private void Write(CommandSpec spec, RequestArguments arguments)
+    {
+        RequestFormat.WriteCommand(transport.Frame, arguments);
+        if (_handle.Link.IsPeer)
+            reads.Track(_handle.Client.Session, spec, arguments);
+    }
+
+    private static RequestFlags FlagsOf(SessionHandle handle, ref readonly CommandContext context)
+    {
+        var (session, format) = (context.Session, context.Reply.Format);
+        var isTransaction = context.Spec.Role == TransactionRole.Executes && !handle.IsBarrier;
+
+        // After a HELLO in the transaction the protocol is not known yet, and every client can read RESP2.
+        if (isTransaction && format != ReplyFormat.Text)
+        {
+            foreach (ref readonly var command in session.Transaction!.Commands)
+                format = command.Command is CommandSpec { Name: "hello" } ? ReplyFormat.Resp2 : format;
+        }
+
+        return (ReplyWriter.RelayFormatOf(format) == ReplyFormat.Resp3 ? RequestFlags.Resp3 : RequestFlags.None)
+            | (isTransaction ? RequestFlags.Transaction : RequestFlags.None)
+            | (handle.Target == Target.Leader ? RequestFlags.ForLeader : RequestFlags.None)
+            | (session.Tracking is { TracksReads: true } ? RequestFlags.TracksReads : RequestFlags.None);
+    }
+
+    // A scan promises only the keys that were there when it began, so it may go on at a follower.
+    private static void WriteLevels(ByteWriter to, ConsistencyLevels levels, bool isScanning)
+    {
+        to.Byte((byte)(isScanning && levels.Read == ConsistencyLevel.Leader ? ConsistencyLevel.One : levels.Read));
+        to.Byte((byte)levels.Write);
+        to.Byte((byte)levels.Conditional);
+    }
+
+    private static RequestArguments OneArgument(ReadOnlySpan<byte> name)
+    {
+        var arguments = new ArgumentList();
+        arguments.Add(name);
+        return arguments.Take(0, 1);
+    }
+}

@@ -1,0 +1,155 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
+using KvStore.Core;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Facets;
+
+namespace KvStore.Commands.Remote.Caller;
+
+/// <summary>
+/// Commands that have not run and cannot be sent anywhere just now: their slots are fenced, their target has no node,
+/// or two nodes disagree about the map or the leader. They are admitted again when either changes, or with the next
+/// tick. Used on the store's turn.
+/// </summary>
+internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients blocked)
+{
+    /// <summary>A fence takes milliseconds unless a node has failed.</summary>
+    private const long MaxFenceMs = 5_000;
+
+    /// <summary>Commands wait this long for a group without a live node. Later ones are refused at once.</summary>
+    private const long MaxDownMs = 3_000;
+
+    /// <summary>A stopping node waits only this long for either, because it closes its connections soon.</summary>
+    private const long MaxMsWhenStopping = 1_000;
+
+    /// <summary>A command is sent again at once this often, and then with each tick.</summary>
+    private const int QuickRetries = 3;
+
+    /// <summary>About five seconds of ticks.</summary>
+    private const int MaxRetries = 50;
+
+    /// <summary>A bounce this long after the last one begins a new count.</summary>
+    private const long ForgetAfterMs = 1_000;
+
+    private readonly Groups _groups = replica.Groups;
+    private readonly List<Retry> _waiting = [];
+    private readonly HashSet<IncarnationId> _offered = [];
+    private long _changedAtMs;
+    private long _leaderChanges;
+
+    /// <summary>Has a command wait for the end of a fence, unless that is overdue.</summary>
+    public Verdict AwaitFence(ref CommandContext context) => (_groups.RunningMs - _changedAtMs) switch
+    {
+        >= MaxMsWhenStopping when context.Server.Stopping => Verdict.Refuse(Errors.Stopping, context.Spec.Role),
+        >= MaxFenceMs => Verdict.Refuse(Errors.SlotMoving, context.Spec.Role),
+        _ => Wait(ref context),
+    };
+
+    /// <summary>Has a command wait until its target has a node, unless that is overdue.</summary>
+    public Verdict AwaitNode(string group, Target target, ref CommandContext context)
+    {
+        var isDown = !nodes.IsUp(group);
+        var missingMs = nodes.NoteMissing(group, isDown ? Target.Replica : target);
+        if (missingMs >= MaxMsWhenStopping && context.Server.Stopping)
+            return Verdict.Refuse(Errors.Stopping, context.Spec.Role);
+        if (isDown && missingMs >= MaxDownMs)
+            return Verdict.Refuse(Errors.GroupDown(group), context.Spec.Role);
+
+        // A client that is blocked anyway outlasts a slow election.
+        var isPatient = context.Session.Waiting is BlockedClient { IsBlocked: true } client
+            && client.DeadlineMs > replica.ElapsedMs;
+        return missingMs >= replica.Administration.Settings.ForwardTimeoutMs && !isPatient
+            ? RefuseWithoutLeader(ref context)
+            : Wait(ref context);
+    }
+
+    /// <summary>Reacts to a request that has not run a command. Null if that may be admitted again now.</summary>
+    public Verdict? AfterBounce(SessionHandle handle, ref CommandContext context)
+    {
+        var (session, nowMs, node) = (context.Session, _groups.RunningMs, handle.Link.Node);
+        var count = nowMs - session.Bounces.LastMs > ForgetAfterMs ? 1 : session.Bounces.Count + 1;
+        var needsLeader = handle.Outcome is RunOutcome.NeedsLeader or RunOutcome.Overdue;
+        session.Bounces = count > MaxRetries ? default : new(count, nowMs);
+        if (count > MaxRetries || handle.Outcome == RunOutcome.Overdue
+            || handle is { Outcome: RunOutcome.Unreached, Target: Target.Leader, Link.Link.IsStalled: true })
+        {
+            return needsLeader || handle.Outcome == RunOutcome.Unreached
+                ? RefuseWithoutLeader(ref context)
+                : Verdict.Refuse(Errors.SlotMoving, context.Spec.Role);
+        }
+
+        session.DeletesOnLeader |= needsLeader && context.Spec.DeletesKeys;
+        var epoch = handle.Outcome >= RunOutcome.Lost ? _groups.Map.Epoch : handle.Epoch;
+        if (epoch > _groups.Map.Epoch)
+            _groups.FetchMap(node);
+        else if (epoch < _groups.Map.Epoch && _offered.Add(node))
+            _groups.OfferMap(node);
+
+        // The retry must follow the offer, which leaves with this turn.
+        var isOutdated = epoch > _groups.Map.Epoch || (needsLeader && nodes.LeaderOf(handle.Link.Group) == node);
+        return isOutdated || count > QuickRetries ? Wait(ref context) : null;
+    }
+
+    public void OnMapChanged()
+    {
+        _changedAtMs = _groups.RunningMs;
+        WakeAll();
+    }
+
+    /// <summary>Wakes the commands if the leader has changed. Call it after every input.</summary>
+    public void Settle()
+    {
+        if (_leaderChanges != replica.Leadership.Changes)
+            WakeAll();
+    }
+
+    public void WakeAll()
+    {
+        _leaderChanges = replica.Leadership.Changes;
+        _offered.Clear();
+        _waiting.ForEach(static retry => retry.End());
+        _waiting.Clear();
+    }
+
+    // Clients know NOLEADER as the reply to EXEC, without EXECABORT.
+    private Verdict RefuseWithoutLeader(ref CommandContext context)
+    {
+        replica.Leadership.Forwards.Failed++;
+        if (context.Spec.Role == TransactionRole.Executes)
+            context.Executor.Discard(context.Session);
+        return Verdict.Refuse(Errors.NoLeader);
+    }
+
+    private Verdict Wait(ref CommandContext context)
+    {
+        var retry = new Retry(blocked, context.Session);
+        _waiting.Add(retry);
+        retry.Suspension =
+            context.Spec.Has(CommandFlags.Blocking) ? blocked.WaitElsewhere(context.Session, retry.End) : retry;
+        context.Suspend(retry.Suspension);
+        return Verdict.Wait;
+    }
+
+    private sealed class Retry(BlockedClients blocked, ClientSession session) : ISuspension
+    {
+        /// <summary>This, or the blocking command that it is for.</summary>
+        public ISuspension Suspension { get; set; } = null!;
+
+        public bool IsOver { get; private set; }
+
+        public bool IsBlocked => false;
+
+        public bool IsWoken => true;
+
+        public void End()
+        {
+            // A batch that came back from sending its earlier replies may have gone on without waiting.
+            var isAwaited = !IsOver && session.Waiting == Suspension;
+            IsOver = true;
+            if (isAwaited)
+                blocked.Wake(session);
+        }
+    }
+}

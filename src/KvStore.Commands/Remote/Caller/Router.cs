@@ -1,0 +1,185 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Remote.Caller.Splitting;
+using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Remote.Caller;
+
+/// <summary>
+/// Sends a command that may not run on this node to the one that runs it. Used on the store's turn.
+/// <list type="number">
+/// <item><see cref="Start"/> suspends the command, and sends it to the connection's session at its target.</item>
+/// <item>The callee runs it like a command of its own clients, or hands it back. It never sends it on.</item>
+/// <item><see cref="ReplyRelay.Resume"/> relays the reply, or has the command admitted again.</item>
+/// </list>
+/// </summary>
+internal sealed class Router(
+    Replica replica,
+    Placement placement,
+    Admission admission,
+    BlockedClients blocked,
+    Targets targets,
+    Retries retries,
+    RequestWriter writer,
+    PipelineSender pipelines,
+    Scatterer scatterer,
+    NodeCalls nodeCalls)
+{
+    /// <summary>After this many, a batch reads anyway, so that a long repair cannot starve it.</summary>
+    private const int MaxExtraBarriers = 32;
+
+    private byte[] _name = [];
+
+    /// <summary>Ends a remote session's run before its current command. Its caller sends the rest elsewhere.</summary>
+    public static Verdict HandBack(ref CommandContext context, bool needsLeader = false)
+    {
+        context.Session.Remote!.Stop(needsLeader);
+        context.IsSuspended = true;
+        return Verdict.Wait;
+    }
+
+    /// <summary>Carries out a verdict that names another node, for the batch's current command.</summary>
+    public Verdict Start(VerdictKind kind, CommandBatch batch, ref CommandContext context)
+    {
+        if (context.Session.Remote is not null)
+            return HandBack(ref context, needsLeader: kind == VerdictKind.ToLeader);
+        if (context.Spec.Has(CommandFlags.NamesNode))
+            return nodeCalls.Start(ref context);
+
+        // The callee must have a script that this pipeline has loaded before it gets the EVALSHA.
+        if (context.Session.Announcement is { IsOver: false } announcement)
+        {
+            context.Suspend(announcement);
+            return Verdict.Wait;
+        }
+
+        return kind == VerdictKind.ToLeader ? ToLeader(batch, ref context) : ToGroups(batch, ref context);
+    }
+
+    private Verdict ToLeader(CommandBatch batch, ref CommandContext context)
+    {
+        var (spec, session, own) = (context.Spec, context.Session, replica.Groups.Name);
+        var transaction = spec.Role == TransactionRole.Executes ? session.Transaction : null;
+
+        // Only EXEC, WATCH and scripts get this far on a node that cannot apply the leader's writes. They refuse here.
+        if (context.Server.Loading)
+            return Verdict.Run;
+
+        // This node's memory may have filled since the commands were queued.
+        if (transaction is not null && admission.RefusalOfTransaction(transaction) is { } refusal)
+            return Verdict.Refuse(refusal, spec.Role);
+        var runsThere = transaction is null
+            ? spec.MayWrite || spec.Has(CommandFlags.Watches) || ReadsExpiredKey(in context)
+            : transaction.MayWrite || session.Watch is { RemoteNumber: > 0 };
+        if (runsThere && context.Server.WriteRefusal is null)
+            return Send(batch, own, Target.Leader, ref context);
+        if (session.Levels.Read != ConsistencyLevel.Leader || MayRead(session))
+            return Verdict.Run;
+
+        // A read runs here after a barrier, so that large replies and cursors stay on this node.
+        var client = targets.RoutesOf(session);
+        if (targets.SessionAt(own, Target.Leader, client) is not { } handle)
+            return retries.AwaitNode(own, Target.Leader, ref context);
+        client.Ask(handle, isBarrier: true);
+        writer.Begin(handle, in context);
+        writer.End();
+        context.Suspend(client);
+        return Verdict.Wait;
+    }
+
+    private Verdict ToGroups(CommandBatch batch, ref CommandContext context)
+    {
+        var (spec, session, map) = (context.Spec, context.Session, replica.Groups.Map);
+        var scope = placement.Of(spec, context.Arguments, session);
+        if (placement.IsCrossSlot(spec, scope))
+            return Verdict.Refuse(spec.Name == "swapdb" ? Errors.NoSwapInGroups : Errors.CrossSlot, spec.Role);
+        if (!scope.Ranges.Within(map.Fenced).IsEmpty)
+            return retries.AwaitFence(ref context);
+        if (Redirection.TryAnswer(ref context))
+            return Verdict.Answered;
+
+        var (client, reach) = (targets.RoutesOf(session), placement.ReachOf(spec));
+        if (reach == Reach.Session && context.Count > 1 && !SessionGather.IsValid(context[1], map))
+            return Verdict.Refuse(Errors.InvalidToken);
+        var owner = map.OwnerOf(scope.Ranges)?.Name;
+        client.Gather = reach switch
+        {
+            Reach.Database => new DatabaseGather(spec),
+            Reach.Wait => new WaitGather(client),
+            Reach.Session => new SessionGather(client),
+            _ => owner is null ? new KeyGather(spec, context.Count) : null,
+        };
+        return client.Gather is null
+            ? Send(batch, owner!, targets.Of(owner!, spec, context.Arguments, session), ref context)
+            : scatterer.Continue(client, ref context);
+    }
+
+    // The whole command belongs to one group.
+    private Verdict Send(CommandBatch batch, string group, Target target, ref CommandContext context)
+    {
+        var (spec, session, client) = (context.Spec, context.Session, targets.RoutesOf(context.Session));
+        if (pipelines.IsSimple(spec))
+        {
+            if (!pipelines.TrySend(batch, group, target, in context))
+                return retries.AwaitNode(group, target, ref context);
+            context.Suspend(client);
+            return Verdict.Wait;
+        }
+
+        var handle = targets.SessionFor(placement.CursorOf(spec, context.Arguments), group, client)
+            ?? targets.SessionAt(group, target, client);
+        if (handle is null)
+            return retries.AwaitNode(group, target, ref context);
+
+        // A watch on this node does not see all writes on that one.
+        if (spec.Role == TransactionRole.Executes && session.Watch is { Keys.Count: > 0 })
+        {
+            context.Executor.Discard(session);
+            context.Reply.NullArray();
+            return Verdict.Answered;
+        }
+
+        client.Ask(handle);
+        handle.Items.Add(batch.Next - 1);
+        writer.Begin(handle, in context);
+        if (spec.Role == TransactionRole.Executes)
+            writer.Add(session.Transaction!);
+        else
+            writer.Add(spec, context.Arguments);
+        writer.End();
+        context.Suspend(spec.Has(CommandFlags.Blocking) ? Block(client, in context) : client);
+        return Verdict.Wait;
+    }
+
+    private BlockedClient Block(ClientRoutes client, ref readonly CommandContext context)
+    {
+        // Monitors see it when it arrives, since it may never be served.
+        if (context.Session.Waiting is not BlockedClient)
+            context.Executor.NoteRelayed(context.Spec, context.Arguments, context.Session, context.Reply);
+        return blocked.WaitElsewhere(context.Session, () => client.Cancel(Cancellation.Withdrawn));
+    }
+
+    // Another barrier fetches the writes that are missing before those that came out of order.
+    private bool MayRead(ClientSession session) =>
+        session.IsCaughtUp && (!replica.Leadership.HasWritesOutOfOrder || ++session.ExtraBarriers > MaxExtraBarriers);
+
+    // The leader may have renewed the key in time, and only it can tell. XREAD stays here, where it can wait.
+    private bool ReadsExpiredKey(ref readonly CommandContext context)
+    {
+        if (!context.Session.IsCaughtUp || !context.Spec.Has(CommandFlags.ReadOnly)
+            || context.Spec.Has(CommandFlags.Blocking))
+            return false;
+        foreach (var i in context.Spec.KeysIn(context.Arguments))
+        {
+            if (replica.Data.HasExpired(new StorageKey(context.Session.Database, context[i]).In(ref _name)))
+                return true;
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,81 @@
+using KvStore.Commands.Remote.Links;
+using KvStore.Core.Slots;
+
+namespace KvStore.Commands.Remote.Caller;
+
+/// <summary>The node of a group that a request is for. A connection has at most one session for each.</summary>
+internal enum Target : byte
+{
+    /// <summary>Any replica. In this node's own group, that is this node.</summary>
+    Replica,
+
+    /// <summary>The leader.</summary>
+    Leader,
+
+    /// <summary>The node that made the cursor of a scan, which another connection may have begun.</summary>
+    Cursor,
+
+    /// <summary>The node that KVCLUSTER ON names. Its session ends with that command.</summary>
+    Named,
+}
+
+/// <summary>A connection's session on another node, as the caller sees it, with its one request.</summary>
+/// <param name="client">The connection.</param>
+/// <param name="link">The link to the node.</param>
+/// <param name="id">The session's number on the link.</param>
+/// <param name="target">Why the session is on that node.</param>
+internal sealed class SessionHandle(ClientRoutes client, OutgoingLink link, long id, Target target)
+{
+    public ClientRoutes Client => client;
+
+    public OutgoingLink Link => link;
+
+    public long Id => id;
+
+    public Target Target => target;
+
+    /// <summary>True once the session has ended, so that the next request needs another.</summary>
+    public bool IsClosed { get; set; }
+
+    /// <summary>The user's rules as the session was sent them last.</summary>
+    public byte[]? SentRules { get; set; }
+
+    /// <summary>The version of the connection's tracking options that the session was sent last.</summary>
+    public long TrackingVersion { get; set; }
+
+    /// <summary>How many changes of those options the session has yet to confirm.</summary>
+    public int UnconfirmedOptions { get; set; }
+
+    /// <summary>True if BCAST was on before the session began to track, until the connection has been told.</summary>
+    public bool HasMissedChanges { get; set; }
+
+    /// <summary>The commands of the batch that it runs, or the keys of its part of a command.</summary>
+    public List<int> Items { get; } = [];
+
+    /// <summary>True if it has no commands, and only fetches the leader's position.</summary>
+    public bool IsBarrier { get; set; }
+
+    /// <summary>The ranges of its part of a command.</summary>
+    public RangeSet Ranges { get; set; }
+
+    /// <summary>How many of its commands, from the first to the last write, must not be sent twice.</summary>
+    public int Unrepeatable { get; set; }
+
+    /// <summary>The timestamp at which a request for the leader was sent.</summary>
+    public long SentAt { get; set; }
+
+    /// <summary>Orders the blocked commands of a link; 0 unless the callee has this one in its queues.</summary>
+    public long BlockedAs { get; set; }
+
+    /// <summary>True once its request has been withdrawn.</summary>
+    public bool IsWithdrawn { get; set; }
+
+    /// <summary>How the request ended; null while it is in flight.</summary>
+    public RunOutcome? Outcome { get; set; } = RunOutcome.Ran;
+
+    /// <summary>The epoch of the callee's map when it replied.</summary>
+    public long Epoch { get; set; }
+
+    /// <summary>The replies, one for each command that ran.</summary>
+    public List<ReadOnlyMemory<byte>> Replies { get; } = [];
+}

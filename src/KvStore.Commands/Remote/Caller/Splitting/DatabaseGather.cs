@@ -1,0 +1,63 @@
+using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+
+namespace KvStore.Commands.Remote.Caller.Splitting;
+
+/// <summary>
+/// DBSIZE, KEYS, RANDOMKEY, FLUSHDB and FLUSHALL. A group runs its part only if it serves exactly the ranges that the
+/// caller expects, so every range is covered while slots move.
+/// </summary>
+internal sealed class DatabaseGather(CommandSpec spec) : Gather
+{
+    private readonly List<(RangeSet Ranges, ReadOnlyMemory<byte> Reply)> _replies = [];
+
+    /// <inheritdoc/>
+    public override bool ExpectsRanges => true;
+
+    private RangeSet Covered => _replies.Aggregate(RangeSet.None, static (all, part) => all.With(part.Ranges));
+
+    /// <inheritdoc/>
+    public override List<Part> Split(SlotMap map, ref readonly CommandContext context)
+    {
+        // A read begins again, or it could count a range twice.
+        if (Covered != RangeSet.All && !spec.Writes)
+            _replies.Clear();
+        var (covered, arguments) = (Covered, context.Arguments);
+        return
+        [
+            .. map.Groups.Where(group => !group.Owned.Without(covered).IsEmpty)
+                .Select(group => new Part(group.Name, arguments, group.Owned, [])),
+        ];
+    }
+
+    /// <inheritdoc/>
+    public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply) => _replies.Add((handle.Ranges, reply));
+
+    /// <inheritdoc/>
+    public override void Join(ref CommandContext context)
+    {
+        switch (spec.Name)
+        {
+            case "dbsize":
+                context.Reply.Integer(_replies.Sum(static part => RespValues.NumberOf(part.Reply)));
+                break;
+            case "keys":
+                context.Reply.ThrowIfTooLong(_replies.Sum(static part => (long)part.Reply.Length));
+                context.Reply.Array((int)_replies.Sum(static part => RespValues.NumberOf(part.Reply)));
+                foreach (var (_, reply) in _replies)
+                    context.Reply.Relay(RespValues.ElementsOf(reply).Span);
+                break;
+            case "randomkey":
+                var found = _replies.FindAll(static part => !RespValues.IsNull(part.Reply));
+                if (found.Count == 0)
+                    context.Reply.Null();
+                else
+                    context.Reply.Relay(found[(int)(context.Keyspace.NextRandom() % (uint)found.Count)].Reply.Span);
+                break;
+            default:
+                context.Reply.Ok();
+                break;
+        }
+    }
+}

@@ -1,0 +1,76 @@
+using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Remote.Caller.Splitting;
+
+/// <summary>MGET, MSET, DEL, UNLINK, EXISTS and TOUCH with keys in several groups.</summary>
+/// <param name="spec">The command.</param>
+/// <param name="count">The number of its arguments.</param>
+internal sealed class KeyGather(CommandSpec spec, int count) : Gather
+{
+    // By the position of the key: its value for MGET, and otherwise the reply to its part. Empty until it has run.
+    private readonly ReadOnlyMemory<byte>[] _replies = new ReadOnlyMemory<byte>[count];
+    private long _sum;
+
+    /// <inheritdoc/>
+    public override List<Part> Split(SlotMap map, ref readonly CommandContext context)
+    {
+        var keysOf = new Dictionary<string, (List<int> Keys, RangeSet Ranges)>(StringComparer.Ordinal);
+        foreach (var i in spec.KeysIn(context.Arguments))
+        {
+            if (!_replies[i].IsEmpty)
+                continue;
+            var slot = Slot.OfKey(context[i]);
+            var group = map.OwnerOf(slot).Name;
+            var (keys, ranges) = keysOf.TryGetValue(group, out var known) ? known : ([], RangeSet.None);
+            keys.Add(i);
+            keysOf[group] = (keys, ranges.With(RangeSet.OfSlot(slot)));
+        }
+        List<Part> parts = [];
+        foreach (var (group, (keys, ranges)) in keysOf)
+        {
+            var arguments = new ArgumentList();
+            arguments.Add(context[0]);
+            foreach (var key in keys)
+            {
+                for (var i = key; i < key + spec.Keys.Step; i++)
+                    arguments.Add(context[i]);
+            }
+            parts.Add(new(group, arguments.Take(0, arguments.Count), ranges, keys));
+        }
+        return parts;
+    }
+
+    /// <inheritdoc/>
+    public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply)
+    {
+        var values = spec.Name == "mget" ? RespValues.ElementsOf(reply) : default;
+        foreach (var key in handle.Items)
+            _replies[key] = spec.Name == "mget" ? RespValues.Take(ref values) : reply;
+        if (spec.Name is not ("mget" or "mset"))
+            _sum += RespValues.NumberOf(reply);
+    }
+
+    /// <inheritdoc/>
+    public override void Join(ref CommandContext context)
+    {
+        if (spec.Name == "mset")
+        {
+            context.Reply.Ok();
+        }
+        else if (spec.Name == "mget")
+        {
+            context.Reply.ThrowIfTooLong(_replies.Sum(static value => (long)value.Length));
+            context.Reply.Array(count - 1);
+            foreach (var value in _replies.AsSpan(1))
+                context.Reply.Relay(value.Span);
+        }
+        else
+        {
+            context.Reply.Integer(_sum);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Core;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Remote.Caller;
+
+/// <summary>Finds the target of a command, and the connection's session there.</summary>
+internal sealed class Targets(
+    Replica replica,
+    Admission admission,
+    NodeChooser nodes,
+    OutgoingLinks links,
+    Func<ClientSession, ClientRoutes> createRoutes)
+{
+    public ClientRoutes RoutesOf(ClientSession session) => (ClientRoutes)(session.Routes ??= createRoutes(session));
+
+    /// <summary>The level of a command in a group. Only a replica knows whether a DEL needs the leader.</summary>
+    public ConsistencyLevel LevelIn(string group, CommandSpec spec, RequestArguments args, ClientSession session) =>
+        spec.DeletesKeys && session.DeletesOnLeader ? ConsistencyLevel.Leader
+        : group == replica.Groups.Name ? admission.LevelOf(spec, args, session)
+        : CommandLevels.Of(spec, args, session);
+
+    /// <summary>The target of a command, or of its part, in a group.</summary>
+    public Target Of(string group, CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        LevelIn(group, spec, arguments, session) == ConsistencyLevel.Leader
+        && !(group == replica.Groups.Name && replica.Leadership.IsLeading)
+            ? Target.Leader
+            : Target.Replica;
+
+    public bool HasLeader(string group) => nodes.LeaderOf(group) is not null;
+
+    /// <summary>A connection's session at a leader or replica; null if the group has none.</summary>
+    public SessionHandle? SessionAt(string group, Target target, ClientRoutes client)
+    {
+        var last = client.Find(group, target);
+        if (last is { Outcome: null })
+            return last;
+        var node = target == Target.Leader
+            ? nodes.LeaderOf(group)
+            : nodes.ReplicaOf(group, last is { IsClosed: false } ? last.Link.Node : null);
+        return node is null ? null : Keep(last, node.Value) ?? client.Open(links.To(node.Value, group), target);
+    }
+
+    /// <summary>A connection's session on the node that made a cursor; null if that node is gone.</summary>
+    public SessionHandle? SessionFor(ulong cursor, string group, ClientRoutes client) =>
+        CursorTag.IsTagged(cursor) && nodes.MakerOf(cursor, group) is { } node
+            ? Keep(client.Find(group, Target.Cursor), node) ?? client.Open(links.To(node, group), Target.Cursor)
+            : null;
+
+    private static SessionHandle? Keep(SessionHandle? last, IncarnationId node) =>
+        last is { IsClosed: false } && last.Link.Node == node ? last : null;
+}

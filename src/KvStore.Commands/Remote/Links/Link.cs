@@ -1,0 +1,169 @@
+using KvStore.Core.Binary;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Commands.Remote.Links;
+
+/// <summary>
+/// One end of a reliable, ordered stream of frames over messages that may be lost, duplicated or reordered. It uses
+/// go-back-N: numbered segments, cumulative acknowledgements and a window. A pure state machine.
+/// <code>segment = { is-last-piece 1, block }</code>
+/// </summary>
+/// <param name="address">The direction in which this end sends.</param>
+/// <param name="maxSegmentBytes">The size of a segment. Frames of any size are cut to fit.</param>
+/// <param name="nowMs">This node's monotonic clock.</param>
+/// <param name="send">Sends a message.</param>
+internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> nowMs, Action<LinkMessage> send)
+{
+    /// <summary>The segments that may be unacknowledged, if they are full.</summary>
+    private const int WindowSegments = 16;
+
+    /// <summary>A link that makes no progress for this long is lost, even if its node is heard.</summary>
+    private const long MaxStalledMs = 10_000;
+
+    private const int PieceHeaderBytes = 5;
+    private const int InitialBytes = 4096;
+    private const long HeartbeatMs = 500;
+    private const long FirstRepeatMs = 200;
+    private const long MaxRepeatMs = 1600;
+
+    private readonly ByteWriter _open = new(InitialBytes);
+    private readonly Queue<byte[]> _unsent = new();
+    private readonly Queue<byte[]> _inFlight = new();
+    private ByteWriter? _partial;
+    private long _acknowledged;
+    private long _received;
+    private long _bytesInFlight;
+    private long _bytesToAcknowledge;
+    private bool _owesAcknowledgement;
+    private long _idleMs;
+    private long _unrepeatedMs;
+    private long _repeatAfterMs = FirstRepeatMs;
+    private long _unacknowledgedMs;
+
+    public LinkAddress Address => address;
+
+    /// <summary>True if both ends are on this node.</summary>
+    public bool IsLocal { get; } = address.From == address.To;
+
+    public Lease Lease { get; } = new(address.IsFromCaller, nowMs);
+
+    /// <summary>For how long nothing has come from the other end, while this node was running.</summary>
+    public long SilentMs { get; private set; }
+
+    /// <summary>True if the other end has long been silent, or acknowledged nothing. It is ignored then.</summary>
+    public bool IsStalled => Math.Max(SilentMs, _unacknowledgedMs) >= MaxStalledMs;
+
+    /// <summary>The bytes that wait for room in the window.</summary>
+    public long BacklogBytes { get; private set; }
+
+    /// <summary>True if a <see cref="FrameKind.Position"/> must follow the frames of this round.</summary>
+    public bool OwesPosition { get; set; }
+
+    /// <summary>True if a segment that has come may have left something for <see cref="Flush"/> to send.</summary>
+    public bool NeedsFlush => _unsent.Count > 0 || OwesSegment;
+
+    // Otherwise the acknowledgement travels with the next frame, or with the next tick.
+    private bool OwesSegment => _bytesToAcknowledge >= maxSegmentBytes || (Lease.IsRenewalDue && !IsLocal);
+
+    /// <summary>Queues a frame for the next <see cref="Flush"/>.</summary>
+    public void Write(ReadOnlySpan<byte> frame)
+    {
+        do
+        {
+            if (_open.Length + PieceHeaderBytes >= maxSegmentBytes)
+                Seal();
+            var length = Math.Min(frame.Length, maxSegmentBytes - _open.Length - PieceHeaderBytes);
+            _open.Flag(length == frame.Length);
+            _open.Block(frame[..length]);
+            frame = frame[length..];
+        }
+        while (!frame.IsEmpty);
+    }
+
+    /// <summary>Sends what the window has room for.</summary>
+    public void Flush()
+    {
+        if (_open.Length > 0)
+            Seal();
+        while (_bytesInFlight < (long)WindowSegments * maxSegmentBytes && _unsent.TryDequeue(out var bytes))
+        {
+            _inFlight.Enqueue(bytes);
+            _bytesInFlight += bytes.Length;
+            BacklogBytes -= bytes.Length;
+            Send(_acknowledged + _inFlight.Count, bytes);
+        }
+
+        if (OwesSegment)
+            Send(number: 0, []);
+    }
+
+    /// <summary>Takes in a segment, and hands over the frames that it completes. They stay valid.</summary>
+    /// <exception cref="FormatException">The segment is malformed, and the link must be ended.</exception>
+    public void Receive(LinkSegment segment, Action<ReadOnlyMemory<byte>> deliver)
+    {
+        if (IsStalled)
+            return;
+        SilentMs = 0;
+        Lease.Receive(segment.CalleeMs);
+        while (_acknowledged < segment.Acknowledged && _inFlight.TryDequeue(out var arrived))
+        {
+            _acknowledged++;
+            _bytesInFlight -= arrived.Length;
+            (_unacknowledgedMs, _unrepeatedMs, _repeatAfterMs) = (0, 0, FirstRepeatMs);
+        }
+
+        _owesAcknowledgement |= segment.Number > 0;
+        if (segment.Number != _received + 1)
+            return;
+        _received++;
+        _bytesToAcknowledge += segment.Bytes.Length;
+        for (var from = new ByteReader(segment.Bytes, "segment of a link"); !from.IsEmpty;)
+        {
+            var (isLast, frame) = (from.Flag(), from.Block());
+            if (!isLast || _partial is not null)
+                (_partial ??= new ByteWriter(InitialBytes)).Rest(frame.Span);
+            if (!isLast)
+                continue;
+            if (_partial is not null)
+                (frame, _partial) = (_partial.ToArray(), null);
+            deliver(frame);
+        }
+    }
+
+    /// <summary>Repeats overdue segments, and sends a heartbeat.</summary>
+    /// <param name="passedMs">The time since the last tick, without this node's pauses.</param>
+    public void Tick(long passedMs)
+    {
+        SilentMs += passedMs;
+        _idleMs += passedMs;
+        if (_inFlight.Count > 0)
+        {
+            _unacknowledgedMs += passedMs;
+            _unrepeatedMs += passedMs;
+        }
+
+        if (_unrepeatedMs > _repeatAfterMs)
+        {
+            (_unrepeatedMs, _repeatAfterMs) = (0, Math.Min(2 * _repeatAfterMs, MaxRepeatMs));
+            var number = _acknowledged;
+            foreach (var bytes in _inFlight)
+                Send(++number, bytes);
+        }
+
+        if (_owesAcknowledgement || _idleMs >= HeartbeatMs)
+            Send(number: 0, []);
+    }
+
+    private void Seal()
+    {
+        _unsent.Enqueue(_open.Bytes.ToArray());
+        BacklogBytes += _open.Length;
+        _open.CutTo(0);
+    }
+
+    private void Send(long number, byte[] bytes)
+    {
+        (_idleMs, _bytesToAcknowledge, _owesAcknowledgement) = (0, 0, false);
+        send(new LinkSegment(address, number, _received, Lease.Send(), bytes));
+    }
+}

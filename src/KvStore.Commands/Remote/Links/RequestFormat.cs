@@ -1,0 +1,78 @@
+using KvStore.Commands.Execution;
+using KvStore.Core.Binary;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Remote.Links;
+
+/// <summary>The options of a request, and the optional fields that it has.</summary>
+[Flags]
+internal enum RequestFlags : byte
+{
+    /// <summary>A pipeline with replies in RESP2, for any replica.</summary>
+    None = 0,
+
+    /// <summary>The replies are in RESP3.</summary>
+    Resp3 = 1,
+
+    /// <summary>The first command is EXEC, and the others are its transaction.</summary>
+    Transaction = 2,
+
+    /// <summary>It was sent to the callee as the leader.</summary>
+    ForLeader = 4,
+
+    /// <summary>The connection tracks the keys that it reads.</summary>
+    TracksReads = 8,
+
+    /// <summary>It names the client, which the first request of a session does, and one after a change.</summary>
+    Client = 16,
+
+    /// <summary>It is a part of a command on all keys, and has the ranges that the group must serve.</summary>
+    Ranges = 32,
+
+    /// <summary>It is a blocking command that has waited at a leader which was lost.</summary>
+    Doubt = 64,
+
+    /// <summary>It is a part of WAIT, and has the connection's writes in that group.</summary>
+    Writes = 128,
+}
+
+/// <summary>
+/// A request to a remote session. Lengths and counts have 4 bytes.
+/// <code>
+/// request  flags 1, database 1, levels 3, number 8, watch 8, [client], [ranges 8], [doubt], [writes], commands
+/// client   address, user block, rules block
+/// doubt    group, leader 8, number 8
+/// command  count, argument blocks
+/// </code>
+/// The watch is the number of the connection's last WATCH on any node, or 0 if it watches nothing. The user's rules
+/// travel along, because a user in a node's configuration may differ between nodes; they are empty for a user who may
+/// do everything. A request without commands is a read barrier.
+/// </summary>
+internal static class RequestFormat
+{
+    /// <summary>Whether a command in a transaction runs on the callee. The rest concern the client's node.</summary>
+    /// <param name="spec">The command.</param>
+    /// <param name="isPeer">True if the callee is in the same group. A SCAN cursor then stays with the client.</param>
+    public static bool RunsRemotely(CommandSpec spec, bool isPeer) =>
+        (spec.Has(CommandFlags.Write | CommandFlags.ReadOnly) && !(isPeer && spec.Name == "scan"))
+        || spec.Group == "scripting"
+        || spec.Name is "publish" or "spublish" or "select";
+
+    public static void WriteCommand(ByteWriter to, RequestArguments arguments)
+    {
+        to.Int32(arguments.Count);
+        for (var i = 0; i < arguments.Count; i++)
+            to.Block(arguments[i]);
+    }
+
+    /// <summary>Appends the next command's arguments to a list, and returns them.</summary>
+    public static RequestArguments ReadCommand(ref ByteReader from, ArgumentList arguments)
+    {
+        var (first, count) = (arguments.Count, from.Count(sizeof(int)));
+        if (count == 0)
+            throw from.Malformed("a command without a name");
+        for (var i = 0; i < count; i++)
+            arguments.Add(from.Take(from.Count(itemBytes: 1)));
+        return arguments.Take(first, count);
+    }
+}

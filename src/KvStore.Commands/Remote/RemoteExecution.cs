@@ -1,0 +1,123 @@
+using System.Diagnostics.CodeAnalysis;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Remote.Callee;
+using KvStore.Commands.Remote.Caller;
+using KvStore.Commands.Remote.Caller.Splitting;
+using KvStore.Commands.Remote.Links;
+using KvStore.Core;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Commands.Remote;
+
+/// <summary>
+/// Runs the commands of this node's clients on other nodes, and theirs here. A pure state machine. Its owner:
+/// <list type="number">
+/// <item>calls <see cref="Connect"/> once;</item>
+/// <item>passes it the messages of links, and calls <see cref="Tick"/> about ten times a second;</item>
+/// <item>after every input of the store calls <see cref="Settle"/>, and runs the sessions that <see cref="TryTake"/>
+/// gives and the batches that were woken;</item>
+/// <item>at the end of a round in which it was asked to, publishes the replica's mutations and calls
+/// <see cref="Flush"/>.</item>
+/// </list>
+/// </summary>
+public sealed class RemoteExecution
+{
+    private readonly Replica _replica;
+    private readonly LinkTransport _transport;
+    private readonly IncomingLinks _incoming;
+    private readonly OutgoingLinks _outgoing;
+    private readonly NodeChooser _nodes;
+    private readonly Retries _retries;
+    private readonly Scatterer _scatterer;
+    private readonly NodeCalls _nodeCalls;
+    private readonly RemoteTracking _tracking;
+    private long _tickedMs;
+
+    internal RemoteExecution(CommandExecutor executor)
+    {
+        var (replica, placement, admission) = (executor.Views.Replica, executor.Placement, executor.Admission);
+        var (blocked, tracking) = (executor.Blocked, executor.Tracking);
+        (_replica, _transport, _nodes) = (replica, new(replica), new(replica));
+        _incoming = new(
+            replica, executor.Views.Server, _transport, new(executor.Table, replica.Quorum, tracking),
+            executor.Waiters, executor);
+        _outgoing = new(replica, _transport, _nodes);
+        _retries = new(replica, _nodes, blocked);
+
+        var reads = new LocalTracking(tracking);
+        var writer = new RequestWriter(_transport, reads, executor.Time);
+        var targets = new Targets(
+            replica, admission, _nodes, _outgoing, session => new(session, replica, blocked, tracking));
+        _scatterer = new(replica.Groups, targets, writer, _retries);
+        _nodeCalls = new(replica.Groups, targets, _outgoing, writer);
+        _tracking = new(replica.Groups, tracking, targets, writer);
+        Router = new(
+            replica, placement, admission, blocked, targets, _retries, writer,
+            new(replica, placement, admission, targets, writer), _scatterer, _nodeCalls);
+        Replies = new(executor, placement, blocked, replica.Leadership.Forwards, targets, _retries, reads, _scatterer);
+        tracking.Started = _tracking.OnStarted;
+        replica.Groups.MapChanged += (_, _) => _retries.OnMapChanged();
+    }
+
+    /// <summary>True while other nodes have links to this one, and would lose commands if it stopped.</summary>
+    public bool HasCallers => _incoming.HasCallers;
+
+    /// <summary>True if <see cref="Flush"/> has something to send.</summary>
+    public bool NeedsFlush => _transport.NeedsFlush;
+
+    internal Router Router { get; }
+
+    internal ReplyRelay Replies { get; }
+
+    /// <summary>Connects it to the other nodes.</summary>
+    /// <param name="send">Sends a message to another node, at most once.</param>
+    /// <param name="flushNeeded">Asks for a call of <see cref="Flush"/> at the end of this round.</param>
+    public void Connect(Action<IncarnationId, PeerMessage> send, Action flushNeeded) =>
+        (_transport.Transmit, _transport.FlushNeeded) = (send, flushNeeded);
+
+    /// <summary>Takes in a message of a link.</summary>
+    public void Receive(LinkMessage message)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        if (message.Address.To != _replica.Incarnation)
+            return;
+        if (message.Address.IsFromCaller)
+            _incoming.Receive(message);
+        else
+            _outgoing.Receive(message);
+    }
+
+    /// <summary>Starts the requests and delivers the replies that have waited for mutations or a leader.</summary>
+    public void Settle()
+    {
+        _incoming.Settle();
+        _outgoing.Settle();
+        _retries.Settle();
+    }
+
+    /// <summary>Takes the next session whose batch must run, until <see cref="RemoteSession.OnExecuted"/>.</summary>
+    public bool TryTake([NotNullWhen(true)] out RemoteSession? session) => _incoming.TryTake(out session);
+
+    /// <summary>Sends the requests and replies of this round.</summary>
+    public void Flush()
+    {
+        _transport.Flush();
+        while (_transport.Loopback.TryDequeue(out var message))
+            Receive(message);
+    }
+
+    /// <summary>Repeats lost segments, ends lost links, and retries the commands that wait.</summary>
+    public void Tick()
+    {
+        var passedMs = _replica.Groups.RunningMs - _tickedMs;
+        _tickedMs += passedMs;
+        _nodes.Tick();
+        _nodeCalls.Tick();
+        _outgoing.Tick(passedMs);
+        _incoming.Tick(passedMs);
+        _scatterer.Tick();
+        _tracking.Tick();
+        _retries.WakeAll();
+    }
+}

@@ -1,0 +1,18 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Remote.Callee;
+using KvStore.Commands.Sessions;
+using KvStore.Node.Clients;
+
+namespace KvStore.Node.Store;
+
+/// <summary>The batch of a connection of another node. It never leaves the store's turn.</summary>
+internal sealed class RemoteBatch(RemoteSession remote) : ClientBatch(remote.Commands)
+{
+    /// <inheritdoc/>
+    public override ClientSession Session => remote.Session;
+
+    public static RemoteBatch Of(RemoteSession remote) => (RemoteBatch)(remote.Owner ??= new RemoteBatch(remote));
+
+    /// <inheritdoc/>
+    public override void OnExecuted(BatchStatus status) => remote.OnExecuted(status);
+}
