@@ -41,7 +41,7 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     {
         (NodeName, Replica, _cluster, _turn) = (name, replica, cluster, cluster?.Turn ?? new());
         limits ??= RequestLimits.Default;
-        _dispatcher = new(new CommandExecutor(StoreCommands.Table, Views(new ReplicaViews(Replica)), limits));
+        _dispatcher = new(new CommandParts(StoreCommands.Table, Views(new ReplicaViews(Replica)), limits));
         _listener.Start();
         Nodes = [new DataNode(name, "127.0.0.1:4053", Gateway, "ready")];
         Completion = AcceptAsync();

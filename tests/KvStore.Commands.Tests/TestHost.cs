@@ -20,7 +20,7 @@ internal sealed class TestHost
     {
         (_net, Store) = (net, store);
         Store.ServerInfo.Data.Target = Replica;
-        Store.Executor.Blocked.Woken = session => Woken.Add(session);
+        Store.Parts.Blocked.Woken = session => Woken.Add(session);
         Remote.Connect(
             (to, message) =>
             {
@@ -44,7 +44,7 @@ internal sealed class TestHost
 
     public void Tick()
     {
-        Store.Executor.Blocked.Tick();
+        Store.Parts.Blocked.Tick();
         Remote.Tick();
     }
 
@@ -90,7 +90,7 @@ internal sealed class TestHost
         while (Removes && Store.Removals.HasWork && Replica.Data.MayWriteNow)
             Store.Removals.RunSlice();
         Remote.Settle();
-        Store.Executor.Tracking.Flush();
+        Store.Parts.Tracking.Flush();
         for (; Remote.TryTake(out var remote); hasRun = true)
             Execute(remote.Commands, remote.Session, remote.OnExecuted);
         if (_held.FindIndex(static held => held.IsOver()) is not (>= 0 and var at))

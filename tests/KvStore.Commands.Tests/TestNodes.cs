@@ -71,7 +71,7 @@ internal sealed class TestNodes : IDisposable
             _tickedMs = Cluster.NowMs;
             Cluster.DeliverAll();
             foreach (var node in _nodes.Where(node => Cluster.Replicas.Contains(node.Replica)))
-                node.Turn(hasTicked ? node.Tick : node.Store.Executor.Blocked.Tick);
+                node.Turn(hasTicked ? node.Tick : node.Store.Parts.Blocked.Tick);
         }
         while (Cluster.UnderWay.Count > 0);
     }

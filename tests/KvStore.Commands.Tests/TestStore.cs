@@ -62,12 +62,11 @@ internal sealed class TestStore : IDisposable
             Observers = shown.Observers,
             Subscriptions = Channels.Subscriptions,
         };
-        Executor = new CommandExecutor(StoreCommands.Table, views, Limits);
-        Dispatcher = new CommandDispatcher(Executor);
-        Removals = new RemovalRunner(Executor);
+        Parts = new CommandParts(StoreCommands.Table, views, Limits);
+        Dispatcher = new CommandDispatcher(Parts);
         KeyEvents = new SharedKeyEvents(new PeerLinks(() => Replica.ElapsedMs, 1024, 1024), Replica);
-        Notifier = new KeyspaceNotifier(Executor, Channels.Subscriptions, Replica, KeyEvents) { Events = default };
-        _ = new MonitorFeed(Executor, Channels.Subscriptions);
+        Notifier = new KeyspaceNotifier(Parts, Channels.Subscriptions, Replica, KeyEvents) { Events = default };
+        _ = new MonitorFeed(Parts.Executor, Channels.Subscriptions);
         _parser = new RequestParser(Limits, StoreCommands.Table);
         _lineParser = new RequestParser(Limits, StoreCommands.Table);
         _batch = new CommandBatch(Limits);
@@ -81,11 +80,11 @@ internal sealed class TestStore : IDisposable
 
     public TestServerInfo ServerInfo { get; }
 
-    public CommandExecutor Executor { get; }
+    public CommandParts Parts { get; }
 
     public CommandDispatcher Dispatcher { get; }
 
-    public RemovalRunner Removals { get; }
+    public RemovalRunner Removals => Parts.Slices;
 
     public TestChannels Channels { get; }
 

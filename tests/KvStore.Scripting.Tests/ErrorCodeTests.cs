@@ -13,6 +13,6 @@ public sealed class ErrorCodeTests
         using var store = Scripts.Store(scripts);
         store.Resp("EVAL", $"return {{err = '{code} x'}}", "0").ShouldEndWith(" x\r\n");
         store.Send("INFO errorstats\n").ShouldBe($"# Errorstats\nerrorstat_{shown}:count=1\n\n");
-        store.Executor.Figures().Errors.ShouldHaveSingleItem().Code.ShouldBe(shown);
+        store.Parts.Statistics.Figures().Errors.ShouldHaveSingleItem().Code.ShouldBe(shown);
     }
 }

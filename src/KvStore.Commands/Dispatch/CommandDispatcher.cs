@@ -5,6 +5,7 @@ using KvStore.Commands.Remote;
 using KvStore.Commands.Remote.Caller;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Statistics;
 using KvStore.Core;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -15,21 +16,23 @@ namespace KvStore.Commands.Dispatch;
 /// Goes through a connection's batch: asks <see cref="Admission"/> about each command and carries out the verdict.
 /// Used on the store's turn, for one batch at a time.
 /// </summary>
-/// <param name="executor">Runs the commands that are admitted.</param>
-public sealed class CommandDispatcher(CommandExecutor executor)
+/// <param name="parts">The parts that execute commands.</param>
+public sealed class CommandDispatcher(CommandParts parts)
 {
-    private readonly CommandViews _views = executor.Views;
-    private readonly Admission _admission = executor.Admission;
-    private readonly QuorumPhases _quorum = new(executor);
-    private readonly TrackedCommands _tracked = new(executor);
-    private readonly WaiterRunner _waiters = new(executor);
-    private readonly BlockedCommands _blocked = new(executor.Blocked, executor.Views.Replica);
-
-    /// <summary>Runs the commands that are admitted.</summary>
-    public CommandExecutor Executor => executor;
+    private readonly CommandExecutor _executor = parts.Executor;
+    private readonly CommandViews _views = parts.Views;
+    private readonly RequestLimits _limits = parts.Limits;
+    private readonly CommandCounters _counters = parts.Statistics.Counters;
+    private readonly Admission _admission = parts.Admission;
+    private readonly BlockedClients _blockedClients = parts.Blocked;
+    private readonly QuorumPhases _quorum = new(parts.Views.Replica.Quorum, parts.Statistics, parts.Views.Time);
+    private readonly TrackedCommands _tracked = new(parts.Executor, parts.Tracking);
+    private readonly BlockedCommands _blocked = new(parts.Blocked, parts.Views.Replica);
+    private readonly WaiterRunner _waiters =
+        new(parts.Executor, parts.Views, parts.Waiters, parts.Blocked, parts.Admission, parts.Placement, parts.Limits);
 
     /// <summary>Runs commands on other nodes, and theirs on this one.</summary>
-    public RemoteExecution Remote { get; } = new(executor);
+    public RemoteExecution Remote { get; } = new(parts);
 
     /// <summary>True while keys have changed whose waiters <see cref="ServeWaiters"/> has not run yet.</summary>
     public bool HasReadyWaiters => _waiters.HasReady;
@@ -51,7 +54,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         session.LastActiveAtMs = _views.Databases[0].NowMs;
         if (session.Closing)
         {
-            executor.Blocked.Check(session);
+            _blockedClients.Check(session);
             return Close(batch);
         }
         if (session.User == User.Anonymous)
@@ -66,8 +69,8 @@ public sealed class CommandDispatcher(CommandExecutor executor)
             }
             session.Quorum?.BeginBatch();
         }
-        executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
-        var context = new CommandContext(executor, session, batch.Reply);
+        _executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
+        var context = _executor.ContextFor(session, batch.Reply);
         while (true)
         {
             try
@@ -80,7 +83,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
             {
                 session.Waiting = null;
                 context.IsSuspended = false;
-                executor.Recover(ref context, error);
+                _executor.Recover(ref context, error);
                 if (session.Replies != ReplyMode.Sent)
                     Silence(batch.Reply, session);
             }
@@ -103,14 +106,14 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         var state = _admission.ReadState(hasStarted: isResumed || session.Remote is { IsClosed: false });
         while (batch.Next < batch.Count)
         {
-            if (batch.Output.Length >= executor.Limits.MaxOutputBytes)
+            if (batch.Output.Length >= _limits.MaxOutputBytes)
                 return BatchStatus.OutputFull;
             if (batch.Next % Keyspace.MaxAhead == 0 && batch.Count - batch.Next > 1)
                 FetchAhead(batch, _views.Databases[session.Database]);
             ref readonly var request = ref batch[batch.Next++];
             batch.Reply.Begin(request.IsText ? ReplyFormat.Text : session.Format);
             context.Point(batch.ArgumentsOf(in request));
-            executor.Counters.Processed++;
+            _counters.Processed++;
             if (session.Tracking is not null)
                 _tracked.BeginRequest((CommandSpec?)request.Command, in context);
             if (request.Command is null)
@@ -166,7 +169,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         switch (verdict.Kind)
         {
             case VerdictKind.Run:
-                executor.Call(spec, ref context);
+                _executor.Call(spec, ref context);
                 if (context.Waiter is { } waiter)
                     _blocked.Wait(waiter, ref context);
                 break;
@@ -175,7 +178,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
                 context.Reply.Simple("QUEUED"u8);
                 break;
             case VerdictKind.Refuse:
-                executor.Statistics[spec.Ordinal].Rejected++;
+                context.Statistics.Commands[spec.Ordinal].Rejected++;
                 if (verdict.Error is Errors.Loading or Errors.Stopping)
                 {
                     // Clients take LOADING to mean that the commands which follow did not run either.
@@ -208,18 +211,18 @@ public sealed class CommandDispatcher(CommandExecutor executor)
 
     private void RejectUnknown(ref CommandContext context, string error, RequestError? cause = null)
     {
-        executor.Counters.Rejected++;
+        _counters.Rejected++;
         Refuse(ref context, error, TransactionRole.Queued);
         context.Session.Closing |= cause is { Closes: true };
     }
 
     // A refused command aborts the transaction that it belongs to.
-    private void Refuse(ref CommandContext context, string error, TransactionRole role)
+    private static void Refuse(ref CommandContext context, string error, TransactionRole role)
     {
         var session = context.Session;
         if (role == TransactionRole.Executes)
         {
-            executor.Discard(session);
+            context.Connections.Discard(session);
             error = Errors.Discarded(error);
         }
         else if (role == TransactionRole.Begins)
@@ -229,7 +232,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         }
         session.Transaction?.Abort();
         context.Reply.Error(error);
-        executor.CountError(context.Reply);
+        context.Statistics.CountError(context.Reply);
     }
 
     // Prefetches the keys of the next commands into the processor's cache.
@@ -246,7 +249,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
             {
                 // EVAL script numkeys key ..., of which the parser does not limit the key.
                 if (spec.FindsKey is not null && arguments.Count > 3 && arguments[2] is not [(byte)'0']
-                    && arguments[3].Length <= executor.Limits.MaxKeyBytes)
+                    && arguments[3].Length <= _limits.MaxKeyBytes)
                     keyspace.FetchAhead(arguments[3]);
                 continue;
             }
@@ -265,7 +268,7 @@ public sealed class CommandDispatcher(CommandExecutor executor)
         context.IsSuspended = false;
         batch.Reply.Rollback();
         batch.Next--;
-        executor.Counters.Processed--;
+        _counters.Processed--;
         if (context.Session.Remote is { HasStopped: true })
         {
             context.Session.Waiting = null;

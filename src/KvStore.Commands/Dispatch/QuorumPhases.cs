@@ -17,10 +17,8 @@ namespace KvStore.Commands.Dispatch;
 /// </list>
 /// Consecutive commands of a pipeline at one level share both phases.
 /// </summary>
-internal sealed class QuorumPhases(CommandExecutor executor)
+internal sealed class QuorumPhases(Quorum voters, CallStatistics statistics, TimeProvider time)
 {
-    private readonly Quorum _voters = executor.Views.Replica.Quorum;
-
     /// <summary>Starts or continues the read phase of the batch's current command.</summary>
     public Verdict Read(CommandBatch batch, ref CommandContext context)
     {
@@ -35,7 +33,7 @@ internal sealed class QuorumPhases(CommandExecutor executor)
         if (verdict.Kind == VerdictKind.Wait)
             context.Suspend(state.Read!);
         return verdict.Kind == VerdictKind.Run
-            && executor.Admission.RefusalByLevel(spec, context.Arguments, session) is { } refusal
+            && context.Admission.RefusalByLevel(spec, context.Arguments, session) is { } refusal
             ? Verdict.Refuse(refusal)
             : verdict;
     }
@@ -47,8 +45,8 @@ internal sealed class QuorumPhases(CommandExecutor executor)
             return null;
         var isBallot = read.Contention is not null;
         var round = isBallot
-            ? _voters.JoinBallotHold(read.Round, first, count)
-            : _voters.JoinHold(read.Round, read.FirstKeys[0], read.KeyCount, read.Level, hasWritten);
+            ? voters.JoinBallotHold(read.Round, first, count)
+            : voters.JoinHold(read.Round, read.FirstKeys[0], read.KeyCount, read.Level, hasWritten);
         if (round is not null)
             return new WritePhase(round, isBallot ? ConsistencyLevel.Quorum : read.Level, () => Count(read, commands));
         Count(read, commands);
@@ -60,7 +58,7 @@ internal sealed class QuorumPhases(CommandExecutor executor)
     {
         var request = batch.Next - 1;
         var read = state.PhaseOf(request, level)
-            ?? (state.Read = Start(batch, in context, _voters.JoinRead(), level, null, executor.Time.GetTimestamp()));
+            ?? (state.Read = Start(batch, in context, voters.JoinRead(), level, null, time.GetTimestamp()));
         if (!read.IsOver)
             return Verdict.Wait;
         if (read.Round.Failure is { } failure)
@@ -89,7 +87,7 @@ internal sealed class QuorumPhases(CommandExecutor executor)
             if (!previous.IsOver)
                 return Verdict.Wait;
             var (first, count) = previous.KeysOf(request);
-            if (_voters.Admit(previous.Round, first, count, spec.DeletesKeys))
+            if (voters.Admit(previous.Round, first, count, spec.DeletesKeys))
             {
                 contention.End();
                 context.Counters.Linearizable++;
@@ -99,13 +97,13 @@ internal sealed class QuorumPhases(CommandExecutor executor)
         }
         contention.AsksForPromise |= enclosed.Writes;
         if (previous is not null)
-            _voters.GiveUp(previous.Round, contention);
+            voters.GiveUp(previous.Round, contention);
         // A read that met a write in flight writes its result back, so it needs what a write needs.
         if (contention.AsksForPromise && RefusalOfWrite(in context, enclosed.Writes) is { } refusal)
             return Verdict.Refuse(refusal, spec.Role);
-        if (_voters.JoinBallot(contention) is not { } round)
+        if (voters.JoinBallot(contention) is not { } round)
             return Verdict.Refuse(Errors.NoQuorum(state.Read?.Round.DescribeRefusal()), spec.Role);
-        var startedAt = previous?.StartedAt ?? executor.Time.GetTimestamp();
+        var startedAt = previous?.StartedAt ?? time.GetTimestamp();
         state.Read = Start(
             batch, in context, round, ConsistencyLevel.Linearizable, contention, startedAt, enclosed.Key);
         return Verdict.Wait;
@@ -140,7 +138,7 @@ internal sealed class QuorumPhases(CommandExecutor executor)
             var arguments = batch.ArgumentsOf(in request);
             if (context.Replica.Groups.IsRouting
                 && !(spec.Accepts(arguments.Count)
-                    && context.Executor.Placement.RunsHere(spec, arguments, context.Session)))
+                    && context.Placement.RunsHere(spec, arguments, context.Session)))
                 break;
             var next = CommandLevels.Of(spec, arguments, context.Session.Levels);
             if (next == level && MayJoin(spec, arguments, in context, level, contention))
@@ -180,5 +178,5 @@ internal sealed class QuorumPhases(CommandExecutor executor)
         }
     }
 
-    private void Count(ReadPhase read, int commands) => executor.CountAtLevel(read.Level, read.StartedAt, commands);
+    private void Count(ReadPhase read, int commands) => statistics.CountAtLevel(read.Level, read.StartedAt, commands);
 }

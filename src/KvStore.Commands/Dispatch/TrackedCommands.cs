@@ -15,9 +15,9 @@ internal sealed class TrackedCommands : ICommandObserver
     private readonly ClientTracking _tracking;
     private bool _isLaterSlice;
 
-    public TrackedCommands(CommandExecutor executor)
+    public TrackedCommands(CommandExecutor executor, ClientTracking tracking)
     {
-        _tracking = executor.Tracking;
+        _tracking = tracking;
         _tracking.ActiveChanged = isActive =>
         {
             if (isActive)

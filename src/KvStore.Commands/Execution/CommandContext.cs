@@ -1,11 +1,14 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Values;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Statistics;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
@@ -18,15 +21,16 @@ namespace KvStore.Commands.Execution;
 /// </summary>
 public ref struct CommandContext
 {
+    private readonly CommandParts _parts;
     private readonly CommandViews _views;
     private RequestArguments _arguments;
 
-    internal CommandContext(CommandExecutor executor, ClientSession session, ReplyWriter reply)
+    internal CommandContext(CommandParts parts, ClientSession session, ReplyWriter reply)
     {
-        Executor = executor;
+        _parts = parts;
         Session = session;
         Reply = reply;
-        _views = executor.Views;
+        _views = parts.Views;
         Keyspace = _views.Databases[session.Database];
         Spec = null!;
     }
@@ -65,13 +69,13 @@ public ref struct CommandContext
     public readonly ISubscriptions Subscriptions => _views.Subscriptions;
 
     /// <summary>All commands.</summary>
-    public readonly CommandTable Table => Executor.Table;
+    public readonly CommandTable Table => _parts.Table;
 
     /// <summary>What requests may cost.</summary>
-    public readonly RequestLimits Limits => Executor.Limits;
+    public readonly RequestLimits Limits => _parts.Limits;
 
     /// <summary>What this executor counted.</summary>
-    public readonly CommandCounters Counters => Executor.Counters;
+    public readonly CommandCounters Counters => Statistics.Counters;
 
     /// <summary>The command, or the subcommand, that executes.</summary>
     public CommandSpec Spec { get; internal set; }
@@ -86,18 +90,46 @@ public ref struct CommandContext
     public bool IsNested { get; internal init; }
 
     /// <summary>See <see cref="Placement.IsClusterClient"/>.</summary>
-    internal readonly bool IsClusterClient => Executor.Placement.IsClusterClient(Session);
+    internal readonly bool IsClusterClient => Placement.IsClusterClient(Session);
 
     /// <summary>The node whose replica this one is, as the client must see it; null if this one is a master.</summary>
     internal readonly TopologyNode? MasterForClient =>
         IsClusterClient ? ClusterTopology.OwnMaster(Replica.Groups) : null;
 
-    internal CommandExecutor Executor { get; }
+    internal readonly CommandExecutor Executor => _parts.Executor;
+
+    internal readonly CallStatistics Statistics => _parts.Statistics;
+
+    internal readonly Connections Connections => _parts.Connections;
+
+    internal readonly ClientTracking Tracking => _parts.Tracking;
+
+    internal readonly EncodingLimits Encodings => _parts.Encodings;
+
+    internal readonly Admission Admission => _parts.Admission;
+
+    internal readonly Placement Placement => _parts.Placement;
+
+    internal readonly ClientPause Pause => _parts.Pause;
+
+    internal readonly WaitQueues Waiters => _parts.Waiters;
+
+    internal readonly RemovalQueue Removals => _parts.Removals;
+
+    internal readonly WatchedKeys Watched => _parts.Watched;
+
+    internal readonly RunningTransaction Running => _parts.Running;
+
+    internal readonly CheckedStreams CheckedStreams => _parts.CheckedStreams;
+
+    internal readonly ScriptCaller ScriptCaller => _parts.ScriptCaller;
+
+    internal readonly TimeProvider Time => _views.Time;
 
     internal readonly RequestArguments Arguments => _arguments;
 
     /// <summary>What CONFIG reads and changes.</summary>
-    public readonly SettingTable Settings => Executor.Settings;
+    public readonly SettingTable Settings => _parts.Settings;
 
     /// <summary>
     /// Since when the command executes, as a timestamp of the executor's clock, where it is timed. One that was
@@ -108,7 +140,7 @@ public ref struct CommandContext
     internal bool IsSuspended { get; set; }
 
     /// <summary>True when a blocking command runs again. It was counted and monitored the first time.</summary>
-    internal bool IsRepeated { get; init; }
+    internal bool IsRepeated { get; set; }
 
     /// <summary>Set by a blocking command that has to wait, for its caller to take.</summary>
     internal Waiter? Waiter { get; set; }
@@ -160,7 +192,7 @@ public ref struct CommandContext
     internal readonly void ExceedLimit(string error)
     {
         Reply.Error(error);
-        Executor.Running.Exceed(error);
+        Running.Exceed(error);
     }
 
     internal void Point(RequestArguments arguments) => _arguments = arguments;

@@ -23,87 +23,21 @@ public sealed partial class CommandExecutor
     /// <summary>After a command this slow, the time of the turn moves on.</summary>
     private const int SlowMicroseconds = 100_000;
 
-    /// <summary>By <see cref="CommandSpec.Ordinal"/>.</summary>
-    internal CommandStatistics[] Statistics { get; }
-
-    /// <summary>The time that commands took at each level above one, both phases included.</summary>
-    internal IReadOnlyList<CommandStatistics> LevelStatistics { get; } =
-        [new("leader"), new("quorum"), new("all"), new("linearizable")];
-
-    internal ErrorStatistics ErrorStatistics { get; } = new();
-
-    internal SlowLog SlowLog { get; } = new();
-
-    internal RateMeter Rate { get; } = new();
-
-    /// <summary>
-    /// Looks at how many commands were executed, for the rate that INFO tells; the store calls it with its timer.
-    /// </summary>
-    /// <param name="elapsedMs">On a clock that is not set back.</param>
-    public void SampleRate(long elapsedMs) => Rate.Sample(Counters.Processed, elapsedMs);
-
-    /// <summary>
-    /// Counts an error that replaces a batch's replies after it was executed, such as TIMEOUT. Called on the store's
-    /// turn.
-    /// </summary>
-    /// <param name="error">The error line, which begins with its code.</param>
-    public void CountLateError(string error)
-    {
-        ArgumentNullException.ThrowIfNull(error);
-        ErrorStatistics.Count(System.Text.Encoding.Latin1.GetBytes(error.Split(' ', 2)[0]));
-    }
-
-    /// <summary>All that was counted, as it is now. Called on the store's turn.</summary>
-    public ExecutorFigures Figures() => new(
-        Counters.Processed,
-        Rate.PerSecond,
-        Counters.Hits,
-        Counters.Misses,
-        Counters.Rejected,
-        Counters.Failed,
-        [.. ErrorStatistics.Kinds.Select(static kind => new ErrorFigure(kind.Code, kind.Count))],
-        [.. Statistics.Where(static c => c.Calls > 0 || c.Rejected > 0).Select(static c => c.Figures)],
-        [.. LevelStatistics.Where(static l => l.Calls > 0).Select(static l => l.Figures)]);
-
-    /// <summary>Counts commands that waited for other nodes from a timestamp until now.</summary>
-    internal void CountAtLevel(ConsistencyLevel level, long startedAt, int commands)
-    {
-        var statistics = LevelStatistics[(int)level - 1];
-        statistics.AddTime(Time.GetElapsedTime(startedAt).TotalMicroseconds, commands);
-        statistics.Calls += commands;
-    }
-
     /// <summary>
     /// Moves the time of the turn on after a slow command, so that a leader notices its own silence before it runs the
     /// next one. Time stands still within a transaction or script.
     /// </summary>
-    internal void PassTime(double microseconds)
+    private void PassTime(double microseconds)
     {
         if (microseconds >= SlowMicroseconds)
-            Views.Replica.Advance(Views.Replica.NowMs + (long)(microseconds / 1000));
-    }
-
-    /// <summary>Forgets all that was counted, but for SLOWLOG.</summary>
-    internal void ResetStatistics()
-    {
-        Counters.Reset();
-        ErrorStatistics.Reset();
-        foreach (var statistics in Statistics.Concat(LevelStatistics))
-            statistics.Reset();
-    }
-
-    // Others may be worth it now.
-    private void TimeNextCalls()
-    {
-        foreach (var statistics in Statistics)
-            statistics.NextTimed = 0;
+            _views.Replica.Advance(_views.Replica.NowMs + (long)(microseconds / 1000));
     }
 
     /// <summary>Runs an admitted command.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void Call(CommandSpec spec, ref CommandContext context)
     {
-        var statistics = Statistics[spec.Ordinal];
+        var statistics = _statistics.Commands[spec.Ordinal];
         if (statistics.Calls < statistics.NextTimed)
             Invoke(spec, ref context);
         else
@@ -112,17 +46,18 @@ public sealed partial class CommandExecutor
             return;
         statistics.Calls++;
         if (context.Reply.HasError)
-            CountFailure(statistics, context.Reply);
+            _statistics.CountFailure(statistics, context.Reply);
     }
 
     /// <summary>Runs a blocked command again, because its key is ready.</summary>
     internal void CallBlocking(ref CommandContext context)
     {
+        context.IsRepeated = true;
         try
         {
             Invoke(context.Spec, ref context);
             if (context.Reply.HasError)
-                CountFailure(Statistics[context.Spec.Ordinal], context.Reply);
+                _statistics.CountFailure(_statistics.Commands[context.Spec.Ordinal], context.Reply);
         }
         catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))
         {
@@ -134,36 +69,24 @@ public sealed partial class CommandExecutor
     internal void CallSlice(CommandMethod slice, ref CommandContext context)
     {
         InvokeObserved(slice, ref context, _observers);
-        Statistics[context.Spec.Ordinal].Calls += context.IsSuspended ? 0 : 1;
+        _statistics.Commands[context.Spec.Ordinal].Calls += context.IsSuspended ? 0 : 1;
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void CallTimed(CommandSpec spec, CommandStatistics statistics, ref CommandContext context)
     {
-        context.StartedAt = Views.Time.GetTimestamp();
+        context.StartedAt = _views.Time.GetTimestamp();
         Invoke(spec, ref context);
         if (context.IsSuspended)
             return;
         // In fractions: most commands take less than one.
-        var microseconds = (Views.Time.GetTimestamp() - context.StartedAt) * 1e6 / Views.Time.TimestampFrequency;
+        var microseconds = (_views.Time.GetTimestamp() - context.StartedAt) * 1e6 / _views.Time.TimestampFrequency;
         if (!context.IsNested)
             PassTime(microseconds);
-        var isSampled = spec.IsConstantTime && !SlowLog.TimesAll && statistics.Calls >= FirstCalls;
+        var isSampled = spec.IsConstantTime && !_statistics.SlowLog.TimesAll && statistics.Calls >= FirstCalls;
         statistics.AddTime(microseconds, isSampled ? CallsPerSample : 1);
         // What a transaction executes is there by itself.
-        if (SlowLog.Takes(microseconds) && spec.Name != "exec")
-            SlowLog.Add(SlowCommand.Describe(ref context, (long)microseconds));
-    }
-
-    private void CountFailure(CommandStatistics statistics, ReplyWriter reply)
-    {
-        statistics.Failed++;
-        CountError(reply);
-    }
-
-    internal void CountError(ReplyWriter reply)
-    {
-        ErrorStatistics.Count(reply.ErrorCode);
-        reply.ForgetError();
+        if (_statistics.SlowLog.Takes(microseconds) && spec.Name != "exec")
+            _statistics.SlowLog.Add(SlowCommand.Describe(ref context, (long)microseconds));
     }
 }

@@ -8,14 +8,20 @@ namespace KvStore.Commands.Execution;
 internal sealed class ScriptCaller : IScriptCaller
 {
     private readonly CommandExecutor _executor;
+    private readonly Admission _admission;
+    private readonly RunningTransaction _running;
+    private readonly CommandTable _table;
+    private readonly IUsers _users;
     private readonly ReplyBuffer _output;
     private readonly ReplyWriter _reply;
     private readonly ScriptScope _scope = new();
 
-    public ScriptCaller(CommandExecutor executor)
+    public ScriptCaller(
+        CommandExecutor executor, Admission admission, RunningTransaction running, CommandTable table, IUsers users,
+        RequestLimits limits)
     {
-        _executor = executor;
-        _output = new ReplyBuffer(executor.Limits.MaxReplyBytes);
+        (_executor, _admission, _running, _table, _users) = (executor, admission, running, table, users);
+        _output = new ReplyBuffer(limits.MaxReplyBytes);
         _reply = new ReplyWriter(_output);
     }
 
@@ -40,7 +46,7 @@ internal sealed class ScriptCaller : IScriptCaller
     public ReadOnlySpan<byte> Execute(ArgumentList arguments)
     {
         var (spec, taken) = Begin(arguments);
-        if (_executor.Admission.RefusalInScript(spec, taken, _scope) is { } refusal)
+        if (_admission.RefusalInScript(spec, taken, _scope) is { } refusal)
         {
             _reply.Error(refusal);
             return _output.Written;
@@ -51,7 +57,7 @@ internal sealed class ScriptCaller : IScriptCaller
     }
 
     /// <inheritdoc/>
-    public void ExceedLimit(string error) => _executor.Running.Exceed(error);
+    public void ExceedLimit(string error) => _running.Exceed(error);
 
     /// <inheritdoc/>
     public ReadOnlySpan<byte> Ask(ArgumentList arguments)
@@ -60,7 +66,7 @@ internal sealed class ScriptCaller : IScriptCaller
         if (spec is null || !spec.Accepts(taken.Count))
             _reply.Error("ERR Invalid command passed to redis.acl_check_cmd()");
         else
-            _reply.Integer(_executor.Views.Users.FindRefusal(spec, taken, _scope.Session.User) is null ? 1 : 0);
+            _reply.Integer(_users.FindRefusal(spec, taken, _scope.Session.User) is null ? 1 : 0);
         return _output.Written;
     }
 
@@ -70,7 +76,7 @@ internal sealed class ScriptCaller : IScriptCaller
         _output.Clear();
         _reply.Begin(RespVersion == 3 ? ReplyFormat.Resp3 : ReplyFormat.Resp2);
         var taken = arguments.Take(0, arguments.Count);
-        var spec = _executor.Table.Find(taken[0]);
+        var spec = _table.Find(taken[0]);
         return (spec is { Subcommands.Count: > 0 } && taken.Count > 1 ? spec.FindSubcommand(taken[1]) : spec, taken);
     }
 }

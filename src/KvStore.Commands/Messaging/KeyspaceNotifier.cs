@@ -1,5 +1,7 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -12,12 +14,12 @@ namespace KvStore.Commands.Messaging;
 /// Redis does, and they travel to peers with the mutations. For changes that arrive without events, such as repairs, it
 /// derives them from the entries. While no node has notifications on, it observes nothing and costs nothing.
 /// </summary>
-/// <param name="executor">Has it told of commands and changes, while there is something to publish.</param>
+/// <param name="parts">Tell it of commands and changes, while there is something to publish.</param>
 /// <param name="subscriptions">The subscribers.</param>
 /// <param name="replica">Only read, since it is in the middle of a change.</param>
 /// <param name="peers">Carries events to the peers that publish them.</param>
 public sealed class KeyspaceNotifier(
-    CommandExecutor executor, Subscriptions subscriptions, Replica replica, SharedKeyEvents peers)
+    CommandParts parts, Subscriptions subscriptions, Replica replica, SharedKeyEvents peers)
     : IKeyspaceObserver, ICommandObserver
 {
     /// <summary>
@@ -26,16 +28,20 @@ public sealed class KeyspaceNotifier(
     /// </summary>
     private const int MaxDistance = 4;
 
+    private readonly CommandExecutor _executor = parts.Executor;
+    private readonly CommandViews _views = parts.Views;
+    private readonly CollectionTypes _types = parts.Table.Types;
+    private readonly RunningTransaction _running = parts.Running;
     private readonly List<KeyChange> _changes = [];
     private readonly List<(KeyEvent Event, byte[] Key)> _named = [];
     private readonly HashSet<byte[]> _absent = new(BytesComparer.Instance);
 
-    private readonly Dictionary<string, CommandEvents> _eventsByCommand = executor.Table.Types.All
+    private readonly Dictionary<string, CommandEvents> _eventsByCommand = parts.Table.Types.All
         .SelectMany(static type => type.Events)
         .Concat(CommandEvents.Common.Select(static common => (common.Key, common.Value)))
         .ToDictionary(StringComparer.Ordinal);
 
-    private readonly SubscriberEvents _local = new(subscriptions, peers, replica, executor.Running);
+    private readonly SubscriberEvents _local = new(subscriptions, peers, replica, parts.Running);
     private int _depth;
     private long _evicted;
 
@@ -66,7 +72,7 @@ public sealed class KeyspaceNotifier(
     private long NextNumber => replica.Status.LastNumber + 1;
 
     // What the node reads while it loads is no news.
-    private bool IsLoading => executor.Views.Server.Loading;
+    private bool IsLoading => _views.Server.Loading;
 
     private PendingExpiries Expiries => field ??= new(replica, key =>
     {
@@ -156,14 +162,14 @@ public sealed class KeyspaceNotifier(
     private void Observe()
     {
         _evicted = replica.Status.Counters.Evicted;
-        executor.Views.Observers.Remove(this);
-        executor.RemoveObserver(this);
-        executor.NamedEvents = null;
+        _views.Observers.Remove(this);
+        _executor.RemoveObserver(this);
+        _executor.NamedEvents = null;
         if ((peers.Published | peers.Wanted) == KeyspaceEventClasses.None)
             return;
-        executor.Views.Observers.Add(this);
-        executor.AddObserver(this);
-        executor.NamedEvents = _named;
+        _views.Observers.Add(this);
+        _executor.AddObserver(this);
+        _executor.NamedEvents = _named;
     }
 
     private KeyEvent EventOf(bool isWritten, KeyType collection) => (isWritten, collection) switch
@@ -171,8 +177,8 @@ public sealed class KeyspaceNotifier(
         (true, KeyType.None) => KeyEvent.Set,
         (false, KeyType.None) => KeyEvent.Delete,
         (_, KeyTypes.Expiry) => KeyEvent.Expire,
-        (true, _) => executor.Table.Types[collection].MemberWritten,
-        (false, _) => executor.Table.Types[collection].MemberRemoved,
+        (true, _) => _types[collection].MemberWritten,
+        (false, _) => _types[collection].MemberRemoved,
     };
 
     // A move writes and deletes keys in ranges that the group does not own.
@@ -297,14 +303,14 @@ public sealed class KeyspaceNotifier(
         if (named is not { } keyEvent)
             return;
         _local.Publish(keyEvent, change.Database, change.Key);
-        if (!executor.Running.HoldsEffects)
+        if (!_running.HoldsEffects)
             peers.Add(change.Number, keyEvent, change.Database, change.Key);
         else if (peers.Wanted != KeyspaceEventClasses.None)
             ShareAtCommit(keyEvent, change);
     }
 
     // The numbers of a transaction's mutations are final only then.
-    private void ShareAtCommit(KeyEvent keyEvent, KeyChange change) => executor.Running.Hold(
+    private void ShareAtCommit(KeyEvent keyEvent, KeyChange change) => _running.Hold(
         () => peers.Add(replica.Status.LastNumber, keyEvent, change.Database, change.Key), change.Key.Length);
 
     /// <summary>What became of a key within one command.</summary>

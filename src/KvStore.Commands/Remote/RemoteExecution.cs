@@ -34,19 +34,20 @@ public sealed class RemoteExecution
     private readonly RemoteTracking _tracking;
     private long _tickedMs;
 
-    internal RemoteExecution(CommandExecutor executor)
+    internal RemoteExecution(CommandParts parts)
     {
-        var (replica, placement, admission) = (executor.Views.Replica, executor.Placement, executor.Admission);
-        var (blocked, tracking) = (executor.Blocked, executor.Tracking);
+        var (replica, placement, admission) = (parts.Views.Replica, parts.Placement, parts.Admission);
+        var (blocked, tracking) = (parts.Blocked, parts.Tracking);
         (_replica, _transport, _nodes) = (replica, new(replica), new(replica));
+        var (connections, limits) = (parts.Connections, parts.Limits);
         _incoming = new(
-            replica, executor.Views.Server, _transport, new(executor.Table, replica.Quorum, tracking),
-            executor.Waiters, executor);
+            replica, parts.Views.Server, _transport, new(parts.Table, replica.Quorum, tracking), parts.Waiters,
+            parts.Statistics.Counters, (link, id) => new(link, id, connections, blocked, limits));
         _outgoing = new(replica, _transport, _nodes);
         _retries = new(replica, _nodes, blocked);
 
         var reads = new LocalTracking(tracking);
-        var writer = new RequestWriter(_transport, reads, executor.Time);
+        var writer = new RequestWriter(_transport, reads, parts.Views.Time);
         var targets = new Targets(
             replica, admission, _nodes, _outgoing, session => new(session, replica, blocked, tracking));
         _scatterer = new(replica.Groups, targets, writer, _retries);
@@ -55,7 +56,8 @@ public sealed class RemoteExecution
         Router = new(
             replica, placement, admission, blocked, targets, _retries, writer,
             new(replica, placement, admission, targets, writer), _scatterer, _nodeCalls);
-        Replies = new(executor, placement, blocked, replica.Leadership.Forwards, targets, _retries, reads, _scatterer);
+        Replies = new(
+            parts.Executor, parts.Statistics, blocked, replica.Leadership.Forwards, targets, _retries, reads, _scatterer);
         tracking.Started = _tracking.OnStarted;
         replica.Groups.MapChanged += (_, _) => _retries.OnMapChanged();
     }

@@ -57,8 +57,7 @@ internal static class JitWarmUp
         using var peer = new Replica(inMemory with { Name = "peer" }, new(2), 2, "peer");
         Join(origin, peer, nodeInfo.StartedAtMs);
         views = views with { Databases = new ReplicaViews(origin).Databases, Replica = origin };
-        var executor = new CommandExecutor(StoreCommands.Table, views, settings.Limits);
-        var dispatcher = new CommandDispatcher(executor);
+        var dispatcher = new CommandDispatcher(new CommandParts(StoreCommands.Table, views, settings.Limits));
         var parser = new RequestParser(settings.Limits, StoreCommands.Table);
         var batch = new CommandBatch(settings.Limits);
         var session = new ClientSession(0, "", "", nodeInfo.StartedAtMs);

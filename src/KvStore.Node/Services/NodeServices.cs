@@ -41,17 +41,17 @@ internal sealed class NodeServices : IDisposable
         shard.AttachEvents = keyEvents.Attach;
         _scripts = new LuaScripts(settings.Scripts, node.Time, node.Identity.ScriptSeed, log.Script);
         var views = CreateViews(shard, log);
-        Executor = new CommandExecutor(StoreCommands.Table, views, settings.Limits);
-        Executor.Tracking.MaxKeys = settings.TrackedKeys;
-        shard.Gate.Failed = Executor.CountLateError;
-        _notifier = new(Executor, Messages.Subscriptions, _replica, keyEvents) { Events = settings.KeyspaceEvents };
+        Commands = new CommandParts(StoreCommands.Table, views, settings.Limits);
+        Commands.Tracking.MaxKeys = settings.TrackedKeys;
+        shard.Gate.Failed = Commands.Statistics.CountLateError;
+        _notifier = new(Commands, Messages.Subscriptions, _replica, keyEvents) { Events = settings.KeyspaceEvents };
         _notifier.OtherGroups = Messages.OtherGroups;
-        _ = new MonitorFeed(Executor, Messages.Subscriptions);
-        _reporter = new(settings, Executor, views, _replica, node.Clients, cluster.Events, cluster.Healing);
+        _ = new MonitorFeed(Commands.Executor, Messages.Subscriptions);
+        _reporter = new(settings, Commands.Statistics, views, _replica, node.Clients, cluster.Events, cluster.Healing);
         JitWarmUp.RunOnce(settings, _info, views);
     }
 
-    public CommandExecutor Executor { get; }
+    public CommandParts Commands { get; }
 
     public MessageRelay Messages { get; }
 
@@ -87,7 +87,7 @@ internal sealed class NodeServices : IDisposable
         _notifier.Tick();
         Messages.Tick();
         _links.Refresh();
-        Executor.SampleRate(_cluster.ElapsedMs);
+        Commands.Statistics.SampleRate(_cluster.ElapsedMs);
         _info.ObserveMemory();
         _node.Endpoints.Status = _reporter.Report(_node.Endpoints.Status);
     }
@@ -96,7 +96,7 @@ internal sealed class NodeServices : IDisposable
     public void Apply(NodeSettings settings)
     {
         RuntimeSettings.Apply(settings, _node.Clients, _replica, _notifier);
-        Executor.Tracking.MaxKeys = settings.TrackedKeys;
+        Commands.Tracking.MaxKeys = settings.TrackedKeys;
     }
 
     public void Dispose() => _scripts.Dispose();

@@ -15,7 +15,7 @@ namespace KvStore.Node.Services;
 /// </summary>
 internal sealed class StatusReporter(
     NodeSettings settings,
-    CommandExecutor executor,
+    CallStatistics statistics,
     CommandViews views,
     Replica replica,
     ClientRegistry clients,
@@ -40,7 +40,7 @@ internal sealed class StatusReporter(
             Membership = views.Cluster.Self.Status,
             IsLoading = views.Server.Loading,
             WriteRefusal = views.Server.WriteRefusal,
-            Commands = executor.Figures(),
+            Commands = statistics.Figures(),
             Clients = Clients(),
             Data = Data(),
             Log = views.Snapshots.Persistence,

@@ -2,6 +2,7 @@ using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Remote;
 using KvStore.Core.Replication.Messages;
@@ -16,42 +17,46 @@ namespace KvStore.Node.Store;
 /// Runs clients' batches on a shard, and hands each to the shard's <see cref="ReplyGate"/>, which returns it to its
 /// connection or keeps it while it waits. Used on the store's turn.
 /// </summary>
-internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, PeerLinks links, IActorRef store)
+internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks links, IActorRef store)
 {
     /// <summary>A client's timeout may be longer than a timer can be.</summary>
     private const long MaxTimerMs = 60_000;
 
     private readonly ReplyGate _gate = shard.Gate;
     private readonly Reminder _nextSlice = new(store, NextSlice.Instance);
-    private readonly BlockedClients _blocked = dispatcher.Executor.Blocked;
-    private readonly RemovalRunner _removals = new(dispatcher.Executor);
-    private readonly RemoteExecution _remote = dispatcher.Remote;
+    private readonly BlockedClients _blocked = commands.Blocked;
+    private readonly RemovalRunner _removals = commands.Slices;
+    private readonly ClientTracking _tracking = commands.Tracking;
+    private readonly Connections _connections = commands.Connections;
+    private readonly CommandDispatcher _dispatcher = new(commands);
     private ITimerScheduler _timers = null!;
     private bool _isSliceQueued;
 
     // When the timer for blocking commands fires, on the replica's clock.
     private long _timerAtMs = long.MaxValue;
 
+    private RemoteExecution Remote => _dispatcher.Remote;
+
     /// <summary>Call it before the first batch.</summary>
     public void Start(ITimerScheduler timers)
     {
         (_timers, _blocked.Woken) = (timers, _gate.Wake);
-        _remote.Connect(shard.Peers.Send, new Reminder(store, FlushLinks.Instance).TellAtEndOfRound);
-        shard.Departure.HasCallers = () => _remote.HasCallers;
+        Remote.Connect(shard.Peers.Send, new Reminder(store, FlushLinks.Instance).TellAtEndOfRound);
+        shard.Departure.HasCallers = () => Remote.HasCallers;
     }
 
     /// <summary>Does the periodic work.</summary>
     public void Tick()
     {
         _blocked.Tick();
-        _remote.Tick();
+        Remote.Tick();
     }
 
     /// <summary>Runs a batch that has arrived, and those of the blocking commands that it has served.</summary>
     public void Run(ClientBatch batch)
     {
         Admit(batch);
-        if (_gate.HasWoken || dispatcher.HasReadyWaiters || _blocked.DueAtMs < _timerAtMs)
+        if (_gate.HasWoken || _dispatcher.HasReadyWaiters || _blocked.DueAtMs < _timerAtMs)
             RunWaiting();
     }
 
@@ -61,11 +66,11 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
         do
         {
             ServeBlocked();
-            _remote.Settle();
-            dispatcher.Executor.Tracking.Flush();
+            Remote.Settle();
+            _tracking.Flush();
             while (_gate.TryAdmit(shard.AwaitsClockReservation, out var batch))
                 Execute(batch);
-            while (_remote.TryTake(out var session))
+            while (Remote.TryTake(out var session))
                 Admit(RemoteBatch.Of(session));
             while (_gate.TryResume(out var resumed))
                 Admit(resumed);
@@ -87,17 +92,17 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
         switch (message)
         {
             case ClientGone gone:
-                dispatcher.Executor.End(gone.Session);
+                _connections.End(gone.Session);
                 return true;
             case ClientLeft left:
                 _blocked.Check(left.Session);
                 return true;
             case LinkMessage ofLink:
-                _remote.Receive(ofLink);
+                Remote.Receive(ofLink);
                 return true;
             case FlushLinks:
                 shard.PublishNow();
-                _remote.Flush();
+                Remote.Flush();
                 ActorEngine.SendDeferred();
                 return true;
             case BlockedDue:
@@ -137,9 +142,9 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
         var isDue = _blocked.DueAtMs <= nowMs;
         if (isDue)
             _blocked.EndOverdue();
-        if (dispatcher.ServeWaiters() || isDue)
+        if (_dispatcher.ServeWaiters() || isDue)
             shard.Drain();
-        if (dispatcher.HasReadyWaiters && shard.AwaitsClockReservation)
+        if (_dispatcher.HasReadyWaiters && shard.AwaitsClockReservation)
             ExtendClockReservation();
         if (_blocked.DueAtMs >= _timerAtMs)
             return;
@@ -153,13 +158,13 @@ internal sealed class BatchRunner(Shard shard, CommandDispatcher dispatcher, Pee
         var log = shard.Log;
         var isReadOnly = log.AnswersReads;
         var lastChange = links.LastChange;
-        var status = dispatcher.Run(batch.Commands, batch.Session);
+        var status = _dispatcher.Run(batch.Commands, batch.Session);
         if (links.LastChange != lastChange)
             batch.Session.Announcement = links.AwaitPeers();
         else if (batch.Session.Announcement is { IsOver: true })
             batch.Session.Announcement = null;
         // Start the write phase now even if no reply waits for it, before the read phase goes stale.
-        var write = dispatcher.StartWritePhase(batch.Session);
+        var write = _dispatcher.StartWritePhase(batch.Session);
         shard.Drain();
         if (write is null || status == BatchStatus.Suspended)
             _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);

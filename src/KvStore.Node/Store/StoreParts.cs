@@ -32,7 +32,7 @@ internal sealed record StoreParts(
         var shard = new Shard(replica, log, link, operatorLog, store);
         var cluster = new ClusterServices(node, link, shard, operatorLog, store, logger);
         var services = new NodeServices(node, shard, cluster, operatorLog, store);
-        var batches = new BatchRunner(shard, new CommandDispatcher(services.Executor), services.Links, store);
+        var batches = new BatchRunner(shard, services.Commands, services.Links, store);
         var busy = new BusySignal(shard.Peers, node.Time, node.Settings.Scripts.TimeLimit + HungAfter);
         return new(shard, batches, cluster, services, busy);
     }

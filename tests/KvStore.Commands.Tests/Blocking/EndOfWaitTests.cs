@@ -81,7 +81,7 @@ public sealed class EndOfWaitTests : IDisposable
         var waiter = _cluster.Post(1, "BLPOP q 0\nBLPOP q 0\n");
 
         waiter.Session.IsGone = true;
-        _cluster.Nodes.Cluster.Turn(_cluster[1].Replica, _ => _cluster[1].Executor.Blocked.Check(waiter.Session));
+        _cluster.Nodes.Cluster.Turn(_cluster[1].Replica, _ => _cluster[1].Parts.Blocked.Check(waiter.Session));
         _cluster.Settle();
 
         (waiter.Replies, waiter.Status).ShouldBe(("q a", BatchStatus.Close));
@@ -93,7 +93,7 @@ public sealed class EndOfWaitTests : IDisposable
     {
         var waiter = _cluster.Send(1, "BLPOP q 0.05");
         _cluster.Nodes.Cluster.Tick();
-        _cluster.Nodes.Cluster.Turn(_cluster[1].Replica, _ => _cluster[1].Executor.Blocked.Tick());
+        _cluster.Nodes.Cluster.Turn(_cluster[1].Replica, _ => _cluster[1].Parts.Blocked.Tick());
 
         _cluster.Send(0, "RPUSH q a");
 

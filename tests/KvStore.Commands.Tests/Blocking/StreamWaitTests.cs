@@ -64,10 +64,10 @@ public sealed class StreamWaitTests : IDisposable
     {
         _cluster.Send(0, "XADD s 2-0 f v", "XREADGROUP GROUP g other STREAMS s >");
         var member = _cluster.Send(0, ReadGroup);
-        var lookups = _cluster[0].Executor.Counters.Hits;
+        var lookups = _cluster[0].Parts.Statistics.Counters.Hits;
 
         _cluster.Ask(0, "XCLAIM s g third 0 2-0 JUSTID", "XACK s g 2-0").ShouldBe("2-0 1");
-        _cluster[0].Executor.Counters.Hits.ShouldBe(lookups);
+        _cluster[0].Parts.Statistics.Counters.Hits.ShouldBe(lookups);
 
         _cluster.Send(0, "XGROUP SETID s g 1-0");
         member.Replies.ShouldBe("s 2-0 f v");

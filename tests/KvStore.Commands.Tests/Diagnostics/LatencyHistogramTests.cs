@@ -50,7 +50,7 @@ public sealed class LatencyHistogramTests
         {
             _store.Time.Step = TimeSpan.FromMicroseconds(i % 7 * 10);
             _store.Send("GET a\n");
-            var get = _store.Executor.Figures().Commands.Single(static c => c.Name == "get");
+            var get = _store.Parts.Statistics.Figures().Commands.Single(static c => c.Name == "get");
             get.Durations.Sum().ShouldBe(i + 1);
             get.Durations.Zip(before).ShouldAllBe(static pair => pair.First >= pair.Second);
             before = [.. get.Durations];

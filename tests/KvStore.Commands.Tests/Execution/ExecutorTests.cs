@@ -34,7 +34,7 @@ public sealed class ExecutorTests
         store.Send(TestStore.Encode("PING") + TestStore.Encode("INFO") + TestStore.Encode("GET", "a"))
             .ShouldBe("+PONG\r\n-ERR internal error\r\n$-1\r\n");
         store.ServerInfo.Failures.ShouldBe(["info: boom"]);
-        store.Executor.Counters.Failed.ShouldBe(1);
+        store.Parts.Statistics.Counters.Failed.ShouldBe(1);
     }
 
     [Fact]

@@ -29,7 +29,7 @@ public sealed class MemoryLimitTests
         store.Send(command + "\n").ShouldBe("ERR " + Refused[1..].Replace("\r", "", StringComparison.Ordinal));
         store.Resp(command.Split(' ')).ShouldBe(Refused);
         store.Resp("DEBUG", "DIGEST").ShouldBe(before);
-        store.Executor.Counters.Rejected.ShouldBe(2);
+        store.Parts.Statistics.Counters.Rejected.ShouldBe(2);
     }
 
     [Theory]

@@ -63,9 +63,9 @@ public sealed class ReplyLimitTests
             expected.Length.ShouldBeGreaterThan(Limit / 8);
             Complete(measured, request).ShouldBe(expected);
         }
-        measured.Executor.Figures().ShouldSatisfyAllConditions(
-            figures => figures.Hits.ShouldBe(direct.Executor.Figures().Hits),
-            figures => figures.Misses.ShouldBe(direct.Executor.Figures().Misses));
+        measured.Parts.Statistics.Figures().ShouldSatisfyAllConditions(
+            figures => figures.Hits.ShouldBe(direct.Parts.Statistics.Figures().Hits),
+            figures => figures.Misses.ShouldBe(direct.Parts.Statistics.Figures().Misses));
     }
 
     private static TestStore Filled(int limit, int count)

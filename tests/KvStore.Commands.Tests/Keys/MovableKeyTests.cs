@@ -73,7 +73,7 @@ public sealed class MovableKeyTests : IDisposable
     public void A_read_counts_and_tracks_its_keys(string read, string write)
     {
         _store.Send($"HELLO 3\r\nCLIENT TRACKING ON\r\n{read}\r\n");
-        _store.Executor.Counters.Misses.ShouldBe(2);
+        _store.Parts.Statistics.Counters.Misses.ShouldBe(2);
         _store.SendAs(TestStore.Connect(4), write + "\n");
         ((TestPushes)_store.Session.Pushes!).Take().ShouldBe(TrackingFixture.Invalidate("b"));
     }

@@ -43,7 +43,7 @@ public sealed class ListStorageTests
     {
         using var store = new TestStore();
         byte[] highest = [.. Enumerable.Repeat<byte>(0xFF, 30)];
-        store.Executor.Views.Databases[0].Collections(KeyType.List).Replace(
+        store.Parts.Views.Databases[0].Collections(KeyType.List).Replace(
             "l"u8,
             [([0], "a"u8.ToArray()), ([0, 0], "b"u8.ToArray()), (highest, "c"u8.ToArray())],
             TestStore.StartMs + 100_000);
@@ -151,7 +151,7 @@ public sealed class ListStorageTests
     private static List<byte[]> Positions(TestStore store)
     {
         var positions = new List<byte[]>();
-        foreach (var member in store.Executor.Views.Databases[0].Collections(KeyType.List).Members("l"u8))
+        foreach (var member in store.Parts.Views.Databases[0].Collections(KeyType.List).Members("l"u8))
             positions.Add(member.Name.ToArray());
         return positions;
     }

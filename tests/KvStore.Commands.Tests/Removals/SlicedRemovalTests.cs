@@ -80,7 +80,7 @@ public sealed class SlicedRemovalTests : IDisposable
         (client.Session.IsGone, client.Session.Closing) = (true, true);
         _cluster.Nodes.Cluster.Turn(client.Store.Replica, _ => client.Run());
         client.Status.ShouldBe(BatchStatus.Close);
-        client.Store.Executor.End(client.Session);
+        client.Store.Parts.Connections.End(client.Session);
         Finish();
         _cluster.Ask(2, "LLEN k").ShouldBe("10");
     }

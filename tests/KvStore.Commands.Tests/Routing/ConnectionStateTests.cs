@@ -100,7 +100,7 @@ public sealed class ConnectionStateTests : RoutingSpec
     [Fact]
     public void The_gateway_counts_and_shows_a_split_command_once()
     {
-        var (monitor, counters) = (Groups.Connect("g1-2"), Groups["g1-2"].Store.Executor.Counters);
+        var (monitor, counters) = (Groups.Connect("g1-2"), Groups["g1-2"].Store.Parts.Statistics.Counters);
         monitor.Lines("MONITOR");
         var before = counters.Processed;
         Client.Lines($"MSET {Near} 1 {Far} 1", $"GET {Far}");

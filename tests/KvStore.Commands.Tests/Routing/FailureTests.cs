@@ -73,7 +73,7 @@ public sealed class FailureTests : RoutingSpec
     {
         for (var i = 0; i < 4; i++)
             Groups.Connect("g1-1").Lines($"GET {Far}");
-        Groups.Hosts.Select(static host => host.Store.Executor.Counters.Misses).ShouldBe([0, 0, 2, 2]);
+        Groups.Hosts.Select(static host => host.Store.Parts.Statistics.Counters.Misses).ShouldBe([0, 0, 2, 2]);
     }
 
     [Fact]

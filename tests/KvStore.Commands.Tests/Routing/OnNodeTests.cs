@@ -86,7 +86,7 @@ public sealed class OnNodeTests
     }
 
     private static bool CallsOfVersion(TestGroups groups, string node) =>
-        groups[node].Store.Executor.Figures().Commands.Any(static command => command.Name == "kvdata|version");
+        groups[node].Store.Parts.Statistics.Figures().Commands.Any(static command => command.Name == "kvdata|version");
 
     private static TestGroups OneGroup() => TestGroups.OfDefaultGroup("n1", "n2");
 }

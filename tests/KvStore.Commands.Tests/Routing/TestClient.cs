@@ -60,9 +60,9 @@ internal sealed class TestClient
     public void Close()
     {
         Session.IsGone = true;
-        _host.Turn(() => _host.Store.Executor.Blocked.Check(Session));
+        _host.Turn(() => _host.Store.Parts.Blocked.Check(Session));
         _groups.RunUntil(() => !IsWaiting);
-        _host.Turn(() => _host.Store.Executor.End(Session));
+        _host.Turn(() => _host.Store.Parts.Connections.End(Session));
     }
 
     private static string OnOneLine(string text) => text.ReplaceLineEndings(" ").TrimEnd();

@@ -65,7 +65,7 @@ public sealed class InfoTests
     [Fact]
     public void An_error_that_replaces_the_replies_of_a_batch_is_counted()
     {
-        _store.Executor.CountLateError("TIMEOUT needed acknowledgements from 2 of 3 voters");
+        _store.Parts.Statistics.CountLateError("TIMEOUT needed acknowledgements from 2 of 3 voters");
         _store.Send("INFO errorstats\n").ShouldBe("# Errorstats\nerrorstat_TIMEOUT:count=1\n\n");
     }
 
@@ -101,7 +101,7 @@ public sealed class InfoTests
         for (var tick = 1; tick <= 30; tick++)
         {
             _store.Send("PING\nPING\n");
-            _store.Executor.SampleRate(100 * tick);
+            _store.Parts.Statistics.SampleRate(100 * tick);
         }
         _store.Send("INFO stats\n").ShouldContain("\ninstantaneous_ops_per_sec:20\n");
     }

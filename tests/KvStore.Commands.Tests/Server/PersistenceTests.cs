@@ -93,7 +93,7 @@ public sealed class PersistenceTests
         Snapshots.End();
         _store.Resume();
         _store.SendAs(other, "INFO clients\n").ShouldContain("blocked_clients:0\n");
-        _store.Executor.Counters.Processed.ShouldBe(4);
+        _store.Parts.Statistics.Counters.Processed.ShouldBe(4);
     }
 
     [Fact]

@@ -162,8 +162,8 @@ public sealed class InvalidationTests : TrackingFixture
         TrackingInfo().ShouldBe(
             "tracking_clients:3 tracking_total_keys:2 tracking_total_items:3 tracking_total_prefixes:1");
         other.IsRemembered.ShouldBeTrue();
-        Store.Executor.End(other);
-        Store.Executor.End(broadcast);
+        Store.Parts.Connections.End(other);
+        Store.Parts.Connections.End(broadcast);
         Send(stop);
         TrackingInfo().ShouldBe(
             "tracking_clients:0 tracking_total_keys:0 tracking_total_items:0 tracking_total_prefixes:0");

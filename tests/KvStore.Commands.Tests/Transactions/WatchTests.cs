@@ -136,7 +136,7 @@ public sealed class WatchTests : IDisposable
         _store.Send("UNWATCH\n");
         _store.Replica.Data.Observer.ShouldNotBeNull();
         _other.IsRemembered.ShouldBeTrue();
-        _store.Executor.End(_other);
+        _store.Parts.Connections.End(_other);
         _other.IsRemembered.ShouldBeFalse();
         _store.Replica.Data.Observer.ShouldBeNull();
     }

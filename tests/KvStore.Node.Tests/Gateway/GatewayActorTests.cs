@@ -133,7 +133,7 @@ public sealed class GatewayActorTests : NodeSpec
                 Subscriptions = DispatchProxy.Create<ISubscriptions, Nothing>(),
                 Scripts = new LuaScripts(new ScriptSettings(), TimeProvider.System, seed: 1, static (_, _) => { }),
             };
-            _dispatcher = new(new CommandExecutor(StoreCommands.Table, views, RequestLimits.Default));
+            _dispatcher = new(new CommandParts(StoreCommands.Table, views, RequestLimits.Default));
         }
 
         protected override void OnReceive(object message)

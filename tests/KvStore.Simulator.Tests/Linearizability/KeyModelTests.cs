@@ -102,7 +102,7 @@ public sealed class KeyModelTests
                 Observers = shown.Observers,
                 Subscriptions = DispatchProxy.Create<ISubscriptions, NoServerInfo>(),
             };
-            _dispatcher = new(new CommandExecutor(StoreCommands.Table, views, RequestLimits.Default));
+            _dispatcher = new(new CommandParts(StoreCommands.Table, views, RequestLimits.Default));
         }
 
         public Reply Execute(string[] arguments)

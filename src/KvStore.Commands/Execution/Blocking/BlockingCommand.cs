@@ -59,7 +59,7 @@ internal static class BlockingCommand
         };
         if (waiter.Bytes > Waiter.MaxBytes)
             context.Reply.Error($"ERR a blocked command may take at most {Waiter.MaxBytes} bytes; wait on fewer keys");
-        else if (context.Executor.Waiters.HasRoomFor(waiter))
+        else if (context.Waiters.HasRoomFor(waiter))
             context.Waiter = waiter;
         else
             context.Reply.Error($"ERR blocked commands exceed the limit of {WaitQueues.MaxBytes} bytes; not applied");

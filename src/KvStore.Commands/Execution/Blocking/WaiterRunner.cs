@@ -1,3 +1,4 @@
+using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -8,13 +9,19 @@ namespace KvStore.Commands.Execution.Blocking;
 /// Runs the waiters of the keys that have changed, first come, first served. Call it on the store's turn after each
 /// command, transaction, script and peer message, and never within one.
 /// </summary>
-internal sealed class WaiterRunner(CommandExecutor executor)
+internal sealed class WaiterRunner(
+    CommandExecutor executor,
+    CommandViews views,
+    WaitQueues queues,
+    BlockedClients blocked,
+    Admission admission,
+    Placement placement,
+    RequestLimits limits)
 {
-    private readonly WaitQueues _queues = executor.Waiters;
-    private readonly List<KeyQueue> _ready = executor.Waiters.Ready;
-    private readonly Replica _replica = executor.Views.Replica;
+    private readonly List<KeyQueue> _ready = queues.Ready;
+    private readonly Replica _replica = views.Replica;
     private readonly ArgumentList _arguments = new();
-    private readonly ReplyBuffer _output = new(executor.Limits.MaxReplyBytes);
+    private readonly ReplyBuffer _output = new(limits.MaxReplyBytes);
 
     public bool HasReady => _ready.Count > 0;
 
@@ -23,16 +30,16 @@ internal sealed class WaiterRunner(CommandExecutor executor)
     /// <summary>Returns false if there is nothing to do, or this node cannot run the waiters yet.</summary>
     public bool Serve()
     {
-        executor.Blocked.FollowLeader();
-        if (_queues.Served != _replica.Groups.Served)
+        blocked.FollowLeader();
+        if (queues.Served != _replica.Groups.Served)
         {
-            _queues.Served = _replica.Groups.Served;
-            _queues.Outside(_queues.Served).ForEach(static waiter => waiter.Evict());
+            queues.Served = _replica.Groups.Served;
+            queues.Outside(queues.Served).ForEach(static waiter => waiter.Evict());
         }
         if (!HasReady
-            || executor.Views.Server.Loading
-            || (!_replica.Data.MayWriteNow && executor.Views.Server.WriteRefusal is null)
-            || (_queues.NeedingLeader > 0 && !_replica.Leadership.IsLeading))
+            || views.Server.Loading
+            || (!_replica.Data.MayWriteNow && views.Server.WriteRefusal is null)
+            || (queues.NeedingLeader > 0 && !_replica.Leadership.IsLeading))
             return false;
         // The list grows when a waiter writes another key, as BLMOVE does.
         for (var i = 0; i < _ready.Count; i++)
@@ -49,7 +56,7 @@ internal sealed class WaiterRunner(CommandExecutor executor)
         var name = StorageKey.Parse(queue.Name);
         for (var next = queue.Waiters.First; next is not null;)
         {
-            var type = executor.Views.Databases[name.Database].TypeOf(name.Key);
+            var type = views.Databases[name.Database].TypeOf(name.Key);
             // So that one push costs O(1), however many wait.
             if (!type.IsCollection() && queue.NeedingKey == 0)
                 return;
@@ -59,7 +66,7 @@ internal sealed class WaiterRunner(CommandExecutor executor)
             if (type == waiter.Type && type != KeyType.Stream && waiter.Session.IsSocketClosed?.Invoke() == true)
                 waiter.Session.IsGone = true;
             if (waiter.Session.IsGone || waiter.Session.Closing)
-                executor.Blocked.Check(waiter.Session);
+                blocked.Check(waiter.Session);
             else if (type == waiter.Type || waiter.NeedsKey)
                 Try(waiter, name.Key, type);
         }
@@ -69,7 +76,7 @@ internal sealed class WaiterRunner(CommandExecutor executor)
     {
         var spec = (CommandSpec)waiter.Command;
         // The destination of a BLMOVE may have moved away without the key that it waits on, or its caller may be dead.
-        if (!executor.Placement.RunsHere(spec, waiter.Arguments, waiter.Session)
+        if (!placement.RunsHere(spec, waiter.Arguments, waiter.Session)
             || (spec.MayWrite && waiter.Session.Remote is { HasLease: false }))
         {
             waiter.Evict();
@@ -78,10 +85,10 @@ internal sealed class WaiterRunner(CommandExecutor executor)
         var readyBefore = _ready.Count;
         Reply.Begin(waiter.Format);
         var refusal = type != waiter.Type ? "UNBLOCKED the stream key no longer exists"
-            : executor.Admission.RefusalOfWaiter(spec, waiter.Arguments, waiter.Session);
+            : admission.RefusalOfWaiter(spec, waiter.Arguments, waiter.Session);
         if (refusal is null)
         {
-            var context = new CommandContext(executor, waiter.Session, Reply) { Spec = spec, IsRepeated = true };
+            var context = executor.ContextFor(waiter.Session, Reply) with { Spec = spec };
             context.Point(ArgumentsFor(waiter, key));
             executor.CallBlocking(ref context);
         }
@@ -94,7 +101,7 @@ internal sealed class WaiterRunner(CommandExecutor executor)
             ForgetReadyFrom(readyBefore);
             return;
         }
-        _queues.Remove(waiter);
+        queues.Remove(waiter);
         waiter.Answer(_output.Written);
         _output.Clear();
     }

@@ -1,4 +1,5 @@
 using KvStore.Commands.Views;
+using KvStore.Core.Replication;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Slices;
@@ -13,17 +14,18 @@ public sealed class RemovalRunner
 
     private readonly CommandExecutor _executor;
     private readonly RemovalQueue _removals;
+    private readonly Replica _replica;
+    private readonly IServerInfo _server;
     private readonly CommandMethod _slice;
     private readonly ReplyWriter _unusedReply;
     private Removal _current = null!;
 
-    /// <summary>Creates the runner for the removals that an executor's commands begin.</summary>
-    public RemovalRunner(CommandExecutor executor)
+    internal RemovalRunner(
+        CommandExecutor executor, RemovalQueue removals, Replica replica, IServerInfo server, RequestLimits limits)
     {
-        ArgumentNullException.ThrowIfNull(executor);
-        (_executor, _removals, _slice) = (executor, executor.Removals, AtomicWrites.Around(RemoveSlice));
-        _unusedReply = new(new ReplyBuffer(executor.Limits.MaxReplyBytes));
-        var groups = executor.Views.Replica.Groups;
+        (_executor, _removals, _replica, _server) = (executor, removals, replica, server);
+        (_slice, _unusedReply) = (AtomicWrites.Around(RemoveSlice), new(new ReplyBuffer(limits.MaxReplyBytes)));
+        var groups = replica.Groups;
         groups.HoldFenceWhile(() => HasWork && !_removals.Ranges.Within(groups.Map.Fenced).IsEmpty);
     }
 
@@ -35,12 +37,11 @@ public sealed class RemovalRunner
     {
         if (!HasWork)
             return;
-        var server = _executor.Views.Server;
-        if ((server.Loading ? Errors.Loading : server.WriteRefusal) is { } refusal)
+        if ((_server.Loading ? Errors.Loading : _server.WriteRefusal) is { } refusal)
             _removals.Take().End(Interrupted + refusal);
-        else if (!_removals.Next.Command.Ranges.Without(_executor.Views.Replica.Groups.Owned).IsEmpty)
+        else if (!_removals.Next.Command.Ranges.Without(_replica.Groups.Owned).IsEmpty)
             _removals.Take().End(Interrupted + "its slot has moved to another group");
-        else if (_executor.Views.Replica.Data.MayWriteNow)
+        else if (_replica.Data.MayWriteNow)
             Run(_removals.Take());
     }
 
@@ -58,14 +59,14 @@ public sealed class RemovalRunner
         context.Session.KnownNumber = context.Replica.Status.LastNumber;
         removal.WriteReply(context.Reply);
         if (context.Reply.HasError)
-            context.Executor.CountError(context.Reply);
+            context.Statistics.CountError(context.Reply);
         return Verdict.Answered;
     }
 
     private void Run(Removal removal)
     {
         var (shape, arguments, session, _, _, _) = removal.Command;
-        var context = new CommandContext(_executor, session, _unusedReply) { Spec = (CommandSpec)shape };
+        var context = _executor.ContextFor(session, _unusedReply) with { Spec = (CommandSpec)shape };
         context.Point(arguments.Take(0, arguments.Count));
         _current = removal;
         _executor.CallSlice(_slice, ref context);

@@ -11,11 +11,11 @@ internal static class RemovingCommands
     public static bool RemovesInSlices(this ref CommandContext context, long members) =>
         members > MemberRemoval.SliceMembers
         && context.MayBeginRemoval()
-        && context.Executor.Removals.Find(context[context.Spec.Keys.First]) is null;
+        && context.Removals.Find(context[context.Spec.Keys.First]) is null;
 
     /// <summary>Whether other clients' commands may run before this one is complete.</summary>
     public static bool MayBeginRemoval(this ref CommandContext context) =>
-        !context.IsNested && context.MayRunInSlices && context.Executor.Removals.HasRoom;
+        !context.IsNested && context.MayRunInSlices && context.Removals.HasRoom;
 
     /// <summary>Suspends the command, which must write no reply. Its method does not run again.</summary>
     public static void Begin(this ref CommandContext context, MemberRemoval removal)
@@ -27,7 +27,7 @@ internal static class RemovingCommands
     /// <summary>As above, to delete all keys of the databases from the first to the last.</summary>
     public static void BeginFlush(this ref CommandContext context, int first, int last) => Begin(
         ref context,
-        new DatabaseFlush(context.Replica.Data, context.Executor.Time, first, last),
+        new DatabaseFlush(context.Replica.Data, context.Time, first, last),
         key: null,
         context.Replica.Groups.Owned);
 
@@ -37,7 +37,7 @@ internal static class RemovingCommands
         arguments.Add(context.Arguments);
         var clock = context.Keyspace.NextStamp().Clock;
         removal.Command = new(context.Spec, arguments, context.Session, key, ranges, clock);
-        context.Executor.Removals.Add(removal);
+        context.Removals.Add(removal);
         (context.Session.Waiting, context.IsSuspended) = (removal, true);
     }
 }

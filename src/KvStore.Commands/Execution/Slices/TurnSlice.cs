@@ -19,7 +19,7 @@ internal struct TurnSlice
     /// <summary>Begins a slice. One within another command does not end: that one can't wait.</summary>
     public TurnSlice(ref readonly CommandContext context)
     {
-        _time = context.Executor.Time;
+        _time = context.Time;
         _isEndless = context.IsNested;
     }
 

@@ -94,14 +94,14 @@ internal static class ClientCommands
             context.Reply.Error("ERR CLIENT PAUSE mode must be WRITE or ALL"u8);
         else if (context.TryTimeout(2, out var milliseconds))
         {
-            context.Executor.Pause.Begin(milliseconds, isForWrites);
+            context.Pause.Begin(milliseconds, isForWrites);
             context.Reply.Ok();
         }
     }
 
     public static void Unpause(ref CommandContext context)
     {
-        context.Executor.Pause.End();
+        context.Pause.End();
         context.Reply.Ok();
     }
 

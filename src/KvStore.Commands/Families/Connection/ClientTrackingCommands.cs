@@ -13,7 +13,7 @@ internal static class ClientTrackingCommands
             return;
         if (context.Is(2, "OFF"u8))
         {
-            context.Executor.Tracking.Stop(context.Session);
+            context.Tracking.Stop(context.Session);
             context.Reply.Ok();
         }
         else if (!context.Is(2, "ON"u8))
@@ -27,7 +27,7 @@ internal static class ClientTrackingCommands
         else
         {
             Start(ref context, options);
-            context.Executor.Tracking.Started?.Invoke(context.Session);
+            context.Tracking.Started?.Invoke(context.Session);
             context.Reply.Ok();
         }
     }
@@ -82,7 +82,7 @@ internal static class ClientTrackingCommands
     // A repeated ON replaces the options and adds to the prefixes.
     private static void Start(ref CommandContext context, TrackingOptions options)
     {
-        var tracking = context.Executor.Tracking;
+        var tracking = context.Tracking;
         var tracker = tracking.Start(context.Session);
         (tracker.State.Mode, tracker.State.SkipsOwnWrites) = (options.Mode, options.IsNoLoop);
         tracker.RedirectTo(options.Redirect);

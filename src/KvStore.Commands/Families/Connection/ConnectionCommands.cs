@@ -31,7 +31,7 @@ internal static class ConnectionCommands
 
     public static void Reset(ref CommandContext context)
     {
-        context.Executor.End(context.Session);
+        context.Connections.End(context.Session);
         context.Session.Reset();
         context.Users.Admit(context.Session);
         context.Session.UpdateLevels();

@@ -66,7 +66,7 @@ internal static class DebugCommand
     // Redis sleeps with all its clients. Here the others go on, and so does the cluster.
     private static void Sleep(ref CommandContext context)
     {
-        var time = context.Executor.Time;
+        var time = context.Time;
         if (context.Session.Waiting is not SleepWait wait)
         {
             // What is no number is none, as in Redis.

@@ -11,7 +11,7 @@ internal static class SlowLogCommands
     /// <summary><c>SLOWLOG GET [count]</c>; −1 for all.</summary>
     public static void Get(ref CommandContext context)
     {
-        var slowLog = context.Executor.SlowLog;
+        var slowLog = context.Statistics.SlowLog;
         var count = (long)DefaultCount;
         if (context.Count > 3)
         {
@@ -39,11 +39,11 @@ internal static class SlowLogCommands
         }
     }
 
-    public static void Length(ref CommandContext context) => context.Reply.Integer(context.Executor.SlowLog.Count);
+    public static void Length(ref CommandContext context) => context.Reply.Integer(context.Statistics.SlowLog.Count);
 
     public static void Reset(ref CommandContext context)
     {
-        context.Executor.SlowLog.Clear();
+        context.Statistics.SlowLog.Clear();
         context.Reply.Ok();
     }
 }

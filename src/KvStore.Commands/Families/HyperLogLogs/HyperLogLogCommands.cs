@@ -135,7 +135,7 @@ internal static class HyperLogLogCommands
     private static bool TryStore(
         ref CommandContext context, scoped ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> registers, bool isDense)
     {
-        var maxSparseBytes = isDense ? 0 : context.Executor.Encodings.SparseHyperLogLogBytes;
+        var maxSparseBytes = isDense ? 0 : context.Encodings.SparseHyperLogLogBytes;
         var value = Sketch.Encode(registers, maxSparseBytes, stackalloc byte[Sketch.DenseBytes]);
         if (value.Length > context.Limits.MaxValueBytes)
         {

@@ -80,7 +80,7 @@ internal static class ObjectCommands
 
     private static ReadOnlySpan<byte> EncodingOf(ref readonly CommandContext context, KeyType type) =>
         context.Table.Types[type].EncodingOf(
-            context.Keyspace.Collections(type).Members(context[2]), context.Executor.Encodings);
+            context.Keyspace.Collections(type).Members(context[2]), context.Encodings);
 
     private static ReadOnlySpan<byte> EncodingOf(ReadOnlySpan<byte> value) =>
         AsciiInteger.TryParse(value, out _) ? "int"u8

@@ -72,7 +72,7 @@ internal static class EvalCommands
             context.ExceedLimit(refusal);
             return;
         }
-        var caller = context.Executor.ScriptCaller;
+        var caller = context.ScriptCaller;
         var scope = caller.Begin(
             context.Session,
             isReadOnly || script.Flags.HasFlag(ScriptFlags.NoWrites),
@@ -83,7 +83,7 @@ internal static class EvalCommands
             scope.Confine(keys == 0 ? null : context[FirstKey].ToArray());
         var call = new ScriptCall(context.Arguments, FirstKey, keys, caller);
         // A script in EXEC belongs to that transaction.
-        var running = context.Executor.Running;
+        var running = context.Running;
         var isOutermost = running.TryBegin();
         try
         {
@@ -106,8 +106,8 @@ internal static class EvalCommands
 
     private static void End(ref readonly CommandContext context)
     {
-        var hasWritten = context.Executor.Running.HasWritten;
-        if (context.Executor.Running.End() is not { } excess || !hasWritten)
+        var hasWritten = context.Running.HasWritten;
+        if (context.Running.End() is not { } excess || !hasWritten)
             return;
         context.Reply.Rollback();
         context.Reply.Error($"{excess}; the script's writes were undone");

@@ -57,14 +57,14 @@ internal static class ConfigCommands
         }
         // As in Redis, a lower limit starts evicting without waiting for the next write.
         if (changes.Exists(static c => c.Setting.Name == "maxmemory")
-            && context.Executor.Admission.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null })
+            && context.Admission.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null })
             context.Keyspace.MakeRoom();
         context.Reply.Ok();
     }
 
     public static void ResetStat(ref CommandContext context)
     {
-        context.Executor.ResetStatistics();
+        context.Statistics.Reset();
         context.Reply.Ok();
     }
 

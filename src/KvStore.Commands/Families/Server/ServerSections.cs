@@ -35,7 +35,7 @@ internal static class ServerSections
         info.Field("connected_clients", context.Server.Clients.Count);
         info.Field("maxclients", context.Settings["maxclients"]);
         info.Field("blocked_clients", context.Server.Clients.Count(static c => c.Waiting is { IsBlocked: true }));
-        info.Field("tracking_clients", context.Executor.Tracking.Clients);
+        info.Field("tracking_clients", context.Tracking.Clients);
     }
 
     public static void Memory(ref readonly CommandContext context, InfoText info)

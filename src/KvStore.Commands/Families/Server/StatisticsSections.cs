@@ -13,7 +13,7 @@ internal static class StatisticsSections
         var counters = context.Counters;
         info.Field("total_connections_received", context.Server.ConnectionsReceived);
         info.Field("total_commands_processed", counters.Processed);
-        info.Field("instantaneous_ops_per_sec", context.Executor.Rate.PerSecond);
+        info.Field("instantaneous_ops_per_sec", context.Statistics.Rate.PerSecond);
         info.Field("keyspace_hits", counters.Hits);
         info.Field("keyspace_misses", counters.Misses);
         info.Field("quorum_commands", counters.AtQuorum);
@@ -23,11 +23,11 @@ internal static class StatisticsSections
         info.Field("pubsub_channels", context.Subscriptions.Names(SubscriptionKind.Channel).Count);
         info.Field("pubsub_patterns", context.Subscriptions.Names(SubscriptionKind.Pattern).Count);
         info.Field("pubsubshard_channels", context.Subscriptions.Names(SubscriptionKind.ShardChannel).Count);
-        info.Field("tracking_total_keys", context.Executor.Tracking.Table.Keys);
-        info.Field("tracking_total_items", context.Executor.Tracking.Table.Items);
-        info.Field("tracking_total_prefixes", context.Executor.Tracking.Broadcasts.Prefixes);
+        info.Field("tracking_total_keys", context.Tracking.Table.Keys);
+        info.Field("tracking_total_items", context.Tracking.Table.Items);
+        info.Field("tracking_total_prefixes", context.Tracking.Broadcasts.Prefixes);
         info.Field("client_output_buffer_limit_disconnections", context.Subscriptions.CutOff);
-        info.Field("total_error_replies", context.Executor.ErrorStatistics.Total);
+        info.Field("total_error_replies", context.Statistics.Errors.Total);
         info.Field("rejected_commands", counters.Rejected);
         info.Field("internal_errors", counters.Failed);
         info.Field("acl_access_denied_auth", context.Users.CountRefusals(RefusalKind.Login));
@@ -38,8 +38,8 @@ internal static class StatisticsSections
 
     public static void Commands(ref readonly CommandContext context, InfoText info)
     {
-        Describe("cmdstat_", context.Executor.Statistics, info);
-        Describe("levelstat_", context.Executor.LevelStatistics, info);
+        Describe("cmdstat_", context.Statistics.Commands, info);
+        Describe("levelstat_", context.Statistics.Levels, info);
     }
 
     private static void Describe(string prefix, IEnumerable<CommandStatistics> all, InfoText info)
@@ -59,7 +59,7 @@ internal static class StatisticsSections
 
     public static void Errors(ref readonly CommandContext context, InfoText info)
     {
-        foreach (var (code, count) in context.Executor.ErrorStatistics.Kinds)
+        foreach (var (code, count) in context.Statistics.Errors.Kinds)
             info.Field("errorstat_" + code, $"count={count}");
     }
 }

@@ -20,7 +20,7 @@ internal static class InfoCommands
         // Redis's storage nodes are estimated, for tools that chart them.
         var nodes = entries.Count == 0
             ? 0
-            : ((entries.Count - 1) / TrimOptions.NodeSize(context.Executor.Encodings, entries[0])) + 1;
+            : ((entries.Count - 1) / TrimOptions.NodeSize(context.Encodings, entries[0])) + 1;
         reply.Map(isFull ? 9 : 10);
         reply.Field("length", entries.Count);
         reply.Field("radix-tree-keys", nodes);

@@ -23,7 +23,7 @@ internal readonly ref struct LateEntries
     {
         _group = group;
         var key = new StorageKey(context.Keyspace.Database, group.Stream.Key);
-        _checked = context.Executor.CheckedStreams.Of(key, group.Name, group.Key.Generation, position.Floor.Value);
+        _checked = context.CheckedStreams.Of(key, group.Name, group.Key.Generation, position.Floor.Value);
         if (_checked.Id < position.LastDelivered.Value)
             _indexes = Search(position.LastDelivered, count > 0 ? count : long.MaxValue);
     }

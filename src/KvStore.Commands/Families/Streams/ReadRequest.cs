@@ -86,7 +86,7 @@ internal struct ReadRequest
         }
         if (context.IsOption(index, "BLOCK"u8))
         {
-            if (context.IsNested && context.Executor.ScriptCaller.Receives(context.Reply))
+            if (context.IsNested && context.ScriptCaller.Receives(context.Reply))
             {
                 context.Reply.Error($"ERR {context.Text(0)} command is not allowed with BLOCK option from scripts");
                 return false;

@@ -79,7 +79,7 @@ internal struct TrimOptions
             ? entries.Count - entries.From(minId).Count
             : (int)Math.Max(0, entries.Count - (_maxLength ?? long.MaxValue));
         if (count > 0 && _isApproximate)
-            count = RoundDown(count, entries, context.Executor.Encodings);
+            count = RoundDown(count, entries, context.Encodings);
         var first = members.Count - entries.Count;
         // The state is derived from the last entry, so it needs a write only when that one goes.
         if (count > 0 && count == entries.Count)

@@ -27,7 +27,7 @@ internal static class TransactionCommands
             context.Reply.Error("ERR DISCARD without MULTI"u8);
             return;
         }
-        context.Executor.Discard(context.Session);
+        context.Connections.Discard(context.Session);
         context.Reply.Ok();
     }
 
@@ -43,9 +43,9 @@ internal static class TransactionCommands
             return;
         }
         context.Session.Transaction = null;
-        var refusal = context.Executor.Admission.RefusalOfTransaction(transaction);
-        var hasChanged = context.Executor.IsWatchBroken(context.Session);
-        context.Executor.Unwatch(context.Session);
+        var refusal = context.Admission.RefusalOfTransaction(transaction);
+        var hasChanged = context.Connections.IsWatchBroken(context.Session);
+        context.Connections.Unwatch(context.Session);
         if (refusal is not null)
             context.Reply.Error(Errors.Discarded(refusal));
         else if (transaction.IsAborted)
@@ -59,7 +59,7 @@ internal static class TransactionCommands
 
     private static void Execute(Transaction transaction, ref CommandContext context)
     {
-        var (reply, session, running) = (context.Reply, context.Session, context.Executor.Running);
+        var (reply, session, running) = (context.Reply, context.Session, context.Running);
         var database = session.Database;
         reply.Array(transaction.Count);
         var isUndoable = transaction.MayWrite && running.TryBegin();

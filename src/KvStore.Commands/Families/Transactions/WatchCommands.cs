@@ -19,11 +19,11 @@ internal static class WatchCommands
         for (var i = 1; i < context.Count; i++)
         {
             var exists = context.Keyspace.TypeOf(context[i]) != KeyType.None;
-            context.Executor.Watched.Add(watch, context.Keyspace.Database, context[i], exists);
+            context.Watched.Add(watch, context.Keyspace.Database, context[i], exists);
         }
         if (watch.Bytes > context.Limits.MaxTransactionBytes)
         {
-            context.Executor.Unwatch(context.Session);
+            context.Connections.Unwatch(context.Session);
             context.Reply.Error(RequestError.WatchTooLong(watch.Bytes, context.Limits).Message);
             return;
         }
@@ -32,7 +32,7 @@ internal static class WatchCommands
 
     public static void Unwatch(ref CommandContext context)
     {
-        context.Executor.Unwatch(context.Session);
+        context.Connections.Unwatch(context.Session);
         context.Reply.Ok();
     }
 }

@@ -17,7 +17,8 @@ internal sealed class IncomingLinks(
     LinkTransport transport,
     RequestReader reader,
     WaitQueues waiters,
-    CommandExecutor executor)
+    CommandCounters counters,
+    Func<IncomingLink, long, RemoteSession> createSession)
 {
     /// <summary>Beyond this many, the callers that are no longer members are forgotten.</summary>
     private const int MaxCallers = 4096;
@@ -35,7 +36,7 @@ internal sealed class IncomingLinks(
 
     public RequestReader Reader => reader;
 
-    public CommandCounters Counters => executor.Counters;
+    public CommandCounters Counters => counters;
 
     public IServerInfo Server => server;
 
@@ -93,7 +94,7 @@ internal sealed class IncomingLinks(
             ConfirmBlocked();
     }
 
-    public RemoteSession CreateSession(IncomingLink link, long id) => new(link, id, executor);
+    public RemoteSession CreateSession(IncomingLink link, long id) => createSession(link, id);
 
     /// <summary>Queues a session whose batch must run. The flush gives the store a turn, and takes the reply.</summary>
     public void Queue(RemoteSession session)

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
@@ -15,16 +16,20 @@ namespace KvStore.Commands.Remote.Callee;
 public sealed class RemoteSession : IRemoteSession
 {
     private readonly IncomingLink _link;
-    private readonly CommandExecutor _executor;
+    private readonly Connections _connections;
+    private readonly BlockedClients _blocked;
+    private readonly long _maxReplyBytes;
     private readonly List<byte[]> _replies = [];
     private long _replyBytes;
     private long _watchNumber;
     private bool _isBlocked;
     private RunOutcome? _stoppedAs;
 
-    internal RemoteSession(IncomingLink link, long id, CommandExecutor executor)
+    internal RemoteSession(
+        IncomingLink link, long id, Connections connections, BlockedClients blocked, RequestLimits limits)
     {
-        (_link, Id, _executor, Commands) = (link, id, executor, new(executor.Limits));
+        (_link, Id, _connections, _blocked) = (link, id, connections, blocked);
+        (Commands, _maxReplyBytes) = (new(limits), limits.MaxOutputBytes);
         Session = new(id: 0, address: "", localAddress: "", connectedAtMs: 0) { Remote = this };
     }
 
@@ -54,7 +59,7 @@ public sealed class RemoteSession : IRemoteSession
 
     bool IRemoteSession.HasLease => _link.HasLease;
 
-    bool IRemoteSession.IsFull => _replyBytes >= _executor.Limits.MaxOutputBytes;
+    bool IRemoteSession.IsFull => _replyBytes >= _maxReplyBytes;
 
     bool IRemoteSession.HasStopped => _stoppedAs is not null;
 
@@ -107,7 +112,7 @@ public sealed class RemoteSession : IRemoteSession
 
         // A watch that began in another session, or has ended here, has missed changes.
         if (request.Watch == 0)
-            _executor.Unwatch(Session);
+            _connections.Unwatch(Session);
         else if (request.Watch != _watchNumber || Session.Watch is null)
             (Session.Watch ??= new Watch()).IsBroken = true;
     }
@@ -129,7 +134,7 @@ public sealed class RemoteSession : IRemoteSession
             Arguments.Release();
         (Request, HasStarted, _replyBytes, _stoppedAs, Session.Transaction) = (null, false, 0, null, null);
         if (Session.Closing)
-            _executor.End(Session);
+            _connections.End(Session);
     }
 
     /// <summary>Ends a wait early. Does nothing to a command that has run.</summary>
@@ -141,7 +146,7 @@ public sealed class RemoteSession : IRemoteSession
         if (why != Cancellation.Withdrawn)
             Session.Waiting?.TryEnd(withError: why == Cancellation.Error);
         else if (HasStarted)
-            _executor.Blocked.Check(Session);
+            _blocked.Check(Session);
         else if (Commands.HasWrites)
             Finish(RunOutcome.Ran);
     }
@@ -151,9 +156,9 @@ public sealed class RemoteSession : IRemoteSession
     {
         (Session.Closing, Session.IsGone) = (true, true);
         if (HasStarted)
-            _executor.Blocked.Check(Session);
+            _blocked.Check(Session);
         else if (Request is null)
-            _executor.End(Session);
+            _connections.End(Session);
         else
             Finish(RunOutcome.Ran);
     }

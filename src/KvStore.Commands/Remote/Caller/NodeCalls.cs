@@ -54,7 +54,7 @@ internal sealed class NodeCalls(Groups groups, Targets targets, OutgoingLinks li
         }
         context.Reply.Relay(reply.Span);
         if (context.Reply.HasError)
-            context.Executor.CountError(context.Reply);
+            context.Statistics.CountError(context.Reply);
         return Verdict.Answered;
     }
 

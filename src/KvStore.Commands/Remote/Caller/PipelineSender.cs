@@ -65,7 +65,7 @@ internal sealed class PipelineSender(
 
     // CLIENT PAUSE does not hold a connection whose command has already waited, and CLIENT CACHING is for one command.
     private static bool MayLookAhead(ClientRoutes client, ref readonly CommandContext context) =>
-        client.StoredBytes < context.Executor.Limits.MaxOutputBytes
+        client.StoredBytes < context.Limits.MaxOutputBytes
         && context.Session is { Waiting: null, Tracking: not { HasCachingFlag: true } };
 
     private void LookAhead(CommandBatch batch, ClientRoutes client, ref readonly CommandContext context)

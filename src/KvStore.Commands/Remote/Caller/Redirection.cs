@@ -28,7 +28,7 @@ internal static class Redirection
     // commands, and then commits them elsewhere. So is RESTORE-ASKING, because MIGRATE does not follow MOVED.
     private static int? SlotOf(ref readonly CommandContext context)
     {
-        var (spec, placement) = (context.Spec, context.Executor.Placement);
+        var (spec, placement) = (context.Spec, context.Placement);
         if (!context.IsClusterClient || spec.Name == "restore-asking")
             return null;
         var scope = placement.ReachOf(spec) switch
@@ -49,7 +49,7 @@ internal static class Redirection
             return false;
         context.Session.Transaction?.Abort();
         context.Reply.Error($"MOVED {slot} {node.Host}:{node.Port}");
-        context.Executor.CountError(context.Reply);
+        context.Statistics.CountError(context.Reply);
         return true;
     }
 }

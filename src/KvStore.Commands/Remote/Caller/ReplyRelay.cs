@@ -16,7 +16,7 @@ namespace KvStore.Commands.Remote.Caller;
 /// </summary>
 internal sealed class ReplyRelay(
     CommandExecutor executor,
-    Placement placement,
+    CallStatistics statistics,
     BlockedClients blocked,
     ForwardCounters forwards,
     Targets targets,
@@ -102,7 +102,7 @@ internal sealed class ReplyRelay(
         // The round trip began after the whole batch had arrived, so it is a barrier for the batch's later reads.
         handle.Client.Session.IsCaughtUp |= handle.Link.IsPeer && !handle.Client.IsInBlockingCommand;
         if (!handle.Client.IsInBlockingCommand)
-            executor.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, Math.Max(handle.Replies.Count, 1));
+            statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, Math.Max(handle.Replies.Count, 1));
     }
 
     private Verdict Relay(ReadOnlyMemory<byte> reply, ClientRoutes client, ref CommandContext context)
@@ -120,14 +120,14 @@ internal sealed class ReplyRelay(
         if (spec.Has(CommandFlags.Watches) && !RespValues.IsError(reply))
         {
             var watch = session.Watch ??= new Watch();
-            watch.RemoteSlots = watch.RemoteSlots.With(placement.Of(spec, context.Arguments, session));
+            watch.RemoteSlots = watch.RemoteSlots.With(context.Placement.Of(spec, context.Arguments, session));
             watch.RemoteNumber = client.Requests;
         }
 
         if (!spec.Has(CommandFlags.Blocking))
             executor.NoteRelayed(spec, context.Arguments, session, context.Reply);
         if (context.Reply.HasError)
-            executor.CountError(context.Reply);
+            statistics.CountError(context.Reply);
         return Verdict.Answered;
     }
 
@@ -135,7 +135,7 @@ internal sealed class ReplyRelay(
     private void RelayTransaction(ReadOnlyMemory<byte> replies, bool isPeer, ref CommandContext context)
     {
         var (session, reply, transaction) = (context.Session, context.Reply, context.Session.Transaction!);
-        executor.Discard(session);
+        context.Connections.Discard(session);
         if (RespValues.IsError(replies) || RespValues.IsNull(replies))
         {
             reply.Relay(replies.Span);

@@ -118,7 +118,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     {
         replica.Leadership.Forwards.Failed++;
         if (context.Spec.Role == TransactionRole.Executes)
-            context.Executor.Discard(context.Session);
+            context.Connections.Discard(context.Session);
         return Verdict.Refuse(Errors.NoLeader);
     }
 

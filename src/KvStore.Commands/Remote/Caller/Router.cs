@@ -139,7 +139,7 @@ internal sealed class Router(
         // A watch on this node does not see all writes on that one.
         if (spec.Role == TransactionRole.Executes && session.Watch is { Keys.Count: > 0 })
         {
-            context.Executor.Discard(session);
+            context.Connections.Discard(session);
             context.Reply.NullArray();
             return Verdict.Answered;
         }

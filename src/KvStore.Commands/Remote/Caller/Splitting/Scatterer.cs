@@ -77,7 +77,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         if ((gather.HasRun && context.Spec.Writes) || ReplyRelay.IsSlotMoving(gather.Error))
             return Verdict.Refuse(Encoding.Latin1.GetString(gather.Error.Span[1..^2]));
         context.Reply.Relay(gather.Error.Span);
-        context.Executor.CountError(context.Reply);
+        context.Statistics.CountError(context.Reply);
         return Verdict.Answered;
     }
 

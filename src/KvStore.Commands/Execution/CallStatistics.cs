@@ -1,0 +1,98 @@
+using KvStore.Commands.Views.Statistics;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution;
+
+/// <summary>The counts and times of commands, for INFO, SLOWLOG and the metrics. Used on the store's turn.</summary>
+public sealed class CallStatistics
+{
+    private readonly TimeProvider _time;
+
+    internal CallStatistics(CommandTable table, TimeProvider time)
+    {
+        (_time, Commands) = (time, [.. table.WithSubcommands.Select(static c => new CommandStatistics(c.Name))]);
+        SlowLog.ThresholdChanged = TimeNextCalls;
+    }
+
+    /// <summary>The totals of all commands.</summary>
+    public CommandCounters Counters { get; } = new();
+
+    /// <summary>By <see cref="CommandSpec.Ordinal"/>.</summary>
+    internal CommandStatistics[] Commands { get; }
+
+    /// <summary>The time that commands took at each level above one, both phases included.</summary>
+    internal IReadOnlyList<CommandStatistics> Levels { get; } =
+        [new("leader"), new("quorum"), new("all"), new("linearizable")];
+
+    internal ErrorStatistics Errors { get; } = new();
+
+    internal SlowLog SlowLog { get; } = new();
+
+    internal RateMeter Rate { get; } = new();
+
+    /// <summary>
+    /// Looks at how many commands were executed, for the rate that INFO tells; the store calls it with its timer.
+    /// </summary>
+    /// <param name="elapsedMs">On a clock that is not set back.</param>
+    public void SampleRate(long elapsedMs) => Rate.Sample(Counters.Processed, elapsedMs);
+
+    /// <summary>
+    /// Counts an error that replaces a batch's replies after it was executed, such as TIMEOUT. Called on the store's
+    /// turn.
+    /// </summary>
+    /// <param name="error">The error line, which begins with its code.</param>
+    public void CountLateError(string error)
+    {
+        ArgumentNullException.ThrowIfNull(error);
+        Errors.Count(System.Text.Encoding.Latin1.GetBytes(error.Split(' ', 2)[0]));
+    }
+
+    /// <summary>All that was counted, as it is now. Called on the store's turn.</summary>
+    public ExecutorFigures Figures() => new(
+        Counters.Processed,
+        Rate.PerSecond,
+        Counters.Hits,
+        Counters.Misses,
+        Counters.Rejected,
+        Counters.Failed,
+        [.. Errors.Kinds.Select(static kind => new ErrorFigure(kind.Code, kind.Count))],
+        [.. Commands.Where(static c => c.Calls > 0 || c.Rejected > 0).Select(static c => c.Figures)],
+        [.. Levels.Where(static l => l.Calls > 0).Select(static l => l.Figures)]);
+
+    /// <summary>Counts commands that waited for other nodes from a timestamp until now.</summary>
+    internal void CountAtLevel(ConsistencyLevel level, long startedAt, int commands)
+    {
+        var statistics = Levels[(int)level - 1];
+        statistics.AddTime(_time.GetElapsedTime(startedAt).TotalMicroseconds, commands);
+        statistics.Calls += commands;
+    }
+
+    /// <summary>Forgets all that was counted, but for SLOWLOG.</summary>
+    internal void Reset()
+    {
+        Counters.Reset();
+        Errors.Reset();
+        foreach (var statistics in Commands.Concat(Levels))
+            statistics.Reset();
+    }
+
+    internal void CountFailure(CommandStatistics statistics, ReplyWriter reply)
+    {
+        statistics.Failed++;
+        CountError(reply);
+    }
+
+    internal void CountError(ReplyWriter reply)
+    {
+        Errors.Count(reply.ErrorCode);
+        reply.ForgetError();
+    }
+
+    // Others may be worth it now.
+    private void TimeNextCalls()
+    {
+        foreach (var statistics in Commands)
+            statistics.NextTimed = 0;
+    }
+}

@@ -1,0 +1,95 @@
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Execution.Tracking;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+using KvStore.Commands.Views.Settings;
+using KvStore.Commands.Views.Types;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution;
+
+/// <summary>
+/// Composes the parts that execute the commands of one store. Only constructors take it, to pick the parts that they
+/// need; commands get theirs from <see cref="CommandContext"/>.
+/// </summary>
+public sealed class CommandParts
+{
+    /// <summary>Creates the parts.</summary>
+    /// <param name="table">The commands. Batches come from parsers that look names up in the same table.</param>
+    /// <param name="views">The process as commands see it.</param>
+    /// <param name="limits">The bounds on requests and replies.</param>
+    public CommandParts(CommandTable table, CommandViews views, RequestLimits limits)
+    {
+        ArgumentNullException.ThrowIfNull(table);
+        ArgumentNullException.ThrowIfNull(views);
+        ArgumentNullException.ThrowIfNull(limits);
+        (Table, Views, Limits) = (table, views, limits);
+        Statistics = new(table, views.Time);
+        CheckedStreams = new(views.Observers);
+        Running = new(views.Replica.Data) { RolledBack = CheckedStreams.Clear };
+        Watched = new(views.Observers, Running);
+        Waiters = new(views.Observers, table.Types);
+        Blocked = new(views.Replica, views.Server, Waiters);
+        Tracking = new(views);
+        Connections = new(views, Watched, Tracking);
+        Pause = new(views.Time);
+        Placement = new(table, views.Replica, views.Server);
+        Admission = new(views, table.Types, limits, Pause, Removals, Placement, Statistics.Counters, Running);
+        Settings = new(
+        [
+            .. CommonSettings.Of(Statistics.SlowLog), .. Encodings.Settings, Tracking.Setting, .. views.Settings,
+            Setting.Number(
+                "acllog-max-len", 0, IUsers.MaxLogLength, () => views.Users.LogLength, v => views.Users.LogLength = v),
+        ]);
+        Executor = new(this);
+        ScriptCaller = new(Executor, Admission, Running, table, views.Users, limits);
+        Slices = new(Executor, Removals, views.Replica, views.Server, limits);
+    }
+
+    /// <summary>Runs one admitted command.</summary>
+    public CommandExecutor Executor { get; }
+
+    /// <summary>The counts and times of commands.</summary>
+    public CallStatistics Statistics { get; }
+
+    /// <summary>Releases the state of connections.</summary>
+    public Connections Connections { get; }
+
+    /// <summary>The connections that cache what they read.</summary>
+    public ClientTracking Tracking { get; }
+
+    /// <summary>The connections that are in a blocking command.</summary>
+    public BlockedClients Blocked { get; }
+
+    /// <summary>Writes the slices of large removals.</summary>
+    public RemovalRunner Slices { get; }
+
+    internal CommandTable Table { get; }
+
+    internal CommandViews Views { get; }
+
+    internal RequestLimits Limits { get; }
+
+    internal SettingTable Settings { get; }
+
+    internal EncodingLimits Encodings { get; } = new();
+
+    internal Admission Admission { get; }
+
+    internal Placement Placement { get; }
+
+    internal ClientPause Pause { get; }
+
+    internal WaitQueues Waiters { get; }
+
+    internal RemovalQueue Removals { get; } = new();
+
+    internal WatchedKeys Watched { get; }
+
+    internal RunningTransaction Running { get; }
+
+    internal CheckedStreams CheckedStreams { get; }
+
+    internal ScriptCaller ScriptCaller { get; }
+}

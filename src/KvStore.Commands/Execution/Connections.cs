@@ -1,0 +1,72 @@
+using KvStore.Commands.Execution.Tracking;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Execution;
+
+/// <summary>Ends the transactions, watches, tracking and subscriptions of connections.</summary>
+public sealed class Connections
+{
+    private readonly CommandViews _views;
+    private readonly WatchedKeys _watched;
+    private readonly ClientTracking _tracking;
+    private RangeSet _owned;
+
+    internal Connections(CommandViews views, WatchedKeys watched, ClientTracking tracking)
+    {
+        (_views, _watched, _tracking, _owned) = (views, watched, tracking, views.Replica.Groups.Owned);
+        views.Replica.Groups.MapChanged += (_, _) => OnMapChanged();
+    }
+
+    /// <summary>Releases what the store keeps for a connection that has ended.</summary>
+    public void End(ClientSession session)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        Discard(session);
+        _tracking.Stop(session);
+        session.Routes?.Close();
+        if (session.IsListener)
+            _views.Subscriptions.Leave(session);
+    }
+
+    /// <summary>Ends a connection's transaction and its watch.</summary>
+    internal void Discard(ClientSession session)
+    {
+        session.Transaction = null;
+        Unwatch(session);
+    }
+
+    /// <summary>Ends a connection's watch.</summary>
+    internal void Unwatch(ClientSession session)
+    {
+        if (session.Watch is { } watch)
+            _watched.Remove(watch);
+        session.Watch = null;
+    }
+
+    /// <summary>Whether a watched key has changed, or is watched on another node. Expires keys that are due.</summary>
+    internal bool IsWatchBroken(ClientSession session)
+    {
+        if (session.Watch is not { IsBroken: false, RemoteNumber: 0 } watch)
+            return session.Watch is not null;
+        foreach (var name in watch.Keys)
+        {
+            var key = StorageKey.Parse(name);
+            _ = _views.Databases[key.Database].TypeOf(key.Key);
+        }
+        return watch.IsBroken;
+    }
+
+    // This node sees no further change of the keys that have moved away.
+    private void OnMapChanged()
+    {
+        var lost = _owned.Without(_views.Replica.Groups.Owned);
+        _owned = _views.Replica.Groups.Owned;
+        if (lost.IsEmpty)
+            return;
+        _watched.BreakIn(lost);
+        _tracking.InvalidateAll();
+    }
+}
