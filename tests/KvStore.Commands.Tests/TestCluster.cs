@@ -1,4 +1,3 @@
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Tests;

@@ -1,14 +1,11 @@
 using System.Runtime.CompilerServices;
-using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
-using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Commands.Views.Types;
 using KvStore.Core;
-using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

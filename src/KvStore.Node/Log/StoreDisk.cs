@@ -1,4 +1,3 @@
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;

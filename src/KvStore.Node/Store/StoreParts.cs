@@ -1,4 +1,3 @@
-using KvStore.Commands.Dispatch;
 using KvStore.Core.Replication;
 using KvStore.Node.Log;
 using KvStore.Node.Replication;

@@ -1,5 +1,4 @@
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;

@@ -1,7 +1,6 @@
 using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Ledgers;
-using KvStore.Simulator.Linearizability;
 
 namespace KvStore.Simulator.Checks.Leading;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Views;

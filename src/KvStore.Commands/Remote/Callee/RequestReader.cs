@@ -31,6 +31,7 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
 
     private readonly Dictionary<(string Name, string Rules), User> _users = [];
 
+    /// <summary>Reads a request into a session and its batch.</summary>
     /// <exception cref="FormatException">The request is malformed.</exception>
     public Request Read(ref ByteReader from, RemoteSession remote)
     {

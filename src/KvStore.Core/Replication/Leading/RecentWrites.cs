@@ -3,7 +3,6 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 using KvStore.Core.Storage;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Leading;
 

@@ -1,5 +1,3 @@
-using KvStore.Core.Versioning;
-
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>One direction of a link, over which one node, the caller, has another run commands.</summary>
