@@ -15,9 +15,6 @@ public abstract class ByteFormat<TBase>(byte key, Type type)
     /// <summary>The type of its messages.</summary>
     public Type Type => type;
 
-    /// <summary>The first version of the protocol that has this kind; 0 for one that it always had.</summary>
-    public byte Since { get; init; }
-
     /// <summary>About how many bytes a message takes.</summary>
     public abstract int SizeOf(TBase message);
 

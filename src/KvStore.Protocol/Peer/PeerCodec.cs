@@ -10,15 +10,8 @@ namespace KvStore.Protocol.Peer;
 /// </summary>
 public static class PeerCodec
 {
-    /// <summary>
-    /// The newest kinds of messages that this node knows. A message names the version that its kind came with, so that
-    /// nodes of neighbouring versions understand each other in all that both know; a newer kind is refused, message by
-    /// message, and replication needs none of them. So a kind never changes: one that must gets a new letter.
-    /// </summary>
+    /// <summary>The only version that is accepted. Raise it whenever the bytes of a message change.</summary>
     public const byte Version = 9;
-
-    /// <summary>The oldest version that is understood.</summary>
-    public const byte OldestVersion = 9;
 
     /// <summary>
     /// What a message takes beside keys, values and names: what a frame must hold on top of the largest record.
@@ -44,7 +37,7 @@ public static class PeerCodec
     {
         var format = Formats.Of(message);
         var to = new ByteWriter(sizeof(byte) + format.SizeOf((PeerMessage)message));
-        to.Byte(Math.Max(format.Since, OldestVersion));
+        to.Byte(Version);
         format.Write(to, (PeerMessage)message);
         return to.ToArray();
     }
@@ -62,7 +55,7 @@ public static class PeerCodec
     {
         var from = new ByteReader(bytes, "message between replicas") { ClockLimit = clockLimit };
         var version = from.Byte();
-        if (version is < OldestVersion or > Version)
+        if (version != Version)
             throw new FormatException(
                 $"A peer uses version {version} of the replication protocol; this node uses {Version}.");
         var format = manifest is [< (char)128 and var letter] ? Formats.Find((byte)letter) : null;

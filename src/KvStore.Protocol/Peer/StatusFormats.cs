@@ -20,10 +20,7 @@ internal static class StatusFormats
             Write,
             static (ref from) => new(from.Incarnation(), UserRegistry.Decode(from.Rest())),
             static m => sizeof(ulong) + m.Registry.Bytes.Length),
-        new ByteFormat<PeerMessage, GenerationClaim>((byte)'g', Write, ReadClaim, static _ => FixedBytes)
-        {
-            Since = 7,
-        },
+        new ByteFormat<PeerMessage, GenerationClaim>((byte)'g', Write, ReadClaim, static _ => FixedBytes),
     ];
 
     private static int SizeOf(ReplicaStatus status) =>

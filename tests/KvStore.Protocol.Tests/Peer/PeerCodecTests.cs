@@ -154,10 +154,7 @@ public sealed class PeerCodecTests
     public static TheoryData<PeerMessage> Messages() =>
         new([.. Originals, .. Newer, .. OfVersion7, .. OfServices, .. OfGroups]);
 
-    /// <summary>
-    /// Nodes of neighbouring versions understand each other. Where this fails, a kind of message was changed, and needs
-    /// a new letter instead.
-    /// </summary>
+    /// <summary>If this fails, the bytes of a message have changed: raise <see cref="PeerCodec.Version"/>.</summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
         HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("32AAE7B368F8D0A8", "version 9");
@@ -178,9 +175,12 @@ public sealed class PeerCodecTests
             Should.Throw<FormatException>(() => PeerCodec.Decode(bytes[..cut], manifest));
         Should.Throw<FormatException>(() => PeerCodec.Decode([.. bytes, 0], manifest));
         Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, "?"));
-        bytes[0] = PeerCodec.Version + 1;
-        Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, manifest)).Message.ShouldContain(
-            $"version {PeerCodec.Version + 1}");
+        foreach (var version in (byte[])[PeerCodec.Version - 1, PeerCodec.Version + 1])
+        {
+            bytes[0] = version;
+            Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, manifest)).Message.ShouldContain(
+                $"version {version}");
+        }
     }
 
     [Fact]
