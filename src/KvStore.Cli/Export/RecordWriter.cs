@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
-using KvStore.Cli.Printing;
 using KvStore.Client;
 
 namespace KvStore.Cli.Export;
@@ -85,7 +84,7 @@ internal sealed class RecordWriter : IDisposable
         EndLine();
     }
 
-    public void WriteBytes(Reply bytes) => JsonPrinter.WriteBytes(Json, bytes.Bytes.Span);
+    public void WriteBytes(Reply bytes) => ReplyJson.WriteBytes(Json, bytes.Bytes.Span);
 
     /// <summary>Writes names with their values: as an object if JSON allows that, and otherwise as pairs.</summary>
     public void WritePairs(IReadOnlyList<Reply[]> pairs, Action<Reply> writeValue)
@@ -133,7 +132,7 @@ internal sealed class RecordWriter : IDisposable
         Json.WriteStartObject();
         Json.WriteNumber("db"u8, key.Database);
         Json.WritePropertyName("key"u8);
-        JsonPrinter.WriteBytes(Json, key.Name);
+        ReplyJson.WriteBytes(Json, key.Name);
         Json.WriteString("type"u8, key.Type);
     }
 

@@ -2,19 +2,12 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Unicode;
 using KvStore.Client;
 using KvStore.Host.Web.Access;
 
 namespace KvStore.Host.Web.Api;
 
-/// <summary>
-/// The store's bytes and replies in JSON.
-/// <code>
-/// bytes = string | {"base64": string}      ; a string if they are valid UTF-8
-/// reply = bytes | integer | boolean | null | [reply …] | {"map": [[reply, reply] …]} | {"error": string}
-/// </code>
-/// </summary>
+/// <summary>The API's bytes and replies, in the lossless format of <see cref="ReplyJson"/>.</summary>
 internal static class StoreJson
 {
     /// <summary>Writes <see cref="Reply"/> and <see cref="KvValue"/> properties in this form.</summary>
@@ -26,8 +19,8 @@ internal static class StoreJson
         MaxDepth = (ReplyReader.MaxDepth * 3) + 8,
         Converters =
         {
-            new Writer<Reply>(Write),
-            new Writer<KvValue>(static (json, value) => WriteBytes(json, value.AsMemory().Span)),
+            new Writer<Reply>(static (json, reply) => ReplyJson.Write(json, reply, isLossless: true)),
+            new Writer<KvValue>(static (json, value) => ReplyJson.WriteBytes(json, value.AsMemory().Span)),
         },
     };
 
@@ -51,61 +44,6 @@ internal static class StoreJson
             // Invalid UTF-8, or base64 that is not a string.
         }
         throw ApiException.Invalid($"{name} must be a valid string, a number, or {{\"base64\": \"...\"}}");
-    }
-
-    private static void Write(Utf8JsonWriter json, Reply reply)
-    {
-        switch (reply.Kind)
-        {
-            case ReplyKind.Null:
-                json.WriteNullValue();
-                break;
-            case ReplyKind.Integer:
-                json.WriteNumberValue(reply.Integer);
-                break;
-            case ReplyKind.Boolean:
-                json.WriteBooleanValue(reply.Integer != 0);
-                break;
-            case ReplyKind.Error:
-                json.WriteStartObject();
-                json.WriteString("error", reply.ToString());
-                json.WriteEndObject();
-                break;
-            case ReplyKind.Map:
-                json.WriteStartObject();
-                json.WriteStartArray("map");
-                foreach (var pair in reply.Items.Chunk(2))
-                    WriteArray(json, pair);
-                json.WriteEndArray();
-                json.WriteEndObject();
-                break;
-            case ReplyKind.Array or ReplyKind.Set or ReplyKind.Push:
-                WriteArray(json, reply.Items);
-                break;
-            default:
-                WriteBytes(json, reply.Bytes.Span);
-                break;
-        }
-    }
-
-    private static void WriteArray(Utf8JsonWriter json, IEnumerable<Reply> items)
-    {
-        json.WriteStartArray();
-        foreach (var item in items)
-            Write(json, item);
-        json.WriteEndArray();
-    }
-
-    private static void WriteBytes(Utf8JsonWriter json, ReadOnlySpan<byte> bytes)
-    {
-        if (Utf8.IsValid(bytes))
-        {
-            json.WriteStringValue(bytes);
-            return;
-        }
-        json.WriteStartObject();
-        json.WriteBase64String("base64", bytes);
-        json.WriteEndObject();
     }
 
     private sealed class Writer<T>(Action<Utf8JsonWriter, T> write) : JsonConverter<T>
