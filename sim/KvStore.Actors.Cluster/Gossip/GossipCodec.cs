@@ -25,7 +25,7 @@ internal static class GossipCodec
     private const int VerdictBytes = sizeof(ushort) + sizeof(byte);
     private const int CounterBytes = sizeof(ushort) + sizeof(long);
 
-    public static void Write(WireWriter writer, Gossip gossip)
+    public static void Write(ByteWriter writer, Gossip gossip)
     {
         var table = new Dictionary<UniqueAddress, int>();
         foreach (var member in gossip.Members)
@@ -46,13 +46,13 @@ internal static class GossipCodec
         }
         writer.Count(gossip.Seen.Count, MaxNodes, "nodes that have seen it");
         foreach (var node in gossip.Seen)
-            writer.UInt16(table[node], "place");
+            writer.UInt16(table[node]);
         WriteReachability(writer, gossip.Reachability, table);
         WriteNumbers(writer, gossip.Version.Counters, table);
         WriteNumbers(writer, gossip.Tombstones, table);
     }
 
-    public static Gossip Read(ref WireReader reader)
+    public static Gossip Read(ref ByteReader reader)
     {
         var nodes = new UniqueAddress[reader.Count(MaxNodes, MembershipCodec.MinNodeBytes, "nodes")];
         for (var i = 0; i < nodes.Length; i++)
@@ -63,7 +63,7 @@ internal static class GossipCodec
         for (var i = 0; i < memberCount; i++)
         {
             if (!members.Add(ReadMember(ref reader, nodes[i])))
-                WireReader.Throw($"{nodes[i]} is a member twice.");
+                throw new FormatException($"{nodes[i]} is a member twice.");
         }
         var known = nodes.AsSpan(0, memberCount);
         var seen = ReadSeen(ref reader, known);
@@ -73,25 +73,25 @@ internal static class GossipCodec
         foreach (var node in known)
         {
             if (tombstones.ContainsKey(node))
-                WireReader.Throw($"{node} is a member and removed at once.");
+                throw new FormatException($"{node} is a member and removed at once.");
         }
         return new Gossip(members.ToImmutable(), seen, reachability, version, tombstones);
     }
 
-    private static Member ReadMember(ref WireReader reader, UniqueAddress node)
+    private static Member ReadMember(ref ByteReader reader, UniqueAddress node)
     {
         var status = (MemberStatus)reader.Byte();
         if (status is < MemberStatus.Joining or > MemberStatus.WeaklyUp or MemberStatus.Removed)
-            WireReader.Throw($"{(int)status} is no status of a member.");
+            throw new FormatException($"{(int)status} is no status of a member.");
         var upNumber = reader.Int32();
         if (upNumber < 0)
-            WireReader.Throw($"{upNumber} is no up number.");
+            throw new FormatException($"{upNumber} is no up number.");
         return Member.Create(
             node, upNumber, status, MembershipCodec.ReadRoles(ref reader), MembershipCodec.ReadAppVersion(ref reader));
     }
 
     private static ImmutableSortedSet<UniqueAddress> ReadSeen(
-        ref WireReader reader, ReadOnlySpan<UniqueAddress> members)
+        ref ByteReader reader, ReadOnlySpan<UniqueAddress> members)
     {
         var count = reader.Count(members.Length, sizeof(ushort), "nodes that have seen it");
         var seen = ImmutableSortedSet.CreateBuilder<UniqueAddress>();
@@ -101,23 +101,23 @@ internal static class GossipCodec
     }
 
     private static void WriteReachability(
-        WireWriter writer, Reachability reachability, Dictionary<UniqueAddress, int> table)
+        ByteWriter writer, Reachability reachability, Dictionary<UniqueAddress, int> table)
     {
         writer.Count(reachability.Rows.Count, MaxNodes, "observers");
         foreach (var (observer, row) in reachability.Rows)
         {
-            writer.UInt16(table[observer], "place");
+            writer.UInt16(table[observer]);
             writer.Int64(row.Version);
             writer.Count(row.Verdicts.Count, MaxNodes, "verdicts");
             foreach (var (subject, verdict) in row.Verdicts)
             {
-                writer.UInt16(table[subject], "place");
+                writer.UInt16(table[subject]);
                 writer.Byte((byte)verdict);
             }
         }
     }
 
-    private static Reachability ReadReachability(ref WireReader reader, ReadOnlySpan<UniqueAddress> members)
+    private static Reachability ReadReachability(ref ByteReader reader, ReadOnlySpan<UniqueAddress> members)
     {
         var count = reader.Count(members.Length, MinRowBytes, "observers");
         var rows = ImmutableSortedDictionary.CreateBuilder<UniqueAddress, ObserverRow>();
@@ -132,7 +132,7 @@ internal static class GossipCodec
                 var subject = ReadPlace(ref reader, members);
                 var verdict = (ReachabilityStatus)reader.Byte();
                 if (verdict is not (ReachabilityStatus.Unreachable or ReachabilityStatus.Terminated))
-                    WireReader.Throw($"{(byte)verdict} is no verdict.");
+                    throw new FormatException($"{(byte)verdict} is no verdict.");
                 verdicts[subject] = verdict;
             }
             rows[observer] = new ObserverRow(version, verdicts.ToImmutable());
@@ -141,18 +141,18 @@ internal static class GossipCodec
     }
 
     private static void WriteNumbers(
-        WireWriter writer, ImmutableSortedDictionary<UniqueAddress, long> numbers, Dictionary<UniqueAddress, int> table)
+        ByteWriter writer, ImmutableSortedDictionary<UniqueAddress, long> numbers, Dictionary<UniqueAddress, int> table)
     {
         writer.Count(numbers.Count, MaxNodes, "numbers");
         foreach (var (node, number) in numbers)
         {
-            writer.UInt16(table[node], "place");
+            writer.UInt16(table[node]);
             writer.Int64(Math.Max(0, number));
         }
     }
 
     private static ImmutableSortedDictionary<UniqueAddress, long> ReadNumbers(
-        ref WireReader reader, ReadOnlySpan<UniqueAddress> nodes, int max, string what)
+        ref ByteReader reader, ReadOnlySpan<UniqueAddress> nodes, int max, string what)
     {
         var count = reader.Count(Math.Min(max, nodes.Length), CounterBytes, what);
         var numbers = ImmutableSortedDictionary.CreateBuilder<UniqueAddress, long>();
@@ -164,11 +164,11 @@ internal static class GossipCodec
         return numbers.ToImmutable();
     }
 
-    private static UniqueAddress ReadPlace(ref WireReader reader, ReadOnlySpan<UniqueAddress> table)
+    private static UniqueAddress ReadPlace(ref ByteReader reader, ReadOnlySpan<UniqueAddress> table)
     {
         var place = reader.UInt16();
         if (place >= table.Length)
-            WireReader.Throw($"Place {place} in a table of {table.Length} nodes.");
+            throw new FormatException($"Place {place} in a table of {table.Length} nodes.");
         return table[place];
     }
 }

@@ -19,7 +19,7 @@ namespace KvStore.Actors.Membership;
 /// gossip: see GossipCodec
 /// </code>
 /// </summary>
-/// <remarks>Reading throws <see cref="MalformedFrameException"/>, and nothing else, whatever the bytes.</remarks>
+/// <remarks>Reading throws <see cref="FormatException"/>, and nothing else, whatever the bytes.</remarks>
 internal static class MembershipCodec
 {
     /// <summary>Raised whenever the layout changes; a message of another version is refused.</summary>
@@ -57,12 +57,12 @@ internal static class MembershipCodec
 
     public static byte[] Encode(IMembershipMessage message)
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter(WireFields.UsualBytes);
         Write(writer, message);
         return writer.ToArray();
     }
 
-    public static void Write(WireWriter writer, IMembershipMessage message)
+    public static void Write(ByteWriter writer, IMembershipMessage message)
     {
         writer.Byte(Version);
         switch (message)
@@ -120,7 +120,7 @@ internal static class MembershipCodec
                 writer.Byte((byte)Kind.OutsideWord);
                 WriteNode(writer, m.From);
                 writer.Count(m.Content.Length, MaxOutsideBytes, "bytes for outside");
-                writer.Bytes(m.Content.Span);
+                writer.Rest(m.Content.Span);
                 break;
             default:
                 throw new ArgumentException($"There is no encoding of {message.GetType().Name}.", nameof(message));
@@ -129,29 +129,29 @@ internal static class MembershipCodec
 
     public static IMembershipMessage Decode(ReadOnlySpan<byte> bytes)
     {
-        var reader = new WireReader(bytes);
+        var reader = ByteReader.OfSpan(bytes, "membership message");
         var version = reader.Byte();
         if (version != Version)
-            WireReader.Throw($"A membership message of the version {version}; this node speaks {Version}.");
+            throw new FormatException($"A membership message of the version {version}; this node speaks {Version}.");
         var kind = (Kind)reader.Byte();
         var message = ReadBody(ref reader, kind);
         reader.End();
         return message;
     }
 
-    public static void WriteNode(WireWriter writer, UniqueAddress node)
+    public static void WriteNode(ByteWriter writer, UniqueAddress node)
     {
         AddressCodec.Write(writer, node.Address);
         writer.Int32(node.Uid);
     }
 
-    public static UniqueAddress ReadNode(ref WireReader reader)
+    public static UniqueAddress ReadNode(ref ByteReader reader)
     {
         var address = AddressCodec.Read(ref reader);
         return new UniqueAddress(address, reader.Int32());
     }
 
-    internal static void WriteRoles(WireWriter writer, ImmutableHashSet<string> roles)
+    internal static void WriteRoles(ByteWriter writer, ImmutableHashSet<string> roles)
     {
         writer.Count(roles.Count, MaxRoles, "roles");
         // A hash set's order is another one in every process; the bytes should not be.
@@ -159,22 +159,22 @@ internal static class MembershipCodec
             writer.Text(role, MaxRoleBytes, "role");
     }
 
-    internal static ImmutableHashSet<string> ReadRoles(ref WireReader reader)
+    internal static ImmutableHashSet<string> ReadRoles(ref ByteReader reader)
     {
         var count = reader.Count(MaxRoles, sizeof(ushort), "roles");
         var roles = ImmutableHashSet.CreateBuilder<string>(StringComparer.Ordinal);
         for (var i = 0; i < count; i++)
-            roles.Add(reader.Text(MaxRoleBytes, "role"));
+            roles.Add(reader.Text(MaxRoleBytes));
         return roles.ToImmutable();
     }
 
-    internal static void WriteAppVersion(WireWriter writer, AppVersion version) =>
+    internal static void WriteAppVersion(ByteWriter writer, AppVersion version) =>
         writer.Text(version.Version, MaxAppVersionBytes, "app version");
 
-    internal static AppVersion ReadAppVersion(ref WireReader reader) =>
-        AppVersion.Create(reader.Text(MaxAppVersionBytes, "app version"));
+    internal static AppVersion ReadAppVersion(ref ByteReader reader) =>
+        AppVersion.Create(reader.Text(MaxAppVersionBytes));
 
-    private static IMembershipMessage ReadBody(ref WireReader reader, Kind kind)
+    private static IMembershipMessage ReadBody(ref ByteReader reader, Kind kind)
     {
         switch (kind)
         {
@@ -203,11 +203,11 @@ internal static class MembershipCodec
                     ReadNode(ref reader),
                     reader.Take(reader.Count(MaxOutsideBytes, sizeof(byte), "bytes for outside")).ToArray());
             default:
-                throw new MalformedFrameException($"{(byte)kind} is no kind of membership message.");
+                throw new FormatException($"{(byte)kind} is no kind of membership message.");
         }
     }
 
-    private static void WriteVersion(WireWriter writer, VectorClock version)
+    private static void WriteVersion(ByteWriter writer, VectorClock version)
     {
         writer.Count(version.Counters.Count, GossipCodec.MaxNodes, "authors");
         foreach (var (node, counter) in version.Counters)
@@ -217,7 +217,7 @@ internal static class MembershipCodec
         }
     }
 
-    private static VectorClock ReadVersion(ref WireReader reader)
+    private static VectorClock ReadVersion(ref ByteReader reader)
     {
         var count = reader.Count(GossipCodec.MaxNodes, MinNodeBytes + sizeof(long), "authors");
         var counters = ImmutableSortedDictionary.CreateBuilder<UniqueAddress, long>();

@@ -14,7 +14,7 @@ namespace KvStore.Actors.PublishSubscribe;
 /// has more change := u8 1 | text topic | text, empty | i64 version | u8 is present
 /// </code>
 /// </summary>
-/// <remarks>Reading throws <see cref="MalformedFrameException"/>, and nothing else, whatever the bytes.</remarks>
+/// <remarks>Reading throws <see cref="FormatException"/>, and nothing else, whatever the bytes.</remarks>
 internal static class PubSubCodec
 {
     public const byte Version = 1;
@@ -40,12 +40,12 @@ internal static class PubSubCodec
 
     public static byte[] Encode(IPubSubMessage message)
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter(WireFields.UsualBytes);
         Write(writer, message);
         return writer.ToArray();
     }
 
-    public static void Write(WireWriter writer, IPubSubMessage message)
+    public static void Write(ByteWriter writer, IPubSubMessage message)
     {
         writer.Byte(Version);
         switch (message)
@@ -76,17 +76,17 @@ internal static class PubSubCodec
 
     public static IPubSubMessage Decode(ReadOnlySpan<byte> bytes)
     {
-        var reader = new WireReader(bytes);
+        var reader = ByteReader.OfSpan(bytes, "registry message");
         var version = reader.Byte();
         if (version != Version)
-            WireReader.Throw($"A registry message of the version {version}; this node speaks {Version}.");
+            throw new FormatException($"A registry message of the version {version}; this node speaks {Version}.");
         var kind = reader.Byte();
         var from = MembershipCodec.ReadNode(ref reader);
         IPubSubMessage message = kind switch
         {
             KindStatus => ReadStatus(ref reader, from),
             KindDelta => ReadDelta(ref reader, from),
-            _ => throw new MalformedFrameException($"{kind} is no kind of registry message."),
+            _ => throw new FormatException($"{kind} is no kind of registry message."),
         };
         reader.End();
         return message;
@@ -102,7 +102,7 @@ internal static class PubSubCodec
                 $"A topic of more than {MaxTopicBytes} bytes cannot be announced.", nameof(topic));
     }
 
-    private static void WriteBucket(WireWriter writer, BucketDelta bucket)
+    private static void WriteBucket(ByteWriter writer, BucketDelta bucket)
     {
         MembershipCodec.WriteNode(writer, bucket.Owner);
         writer.Int64(bucket.Base);
@@ -120,7 +120,7 @@ internal static class PubSubCodec
         }
     }
 
-    private static PubSubStatus ReadStatus(ref WireReader reader, UniqueAddress from)
+    private static PubSubStatus ReadStatus(ref ByteReader reader, UniqueAddress from)
     {
         var isReply = reader.Flag();
         var count = reader.Count(MaxBuckets, MinDigestBytes, "buckets");
@@ -130,7 +130,7 @@ internal static class PubSubCodec
         return new PubSubStatus(from, digests.MoveToImmutable(), isReply);
     }
 
-    private static PubSubDelta ReadDelta(ref WireReader reader, UniqueAddress from)
+    private static PubSubDelta ReadDelta(ref ByteReader reader, UniqueAddress from)
     {
         var count = reader.Count(MaxBuckets, MinBucketBytes, "buckets");
         var buckets = ImmutableArray.CreateBuilder<BucketDelta>(count);
@@ -139,7 +139,7 @@ internal static class PubSubCodec
         return new PubSubDelta(from, buckets.MoveToImmutable());
     }
 
-    private static BucketDelta ReadBucket(ref WireReader reader)
+    private static BucketDelta ReadBucket(ref ByteReader reader)
     {
         var owner = MembershipCodec.ReadNode(ref reader);
         var from = reader.Count64();
@@ -147,7 +147,7 @@ internal static class PubSubCodec
         var prunedBelow = reader.Count64();
         var flags = reader.Byte();
         if (flags > (FlagFull | FlagMore))
-            WireReader.Throw($"The flags {flags} mean nothing.");
+            throw new FormatException($"The flags {flags} mean nothing.");
         var count = reader.Count(MaxChanges, MinChangeBytes, "changes");
         var changes = ImmutableArray.CreateBuilder<BucketChange>(count);
         for (var i = 0; i < count; i++)
@@ -162,16 +162,16 @@ internal static class PubSubCodec
             changes.MoveToImmutable());
     }
 
-    private static BucketChange ReadChange(ref WireReader reader, long from, long upto)
+    private static BucketChange ReadChange(ref ByteReader reader, long from, long upto)
     {
         var kind = reader.Byte();
         if (kind != KeyIsTopic)
-            WireReader.Throw($"{kind} is no kind of key.");
-        var topic = reader.Text(MaxTopicBytes, "topic");
-        reader.Text(maxBytes: 0, "group");
+            throw new FormatException($"{kind} is no kind of key.");
+        var topic = reader.Text(MaxTopicBytes);
+        reader.Text(maxBytes: 0);
         var version = reader.Count64();
         if (version <= from || version > upto)
-            WireReader.Throw($"The change {version} in a delta of those after {from} up to {upto}.");
+            throw new FormatException($"The change {version} in a delta of those after {from} up to {upto}.");
         return new BucketChange(topic, version, reader.Flag());
     }
 }

@@ -38,7 +38,7 @@ internal sealed class ChunkAssembly(int maxMessageBytes, ReassemblyBudget budget
         ReadOnlySpan<byte> first)
     {
         if (totalBytes <= first.Length || totalBytes > maxMessageBytes)
-            WireReader.Throw(
+            throw new FormatException(
                 $"A message of {totalBytes} bytes in parts, where {first.Length + 1} to {maxMessageBytes} are allowed.");
         _total = totalBytes;
         (_recipient, _sender, _serializerId, _manifest) = (recipient, sender, serializerId, manifest);
@@ -49,9 +49,9 @@ internal sealed class ChunkAssembly(int maxMessageBytes, ReassemblyBudget budget
     internal bool Continue(ReadOnlySpan<byte> part)
     {
         if (!IsOpen)
-            WireReader.Throw("A part of a message that never began.");
+            throw new FormatException("A part of a message that never began.");
         if (part.Length == 0 || part.Length > _total - _filled)
-            WireReader.Throw($"A part of {part.Length} bytes, where {_total - _filled} are missing.");
+            throw new FormatException($"A part of {part.Length} bytes, where {_total - _filled} are missing.");
         Append(part);
         return _filled == _total;
     }

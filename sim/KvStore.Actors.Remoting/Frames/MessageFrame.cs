@@ -40,33 +40,33 @@ internal sealed class MessageFrameReader(ChunkAssembly assembly)
     public bool TryRead(ReadOnlySpan<byte> frame, out InboundFrame message, out bool wasSkipped)
     {
         wasSkipped = false;
-        var reader = new WireReader(FrameChecksum.Verify(frame));
+        var reader = ByteReader.OfSpan(FrameChecksum.Verify(frame), "frame");
         var kind = (FrameKind)reader.Byte();
         if (kind == FrameKind.Part)
         {
             message = default;
-            if (!assembly.Continue(reader.TakeRest()))
+            if (!assembly.Continue(reader.Take(reader.Remaining)))
                 return false;
             wasSkipped = !assembly.TryTake(out message);
             return !wasSkipped;
         }
         if (kind is not (FrameKind.Message or FrameKind.Begin) || assembly.IsOpen)
-            WireReader.Throw(
+            throw new FormatException(
                 $"A frame of the kind {(byte)kind} where {(assembly.IsOpen ? "the rest of a large message is" : "messages are")} due.");
         var total = kind == FrameKind.Begin ? reader.Int32() : 0;
         var recipient = _recipients.Read(ref reader);
         if (recipient is null)
-            WireReader.Throw("A message without a recipient.");
+            throw new FormatException("A message without a recipient.");
         var sender = _senders.Read(ref reader);
         var serializerId = reader.Int32();
         var manifest = _manifests.Read(ref reader) ?? WireName.Empty;
         if (kind == FrameKind.Begin)
         {
-            assembly.Begin(total, recipient!, sender, serializerId, manifest, reader.TakeRest());
+            assembly.Begin(total, recipient!, sender, serializerId, manifest, reader.Take(reader.Remaining));
             message = default;
             return false;
         }
-        message = new InboundFrame(recipient!, sender, serializerId, manifest, reader.TakeRest());
+        message = new InboundFrame(recipient!, sender, serializerId, manifest, reader.Take(reader.Remaining));
         return true;
     }
 

@@ -114,23 +114,23 @@ internal sealed class NameReader
     private readonly WireName?[] _slots = new WireName?[NameTable.Slots];
 
     /// <summary>The next name; null where there is none.</summary>
-    public WireName? Read(ref WireReader reader)
+    public WireName? Read(ref ByteReader reader)
     {
         var head = reader.UInt16();
         switch (head)
         {
             case < NameTable.Slots:
-                return _slots[head] ?? throw new MalformedFrameException($"The name {head} was never written out.");
+                return _slots[head] ?? throw new FormatException($"The name {head} was never written out.");
             case NameTable.None:
                 return null;
             case NameTable.Literal:
-                return new WireName(reader.Text(NameTable.MaxNameBytes, "name"));
+                return new WireName(reader.Text(NameTable.MaxNameBytes));
             case >= NameTable.Define and < NameTable.Define + NameTable.Slots:
-                var name = new WireName(reader.Text(NameTable.MaxNumberedBytes, "name"));
+                var name = new WireName(reader.Text(NameTable.MaxNumberedBytes));
                 _slots[head - NameTable.Define] = name;
                 return name;
             default:
-                throw new MalformedFrameException($"{head} does not begin a name.");
+                throw new FormatException($"{head} does not begin a name.");
         }
     }
 }

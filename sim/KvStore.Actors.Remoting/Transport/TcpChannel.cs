@@ -180,7 +180,7 @@ internal sealed class TcpChannel : IEndOfTurn
                 DropQueued();
                 return e.Message;
             }
-            catch (Exception e) when (e is MalformedFrameException or ProtocolVersionException)
+            catch (Exception e) when (e is FormatException or ProtocolVersionException)
             {
                 _transport.Counters.AddMalformed();
                 return e.Message;

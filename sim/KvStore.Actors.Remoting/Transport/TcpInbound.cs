@@ -110,7 +110,7 @@ internal sealed class TcpInbound
             Report(e.Message);
             return null;
         }
-        catch (MalformedFrameException e)
+        catch (FormatException e)
         {
             _transport.Counters.AddMalformed();
             Report(_reader.BeginsLikeTls ? "the peer uses TLS, but this node has enable-ssl off" : e.Message);
@@ -155,7 +155,7 @@ internal sealed class TcpInbound
         {
             reason = await ReceiveAsync(stream, peer);
         }
-        catch (MalformedFrameException e)
+        catch (FormatException e)
         {
             _transport.Counters.AddMalformed();
             reason = e.Message;

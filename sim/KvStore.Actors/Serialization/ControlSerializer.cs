@@ -49,7 +49,7 @@ internal sealed class ControlSerializer(
 
     public override byte[] ToBinary(object obj)
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter(WireFields.UsualBytes);
         switch (obj)
         {
             case Identify identify:
@@ -81,18 +81,18 @@ internal sealed class ControlSerializer(
 
     public override object FromBinary(byte[] bytes, string manifest)
     {
-        var reader = new WireReader(bytes);
+        var reader = ByteReader.OfSpan(bytes, "control message");
         try
         {
             return Read(ref reader, manifest);
         }
-        catch (Exception e) when (e is MalformedFrameException or FormatException or ArgumentException or InvalidCastException)
+        catch (Exception e) when (e is FormatException or ArgumentException or InvalidCastException)
         {
             throw new SerializationException($"The bytes are no '{manifest}'.", e);
         }
     }
 
-    private object Read(ref WireReader reader, string manifest) => manifest switch
+    private object Read(ref ByteReader reader, string manifest) => manifest switch
     {
         "PP" => PoisonPill.Instance,
         "K" => Kill.Instance,
@@ -101,29 +101,29 @@ internal sealed class ControlSerializer(
             new ActorIdentity(
                 RequirePayload(ref reader), ReadRef(ref reader) is var subject and not Nobody ? subject : null),
         "SS" => new Status.Success(ReadPayload(ref reader)),
-        "SF" => new Status.Failure(new RemoteException(reader.LongText("text"), reader.LongText("text"))),
+        "SF" => new Status.Failure(new RemoteException(reader.LongText(), reader.LongText())),
         "SEL" => ReadSelection(ref reader),
         "REF" => ReadRef(ref reader),
         _ => throw new SerializationException($"Unknown manifest '{manifest}' of a control message."),
     };
 
-    private ActorSelectionMessage ReadSelection(ref WireReader reader)
+    private ActorSelectionMessage ReadSelection(ref ByteReader reader)
     {
         var count = reader.Int32();
         if (count < 0 || count > reader.Remaining)
             throw new SerializationException($"A selection of {count} elements does not fit into its frame.");
         var elements = new string[count];
         for (var i = 0; i < count; i++)
-            elements[i] = reader.LongText("text");
+            elements[i] = reader.LongText();
         return new ActorSelectionMessage(RequirePayload(ref reader), elements);
     }
 
-    private static void WriteRef(WireWriter writer, IActorRef? actor) =>
+    private static void WriteRef(ByteWriter writer, IActorRef? actor) =>
         writer.LongText(actor is null ? "" : Serialization.SerializedActorPath(actor));
 
-    private IActorRef ReadRef(ref WireReader reader) => serialization.DeserializeActorRef(reader.LongText("text"));
+    private IActorRef ReadRef(ref ByteReader reader) => serialization.DeserializeActorRef(reader.LongText());
 
-    private void WritePayload(WireWriter writer, object? payload)
+    private void WritePayload(ByteWriter writer, object? payload)
     {
         writer.Flag(payload is not null);
         if (payload is null)
@@ -133,18 +133,18 @@ internal sealed class ControlSerializer(
         writer.Int32(serializer.Identifier);
         writer.LongText(Serialization.ManifestFor(serializer, payload));
         writer.Int32(bytes.Length);
-        writer.Bytes(bytes);
+        writer.Rest(bytes);
     }
 
-    private object RequirePayload(ref WireReader reader) =>
+    private object RequirePayload(ref ByteReader reader) =>
         ReadPayload(ref reader) ?? throw new SerializationException("A payload is missing.");
 
-    private object? ReadPayload(ref WireReader reader)
+    private object? ReadPayload(ref ByteReader reader)
     {
         if (!reader.Flag())
             return null;
         var identifier = reader.Int32();
-        var manifest = reader.LongText("text");
+        var manifest = reader.LongText();
         var length = reader.Int32();
         if (length < 0 || length > reader.Remaining)
             throw new SerializationException($"A payload of {length} bytes does not fit into its frame.");

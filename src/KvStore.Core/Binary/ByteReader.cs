@@ -10,9 +10,14 @@ namespace KvStore.Core.Binary;
 /// </summary>
 /// <param name="source">The bytes; what is read may point into them, so they must not be changed afterwards.</param>
 /// <param name="what">What they should be, for the exception: "message between replicas".</param>
-public ref struct ByteReader(ReadOnlyMemory<byte> source, string what)
+#if LINKED_BYTE_CODECS
+internal
+#else
+public
+#endif
+ref struct ByteReader(ReadOnlyMemory<byte> source, string what)
 {
-    private readonly ReadOnlySpan<byte> _bytes = source.Span;
+    private ReadOnlySpan<byte> _bytes = source.Span;
     private int _at;
 
     /// <summary>Readings of a clock from here on are refused.</summary>
@@ -23,6 +28,12 @@ public ref struct ByteReader(ReadOnlyMemory<byte> source, string what)
 
     /// <summary>Whether all has been read.</summary>
     public readonly bool IsEmpty => _at == _bytes.Length;
+
+    /// <summary>How many bytes are left.</summary>
+    public readonly int Remaining => _bytes.Length - _at;
+
+    /// <summary>Reads borrowed bytes. Use <see cref="Take"/> on them: Block and Rest would outlive them.</summary>
+    public static ByteReader OfSpan(ReadOnlySpan<byte> bytes, string what) => new(default, what) { _bytes = bytes };
 
     /// <summary>One byte.</summary>
     public byte Byte() => Take(1)[0];
@@ -62,11 +73,22 @@ public ref struct ByteReader(ReadOnlyMemory<byte> source, string what)
     /// <summary>As <see cref="Count"/>, of 2 bytes.</summary>
     public int ShortCount(int itemBytes) => Checked(UInt16(), itemBytes);
 
-    /// <summary>What <see cref="ByteWriter.Text"/> wrote.</summary>
-    public string Text() => Utf8Text(UInt16());
+    /// <summary>What <see cref="ByteWriter.Text(string)"/> wrote.</summary>
+    public string Text(int maxBytes = ushort.MaxValue)
+    {
+        var length = UInt16();
+        return length <= maxBytes ? Utf8Text(length) : throw Malformed($"a text of more than {maxBytes} bytes");
+    }
 
     /// <summary>What <see cref="ByteWriter.ShortText"/> wrote.</summary>
     public string ShortText() => Utf8Text(Byte());
+
+    /// <summary>A text of so many bytes.</summary>
+    public string Utf8Text(int length)
+    {
+        var bytes = Take(length);
+        return Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : throw Malformed("a text that is not UTF-8");
+    }
 
     /// <summary>So many bytes.</summary>
     public ReadOnlySpan<byte> Take(int count)
@@ -108,10 +130,4 @@ public ref struct ByteReader(ReadOnlyMemory<byte> source, string what)
         count >= 0 && (long)count * itemBytes <= _bytes.Length - _at
             ? count
             : throw Malformed($"a count of {count} where {_bytes.Length - _at} bytes are left");
-
-    private string Utf8Text(int length)
-    {
-        var bytes = Take(length);
-        return Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : throw Malformed("a text that is not UTF-8");
-    }
 }

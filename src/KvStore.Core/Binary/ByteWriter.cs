@@ -8,7 +8,12 @@ namespace KvStore.Core.Binary;
 /// reads.
 /// </summary>
 /// <param name="capacity">Bytes that are expected; there may be more.</param>
-public sealed class ByteWriter(int capacity = ByteWriter.InitialBytes)
+#if LINKED_BYTE_CODECS
+internal
+#else
+public
+#endif
+sealed class ByteWriter(int capacity = ByteWriter.InitialBytes)
 {
     /// <summary>The longest <see cref="ShortText"/>, in bytes.</summary>
     public const int MaxShortBytes = byte.MaxValue;
@@ -76,6 +81,14 @@ public sealed class ByteWriter(int capacity = ByteWriter.InitialBytes)
         UInt16(length);
         Encoding.UTF8.GetBytes(text, Append(length));
     }
+
+    /// <summary>The same for a reader that accepts at most <paramref name="maxBytes"/>.</summary>
+    /// <exception cref="ArgumentException">It takes more; the message calls it <paramref name="what"/>.</exception>
+    public void Text(string text, int maxBytes, string what) => Text(
+        Encoding.UTF8.GetByteCount(text) is var length && length <= maxBytes
+            ? text
+            : throw new ArgumentException(
+                $"The {what} takes {length} bytes and cannot be sent: at most {maxBytes} are allowed.", nameof(text)));
 
     /// <summary>
     /// A length of one byte, and the text in UTF-8: as much of it as <see cref="MaxShortBytes"/> hold.

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using KvStore.Engine.Wire;
 
 namespace KvStore.Engine.Transport;
 
@@ -13,11 +12,11 @@ namespace KvStore.Engine.Transport;
 internal static class AssociatePdu
 {
     /// <summary>Requires an Associate from <paramref name="caller"/>.</summary>
-    /// <exception cref="MalformedFrameException">It is no Associate, or one from another address.</exception>
+    /// <exception cref="FormatException">It is no Associate, or one from another address.</exception>
     public static void RequireOrigin(ByteString pdu, Address caller)
     {
         if (!HasOrigin(pdu, caller))
-            WireReader.Throw("The first message is not an Associate from the address in the Hello.");
+            throw new FormatException("The first message is not an Associate from the address in the Hello.");
     }
 
     private static bool HasOrigin(ByteString pdu, Address caller)

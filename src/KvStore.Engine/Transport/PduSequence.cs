@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
-using KvStore.Engine.Wire;
 
 namespace KvStore.Engine.Transport;
 
@@ -20,7 +19,7 @@ internal static class PduSequence
     private const ulong None = ulong.MaxValue;
 
     /// <summary>Checks every envelope of a PDU, since Akka would merge repeated ones.</summary>
-    /// <exception cref="MalformedFrameException">A number is too large, or the PDU is no protobuf message.</exception>
+    /// <exception cref="FormatException">A number is too large, or the PDU is no protobuf message.</exception>
     public static void RequireInRange(ReadOnlySpan<byte> pdu) => Check(pdu, [1, 2]);
 
     private static void Check(ReadOnlySpan<byte> message, scoped ReadOnlySpan<int> path)
@@ -31,7 +30,8 @@ internal static class PduSequence
             while (fields.TryFind(5, WireFormat.WireType.Fixed64, out var bytes))
             {
                 if (BinaryPrimitives.ReadUInt64LittleEndian(bytes) is > Max and not None and var number)
-                    WireReader.Throw($"A system message has the number {number}, and at most {Max} is accepted.");
+                    throw new FormatException(
+                        $"A system message has the number {number}, and at most {Max} is accepted.");
             }
         }
         else
@@ -40,6 +40,6 @@ internal static class PduSequence
                 Check(inner, path[1..]);
         }
         if (fields.IsMalformed)
-            WireReader.Throw("A message is no PDU of Akka.Remote.");
+            throw new FormatException("A message is no PDU of Akka.Remote.");
     }
 }

@@ -41,7 +41,7 @@ internal sealed class PeerConnection(Socket socket, Stream stream, FrameReader r
                 context.Counters.AddIn(0, count);
             }
         }
-        catch (MalformedFrameException error)
+        catch (FormatException error)
         {
             context.Counters.AddMalformed();
             context.WarnOfPeer(peer, $"closing the connection: {error.Message}");
@@ -93,7 +93,7 @@ internal sealed class PeerConnection(Socket socket, Stream stream, FrameReader r
             {
                 var body = FrameChecksum.Verify(frame);
                 if (body[0] != (byte)FrameKind.Message)
-                    WireReader.Throw($"A frame of kind {body[0]} where a message was expected.");
+                    throw new FormatException($"A frame of kind {body[0]} where a message was expected.");
                 onMessage(body[1..]);
             }
         }

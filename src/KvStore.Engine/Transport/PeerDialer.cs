@@ -69,7 +69,7 @@ internal sealed class PeerDialer(Address self, TransportContext context)
     }
 
     private static bool IsCallFailure(Exception error) => error is SocketException or IOException
-        or OperationCanceledException or AuthenticationException or RefusedException or MalformedFrameException
+        or OperationCanceledException or AuthenticationException or RefusedException or FormatException
         or ProtocolVersionException or ArgumentException;
 
     // A peer that is started at the same time listens in a moment. Akka keeps the messages for it meanwhile, and would

@@ -171,7 +171,7 @@ internal sealed class PeerEndpoint : Setup, IDisposable
             content =>
             {
                 if (!isFirst)
-                    WireReader.Throw("An outside connection carries one message.");
+                    throw new FormatException("An outside connection carries one message.");
                 isFirst = false;
                 OnOutside?.Invoke(from, content.ToArray());
             },

@@ -148,7 +148,7 @@ internal sealed class PeerListener : IDisposable
             _context.WarnOfCaller(caller, $"no handshake within {_context.Settings.HandshakeTimeout.TotalSeconds} s");
         }
         catch (Exception error) when (error is TlsFailedException or AuthenticationException or RefusedException
-            or MalformedFrameException)
+            or FormatException)
         {
             _context.CountFailure(error);
             _context.WarnOfCaller(

@@ -87,7 +87,7 @@ internal sealed class TransportContext
     /// <summary>Counts a failed handshake by its cause.</summary>
     public void CountFailure(Exception error)
     {
-        if (error is MalformedFrameException)
+        if (error is FormatException)
             Counters.AddMalformed();
         else if (error is TlsFailedException)
             Counters.AddTlsFailure();

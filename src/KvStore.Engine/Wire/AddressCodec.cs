@@ -18,19 +18,19 @@ internal static class AddressCodec
     /// <summary>Three empty texts and a port.</summary>
     public const int MinBytes = 8;
 
-    public static void Write(WireWriter writer, Address address)
+    public static void Write(ByteWriter writer, Address address)
     {
         writer.Text(address.Protocol, MaxNameBytes, "protocol");
         writer.Text(address.System, MaxNameBytes, "system name");
         writer.Text(address.Host ?? "", MaxHostBytes, "host name");
-        writer.UInt16(address.Port ?? 0, "port");
+        writer.UInt16(address.Port ?? 0);
     }
 
-    public static Address Read(ref WireReader reader)
+    public static Address Read(ref ByteReader reader)
     {
-        var protocol = reader.Text(MaxNameBytes, "protocol");
-        var system = reader.Text(MaxNameBytes, "system name");
-        var host = reader.Text(MaxHostBytes, "host name");
+        var protocol = reader.Text(MaxNameBytes);
+        var system = reader.Text(MaxNameBytes);
+        var host = reader.Text(MaxHostBytes);
         var port = reader.UInt16();
         return host.Length == 0 ? new Address(protocol, system) : new Address(protocol, system, host, port);
     }

@@ -19,12 +19,12 @@ internal static class FrameChecksum
     }
 
     /// <summary>The kind and the body of a frame that is given without its length.</summary>
-    /// <exception cref="MalformedFrameException">They are not what was sent.</exception>
+    /// <exception cref="FormatException">They are not what was sent.</exception>
     public static ReadOnlySpan<byte> Verify(ReadOnlySpan<byte> frame)
     {
         if (frame.Length <= Bytes
             || BinaryPrimitives.ReadUInt32LittleEndian(frame[^Bytes..]) != Crc32c.Of(frame[..^Bytes]))
-            WireReader.Throw($"A frame of {frame.Length} bytes does not match its checksum.");
+            throw new FormatException($"A frame of {frame.Length} bytes does not match its checksum.");
         return frame[..^Bytes];
     }
 }

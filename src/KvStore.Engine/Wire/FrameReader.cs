@@ -4,7 +4,7 @@ namespace KvStore.Engine.Wire;
 
 /// <summary>
 /// Cuts a stream of bytes into frames (<c>u32 length | frame</c>), however the bytes arrive. A length that is zero or
-/// beyond the limit is a <see cref="MalformedFrameException"/> at once, before the frame arrives; and the buffer grows
+/// beyond the limit is a <see cref="FormatException"/> at once, before the frame arrives; and the buffer grows
 /// only as bytes really come, so a peer that announces much and sends little holds little.
 /// </summary>
 internal sealed class FrameReader
@@ -74,7 +74,7 @@ internal sealed class FrameReader
         }
         var length = BinaryPrimitives.ReadUInt32LittleEndian(rest);
         if (length == 0 || length > (uint)MaxFrameBytes)
-            WireReader.Throw($"A frame of {length} bytes, where 1 to {MaxFrameBytes} are allowed.");
+            throw new FormatException($"A frame of {length} bytes, where 1 to {MaxFrameBytes} are allowed.");
         if (rest.Length - Frames.LengthBytes < (int)length)
         {
             frame = default;

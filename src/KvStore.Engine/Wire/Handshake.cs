@@ -41,9 +41,9 @@ internal static class Handshake
 
     /// <summary>Asks for a proof on this connection: a random number that none other has.</summary>
     public static byte[] WriteChallenge() =>
-        Frame(FrameKind.Challenge, static writer => writer.Bytes(RandomNumberGenerator.GetBytes(ChallengeBytes)));
+        Frame(FrameKind.Challenge, static writer => writer.Rest(RandomNumberGenerator.GetBytes(ChallengeBytes)));
 
-    public static byte[] WriteProof(byte[] proof) => Frame(FrameKind.Proof, writer => writer.Bytes(proof));
+    public static byte[] WriteProof(byte[] proof) => Frame(FrameKind.Proof, writer => writer.Rest(proof));
 
     public static void ReadChallenge(ReadOnlySpan<byte> frame) => Read(frame, FrameKind.Challenge, ChallengeBytes);
 
@@ -52,11 +52,11 @@ internal static class Handshake
 
     public static Hello ReadHello(ReadOnlySpan<byte> frame)
     {
-        var reader = new WireReader(frame);
+        var reader = ByteReader.OfSpan(frame, "handshake");
         Expect(ref reader, FrameKind.Hello);
         var channel = (Channel)reader.Byte();
         if (channel > Frames.LastChannel)
-            WireReader.Throw($"{(byte)channel} is no channel.");
+            throw new FormatException($"{(byte)channel} is no channel.");
         var address = AddressCodec.Read(ref reader);
         var uid = reader.Int32();
         var target = AddressCodec.Read(ref reader);
@@ -66,14 +66,14 @@ internal static class Handshake
 
     public static HandshakeReply ReadReply(ReadOnlySpan<byte> frame)
     {
-        var reader = new WireReader(frame);
+        var reader = ByteReader.OfSpan(frame, "handshake");
         if (frame.Length > 0 && frame[0] == (byte)FrameKind.Refuse)
         {
             // The version is not judged here: a refusal for the version is just what another version would send.
             reader.Byte();
             ExpectMagic(ref reader);
             reader.Byte();
-            return new HandshakeReply(Accepted: null, reader.Text(Frames.MaxReasonBytes, "reason"));
+            return new HandshakeReply(Accepted: null, reader.Text(Frames.MaxReasonBytes));
         }
         Expect(ref reader, FrameKind.Accept);
         var address = AddressCodec.Read(ref reader);
@@ -98,18 +98,18 @@ internal static class Handshake
 
     private static ReadOnlySpan<byte> Read(ReadOnlySpan<byte> frame, FrameKind kind, int bytes)
     {
-        var reader = new WireReader(frame);
+        var reader = ByteReader.OfSpan(frame, "handshake");
         Expect(ref reader, kind);
         var body = reader.Take(bytes);
         reader.End();
         return body;
     }
 
-    private static void Expect(ref WireReader reader, FrameKind kind)
+    private static void Expect(ref ByteReader reader, FrameKind kind)
     {
         var found = reader.Byte();
         if (found != (byte)kind)
-            WireReader.Throw($"A frame of the kind {found} where {kind} was due.");
+            throw new FormatException($"A frame of the kind {found} where {kind} was due.");
         ExpectMagic(ref reader);
         var version = reader.Byte();
         if (version != Frames.ProtocolVersion)
@@ -117,22 +117,22 @@ internal static class Handshake
                 $"the peer uses protocol version {version}, but this node uses {Frames.ProtocolVersion}");
     }
 
-    private static void ExpectMagic(ref WireReader reader)
+    private static void ExpectMagic(ref ByteReader reader)
     {
         if (!reader.Take(Frames.Magic.Length).SequenceEqual(Frames.Magic))
-            WireReader.Throw("The connection does not use the KvStore peer protocol.");
+            throw new FormatException("The connection does not use the KvStore peer protocol.");
     }
 
-    private static byte[] Frame(FrameKind kind, Action<WireWriter> body)
+    private static byte[] Frame(FrameKind kind, Action<ByteWriter> body)
     {
-        var writer = new WireWriter();
+        var writer = new ByteWriter(capacity: 0);
         writer.Byte((byte)kind);
-        writer.Bytes(Frames.Magic);
+        writer.Rest(Frames.Magic);
         writer.Byte(Frames.ProtocolVersion);
         body(writer);
         var framed = new byte[Frames.LengthBytes + writer.Length];
         System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(framed, (uint)writer.Length);
-        writer.Written.CopyTo(framed.AsSpan(Frames.LengthBytes));
+        writer.Bytes.CopyTo(framed.AsSpan(Frames.LengthBytes));
         return framed;
     }
 }

@@ -18,7 +18,7 @@ namespace KvStore.Engine.Wire;
 /// </summary>
 internal sealed class HandshakeStream(Stream stream, FrameReader reader, ClusterSecret? secret)
 {
-    private readonly WireWriter _said = new();
+    private readonly ByteWriter _said = new(capacity: 0);
     private bool _isProven = secret is null;
 
     /// <summary>The caller's side, up to the answer.</summary>
@@ -82,7 +82,7 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
         _isProven ? SayAsync(Handshake.WriteRefuse(reason), cancellation) : ValueTask.CompletedTask;
 
     private ValueTask ProveAsync(HandshakeEnd end, CancellationToken cancellation) =>
-        SayAsync(Handshake.WriteProof(secret!.Prove(end, _said.Written)), cancellation);
+        SayAsync(Handshake.WriteProof(secret!.Prove(end, _said.Bytes)), cancellation);
 
     private async ValueTask CheckAsync(HandshakeEnd end, CancellationToken cancellation)
     {
@@ -108,7 +108,7 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
 
     private async ValueTask SayAsync(byte[] frame, CancellationToken cancellation)
     {
-        _said.Bytes(frame);
+        _said.Rest(frame);
         await stream.WriteAsync(frame, cancellation);
     }
 
@@ -119,7 +119,7 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
             if (reader.TryRead(out var frame))
             {
                 _said.Int32(frame.Length);
-                _said.Bytes(frame);
+                _said.Rest(frame);
                 return frame.ToArray();
             }
             var count = await stream.ReadAsync(reader.Room(), cancellation);

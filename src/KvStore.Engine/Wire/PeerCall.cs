@@ -27,7 +27,7 @@ internal sealed record PeerCall(Socket Socket, Stream Stream, FrameReader Reader
         catch (Exception e)
         {
             await stream.DisposeAsync();
-            if (e is MalformedFrameException && reader.BeginsLikeTls)
+            if (e is FormatException && reader.BeginsLikeTls)
                 throw new TlsFailedException("the peer uses TLS, but this node has enable-ssl off", e);
             // With TLS 1.3 the peer judges this node's certificate after the client's end of the handshake is over.
             if (e is IOException and not TlsFailedException && settings.Tls is not null)

@@ -39,8 +39,9 @@ public sealed class MembershipCodecTests(ITestOutputHelper output)
         {
             var bytes = MembershipCodec.Encode(message);
             for (var length = 0; length < bytes.Length; length++)
-                Should.Throw<MalformedFrameException>(() => MembershipCodec.Decode(bytes.AsSpan(0, length)));
-            Should.Throw<MalformedFrameException>(() => MembershipCodec.Decode([.. bytes, 0])).Message.ShouldContain("follow the end");
+                Should.Throw<FormatException>(() => MembershipCodec.Decode(bytes.AsSpan(0, length)));
+            Should.Throw<FormatException>(() => MembershipCodec.Decode([.. bytes, 0]))
+                .Message.ShouldContain("trailing bytes");
         }
     }
 
@@ -49,7 +50,7 @@ public sealed class MembershipCodecTests(ITestOutputHelper output)
     {
         var bytes = MembershipCodec.Encode(new InitJoin(Node(1)));
         bytes[0] = 9;
-        Should.Throw<MalformedFrameException>(() => MembershipCodec.Decode(bytes)).Message.ShouldContain("version 9");
+        Should.Throw<FormatException>(() => MembershipCodec.Decode(bytes)).Message.ShouldContain("version 9");
     }
 
     [Trait("Category", FuzzRuns.Category)]
@@ -71,7 +72,7 @@ public sealed class MembershipCodecTests(ITestOutputHelper output)
                 MembershipCodec.Decode(input);
                 decoded++;
             }
-            catch (MalformedFrameException)
+            catch (FormatException)
             {
                 malformed++;
             }
@@ -99,7 +100,7 @@ public sealed class MembershipCodecTests(ITestOutputHelper output)
             {
                 message = MembershipCodec.Decode(FuzzInput.Next(random, samples));
             }
-            catch (MalformedFrameException)
+            catch (FormatException)
             {
                 continue;
             }

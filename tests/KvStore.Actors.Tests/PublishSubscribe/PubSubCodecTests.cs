@@ -17,7 +17,7 @@ public sealed class PubSubCodecTests(ITestOutputHelper output)
             var bytes = PubSubCodec.Encode(message);
             PubSubCodec.Encode(PubSubCodec.Decode(bytes)).ShouldBe(bytes);
             for (var length = 0; length < bytes.Length; length++)
-                Should.Throw<MalformedFrameException>(() => PubSubCodec.Decode(bytes.AsSpan(0, length)));
+                Should.Throw<FormatException>(() => PubSubCodec.Decode(bytes.AsSpan(0, length)));
         }
     }
 
@@ -38,7 +38,7 @@ public sealed class PubSubCodecTests(ITestOutputHelper output)
             {
                 message = PubSubCodec.Decode(input);
             }
-            catch (MalformedFrameException)
+            catch (FormatException)
             {
                 malformed++;
                 continue;

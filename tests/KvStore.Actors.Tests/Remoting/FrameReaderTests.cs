@@ -53,7 +53,7 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
             damaged[at] ^= (byte)(1 << (at % 8));
             var messages = 0;
             // A length that has grown is no error yet: the reader waits for more.
-            (Record.Exception(() => messages = Feed(damaged)) is null or MalformedFrameException).ShouldBeTrue();
+            (Record.Exception(() => messages = Feed(damaged)) is null or FormatException).ShouldBeTrue();
             messages.ShouldBe(0, $"byte {at}");
         }
     }
@@ -72,7 +72,7 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
         var reader = new FrameReader(1000);
         new byte[] { 0xE9, 0x03, 0, 0 }.CopyTo(reader.Room());
         reader.Received(4);
-        Should.Throw<MalformedFrameException>(() => reader.TryRead(out _)).Message.ShouldBe(
+        Should.Throw<FormatException>(() => reader.TryRead(out _)).Message.ShouldBe(
             "A frame of 1001 bytes, where 1 to 1000 are allowed.");
     }
 
@@ -172,7 +172,7 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
             {
                 frames += Feed(input);
             }
-            catch (MalformedFrameException)
+            catch (FormatException)
             {
                 malformed++;
             }

@@ -77,10 +77,11 @@ public sealed class SerializationTests : IDisposable
         using var stream = new MemoryStream();
         using (var expected = new BinaryWriter(stream, Encoding.UTF8))
             expected.Write(text);
-        var writer = new WireWriter();
+        var writer = new ByteWriter(WireFields.UsualBytes);
         writer.LongText(text);
         writer.ToArray().ShouldBe(stream.ToArray());
-        new WireReader(writer.Written).LongText("text").ShouldBe(text);
+        var reader = ByteReader.OfSpan(writer.Bytes, "text");
+        reader.LongText().ShouldBe(text);
     }
 
     [Fact]

@@ -184,7 +184,7 @@ public sealed class AssociationTests
                 AssociatePdu.RequireOrigin(Google.Protobuf.ByteString.CopyFrom(pdu), address);
                 accepted++;
             }
-            catch (MalformedFrameException)
+            catch (FormatException)
             {
                 refused++;
             }

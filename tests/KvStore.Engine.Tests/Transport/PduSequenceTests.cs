@@ -33,7 +33,7 @@ public sealed class PduSequenceTests
             PduSequence.RequireInRange(pdu);
             return true;
         }
-        catch (MalformedFrameException)
+        catch (FormatException)
         {
             return false;
         }
