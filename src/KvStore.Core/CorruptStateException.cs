@@ -22,4 +22,11 @@ public sealed class CorruptStateException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <summary>Asserts an invariant that no message, file or operator can break.</summary>
+    public static void ThrowUnless(bool holds, string message)
+    {
+        if (!holds)
+            throw new CorruptStateException(message);
+    }
 }

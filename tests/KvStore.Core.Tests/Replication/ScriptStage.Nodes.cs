@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
@@ -74,6 +75,9 @@ internal sealed partial class ScriptStage
                 break;
             case ["appends", var text]:
                 Append(replica, text, output);
+                break;
+            case ["rebalances"]:
+                Rebalance(replica);
                 break;
             case ["answers"]:
                 Answer(replica, output);
@@ -159,6 +163,7 @@ internal sealed partial class ScriptStage
             ["as", var name] => _cluster.Start(name),
             ["with", "memory", var bytes, var eviction] =>
                 StartLimited(long.Parse(bytes), Enum.Parse<EvictionPolicy>(eviction)),
+            ["in", var group] => StartWith(s => s with { Group = s.Group with { Name = group } }),
             _ => throw new InvalidOperationException($"no such start: {string.Join(' ', how)}"),
         });
         var replica = _named[^1];
@@ -167,9 +172,12 @@ internal sealed partial class ScriptStage
             _cluster.Turn(replica, static r => r.MemberUp(r.Member));
     }
 
-    private Replica StartLimited(long memoryBytes, EvictionPolicy eviction)
+    private Replica StartLimited(long memoryBytes, EvictionPolicy eviction) =>
+        StartWith(settings => settings with { MemoryLimitBytes = memoryBytes, Eviction = eviction });
+
+    private Replica StartWith(Func<ReplicaSettings, ReplicaSettings> change)
     {
-        _cluster.Told = settings => settings with { MemoryLimitBytes = memoryBytes, Eviction = eviction };
+        _cluster.Told = change;
         var replica = _cluster.Start();
         _cluster.Told = static settings => settings;
         return replica;
@@ -177,7 +185,9 @@ internal sealed partial class ScriptStage
 
     private void StartAgain(string name, bool syncedOnly, StringBuilder output)
     {
+        _cluster.Told = settings => settings with { Group = Named(name).Administration.Settings.Group };
         var again = _cluster.StartAgain(Named(name).Incarnation, syncedOnly);
+        _cluster.Told = static settings => settings;
         _named.Add(again);
         output.Append($"{Name(again.Incarnation)} starts with what {name} has {(syncedOnly ? "synced" : "left")}\n");
         _cluster.Join(again);

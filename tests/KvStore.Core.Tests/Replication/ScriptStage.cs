@@ -34,14 +34,8 @@ internal sealed partial class ScriptStage : IDisposable
             case ["return", var name]:
                 Return(Named(name));
                 break;
-            case ["lose", "chunks"]:
-                _cluster.Loses = static (_, _, m) => m is TransferChunk or DigestReply;
-                break;
-            case ["lose", "digests"]:
-                _cluster.Loses = static (_, _, m) => m is DigestRequest;
-                break;
-            case ["lose", "nothing"]:
-                _cluster.Loses = static (_, _, _) => false;
+            case ["lose", .. var what]:
+                Lose(what);
                 break;
             case ["forget", var name, "at", var at]:
                 var gone = Named(name).Status.NameOf(Named(name).Incarnation);
@@ -72,11 +66,11 @@ internal sealed partial class ScriptStage : IDisposable
             case ["deliver", var index]:
                 _cluster.Deliver(int.Parse(index));
                 break;
-            case ["lose", var index]:
-                _cluster.UnderWay.RemoveAt(int.Parse(index));
+            case ["trace", "until", var goal]:
+                Trace(goal, output);
                 break;
-            case ["lose", "to", var name]:
-                _cluster.UnderWay.RemoveAll(m => m.To == Named(name).Incarnation);
+            case ["slots"]:
+                ShowSlots(output);
                 break;
             case ["show"]:
                 foreach (var replica in _cluster.Replicas)
@@ -139,6 +133,28 @@ internal sealed partial class ScriptStage : IDisposable
         foreach (var command in commands)
             Client(replica, command.Split(' '), output);
         replica.Data.EndTransaction();
+    }
+
+    private void Lose(string[] what)
+    {
+        switch (what)
+        {
+            case ["chunks"]:
+                _cluster.Loses = static (_, _, m) => m is TransferChunk or DigestReply;
+                break;
+            case ["digests"]:
+                _cluster.Loses = static (_, _, m) => m is DigestRequest;
+                break;
+            case ["nothing"]:
+                _cluster.Loses = static (_, _, _) => false;
+                break;
+            case ["to", var name]:
+                _cluster.UnderWay.RemoveAll(m => m.To == Named(name).Incarnation);
+                break;
+            default:
+                _cluster.UnderWay.RemoveAt(int.Parse(what.Single()));
+                break;
+        }
     }
 
     private void Show(Replica replica, StringBuilder output)

@@ -116,6 +116,12 @@ internal sealed class Election(
         if (IsClaiming)
             Lead();
         Report(View with { IsEligible = IsEligible });
+        CorruptStateException.ThrowUnless(
+            !View.IsActive || (IsClaiming && lifecycle.IsServing),
+            "This replica leads, although it does not serve or has not claimed the role.");
+        CorruptStateException.ThrowUnless(
+            View.Term == 0 || IsClaiming || (IsAlive(Followed) && Claims(Followed!)),
+            "This replica follows a peer that is not alive or does not claim the role.");
     }
 
     private void FindLeader()

@@ -130,7 +130,8 @@ public static class SlotMapFormat
         return Enum.IsDefined(move.Phase) && move.From != move.To ? move : throw from.Malformed("an impossible move");
     }
 
-    private static bool CoversOnce(IEnumerable<RangeSet> sets)
+    /// <summary>Whether each range is in exactly one of the sets.</summary>
+    internal static bool CoversOnce(IEnumerable<RangeSet> sets)
     {
         var (all, count) = (RangeSet.None, 0);
         foreach (var set in sets)

@@ -44,6 +44,8 @@ internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents co
 
     public void Adopt(SlotMap map)
     {
+        CorruptStateException.ThrowUnless(
+            map.Lineage != Map.Lineage || map.Epoch > Map.Epoch, "The slot map would return to an earlier epoch.");
         HasLostVotes &= !_wasNextUndecided || map.Lineage != Map.Lineage;
         _wasNextUndecided = false;
         Use(map, Vote.Epoch > map.Epoch && map.Lineage == Map.Lineage ? Vote : MapVote.None);
@@ -53,6 +55,9 @@ internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents co
 
     public void Cast(MapVote vote)
     {
+        CorruptStateException.ThrowUnless(vote.Epoch == Map.Epoch + 1, "A vote is not for the next slot map.");
+        CorruptStateException.ThrowUnless(
+            vote.Epoch != Vote.Epoch || vote.Promised >= Vote.Promised, "A vote on the slot map breaks a promise.");
         Vote = vote;
         Persist();
     }

@@ -40,5 +40,9 @@ internal abstract class MoveTask(SlotMove move)
     {
     }
 
-    protected void Enter(MoveStage stage, string error = "") => Report = Report with { Stage = stage, Error = error };
+    protected void Enter(MoveStage stage, string error = "")
+    {
+        CorruptStateException.ThrowUnless(stage > Report.Stage, "A move would repeat a stage that it has reported.");
+        Report = Report with { Stage = stage, Error = error };
+    }
 }

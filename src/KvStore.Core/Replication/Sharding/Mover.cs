@@ -45,7 +45,8 @@ internal sealed class Mover(Lifecycle lifecycle, MoveParts parts)
 
     private bool StillHas(MoveTask task, SlotMove move) => task switch
     {
-        SlotDropper => IsDropper(move),
+        // After a fork, another map may use the same attempt for other ranges.
+        SlotDropper => IsDropper(move) && task.Move.Ranges == move.Ranges,
         _ => move.DroppedBy is null && parts.Context.Identity.Incarnation is var self
             && (move.Sender == self || move.Importer == self),
     };

@@ -44,6 +44,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
             ?? (map.Move is { } move ? Advance(map, move, nodes) : StartMove(map, nodes) ?? Tidy(map, nodes));
         if (next is null)
             return null;
+        CheckOwners(map, next);
         return next with
         {
             Epoch = map.Epoch + 1,
@@ -73,6 +74,18 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         return map.Move is { DroppedBy: null } ? Enter(stopped, MovePhase.Aborted) : stopped;
     }
 
+    private void CheckOwners(SlotMap map, SlotMap next)
+    {
+        CorruptStateException.ThrowUnless(
+            SlotMapFormat.CoversOnce(next.Groups.Select(static g => g.Owned)),
+            "The next slot map does not give each slot exactly one owner.");
+        var isFirst = map.FirstGroup != context.Settings.Group.Name;
+        var isCommit = map.Move?.Phase == MovePhase.Fenced && next.Move?.Phase == MovePhase.Committed;
+        CorruptStateException.ThrowUnless(
+            isFirst || isCommit || next.Groups.All(g => g.Owned == map[g.Name].Owned),
+            "The next slot map changes the owner of slots that were not fenced.");
+    }
+
     private void NoteSilentGroups(SlotMap map, IReadOnlyList<NodeCard> nodes)
     {
         if (context.ElapsedMs - _lastStepMs > context.Settings.LeaderTimeoutMs)
@@ -86,7 +99,10 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         _silentSinceMs.TryGetValue(group, out var sinceMs) && context.ElapsedMs - sinceMs > GoneMs;
 
     private SlotMap? Found(SlotMap map) => context.Settings.Group.Name is var group && map.FirstGroup != group
-        ? map with { Founder = group, FirstGroup = group, Groups = [new(group, RangeSet.All, RangeSet.All)] }
+        ? map with
+        {
+            Founder = group, FirstGroup = group, Groups = [new(group, RangeSet.All, RangeSet.All)], Move = null,
+        }
         : null;
 
     private SlotMap? ApplyRequest(SlotMap map, IReadOnlyList<NodeCard> nodes)

@@ -36,6 +36,8 @@ internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : 
 
     public override void Work()
     {
+        CorruptStateException.ThrowUnless(
+            Move.Ranges.Within(parts.Store.Owned).IsEmpty, "A move would delete keys in slots that this group owns.");
         var keys = Report.Keys;
         for (var entries = 0; entries < EntriesPerSlice && _walk.Next() is { } key; entries++)
         {

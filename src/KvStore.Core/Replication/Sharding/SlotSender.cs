@@ -27,6 +27,7 @@ internal sealed class SlotSender : MoveTask
     public SlotSender(SlotMove move, MoveParts parts)
         : base(move)
     {
+        CorruptStateException.ThrowUnless(parts.Contents.Changes is null, "Two moves would send keys at once.");
         _parts = parts;
         _reader = new(parts.Contents, move.Ranges, Math.Min(ChunkBytes, parts.Context.Settings.MessageBytes));
         parts.Contents.Changes = _reader.Changes;
@@ -116,12 +117,14 @@ internal sealed class SlotSender : MoveTask
         _reader.Seal();
         if (_reader.Chunks.Count > 0 || _reader.HasWork(isThrottled: false) || _unacknowledged.Count >= Window)
             return;
-        _isLastSent = true;
         Send(ReadOnlyMemory<byte>.Empty, isLast: true);
     }
 
     private void Send(ReadOnlyMemory<byte> records, bool isLast)
     {
+        CorruptStateException.ThrowUnless(
+            !_isLastSent && _unacknowledged.Count < Window, "A chunk would follow the last one, or exceed the window.");
+        _isLastSent = isLast;
         if (_unacknowledged.Count == 0)
             PostponeRepeat();
         var chunk = new SlotChunk(Move.Attempt, ++_lastNumber, _parts.Context.Clock.Last, isLast, records);
