@@ -24,8 +24,8 @@ must_test() {
   grep -aqE 'Passed: +[1-9]' "$work/tested.$step" || { echo "FAIL  no test was executed by: $*"; return 1; }
 }
 
-# tests_of PROJECT FILTER: runs tests of one project that is already built.
-tests_of() { must_test dotnet test "tests/KvStore.$1.Tests" -c Release --no-build --filter "$2"; }
+# tests_of PROJECT FILTER [ARGUMENT...]: runs tests of one project that is already built.
+tests_of() { must_test dotnet test "tests/KvStore.$1.Tests" -c Release --no-build --filter "$2" "${@:3}"; }
 
 # all_tests FILTER: the same for every project.
 all_tests() { must_test dotnet test -c Release --no-build --filter "$1"; }

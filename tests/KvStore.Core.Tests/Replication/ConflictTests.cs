@@ -53,9 +53,10 @@ public sealed class ConflictTests
     }
 
     [Fact]
+    [Trait("Category", FuzzRuns.Category)]
     public void Sequential_clients_never_journal_a_conflict_however_messages_are_ordered()
     {
-        for (var seed = 0; seed < 200; seed++)
+        for (var seed = 0; seed < FuzzRuns.Of(400); seed++)
         {
             using var cluster = CollectionTests.Started(3);
             var random = new Random(seed);

@@ -27,7 +27,9 @@ internal class ProductProcess : IAsyncDisposable
         // A process that lives for seconds would spend a third of its time on optimising what it hardly calls again.
         start.Environment["DOTNET_TieredPGO"] = "0";
         start.Environment["DOTNET_TC_CallCountThreshold"] = "0x1000";
-        start.ArgumentList.Add(Path.Combine(AppContext.BaseDirectory, program + ".dll"));
+        // The gate names a precompiled node here. Otherwise most of a node's short life is spent in the JIT compiler.
+        var folder = program == "KvStore.Host" ? Environment.GetEnvironmentVariable("KV_NODE_FOLDER") : null;
+        start.ArgumentList.Add(Path.Combine(folder ?? AppContext.BaseDirectory, program + ".dll"));
         foreach (var argument in arguments)
             start.ArgumentList.Add(argument);
         _process = new Process { StartInfo = start, EnableRaisingEvents = true };
