@@ -172,7 +172,7 @@ internal sealed class Admission(
         (_groups.IsActive && !placement.RunsHere(spec, arguments, session))
         || (session.Remote is { } remote
             ? (remote.IsFull && session.Waiting is null) || (spec.MayWrite && !remote.HasLease)
-            : placement.NeedsOtherNodes(spec, arguments, session));
+            : placement.NeedsOthers(spec, arguments, session));
 
     private bool WaitsForRemoval(CommandSpec spec, ref CommandContext context)
     {

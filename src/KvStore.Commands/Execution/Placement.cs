@@ -14,7 +14,7 @@ namespace KvStore.Commands.Execution;
 /// <summary>How a command finds its data among groups.</summary>
 internal enum Reach : byte
 {
-    /// <summary>It uses no keys, and runs on the gateway.</summary>
+    /// <summary>It uses no keys, and runs on its client's node.</summary>
     None,
 
     /// <summary>Its keys must be in one slot.</summary>
@@ -81,7 +81,7 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
     /// <summary>The slots of a command that satisfies its arity.</summary>
     public SlotScope Of(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
     {
-        // WATCH inside MULTI is an error on the gateway.
+        // WATCH inside MULTI is an error on the client's node.
         Reach.Keys when spec.Has(CommandFlags.Watches) && session.Transaction is not null => default,
         Reach.Keys or Reach.MemberCursor => OfKeys(spec.KeysIn(arguments), arguments),
         // A key without its value is a syntax error on any node.
@@ -116,7 +116,7 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
         server.IsClusterMode && session is { WantsForwarding: false, Remote: null };
 
     /// <summary>Whether a client's command needs other nodes, wherever its keys are.</summary>
-    public bool NeedsOtherNodes(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
+    public bool NeedsOthers(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
     {
         Reach.Cursor when IsClusterClient(session) => false,
         Reach.Cursor or Reach.MemberCursor => CursorOf(spec, arguments) is var cursor

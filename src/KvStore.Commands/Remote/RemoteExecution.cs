@@ -57,7 +57,8 @@ public sealed class RemoteExecution
             replica, placement, admission, blocked, targets, _retries, writer,
             new(replica, placement, admission, targets, writer), _scatterer, _nodeCalls);
         Replies = new(
-            parts.Executor, parts.Statistics, blocked, replica.Leadership.Forwards, targets, _retries, reads, _scatterer);
+            parts.Executor, parts.Statistics, blocked, replica.Leadership.Forwards, targets, _retries, reads,
+            _scatterer);
         tracking.Started = _tracking.OnStarted;
         replica.Groups.MapChanged += (_, _) => _retries.OnMapChanged();
     }

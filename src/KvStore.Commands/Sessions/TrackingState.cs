@@ -23,7 +23,7 @@ internal sealed class TrackingState
 
     public TrackingMode Mode { get; set; }
 
-    /// <summary>Differs after each change of the options, so that guests in other groups can follow.</summary>
+    /// <summary>Differs after each change of the options, so that sessions in other groups can follow.</summary>
     public long Version { get; set; }
 
     /// <summary>NOLOOP: the connection is not notified of its own writes.</summary>

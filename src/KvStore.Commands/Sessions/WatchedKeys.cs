@@ -15,10 +15,10 @@ internal sealed class Watch
     /// <summary>True when a watched key has changed: the next transaction is not executed.</summary>
     public bool IsBroken { get; set; }
 
-    /// <summary>The slots of the keys that guests in other groups watch for the connection.</summary>
+    /// <summary>The slots of the keys that remote sessions watch for the connection.</summary>
     public SlotScope RemoteSlots { get; set; }
 
-    /// <summary>The number of the last request that had a guest watch keys; 0 for none.</summary>
+    /// <summary>The number of the last request that had a remote session watch keys; 0 for none.</summary>
     public long RemoteNumber { get; set; }
 }
 

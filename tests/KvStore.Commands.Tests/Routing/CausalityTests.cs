@@ -59,7 +59,7 @@ public sealed class CausalityTests : IDisposable
     public void A_bulk_load_with_an_index_in_another_group_takes_two_round_trips()
     {
         var client = _groups.Connect("g3-1");
-        client.Lines([.. Enumerable.Range(0, 50).SelectMany(n => new[] { $"HSET {_data} {n} 1", $"SADD {_guard} {n}" })]);
+        client.Lines([.. Enumerable.Range(0, 50).Select(n => $"HSET {_data} {n} 1\nSADD {_guard} {n}")]);
         (client.Session.Routes as Remote.Caller.ClientRoutes)!.Requests.ShouldBe(2);
     }
 

@@ -6,7 +6,7 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Families.Cluster;
 
 /// <summary>
-/// KVCLUSTER ON, on the node that it names: checks the inner command and runs it. A gateway with another name sends
+/// KVCLUSTER ON, on the node that it names: checks the inner command and runs it. A node with another name sends
 /// the whole command here, with its user's rules.
 /// </summary>
 internal static class OnNodeCommand

@@ -8,7 +8,7 @@ namespace KvStore.Commands.Remote.Caller;
 /// <summary>A caller's links, at most one to each node.</summary>
 internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, NodeChooser nodes)
 {
-    /// <summary>An unused link ends, so that an idle cluster is quiet. A new one waits a round trip for a lease.</summary>
+    /// <summary>An unused link ends, so that an idle cluster is quiet. A new one must wait for a lease.</summary>
     private const long MaxUnusedMs = 10_000;
 
     private readonly Dictionary<IncarnationId, OutgoingLink> _links = [];

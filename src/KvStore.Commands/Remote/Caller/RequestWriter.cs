@@ -91,7 +91,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         transport.AppendPosition(_handle.Link.Link);
     }
 
-    /// <summary>Sends a session in another group the connection's options of CLIENT TRACKING, if they are new.</summary>
+    /// <summary>Sends a session in another group the options of CLIENT TRACKING, if they have changed.</summary>
     /// <param name="handle">The session.</param>
     /// <param name="isLate">True if the connection may already rely on them.</param>
     public void WriteTracking(SessionHandle handle, bool isLate)

@@ -5,7 +5,7 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Core.Replication.Streams;
 
 /// <summary>
-/// Acknowledges a leader's mutations to a gateway whose client waits for them with WAIT. The question may arrive before
+/// Acknowledges a leader's mutations to a caller whose client waits for them with WAIT. The question may arrive before
 /// the mutations, so the latest one of each peer is kept until it can be answered in full.
 /// </summary>
 internal sealed class ForwardedWaits(ReplicaContext context, Lifecycle lifecycle, Peers peers, Origins origins)
@@ -23,11 +23,11 @@ internal sealed class ForwardedWaits(ReplicaContext context, Lifecycle lifecycle
 
     public void OnApplied()
     {
-        foreach (var (gateway, request) in _open)
+        foreach (var (caller, request) in _open)
         {
-            if (peers.Find(gateway) is not null && origins.AppliedOf(request.Origin) < request.Number)
+            if (peers.Find(caller) is not null && origins.AppliedOf(request.Origin) < request.Number)
                 continue;
-            _open.Remove(gateway);
+            _open.Remove(caller);
             if (lifecycle.IsServing)
                 Acknowledge(request);
         }

@@ -59,7 +59,8 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
                     gather.HasRun = true;
                 }
                 // An unknown outcome must not hide behind an error which says that nothing was applied.
-                else if (gather.Error.IsEmpty || handle.Outcome != RunOutcome.Ran || reply.Span.StartsWith("-TIMEOUT"u8))
+                else if (gather.Error.IsEmpty || handle.Outcome != RunOutcome.Ran
+                    || reply.Span.StartsWith("-TIMEOUT"u8))
                 {
                     gather.Error = reply;
                 }
