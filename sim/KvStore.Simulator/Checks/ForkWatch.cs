@@ -7,7 +7,7 @@ namespace KvStore.Simulator.Checks;
 
 /// <summary>
 /// Notices when the faults have gone beyond what the slot map can survive: a group that was in use is founded again, a
-/// replica serves although its group has forgotten it, or a majority of the keepers lose their data. Such a fork
+/// replica serves although its group has forgotten it, or a majority of the acceptors lose their data. Such a fork
 /// affects that group and the slots that it has had. It affects all groups if that group has kept the map.
 /// </summary>
 internal sealed class ForkWatch(RunView view)
@@ -15,7 +15,7 @@ internal sealed class ForkWatch(RunView view)
     private readonly Dictionary<string, ulong> _generations = [];
     private readonly Dictionary<string, HashSet<RangeSet>> _ranges =
         new(StringComparer.Ordinal) { [SlotMap.DefaultGroup] = [RangeSet.All] };
-    private readonly HashSet<string> _keeperGroups = [SlotMap.DefaultGroup];
+    private readonly HashSet<string> _acceptorGroups = [SlotMap.DefaultGroup];
     private readonly HashSet<string> _forked = [];
     private ulong _lineage;
     private bool _hasTwoClusters;
@@ -28,7 +28,7 @@ internal sealed class ForkWatch(RunView view)
 
     /// <summary>Whether a fork affects a group; for null, whether there was any.</summary>
     public bool Affects(string? group) => Cause is not null
-        && (group is null || _hasTwoClusters || _forked.Contains(group) || _forked.Overlaps(_keeperGroups));
+        && (group is null || _hasTwoClusters || _forked.Contains(group) || _forked.Overlaps(_acceptorGroups));
 
     /// <summary>The groups that have owned or imported a slot, by any map.</summary>
     public IEnumerable<string> HoldersOf(int slot) =>
@@ -36,7 +36,7 @@ internal sealed class ForkWatch(RunView view)
 
     public void OnMapChanged(SlotMap map)
     {
-        _keeperGroups.Add(map.FirstGroup);
+        _acceptorGroups.Add(map.FirstGroup);
         foreach (var group in map.Groups)
             Hold(group.Name, group.Owned);
         if (map.Move is { } move)
@@ -84,8 +84,8 @@ internal sealed class ForkWatch(RunView view)
             return "a group was founded again";
         if (view.Running.Any(m => m.Process!.Replica is { } other && IsForgotten(replica, other.Status.Registry)))
             return "a forgotten replica serves";
-        var lost = map.Keepers.Count(keeper => registry.Find(keeper) is { Forgotten: true });
-        return lost * 2 > map.Keepers.Count ? "a majority of the keepers was forgotten" : null;
+        var lost = map.Acceptors.Count(acceptor => registry.Find(acceptor) is { Forgotten: true });
+        return lost * 2 > map.Acceptors.Count ? "a majority of the acceptors was forgotten" : null;
     }
 
     // So is a replica that the others do not know, and that has loaded from one that they have forgotten.

@@ -13,6 +13,6 @@ internal static class MapText
             ? "no move"
             : $"move {m.Attempt} of {m.Ranges.Bits:x} {m.From}>{m.To} {m.Phase} by {m.Sender:x}>{m.Importer:x}";
         return $"map {map.Lineage:x}/{map.Epoch}: {string.Join(", ", groups)}; {move}; plan {map.Plan.Number} "
-            + $"{map.Plan.Error}; kept by {map.FirstGroup} {string.Join(' ', map.Keepers)}; clock {map.Clock:x}";
+            + $"{map.Plan.Error}; kept by {map.FirstGroup} {string.Join(' ', map.Acceptors)}; clock {map.Clock:x}";
     }
 }

@@ -110,7 +110,7 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
 
     private static bool KeepsMap(Replica peer, HashSet<ReplicaId> kept) =>
         peer.Groups.Map is var map
-        && (map.FirstGroup != peer.Groups.Name || 2 * map.Keepers.Count(kept.Contains) >= map.Keepers.Count);
+        && (map.FirstGroup != peer.Groups.Name || 2 * map.Acceptors.Count(kept.Contains) >= map.Acceptors.Count);
 
     private bool KeepsQuorum(Replica peer, HashSet<ReplicaId> kept)
     {

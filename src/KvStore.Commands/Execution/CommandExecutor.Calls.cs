@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Core;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
 

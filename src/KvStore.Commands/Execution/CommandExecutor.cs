@@ -1,12 +1,9 @@
 using System.Runtime.CompilerServices;
-using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
-using KvStore.Commands.Views.Statistics;
 using KvStore.Commands.Views.Types;
 using KvStore.Core;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;

@@ -10,11 +10,11 @@ namespace KvStore.Commands.Views;
 /// <param name="Id">40 hexadecimal digits, stable for a data folder.</param>
 /// <param name="Host">Where clients reach it. An IPv6 address has no brackets.</param>
 /// <param name="Port">Its gateway's port.</param>
-/// <param name="Card">Its last card.</param>
+/// <param name="Heartbeat">Its last heartbeat.</param>
 /// <param name="IsAlive">False if it has not been heard recently.</param>
-internal sealed record TopologyNode(string Id, string Host, int Port, NodeCard Card, bool IsAlive)
+internal sealed record TopologyNode(string Id, string Host, int Port, NodeHeartbeat Heartbeat, bool IsAlive)
 {
-    public bool IsOnline => IsAlive && Card.Is(NodeTraits.Serving);
+    public bool IsOnline => IsAlive && Heartbeat.Is(NodeTraits.Serving);
 }
 
 /// <summary>A group as a client of Redis Cluster sees it.</summary>
@@ -29,9 +29,9 @@ internal static class ClusterTopology
     public static List<TopologyShard> Shards(Groups groups) =>
     [
         .. groups.Nodes.Concat(groups.LastNodesOfDeadGroups)
-            .Where(card => card.Gateway.Contains(':', StringComparison.Ordinal) && card.Lineage == groups.Map.Lineage)
-            .Where(static card => card.Group != SlotMap.SpareGroup)
-            .GroupBy(static card => card.Group, card => NodeOf(card, groups), StringComparer.Ordinal)
+            .Where(node => node.Gateway.Contains(':', StringComparison.Ordinal) && node.Lineage == groups.Map.Lineage)
+            .Where(static heartbeat => heartbeat.Group != SlotMap.SpareGroup)
+            .GroupBy(static node => node.Group, node => NodeOf(node, groups), StringComparer.Ordinal)
             .Select(group => new TopologyShard(groups.Map[group.Key].Owned, MasterFirst(group))),
     ];
 
@@ -41,36 +41,36 @@ internal static class ClusterTopology
         var self = groups.Self;
         // Two nodes of a group that both stop must not name each other.
         return Shards(groups).Find(shard => shard.Ranges.ContainsSlot(slot))?.Nodes.FirstOrDefault(
-            node => node.IsOnline && node.Card.ReplicaId != self.ReplicaId
-                && (node.Card.Group != self.Group || node.Card.Is(NodeTraits.Eligible)));
+            node => node.IsOnline && node.Heartbeat.ReplicaId != self.ReplicaId
+                && (node.Heartbeat.Group != self.Group || node.Heartbeat.Is(NodeTraits.Eligible)));
     }
 
     /// <summary>This node's group; null if no node of it is listed.</summary>
     public static TopologyShard? OwnShard(Groups groups) =>
-        Shards(groups).Find(shard => shard.Nodes[0].Card.Group == groups.Name);
+        Shards(groups).Find(shard => shard.Nodes[0].Heartbeat.Group == groups.Name);
 
     /// <summary>The master of this node's group; null if that is this node.</summary>
     public static TopologyNode? OwnMaster(Groups groups) =>
-        OwnShard(groups)?.Nodes[0] is { } master && master.Card.ReplicaId != groups.Self.ReplicaId ? master : null;
+        OwnShard(groups)?.Nodes[0] is { } master && master.Heartbeat.ReplicaId != groups.Self.ReplicaId ? master : null;
 
     public static string IdOf(ReplicaId replica) => $"{replica.Value:x16}{replica.Value:x16}{replica.Value >> 32:x8}";
 
     // A process that has restarted is known twice for a while.
     private static TopologyNode[] MasterFirst(IEnumerable<TopologyNode> nodes) =>
     [
-        .. nodes.OrderByDescending(static node => (node.IsOnline, node.IsAlive, node.Card.Is(NodeTraits.Eligible)))
-            .ThenByDescending(static node => node.Card.Is(NodeTraits.Leader))
+        .. nodes.OrderByDescending(static node => (node.IsOnline, node.IsAlive, node.Heartbeat.Is(NodeTraits.Eligible)))
+            .ThenByDescending(static node => node.Heartbeat.Is(NodeTraits.Leader))
             .DistinctBy(static node => node.Id, StringComparer.Ordinal)
             .DistinctBy(static node => (node.Host, node.Port)),
     ];
 
-    private static TopologyNode NodeOf(NodeCard card, Groups groups)
+    private static TopologyNode NodeOf(NodeHeartbeat heartbeat, Groups groups)
     {
-        var (host, port) = Split(card.Gateway);
+        var (host, port) = Split(heartbeat.Gateway);
         // A node that listens on every interface is reached where the other nodes reach it.
         if (host is "0.0.0.0" or "::")
-            host = Split(card.Member[(card.Member.IndexOf('@', StringComparison.Ordinal) + 1)..]).Host;
-        return new(IdOf(card.ReplicaId), host, port, card, groups.IsAlive(card.Replica));
+            host = Split(heartbeat.Member[(heartbeat.Member.IndexOf('@', StringComparison.Ordinal) + 1)..]).Host;
+        return new(IdOf(heartbeat.ReplicaId), host, port, heartbeat, groups.IsAlive(heartbeat.Replica));
     }
 
     private static (string Host, int Port) Split(string address)

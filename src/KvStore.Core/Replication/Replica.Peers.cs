@@ -29,8 +29,8 @@ public sealed partial class Replica
                 HearClock(status.Name, new(status.NowMs, status.WallMs, status.Ready));
                 OnStatus(status);
                 break;
-            case NodeCard card:
-                HearClock(card.Name, new(card.NowMs, card.WallMs, card.Is(NodeTraits.Serving)));
+            case NodeHeartbeat heartbeat:
+                HearClock(heartbeat.Name, new(heartbeat.NowMs, heartbeat.WallMs, heartbeat.Is(NodeTraits.Serving)));
                 break;
             case BackfillRequest request:
                 _stream.OnBackfillRequest(request);

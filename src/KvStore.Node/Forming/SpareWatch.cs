@@ -22,15 +22,15 @@ internal sealed class SpareWatch(int factor, bool waitsForMajority = false)
     private (string Member, long SinceMs) _joined = ("", 0);
 
     /// <summary>The group that this spare should join now; null if it waits.</summary>
-    /// <param name="self">Its card.</param>
+    /// <param name="self">Its heartbeat.</param>
     /// <param name="map">Its slot map.</param>
-    /// <param name="cards">The cards of the live nodes, its own included.</param>
+    /// <param name="heartbeats">The heartbeats of the live nodes, its own included.</param>
     /// <param name="members">The group of each member that is up, by <c>address#uid</c>.</param>
     /// <param name="nowMs">The time, on a clock that is never set back.</param>
     public string? Observe(
-        NodeCard self,
+        NodeHeartbeat self,
         SlotMap map,
-        IReadOnlyList<NodeCard> cards,
+        IReadOnlyList<NodeHeartbeat> heartbeats,
         IReadOnlyDictionary<string, string> members,
         long nowMs)
     {
@@ -43,7 +43,7 @@ internal sealed class SpareWatch(int factor, bool waitsForMajority = false)
             .DistinctBy(static m => AddressOf(m.Key), StringComparer.Ordinal)
             .ToDictionary(static m => AddressOf(m.Key), static m => m.Value, StringComparer.Ordinal);
         _seenGroups.UnionWith(placed.Values);
-        foreach (var spare in cards.Where(static c => c.Group == SlotMap.SpareGroup))
+        foreach (var spare in heartbeats.Where(static c => c.Group == SlotMap.SpareGroup))
             _heardMs[AddressOf(spare.Member)] = nowMs;
         foreach (var (address, heardMs) in _heardMs)
         {
@@ -52,7 +52,7 @@ internal sealed class SpareWatch(int factor, bool waitsForMajority = false)
         }
         if (nowMs - _joined.SinceMs < NewcomerMs || _heardMs.Values.Any(heardMs => heardMs < nowMs))
             return null;
-        var placement = new Placement(factor, map, cards, [.. placed.Values], _seenGroups);
+        var placement = new Placement(factor, map, heartbeats, [.. placed.Values], _seenGroups);
         var next = (placement with { WaitsForMajority = waitsForMajority }).Next();
         return next?.Spare.Replica == self.Replica ? next.Value.Group : null;
     }

@@ -142,7 +142,7 @@ internal sealed class SplitHealing(
         PicturedMember[] members = [.. state.Members
             .Select(static m => new PicturedMember(m.Address.ToString(), m.UniqueAddress.Uid))
             .OrderBy(static m => m.Address, StringComparer.Ordinal).ThenBy(static m => m.Uid)];
-        // All nodes of a cluster must draw the same picture, and of other groups they know only the cards.
+        // All nodes of a cluster must draw the same picture, and of other groups they know only the heartbeats.
         var hasGroups = state.Members.Any(static m => GroupRoles.GroupOf(m.Roles) != SlotMap.DefaultGroup);
         var replicas = hasGroups
             ? LiveNodes().Select(static n => n.ReplicaId)
@@ -179,7 +179,8 @@ internal sealed class SplitHealing(
             .Select(static m => m.Address);
     }
 
-    private IEnumerable<NodeCard> LiveNodes() => replica.Groups.Nodes.Where(n => replica.Groups.IsAlive(n.Replica));
+    private IEnumerable<NodeHeartbeat> LiveNodes() =>
+        replica.Groups.Nodes.Where(n => replica.Groups.IsAlive(n.Replica));
 
     private bool IsRecognised(ClusterPicture theirs) =>
         Registered(theirs).Count > 0 || (theirs.Lineage != 0 && theirs.Lineage == replica.Groups.Map.Lineage);

@@ -123,7 +123,7 @@ internal sealed class StoreDisk : IStoreLog
     }
 
     public bool MayReceive(PeerMessage message) =>
-        message is ReplicaStatus or LeaderMove or StillBusy or NodeCard || Log.Writer is { IsFull: false };
+        message is ReplicaStatus or LeaderMove or StillBusy or NodeHeartbeat || Log.Writer is { IsFull: false };
 
     public bool Receive(object message)
     {

@@ -50,9 +50,9 @@ internal sealed class LinkDriver
     }
 
     /// <summary>Links to a new node of another group at once.</summary>
-    public void OnCard(NodeCard card)
+    public void OnHeartbeat(NodeHeartbeat heartbeat)
     {
-        if (card.Group != _shard.Replica.Groups.Name && !_outsiders.Contains(card.Replica))
+        if (heartbeat.Group != _shard.Replica.Groups.Name && !_outsiders.Contains(heartbeat.Replica))
             Refresh();
     }
 

@@ -21,12 +21,12 @@ internal sealed class DataAdministration(
         get
         {
             var foreign = replica.Groups.IsActive
-                ? replica.Groups.Nodes.Where(card => card.Group != replica.Groups.Name).ToList()
+                ? replica.Groups.Nodes.Where(heartbeat => heartbeat.Group != replica.Groups.Name).ToList()
                 : [];
             return
             [
                 .. peers.DescribeMembers()
-                    .Select(m => foreign.Find(card => card.Name == m.Name) is { } card ? View(m, card) : View(m))
+                    .Select(m => foreign.Find(node => node.Name == m.Name) is { } node ? View(m, node) : View(m))
                     .OrderBy(static n => n.Name, StringComparer.Ordinal),
             ];
         }
@@ -65,10 +65,10 @@ internal sealed class DataAdministration(
         };
     }
 
-    // Members of other groups are not the replica's peers; their cards describe them.
-    private static DataNode View(ClusterMemberInfo member, NodeCard card) =>
-        new(member.Name, member.Address, card.Gateway, new ShardNode(card, member.IsReachable).State)
+    // Members of other groups are not the replica's peers; their heartbeats describe them.
+    private static DataNode View(ClusterMemberInfo member, NodeHeartbeat heartbeat) =>
+        new(member.Name, member.Address, heartbeat.Gateway, new ShardNode(heartbeat, member.IsReachable).State)
         {
-            Group = card.Group,
+            Group = heartbeat.Group,
         };
 }

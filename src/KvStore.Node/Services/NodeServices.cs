@@ -77,8 +77,8 @@ internal sealed class NodeServices : IDisposable
         // Without waiting for a tick, so that a node that joins has the scripts by the time it serves.
         if (message is ReplicaStatus or MapUpdate or ClusterEvent.IClusterDomainEvent)
             _links.Refresh();
-        else if (message is NodeCard card)
-            _links.OnCard(card);
+        else if (message is NodeHeartbeat heartbeat)
+            _links.OnHeartbeat(heartbeat);
     }
 
     /// <summary>Does the periodic work, and publishes the node's status.</summary>

@@ -7,7 +7,7 @@ namespace KvStore.Node;
 /// <summary>Reads a node's group settings, and checks them against its Akka.Cluster roles.</summary>
 internal static class GroupConfiguration
 {
-    /// <summary>Names appear in roles, topics and every node's card.</summary>
+    /// <summary>Names appear in roles, topics and every node's heartbeat.</summary>
     private const int MaxNameLength = 32;
 
     /// <summary>The group that <c>kv.group</c> or a role names; null if neither does.</summary>

@@ -99,13 +99,13 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
         Report(member);
     }
 
-    /// <summary>A status or a card says which store its sender is.</summary>
+    /// <summary>A status or a heartbeat says which store its sender is.</summary>
     public void Learn(PeerMessage message, IActorRef sender)
     {
         if (message is ReplicaStatus status)
             _stores[status.Replica] = sender;
-        else if (message is NodeCard card)
-            _stores[card.Replica] = sender;
+        else if (message is NodeHeartbeat heartbeat)
+            _stores[heartbeat.Replica] = sender;
     }
 
     /// <summary>Sends to one store. One that is not known yet is not sent to: the replica asks again.</summary>

@@ -10,13 +10,13 @@ namespace KvStore.Protocol.Peer;
 /// </summary>
 internal static class GroupFormats
 {
-    private const int CardBytes = 256;
+    private const int HeartbeatBytes = 256;
     private const int MapBytes = 128;
     private const int GroupBytes = 32;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
-        new ByteFormat<PeerMessage, NodeCard>((byte)'c', Write, ReadCard, static _ => CardBytes),
+        new ByteFormat<PeerMessage, NodeHeartbeat>((byte)'c', Write, ReadHeartbeat, static _ => HeartbeatBytes),
         new ByteFormat<PeerMessage, MapRequest>(
             (byte)'q', static (to, m) => to.Incarnation(m.Replica), static (ref from) => new(from.Incarnation())),
         new ByteFormat<PeerMessage, MapUpdate>(
@@ -37,47 +37,47 @@ internal static class GroupFormats
 
     private static int SizeOf(SlotMap? map) => MapBytes + ((map?.Groups.Count ?? 0) * GroupBytes);
 
-    private static void Write(ByteWriter to, NodeCard card)
+    private static void Write(ByteWriter to, NodeHeartbeat heartbeat)
     {
-        to.Incarnation(card.Replica);
-        to.Int64(card.Sequence);
-        to.Text(card.Member);
-        to.Text(card.Name);
-        to.ShortText(card.Group);
-        to.UInt64(card.ReplicaId.Value);
-        to.ShortText(card.Zone);
-        to.Text(card.Gateway);
-        to.Byte((byte)card.Traits);
-        to.UInt64(card.Lineage);
-        to.Int64(card.Epoch);
-        to.UInt16(card.Registered);
-        to.Text(card.Missing);
-        to.Int64(card.Keys);
-        to.Byte((byte)card.Databases.Count);
-        foreach (var database in card.Databases)
+        to.Incarnation(heartbeat.Replica);
+        to.Int64(heartbeat.Sequence);
+        to.Text(heartbeat.Member);
+        to.Text(heartbeat.Name);
+        to.ShortText(heartbeat.Group);
+        to.UInt64(heartbeat.ReplicaId.Value);
+        to.ShortText(heartbeat.Zone);
+        to.Text(heartbeat.Gateway);
+        to.Byte((byte)heartbeat.Traits);
+        to.UInt64(heartbeat.Lineage);
+        to.Int64(heartbeat.Epoch);
+        to.UInt16(heartbeat.Registered);
+        to.Text(heartbeat.Missing);
+        to.Int64(heartbeat.Keys);
+        to.Byte((byte)heartbeat.Databases.Count);
+        foreach (var database in heartbeat.Databases)
         {
             to.Int64(database.Keys);
             to.Int64(database.Expiring);
         }
-        to.Int64(card.StrayKeys);
-        to.UInt64(card.Strays.Bits);
-        to.UInt64(card.Generation);
-        to.Int64(card.NowMs);
-        to.Int64(card.WallMs);
-        to.Int64(card.MemoryBytes);
-        to.Int64(card.MemoryLimitBytes);
-        to.UInt64(card.Users);
-        to.Int64(card.Move.Attempt);
-        to.Byte((byte)card.Move.Stage);
-        to.Int64(card.Move.Keys);
-        to.Int64(card.Move.TotalKeys);
-        to.UInt64(card.Move.Clock);
-        to.Text(card.Move.Error);
+        to.Int64(heartbeat.StrayKeys);
+        to.UInt64(heartbeat.Strays.Bits);
+        to.UInt64(heartbeat.Generation);
+        to.Int64(heartbeat.NowMs);
+        to.Int64(heartbeat.WallMs);
+        to.Int64(heartbeat.MemoryBytes);
+        to.Int64(heartbeat.MemoryLimitBytes);
+        to.UInt64(heartbeat.Users);
+        to.Int64(heartbeat.Move.Attempt);
+        to.Byte((byte)heartbeat.Move.Stage);
+        to.Int64(heartbeat.Move.Keys);
+        to.Int64(heartbeat.Move.TotalKeys);
+        to.UInt64(heartbeat.Move.Clock);
+        to.Text(heartbeat.Move.Error);
     }
 
-    private static NodeCard ReadCard(ref ByteReader from)
+    private static NodeHeartbeat ReadHeartbeat(ref ByteReader from)
     {
-        var card = new NodeCard(from.Incarnation(), from.Number(), from.Text(), from.Text(), from.ShortText())
+        var heartbeat = new NodeHeartbeat(from.Incarnation(), from.Number(), from.Text(), from.Text(), from.ShortText())
         {
             ReplicaId = new(from.UInt64()),
             Zone = from.ShortText(),
@@ -99,7 +99,7 @@ internal static class GroupFormats
             Users = from.UInt64(),
             Move = new(from.Number(), (MoveStage)from.Byte(), from.Number(), from.Number(), from.Clock(), from.Text()),
         };
-        return Enum.IsDefined(card.Move.Stage) ? card : throw from.Malformed("an unknown stage of a move");
+        return Enum.IsDefined(heartbeat.Move.Stage) ? heartbeat : throw from.Malformed("an unknown stage of a move");
     }
 
     private static DatabaseCounts[] ReadDatabases(ref ByteReader from)
@@ -145,7 +145,7 @@ internal static class GroupFormats
 
     private static void Write(ByteWriter to, MapAnswer answer)
     {
-        to.UInt64(answer.Keeper.Value);
+        to.UInt64(answer.Acceptor.Value);
         to.Vote(answer.Vote);
         to.Flag(answer.HasLostVotes);
     }

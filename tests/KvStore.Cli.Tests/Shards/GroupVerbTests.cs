@@ -32,7 +32,7 @@ public sealed class GroupVerbTests : IDisposable
         (await RunAsync($"verify {_cluster["g1-1"].Port} {_cluster["g2-1"].Port}")).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldStartWith("kv: groups g1 and g2 store different keys");
 
-        _cluster.Net.Loses = static (_, _, message) => message is not NodeCard;
+        _cluster.Net.Loses = static (_, _, message) => message is not NodeHeartbeat;
         _cluster.Set(UpperKey, "only on one node");
         _kv.OnPause = static () => { };
         (await RunAsync("verify")).ShouldBe(ExitCode.ErrorReply);

@@ -63,7 +63,7 @@ public sealed class MovingSlotTests : RoutingSpec
         var gateway = Groups["g1-2"].Replica;
         Groups.Cluster.Plan(0, "g2");
         Groups.RunUntil(() => Groups.Cluster.Map.Move is not null);
-        Groups.Net.Loses = (_, to, message) => to == gateway.Incarnation && message is MapUpdate or NodeCard;
+        Groups.Net.Loses = (_, to, message) => to == gateway.Incarnation && message is MapUpdate or NodeHeartbeat;
         Groups.RunUntil(() => Groups.Cluster.Of("g2").All(static replica => replica.Groups.Served.IsEmpty));
         gateway.Groups.Map.Epoch.ShouldBeLessThan(Groups.Cluster.Map.Epoch);
         Groups.Net.Loses = static (_, _, _) => false;

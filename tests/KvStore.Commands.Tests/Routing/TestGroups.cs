@@ -44,7 +44,7 @@ internal sealed class TestGroups : IDisposable
 
     public TestHost this[string name] => _hosts[Cluster[name]];
 
-    /// <summary>Starts a cluster that has only the default group, and so sends no cards.</summary>
+    /// <summary>Starts a cluster that has only the default group, and so sends no heartbeats.</summary>
     public static TestGroups OfDefaultGroup(params string[] names)
     {
         var groups = new TestGroups(groups: 0, isBalanced: false);

@@ -60,7 +60,7 @@ internal sealed class ShardCluster : IDisposable
         return output.ToString();
     }
 
-    /// <summary>Starts a rebalance, and waits until all nodes have seen its end and each other's cards.</summary>
+    /// <summary>Starts a rebalance, and waits until all nodes have seen its end and each other's heartbeats.</summary>
     public void Rebalance(string node, string options = "")
     {
         Ask(node, $"KVSHARDS START {options}").ShouldBe("OK");

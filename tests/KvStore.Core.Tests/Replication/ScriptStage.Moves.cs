@@ -74,7 +74,8 @@ internal sealed partial class ScriptStage
         SlotChunk m => Describe(m),
         SlotChunkAck m => $"acknowledges chunk {m.Number}",
         SyncRequest m => $"wants [{Show(m.Position)}] on disk",
-        NodeCard { Move.Stage: > MoveStage.Waiting } m when _reported.Add((m.Replica, m.Move.Attempt, m.Move.Stage)) =>
+        NodeHeartbeat { Move.Stage: > MoveStage.Waiting } m
+            when _reported.Add((m.Replica, m.Move.Attempt, m.Move.Stage)) =>
             $"reports {m.Move.Stage}",
         _ => null,
     };
@@ -83,9 +84,9 @@ internal sealed partial class ScriptStage
     {
         foreach (var replica in _cluster.Replicas)
         {
-            var (groups, card) = (replica.Groups, replica.Groups.Self);
+            var (groups, heartbeat) = (replica.Groups, replica.Groups.Self);
             output.Append($"{Name(replica.Incarnation)} in {groups.Name} has map {groups.Map.Epoch}, ");
-            output.Append($"serves [{groups.Served}], keys={card.Keys}, in other slots={card.StrayKeys}\n");
+            output.Append($"serves [{groups.Served}], keys={heartbeat.Keys}, in other slots={heartbeat.StrayKeys}\n");
         }
     }
 }

@@ -26,7 +26,7 @@ public sealed class MoveGuardTests
     }
 
     [Fact]
-    public void A_first_group_without_its_disk_does_not_trust_the_card_of_one_node_that_has_no_map_either()
+    public void A_first_group_without_its_disk_does_not_trust_the_heartbeat_of_one_node_that_has_no_map_either()
     {
         using var cluster = new GroupCluster(groups: 2, replicas: 1);
         cluster.Rebalance();
@@ -67,7 +67,7 @@ public sealed class MoveGuardTests
     }
 
     [Fact]
-    public void A_card_names_a_missing_node_before_one_that_has_returned_on_a_new_disk()
+    public void A_heartbeat_names_a_missing_node_before_one_that_has_returned_on_a_new_disk()
     {
         using var cluster = new GroupCluster(groups: 2);
         cluster.Crash(cluster["g2-2"]);

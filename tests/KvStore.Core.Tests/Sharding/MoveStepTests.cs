@@ -37,7 +37,7 @@ public sealed class MoveStepTests
     }
 
     [Fact]
-    public void No_map_is_decided_before_a_majority_of_keepers_has_its_vote_on_disk()
+    public void No_map_is_decided_before_a_majority_of_acceptors_has_its_vote_on_disk()
     {
         using var cluster = new GroupCluster(groups: 2, replicas: 2);
         var epoch = cluster.Map.Epoch;

@@ -11,10 +11,10 @@ public sealed class OlderCopyTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_keeper_that_lost_its_vote_helps_to_decide_no_second_map(bool restartsAgain)
+    public void An_acceptor_that_lost_its_vote_helps_to_decide_no_second_map(bool restartsAgain)
     {
         using var cluster = new GroupCluster(groups: 2);
-        var (leader, restored, unaware) = Keepers(cluster);
+        var (leader, restored, unaware) = Acceptors(cluster);
         var copy = cluster.Net.Written(restored).ToList();
         cluster.Net.Loses = (from, to, message) => from == leader.Incarnation
             && (message is MapUpdate || (message is MapProposal && to == unaware.Incarnation));
@@ -37,10 +37,10 @@ public sealed class OlderCopyTests
     }
 
     [Fact]
-    public void A_keeper_that_has_caught_up_counts_for_a_majority_again_also_after_a_restart()
+    public void An_acceptor_that_has_caught_up_counts_for_a_majority_again_also_after_a_restart()
     {
         using var cluster = new GroupCluster(groups: 2);
-        var (_, restored, other) = Keepers(cluster);
+        var (_, restored, other) = Acceptors(cluster);
         restored = Restore(cluster, restored, [.. cluster.Net.Written(restored)]);
         cluster.Net.Run(5_000);
         cluster.Crash(restored)();
@@ -53,10 +53,10 @@ public sealed class OlderCopyTests
     }
 
     [Fact]
-    public void Forgetting_a_keeper_that_is_gone_lets_the_rest_decide()
+    public void Forgetting_an_acceptor_that_is_gone_lets_the_rest_decide()
     {
         using var cluster = new GroupCluster(groups: 2);
-        var (leader, restored, gone) = Keepers(cluster);
+        var (leader, restored, gone) = Acceptors(cluster);
         var name = gone.Administration.Settings.Name;
         cluster.Crash(gone);
         Restore(cluster, restored, [.. cluster.Net.Written(restored)]);
@@ -72,9 +72,9 @@ public sealed class OlderCopyTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_small_group_decides_again_when_all_its_keepers_run(int keepers)
+    public void A_small_group_decides_again_when_all_its_acceptors_run(int acceptors)
     {
-        using var cluster = new GroupCluster(groups: 2, replicas: keepers);
+        using var cluster = new GroupCluster(groups: 2, replicas: acceptors);
         Restore(cluster, cluster["g1-1"], [.. cluster.Net.Written(cluster["g1-1"])]);
         cluster.Net.Run(5_000);
         cluster.Rebalance();
@@ -117,10 +117,10 @@ public sealed class OlderCopyTests
         cluster.Serving(MovingKey()).ShouldAllBe(static r => r.Groups.Name == "g2");
     }
 
-    private static (Replica Leader, Replica Second, Replica Third) Keepers(GroupCluster cluster)
+    private static (Replica Leader, Replica Second, Replica Third) Acceptors(GroupCluster cluster)
     {
-        var keepers = cluster.Of("g1").OrderByDescending(static r => r.Leadership.IsLeading).ToList();
-        return (keepers[0], keepers[1], keepers[2]);
+        var acceptors = cluster.Of("g1").OrderByDescending(static r => r.Leadership.IsLeading).ToList();
+        return (acceptors[0], acceptors[1], acceptors[2]);
     }
 
     // As a start with kv.log.accept-damage does.

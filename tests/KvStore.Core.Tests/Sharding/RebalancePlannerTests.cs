@@ -26,8 +26,8 @@ public sealed class RebalancePlannerTests
     public void A_plan_that_would_exceed_a_receivers_memory_limit_is_refused()
     {
         var groups = RebalancePlanner.Balance([.. SlotMap.Initial.Groups, new("g2", RangeSet.None, RangeSet.None)]);
-        var donor = new NodeCard(new(1), 1, "", "a", "g1") { MemoryBytes = 1_000 };
-        var receiver = new NodeCard(new(2), 1, "", "b", "g2") { MemoryBytes = 100, MemoryLimitBytes = 600 };
+        var donor = new NodeHeartbeat(new(1), 1, "", "a", "g1") { MemoryBytes = 1_000 };
+        var receiver = new NodeHeartbeat(new(2), 1, "", "b", "g2") { MemoryBytes = 100, MemoryLimitBytes = 600 };
         RebalancePlanner.RefusalByMemory(groups, [donor, receiver]).ShouldBeNull();
         RebalancePlanner.RefusalByMemory(groups, [donor, receiver with { MemoryLimitBytes = 599 }])
             .ShouldBe("group g2 would need about 600 bytes, and kv.limits.memory is 599 on b");

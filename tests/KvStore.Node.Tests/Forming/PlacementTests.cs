@@ -1,13 +1,13 @@
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Node.Forming;
-using static KvStore.Node.Tests.Forming.Cards;
+using static KvStore.Node.Tests.Forming.Heartbeats;
 
 namespace KvStore.Node.Tests.Forming;
 
 public sealed class PlacementTests
 {
-    private static readonly NodeCard[] G1 = FullGroup("g1", 1);
+    private static readonly NodeHeartbeat[] G1 = FullGroup("g1", 1);
 
     [Theory]
     [InlineData(1, "g1")]
@@ -48,12 +48,12 @@ public sealed class PlacementTests
     [Fact]
     public void A_group_that_is_down_is_not_founded_again()
     {
-        NodeCard[] spares = [Of(7), Of(8), Of(9)];
+        NodeHeartbeat[] spares = [Of(7), Of(8), Of(9)];
         var map = SlotMap.Initial.With(new GroupSlots("g2", RangeSet.None, RangeSet.None)) with { Epoch = 5 };
         Next(View(spares) with { Seen = ["g1"] }).ShouldBeNull();
         Next(View(spares) with { Map = map }).ShouldBeNull();
         Next(View([.. G1, .. spares]) with { Map = map }).ShouldBe("n7 g3");
-        Next(View([.. G1.Select(static card => card with { Epoch = 5 }), .. spares])).ShouldBeNull();
+        Next(View([.. G1.Select(static heartbeat => heartbeat with { Epoch = 5 }), .. spares])).ShouldBeNull();
     }
 
     [Fact]
@@ -63,18 +63,18 @@ public sealed class PlacementTests
         Next(View([.. G1, Of(4, "g2", registered: 1), Of(5)]) with { Map = map }).ShouldBeNull();
     }
 
-    private static Placement View(params NodeCard[] cards)
+    private static Placement View(params NodeHeartbeat[] heartbeats)
     {
-        string[] members = [.. cards.Select(static c => c.Group).Where(static g => g != SlotMap.SpareGroup)];
-        return new Placement(3, SlotMap.Initial, cards, members, members);
+        string[] members = [.. heartbeats.Select(static c => c.Group).Where(static g => g != SlotMap.SpareGroup)];
+        return new Placement(3, SlotMap.Initial, heartbeats, members, members);
     }
 
     private static string? Next(Placement view) => view.Next() is var (spare, group) ? $"{spare.Name} {group}" : null;
 
-    private static string PlaceAll(NodeCard[] cards)
+    private static string PlaceAll(NodeHeartbeat[] heartbeats)
     {
-        while (View([.. Enumerable.Reverse(cards)]).Next() is var (spare, group))
-            cards[Array.IndexOf(cards, spare)] = spare with { Group = group };
-        return string.Join(' ', cards.Select(static card => card.Group));
+        while (View([.. Enumerable.Reverse(heartbeats)]).Next() is var (spare, group))
+            heartbeats[Array.IndexOf(heartbeats, spare)] = spare with { Group = group };
+        return string.Join(' ', heartbeats.Select(static heartbeat => heartbeat.Group));
     }
 }

@@ -1,6 +1,6 @@
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Forming;
-using static KvStore.Node.Tests.Forming.Cards;
+using static KvStore.Node.Tests.Forming.Heartbeats;
 
 namespace KvStore.Node.Tests.Forming;
 
@@ -8,8 +8,8 @@ public sealed class SpareWatchTests
 {
     private const long Settled = SpareWatch.NewcomerMs;
 
-    private static readonly NodeCard Self = Of(4);
-    private static readonly NodeCard[] TwoOfG1 = [Of(1, "g1", registered: 2), Of(2, "g1", registered: 2)];
+    private static readonly NodeHeartbeat Self = Of(4);
+    private static readonly NodeHeartbeat[] TwoOfG1 = [Of(1, "g1", registered: 2), Of(2, "g1", registered: 2)];
 
     private readonly SpareWatch _watch = new(factor: 3);
 
@@ -45,10 +45,11 @@ public sealed class SpareWatchTests
         Observe(Settled, []).ShouldBeNull();
     }
 
-    private string? Observe(long nowMs, NodeCard[] others)
+    private string? Observe(long nowMs, NodeHeartbeat[] others)
     {
-        NodeCard[] cards = [.. others, Self];
+        NodeHeartbeat[] heartbeats = [.. others, Self];
         return _watch.Observe(
-            Self, SlotMap.Initial, cards, cards.ToDictionary(static c => c.Member, static c => c.Group), nowMs);
+            Self, SlotMap.Initial, heartbeats, heartbeats.ToDictionary(static c => c.Member, static c => c.Group),
+            nowMs);
     }
 }

@@ -129,15 +129,15 @@ public sealed class PeerCodecTests
     {
         Lineage = 1,
         Epoch = 2,
-        Keepers = [new(3)],
+        Acceptors = [new(3)],
         Groups = [new("g1", new(ulong.MaxValue), new(ulong.MaxValue - 1)), new("g2", default, new(1))],
         Move = new(2, "g1", "g2", new(1), new(4), new(5), MovePhase.Fenced),
     };
 
     private static readonly PeerMessage[] OfGroups =
     [
-        new NodeCard(new(1), 2, "member", "name", "g2") { Zone = "z", Move = new(3, MoveStage.Refused, Error: "why") },
-        new NodeCard(new(1), 2, "member", "name", "g2") { Databases = [default, new() { Keys = 3, Expiring = 1 }] },
+        new NodeHeartbeat(new(1), 2, "m", "name", "g2") { Zone = "z", Move = new(3, MoveStage.Refused, Error: "why") },
+        new NodeHeartbeat(new(1), 2, "m", "name", "g2") { Databases = [default, new() { Keys = 3, Expiring = 1 }] },
         new MapRequest(new(1)),
         new MapUpdate(new(1), Moving),
         new MapUpdate(new(1), Moving) { Users = UserRegistry.Empty.With("ann", "on", nowMs: 2) },
@@ -157,7 +157,7 @@ public sealed class PeerCodecTests
     /// <summary>If this fails, the bytes of a message have changed: raise <see cref="PeerCodec.Version"/>.</summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("32AAE7B368F8D0A8", "version 9");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("9A666E0E3DA356A0", "version 10");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(

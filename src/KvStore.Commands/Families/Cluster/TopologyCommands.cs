@@ -73,7 +73,7 @@ internal static class TopologyCommands
             foreach (var node in nodes)
             {
                 var isMaster = ReferenceEquals(node, nodes[0]);
-                var flags = (node.Card.Replica == replica.Incarnation ? "myself," : "")
+                var flags = (node.Heartbeat.Replica == replica.Incarnation ? "myself," : "")
                     + (isMaster ? "master" : "slave") + (node.IsOnline ? "" : ",fail");
                 var slots = isMaster && !ranges.IsEmpty ? " " + ranges.ToString().Replace(',', ' ') : "";
                 text.Append($"{node.Id} {node.Host}:{node.Port}@0 {flags} {(isMaster ? "-" : nodes[0].Id)} 0 0 ")
@@ -146,7 +146,7 @@ internal static class TopologyCommands
         reply.Field("endpoint", node.Host);
         reply.Field("role", isMaster ? "master" : "replica");
         reply.Field("replication-offset", 0);
-        reply.Field("health", !node.IsAlive ? "fail" : node.Card.Is(NodeTraits.Serving) ? "online" : "loading");
+        reply.Field("health", !node.IsAlive ? "fail" : node.Heartbeat.Is(NodeTraits.Serving) ? "online" : "loading");
     }
 
     // There is no index by slot, so this walks the slot's range.

@@ -105,12 +105,12 @@ internal static class ShardReplies
         foreach (var node in nodes)
         {
             reply.Map(6);
-            reply.Field("name", node.Card.Name);
-            reply.Field("id", ClusterTopology.IdOf(node.Card.ReplicaId));
+            reply.Field("name", node.Heartbeat.Name);
+            reply.Field("id", ClusterTopology.IdOf(node.Heartbeat.ReplicaId));
             reply.Field("state", node.State);
-            reply.Field("zone", node.Card.Zone);
+            reply.Field("zone", node.Heartbeat.Zone);
             reply.Field("address", node.Address);
-            reply.Field("gateway", node.Card.Gateway);
+            reply.Field("gateway", node.Heartbeat.Gateway);
         }
     }
 
@@ -175,8 +175,8 @@ internal static class ShardReplies
     }
 
     private static string Line(ShardNode node) =>
-        $"{node.Card.Name} | {node.State} | {node.Card.Gateway}"
-        + (node.Card.Zone.Length > 0 ? $" | zone {node.Card.Zone}" : "");
+        $"{node.Heartbeat.Name} | {node.State} | {node.Heartbeat.Gateway}"
+        + (node.Heartbeat.Zone.Length > 0 ? $" | zone {node.Heartbeat.Zone}" : "");
 
     private static string PhaseOf(SlotMove move) => move.Phase.ToString().ToLowerInvariant();
 

@@ -3,7 +3,6 @@ using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
-using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Callee;

@@ -3,6 +3,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller;
 

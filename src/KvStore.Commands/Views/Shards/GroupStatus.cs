@@ -19,18 +19,18 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
     /// <summary>The number of slots that it will own when the rebalance has ended.</summary>
     public int TargetSlotCount => Slots.Target.Count * RangeSet.SlotsPerRange;
 
-    /// <summary>The cards of its live nodes.</summary>
-    public IEnumerable<NodeCard> Live => Nodes.Where(static n => n.IsAlive).Select(static n => n.Card);
+    /// <summary>The heartbeats of its live nodes.</summary>
+    public IEnumerable<NodeHeartbeat> Live => Nodes.Where(static n => n.IsAlive).Select(static n => n.Heartbeat);
 
-    /// <summary>The card of its command leader; null if it has none.</summary>
-    public NodeCard? Leader => Live.FirstOrDefault(static n => n.Is(NodeTraits.Leader));
+    /// <summary>The heartbeat of its command leader; null if it has none.</summary>
+    public NodeHeartbeat? Leader => Live.FirstOrDefault(static n => n.Is(NodeTraits.Leader));
 
     /// <summary>True if none of its nodes answers clients.</summary>
     public bool IsDown => !Live.Any(static n => n.Is(NodeTraits.Serving));
 
-    /// <summary>The leader's card, or else the best one known; null if it has no nodes.</summary>
-    public NodeCard? Sample =>
-        Leader ?? Nodes.MaxBy(static n => (n.Card.Is(NodeTraits.Serving), n.IsAlive))?.Card;
+    /// <summary>The leader's heartbeat, or else the best one known; null if it has no nodes.</summary>
+    public NodeHeartbeat? Sample =>
+        Leader ?? Nodes.MaxBy(static n => (n.Heartbeat.Is(NodeTraits.Serving), n.IsAlive))?.Heartbeat;
 
     /// <summary>The keys in its slots, in all databases.</summary>
     public long Keys => Sample?.Keys ?? 0;
@@ -40,7 +40,7 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
 
     /// <summary>The lowest <c>kv.limits.memory</c> of its nodes; 0 for no limit.</summary>
     public long MemoryLimitBytes =>
-        Nodes.Select(static n => n.Card.MemoryLimitBytes).Where(static limit => limit > 0).DefaultIfEmpty().Min();
+        Nodes.Select(static n => n.Heartbeat.MemoryLimitBytes).Where(static limit => limit > 0).DefaultIfEmpty().Min();
 
     /// <summary>Why it cannot take part in a move, as a sentence; null if it can.</summary>
     public string? Obstacle => Leader switch
@@ -63,13 +63,13 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
 }
 
 /// <summary>A node of a <see cref="ShardStatus"/>.</summary>
-/// <param name="Card">Its last card.</param>
+/// <param name="Heartbeat">Its last heartbeat.</param>
 /// <param name="IsAlive">Whether it was heard recently.</param>
-public sealed record ShardNode(NodeCard Card, bool IsAlive)
+public sealed record ShardNode(NodeHeartbeat Heartbeat, bool IsAlive)
 {
     /// <summary><c>ready</c>, <c>loading</c> or <c>unreachable</c>.</summary>
-    public string State => !IsAlive ? "unreachable" : Card.Is(NodeTraits.Serving) ? "ready" : "loading";
+    public string State => !IsAlive ? "unreachable" : Heartbeat.Is(NodeTraits.Serving) ? "ready" : "loading";
 
     /// <summary>Where the other nodes reach it, <c>host:port</c>.</summary>
-    public string Address => Card.Member.Split('@')[^1].Split('#')[0];
+    public string Address => Heartbeat.Member.Split('@')[^1].Split('#')[0];
 }

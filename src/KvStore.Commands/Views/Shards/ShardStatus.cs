@@ -6,21 +6,21 @@ using KvStore.Core.Slots;
 namespace KvStore.Commands.Views.Shards;
 
 /// <summary>
-/// The groups and the rebalance as one node sees them, from its slot map and the nodes' cards. Immutable, so any thread
-/// may read it.
+/// The groups and the rebalance as one node sees them, from its slot map and the nodes' heartbeats. Immutable, so any
+/// thread may read it.
 /// </summary>
 public sealed class ShardStatus
 {
     /// <summary>Creates the status.</summary>
     /// <param name="map">The slot map.</param>
     /// <param name="group">The group of the node that reports.</param>
-    /// <param name="nodes">Every node with a card.</param>
+    /// <param name="nodes">Every node with a heartbeat.</param>
     /// <param name="groupSize">The number of nodes that make a group complete.</param>
     public ShardStatus(SlotMap map, string group, IReadOnlyList<ShardNode> nodes, int groupSize)
     {
         ArgumentNullException.ThrowIfNull(map);
         (Map, Group) = (map, group);
-        var byGroup = nodes.ToLookup(static n => n.Card.Group, StringComparer.Ordinal);
+        var byGroup = nodes.ToLookup(static n => n.Heartbeat.Group, StringComparer.Ordinal);
         Spares = [.. byGroup[SlotMap.SpareGroup]];
         Groups =
         [
@@ -82,21 +82,21 @@ public sealed class ShardStatus
         get
         {
             var first = this[Map.FirstGroup];
-            var live = first.Live.Count(n => Map.Keepers.Contains(n.ReplicaId));
-            if (Map.Keepers.Count > 0 && live <= Map.Keepers.Count / 2)
+            var live = first.Live.Count(n => Map.Acceptors.Contains(n.ReplicaId));
+            if (Map.Acceptors.Count > 0 && live <= Map.Acceptors.Count / 2)
             {
                 return $"group {first.Name} decides the slot map and has no majority: "
-                    + $"{live} of its {Map.Keepers.Count} voters are live";
+                    + $"{live} of its {Map.Acceptors.Count} voters are live";
             }
-            var damaged = first.Live.Where(n => n.Is(NodeTraits.HasLostVotes) && Map.Keepers.Contains(n.ReplicaId))
+            var damaged = first.Live.Where(n => n.Is(NodeTraits.HasLostVotes) && Map.Acceptors.Contains(n.ReplicaId))
                 .Select(static n => n.Name).ToList();
-            if (live < Map.Keepers.Count && live - damaged.Count <= Map.Keepers.Count / 2)
+            if (live < Map.Acceptors.Count && live - damaged.Count <= Map.Acceptors.Count / 2)
             {
                 return $"group {first.Name} decides the slot map and needs all of its voters, because "
                     + $"{string.Join(", ", damaged)} accepted damage: start the others, or 'kv forget' them";
             }
             // The first map needs every voter.
-            return first.Leader is null || Map.Keepers.Count == 0 ? first.Obstacle : null;
+            return first.Leader is null || Map.Acceptors.Count == 0 ? first.Obstacle : null;
         }
     }
 
@@ -122,7 +122,7 @@ public sealed class ShardStatus
     {
         ArgumentNullException.ThrowIfNull(replica);
         var (groups, settings) = (replica.Groups, replica.Administration.Settings);
-        ShardNode[] nodes = [.. groups.Nodes.Select(card => new ShardNode(card, groups.IsAlive(card.Replica)))];
+        ShardNode[] nodes = [.. groups.Nodes.Select(node => new ShardNode(node, groups.IsAlive(node.Replica)))];
         return new(groups.Map, groups.Name, nodes, Math.Max(settings.Group.ReplicationFactor, settings.LeastVoters))
         {
             Stranger = groups.Stranger,

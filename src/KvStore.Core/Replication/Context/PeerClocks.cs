@@ -42,5 +42,5 @@ internal sealed class PeerClocks(long silenceMs)
 /// <param name="IsServing">False while it loads.</param>
 internal sealed record PeerClock(long HeardMs, long OriginMs, long WallOriginMs, bool IsServing);
 
-/// <summary>A node's time and wall clock in Unix milliseconds, as its status or card reports them.</summary>
+/// <summary>A node's time and wall clock in Unix milliseconds, as its status or heartbeat reports them.</summary>
 internal sealed record ClockReading(long NowMs, long WallMs, bool IsServing);

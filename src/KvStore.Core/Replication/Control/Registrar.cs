@@ -146,7 +146,7 @@ internal sealed class Registrar(
     /// <summary>Begins a generation of its own, where there is nothing to load from.</summary>
     public void BeginGeneration()
     {
-        // What is registered in one generation is none of another: its mutations would pass the fence of both.
+        // What is registered in one generation is none of another: its mutations would pass the origin filter of both.
         if (HasTakenPart)
             rebuild.BecomeAnother();
         registrations.ForgetReports();

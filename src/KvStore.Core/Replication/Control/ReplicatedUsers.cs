@@ -18,7 +18,7 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
     /// <summary>Is called when they have changed.</summary>
     public Action? Changed { get; set; }
 
-    /// <summary>Sends a change to all groups. Set once there is a slot map; then cards repair, not statuses.</summary>
+    /// <summary>Sends a change to all groups. Set once there is a slot map; heartbeats then repair losses.</summary>
     public Action? Announce { get; set; }
 
     /// <inheritdoc cref="Facets.Administration.IsReplacingUsers"/>

@@ -19,14 +19,14 @@ public sealed class Groups
     private readonly MapStore _store;
     private readonly NodeDirectory _directory;
     private readonly GroupBarrier _barrier;
-    private readonly GroupPost _post;
+    private readonly GroupOutbox _outbox;
     private readonly UserExchange _users;
     private readonly MapIntake _intake;
-    private readonly MapKeeper _keeper;
+    private readonly MapAcceptor _acceptor;
     private readonly MapProposer _proposer;
     private readonly Rebalancer _rebalancer;
     private readonly Mover _mover;
-    private readonly CardBoard _cards;
+    private readonly Heartbeats _heartbeats;
     private long _reportedEpoch;
     private bool _hasSynced;
 
@@ -42,14 +42,14 @@ public sealed class Groups
         (_store, _directory, _barrier) = (parts.Store, parts.Directory, parts.Barrier);
         Dependencies = new(_context, _directory, parts.Causality);
         _context.Dependencies = () => Dependencies.Position;
-        _post = new(_context);
+        _outbox = new(_context);
         _users = new(_context, lifecycle, registrations, users, _directory, _store);
-        _intake = new(_context, lifecycle, registrations, peers, parts.Contents, _directory, _store, _users, _post);
-        _keeper = new(_context, lifecycle, _store, _post);
-        _proposer = new(_context, registrations, _store, _post);
+        _intake = new(_context, lifecycle, registrations, peers, parts.Contents, _directory, _store, _users, _outbox);
+        _acceptor = new(_context, lifecycle, _store, _outbox);
+        _proposer = new(_context, registrations, _store, _outbox);
         _rebalancer = new(_context, registrations, _proposer);
         _mover = new(lifecycle, parts);
-        _cards = new(lifecycle, registrations, users, status, _mover, parts);
+        _heartbeats = new(lifecycle, registrations, users, status, _mover, parts);
         // A group that cannot make the first map waits for it, because the cluster's users come with it.
         _context.IsMapCurrent = () => _intake.IsCurrent && (Map.Epoch > 0 || Name == SlotMap.DefaultGroup || MayFound);
         _store.Changed = OnMapChanged;
@@ -82,21 +82,23 @@ public sealed class Groups
     /// <summary>False in a cluster that has only ever had the default group. Then this facet sends nothing.</summary>
     public bool IsActive { get; private set; }
 
-    /// <summary>This node's card as of now.</summary>
-    public NodeCard Self => _cards.Current;
+    /// <summary>This node's heartbeat as of now.</summary>
+    public NodeHeartbeat Self => _heartbeats.Current;
 
-    /// <summary>The last card of every node, live or not, this one included, ordered by group and name.</summary>
-    public IReadOnlyList<NodeCard> Nodes =>
+    /// <summary>The last heartbeat of every node, live or not, this one included, ordered by group and name.</summary>
+    public IReadOnlyList<NodeHeartbeat> Nodes =>
     [
-        .. (IsActive ? _directory.Others : _peers.All.Select(_cards.Of)).Append(Self)
+        .. (IsActive ? _directory.Others : _peers.All.Select(_heartbeats.Of)).Append(Self)
             .OrderBy(static n => n.Group, StringComparer.Ordinal).ThenBy(static n => n.Name, StringComparer.Ordinal),
     ];
 
-    /// <summary>For each group that owns slots and has none of <see cref="Nodes"/>: its last card, if known.</summary>
-    public IEnumerable<NodeCard> LastNodesOfDeadGroups => Map.Groups
+    /// <summary>
+    /// For each group that owns slots and has none of <see cref="Nodes"/>: its last heartbeat, if known.
+    /// </summary>
+    public IEnumerable<NodeHeartbeat> LastNodesOfDeadGroups => Map.Groups
         .Where(group => !group.Owned.IsEmpty && group.Name != Name && _directory.Others.All(n => n.Group != group.Name))
         .Select(group => _directory.LastRemovedFrom(group.Name))
-        .OfType<NodeCard>();
+        .OfType<NodeHeartbeat>();
 
     /// <summary>The live nodes of other groups that have this cluster's map, and so its users.</summary>
     public IEnumerable<IncarnationId> LiveOutsiders => Map.Lineage == 0
@@ -126,9 +128,9 @@ public sealed class Groups
 
     private bool IsRebalancer => _context.Leader.IsActive && (Map.Epoch > 0 ? Map.FirstGroup == Name : MayFound);
 
-    // A keeper that has lost votes has the same map decided for another epoch, and is a full keeper from then on.
+    // An acceptor that has lost votes has the same map decided for another epoch, and is a full acceptor from then on.
     private bool RenewsMap =>
-        _store.HasLostVotes && _context.Leader.IsEligible && Map.Keepers.Contains(_context.Identity.ReplicaId);
+        _store.HasLostVotes && _context.Leader.IsEligible && Map.Acceptors.Contains(_context.Identity.ReplicaId);
 
     // Once all are known to have no map, the default group makes the first one, or else the group of the first seed.
     private bool MayFound =>
@@ -138,8 +140,8 @@ public sealed class Groups
             || (_directory.ForeignMembers.All(static m => m.Group != SlotMap.DefaultGroup)
                 && _directory.Others.Append(Self).Any(n => n.Group == Name && n.Is(NodeTraits.Founder))));
 
-    /// <summary>The last card of another node; null if there is none.</summary>
-    public NodeCard? Find(IncarnationId node) => _directory.Find(node);
+    /// <summary>The last heartbeat of another node; null if there is none.</summary>
+    public NodeHeartbeat? Find(IncarnationId node) => _directory.Find(node);
 
     /// <summary>Whether a node of any group has been heard within the last two seconds.</summary>
     public bool IsAlive(IncarnationId node) =>
@@ -152,7 +154,7 @@ public sealed class Groups
     {
         _directory.AddForeign(member, group);
         IsActive = true;
-        _cards.Hasten();
+        _heartbeats.Hasten();
         Settle();
     }
 
@@ -166,7 +168,7 @@ public sealed class Groups
     public void FetchMap(IncarnationId from) => _intake.Request(from);
 
     /// <summary>Sends this replica's slot map to a node, when one of its replies has shown that it is behind.</summary>
-    public void OfferMap(IncarnationId to) => _post.Send(to, _users.Update);
+    public void OfferMap(IncarnationId to) => _outbox.Send(to, _users.Update);
 
     /// <summary>
     /// Asks the rebalancer for a plan. Repeat it until <see cref="RebalanceState.Number"/> has reached the number; the
@@ -180,15 +182,15 @@ public sealed class Groups
         long number, IReadOnlyList<GroupSlots>? groups, int entriesPerSecond, bool discardsStrays = false)
     {
         var request = new PlanRequest(_context.Identity.Incarnation, number, groups, entriesPerSecond);
-        _post.SendToAllGroups(request with { DiscardsStrays = discardsStrays });
+        _outbox.SendToAllGroups(request with { DiscardsStrays = discardsStrays });
         Decide();
     }
 
     internal void MemberRemoved(string member)
     {
         _directory.Remove(member, Map);
-        // The card names a missing replica, which lifts a fence.
-        _cards.Hasten();
+        // The heartbeat names a missing replica, which lifts a fence.
+        _heartbeats.Hasten();
     }
 
     internal void LoseVotes() => _store.LoseVotes();
@@ -247,47 +249,47 @@ public sealed class Groups
     {
         var stage = _mover.Report.Stage;
         Settle();
-        if (_post.Loopback.Count > 0 || stage != _mover.Report.Stage)
+        if (_outbox.Loopback.Count > 0 || stage != _mover.Report.Stage)
             Decide();
     }
 
     private void Settle()
     {
-        _keeper.Settle();
+        _acceptor.Settle();
         _mover.Settle();
         // Barriers wait for these statuses while commands are held.
         if (_barrier.TakeSynced() || _reportedEpoch != _context.MapEpoch)
             _status.Send();
         _reportedEpoch = _context.MapEpoch;
-        _cards.SendIfDue();
+        _heartbeats.SendIfDue();
     }
 
     private void Decide()
     {
         do
         {
-            while (_post.Loopback.TryDequeue(out var message))
+            while (_outbox.Loopback.TryDequeue(out var message))
                 Handle(message);
             Settle();
             if (!IsRebalancer && !RenewsMap)
                 continue;
-            NodeCard[] live = [.. Nodes.Where(n => IsAlive(n.Replica))];
+            NodeHeartbeat[] live = [.. Nodes.Where(n => IsAlive(n.Replica))];
             var wanted = (IsRebalancer ? _rebalancer.Next(Map, live) : null)
                 ?? (RenewsMap ? Map with { Epoch = Map.Epoch + 1 } : null);
             // During a move the next epoch is prepared in advance, which shortens the fence.
             if (wanted is not null || Map.Move is not null)
                 _proposer.Propose(wanted, live);
         }
-        while (_post.Loopback.Count > 0);
+        while (_outbox.Loopback.Count > 0);
     }
 
     private void Handle(GroupMessage message)
     {
         switch (message)
         {
-            case NodeCard card when _directory.IsOfMember(card) && _intake.OnCard(card):
-                _directory.Note(card);
-                _users.OnCard(card);
+            case NodeHeartbeat heartbeat when _directory.IsOfMember(heartbeat) && _intake.OnHeartbeat(heartbeat):
+                _directory.Note(heartbeat);
+                _users.OnHeartbeat(heartbeat);
                 break;
             case MapRequest request:
                 OfferMap(request.Replica);
@@ -297,7 +299,7 @@ public sealed class Groups
                 _users.OnUpdate(update);
                 break;
             case MapProposal proposal when IsActive:
-                _keeper.OnProposal(proposal);
+                _acceptor.OnProposal(proposal);
                 break;
             case MapAnswer answer:
                 _proposer.OnAnswer(answer);

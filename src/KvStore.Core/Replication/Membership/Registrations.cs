@@ -10,12 +10,12 @@ namespace KvStore.Core.Replication.Membership;
 internal sealed record ReplicaReport(ReplicaStatus Status, long ReceivedMs);
 
 /// <summary>
-/// Who may hold data, as this replica knows it, and what each of them said last. Two rules stand on it. The fence: an
-/// origin that is not the current process of a registered replica is gone, and a mutation of it is taken only if a
-/// registered replica that has said so under the same registry holds it. And a session goes on only between registered
-/// replicas that know the same registry. So whatever a registered replica holds is of origins that its registry knows
-/// or knew, and what there is of an origin that is gone grows no more once every registered replica knows it to be
-/// gone.
+/// Who may hold data, as this replica knows it, and what each of them said last. Two rules stand on it. The origin
+/// filter: an origin that is not the current process of a registered replica is gone, and a mutation of it is taken
+/// only if a registered replica that has said so under the same registry holds it. And a session goes on only between
+/// registered replicas that know the same registry. So whatever a registered replica holds is of origins that its
+/// registry knows or knew, and what there is of an origin that is gone grows no more once every registered replica
+/// knows it to be gone.
 /// </summary>
 internal sealed class Registrations(ReplicaContext context, LogQueue log, Durability durability)
 {

@@ -12,11 +12,11 @@ public abstract record GroupMessage : PeerMessage;
 /// it is lost, the next one says the same.
 /// </summary>
 /// <param name="Replica">The sender.</param>
-/// <param name="Sequence">Grows with each card, so that a late one does not undo a newer one.</param>
+/// <param name="Sequence">Grows with each heartbeat, so that a late one does not undo a newer one.</param>
 /// <param name="Member">Its cluster member, <c>address#uid</c>.</param>
 /// <param name="Name">Its <c>kv.node.name</c>.</param>
 /// <param name="Group">Its group.</param>
-public sealed record NodeCard(IncarnationId Replica, long Sequence, string Member, string Name, string Group)
+public sealed record NodeHeartbeat(IncarnationId Replica, long Sequence, string Member, string Name, string Group)
     : GroupMessage
 {
     /// <summary>The identity of its data.</summary>
@@ -46,7 +46,9 @@ public sealed record NodeCard(IncarnationId Replica, long Sequence, string Membe
     /// <summary>The keys in the slots that its group owns.</summary>
     public long Keys { get; init; }
 
-    /// <summary>Those keys by database, up to the last one that has any. Only cards that were sent have it.</summary>
+    /// <summary>
+    /// Those keys by database, up to the last one that has any. Only heartbeats that were sent have it.
+    /// </summary>
     public IReadOnlyList<DatabaseCounts> Databases { get; init; } = [];
 
     /// <summary>The keys in other slots: those of a move, or of another cluster that this node was in.</summary>
@@ -80,7 +82,7 @@ public sealed record NodeCard(IncarnationId Replica, long Sequence, string Membe
     public bool Is(NodeTraits traits) => (Traits & traits) == traits;
 }
 
-/// <summary>The state of a node on its <see cref="NodeCard"/>.</summary>
+/// <summary>The state of a node on its <see cref="NodeHeartbeat"/>.</summary>
 [Flags]
 public enum NodeTraits
 {
@@ -105,7 +107,7 @@ public enum NodeTraits
     /// <summary>In its slot map, a range has changed owner.</summary>
     HasMoved = 32,
 
-    /// <summary>It is reading its data folder, so its card may be incomplete.</summary>
+    /// <summary>It is reading its data folder, so its heartbeat may be incomplete.</summary>
     Recovering = 64,
 
     /// <summary>It has accepted damage, and may have forgotten its votes on the slot map.</summary>
@@ -151,10 +153,12 @@ public enum MoveStage : byte
     Refused,
 }
 
-/// <summary>Asks a node with a newer slot map for it. If it is lost, that node's next card causes another.</summary>
+/// <summary>
+/// Asks a node with a newer slot map for it. If it is lost, that node's next heartbeat causes another.
+/// </summary>
 public sealed record MapRequest(IncarnationId Replica) : GroupMessage;
 
-/// <summary>A slot map that the keepers have decided on. If it is lost, cards show that it exists.</summary>
+/// <summary>A slot map that the acceptors have decided on. If it is lost, heartbeats show that it exists.</summary>
 public sealed record MapUpdate(IncarnationId Replica, SlotMap Map) : GroupMessage
 {
     /// <summary>The sender's users, when they have changed or the receiver may have others; otherwise null.</summary>
@@ -168,21 +172,21 @@ public sealed record MapUpdate(IncarnationId Replica, SlotMap Map) : GroupMessag
 /// <param name="Value">Null to prepare; otherwise the map to accept.</param>
 public sealed record MapProposal(ulong Lineage, long Epoch, VersionStamp Ballot, SlotMap? Value) : GroupMessage;
 
-/// <summary>A keeper's vote, once it is on disk. If it is lost, the proposal is repeated.</summary>
-public sealed record MapAnswer(ReplicaId Keeper, MapVote Vote) : GroupMessage
+/// <summary>An acceptor's vote, once it is on disk. If it is lost, the proposal is repeated.</summary>
+public sealed record MapAnswer(ReplicaId Acceptor, MapVote Vote) : GroupMessage
 {
-    /// <summary>True if the keeper may have forgotten an earlier vote, so that it counts for no majority.</summary>
+    /// <summary>True if the acceptor may have forgotten an earlier vote, so that it counts for no majority.</summary>
     public bool HasLostVotes { get; init; }
 }
 
-/// <summary>A keeper's state in the Paxos instance for one epoch.</summary>
+/// <summary>An acceptor's state in the Paxos instance for one epoch.</summary>
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Promised">It accepts no lower ballot.</param>
 /// <param name="Accepted">The ballot of <paramref name="Value"/>.</param>
 /// <param name="Value">The map that it accepted last; null for none.</param>
 public sealed record MapVote(long Epoch, VersionStamp Promised, VersionStamp Accepted, SlotMap? Value)
 {
-    /// <summary>The state of a keeper that has never voted.</summary>
+    /// <summary>The state of an acceptor that has never voted.</summary>
     public static readonly MapVote None = new(0, VersionStamp.None, VersionStamp.None, null);
 }
 

@@ -3,7 +3,7 @@ using KvStore.Core.Slots;
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>
-/// Which group owns which slots, and how far a rebalance has come. The keepers agree on one map for each epoch, and
+/// Which group owns which slots, and how far a rebalance has come. The acceptors agree on one map for each epoch, and
 /// every node stores the newest that it has seen. Immutable.
 /// </summary>
 public sealed record SlotMap
@@ -33,7 +33,7 @@ public sealed record SlotMap
     public string FirstGroup { get; init; } = DefaultGroup;
 
     /// <summary>The replicas of the first group that decide on the next map.</summary>
-    public IReadOnlyList<ReplicaId> Keepers { get; init; } = [];
+    public IReadOnlyList<ReplicaId> Acceptors { get; init; } = [];
 
     /// <summary>The groups, ordered by name. Each range has one owner and one target.</summary>
     public IReadOnlyList<GroupSlots> Groups { get; init; } = [new(DefaultGroup, RangeSet.All, RangeSet.All)];

@@ -6,8 +6,8 @@ namespace KvStore.Core.Replication.Messages;
 /// <summary>
 /// The bytes of a slot map, in the log and between nodes. Names are short texts.
 /// <code>
-/// map     lineage 8, epoch 8, founder, first group, clock 8, count 2, keepers 8 each, groups, plan, has-move 1, [move]
-/// groups  count 2, each: name, owned 8, target 8, is-draining 1, generation 8
+/// map     lineage 8, epoch 8, founder, first group, clock 8, count 2, acceptors 8 each, groups, plan, has-move 1,
+/// [move] groups  count 2, each: name, owned 8, target 8, is-draining 1, generation 8
 /// plan    number 8, author 8, entries per second 4, error as text, discards-strays 1
 /// move    attempt 8, from, to, ranges 8, sender 8, importer 8, phase 1
 /// vote    epoch 8, promised 16, accepted 16, has-value 1, [map]
@@ -25,9 +25,9 @@ public static class SlotMapFormat
         to.ShortText(map.Founder);
         to.ShortText(map.FirstGroup);
         to.UInt64(map.Clock);
-        to.UInt16(map.Keepers.Count);
-        foreach (var keeper in map.Keepers)
-            to.UInt64(keeper.Value);
+        to.UInt16(map.Acceptors.Count);
+        foreach (var acceptor in map.Acceptors)
+            to.UInt64(acceptor.Value);
         to.Groups(map.Groups);
         to.Int64(map.Plan.Number);
         to.Incarnation(map.Plan.Author);
@@ -56,7 +56,7 @@ public static class SlotMapFormat
             Founder = from.ShortText(),
             FirstGroup = from.ShortText(),
             Clock = from.UInt64(),
-            Keepers = ReadKeepers(ref from),
+            Acceptors = ReadAcceptors(ref from),
             Groups = from.Groups(),
             Plan = new(from.Number(), from.Incarnation(), from.Int32(), from.Text()) { DiscardsStrays = from.Flag() },
             Move = from.Flag() ? ReadMove(ref from) : null,
@@ -99,7 +99,7 @@ public static class SlotMapFormat
             : throw from.Malformed("groups without one target for each slot");
     }
 
-    /// <summary>Writes a keeper's vote.</summary>
+    /// <summary>Writes an acceptor's vote.</summary>
     public static void Vote(this ByteWriter to, MapVote vote)
     {
         to.Int64(vote.Epoch);
@@ -110,16 +110,16 @@ public static class SlotMapFormat
             to.Map(vote.Value);
     }
 
-    /// <summary>Reads a keeper's vote.</summary>
+    /// <summary>Reads an acceptor's vote.</summary>
     public static MapVote Vote(this ref ByteReader from) =>
         new(from.Number(), from.Version(), from.Version(), from.Flag() ? from.Map() : null);
 
-    private static ReplicaId[] ReadKeepers(ref ByteReader from)
+    private static ReplicaId[] ReadAcceptors(ref ByteReader from)
     {
-        var keepers = new ReplicaId[from.ShortCount(sizeof(ulong))];
-        foreach (ref var keeper in keepers.AsSpan())
-            keeper = new(from.UInt64());
-        return keepers;
+        var acceptors = new ReplicaId[from.ShortCount(sizeof(ulong))];
+        foreach (ref var acceptor in acceptors.AsSpan())
+            acceptor = new(from.UInt64());
+        return acceptors;
     }
 
     private static SlotMove ReadMove(ref ByteReader from)

@@ -18,9 +18,9 @@ internal sealed class MapIntake(
     NodeDirectory directory,
     MapStore store,
     UserExchange users,
-    GroupPost post)
+    GroupOutbox outbox)
 {
-    /// <summary>Many cards show the same newer map, and one request is enough.</summary>
+    /// <summary>Many heartbeats show the same newer map, and one request is enough.</summary>
     private const long RequestIntervalMs = 100;
 
     private long _nextRequestMs;
@@ -35,10 +35,10 @@ internal sealed class MapIntake(
     public bool IsCurrent =>
         !peers.Serving().Any(p => p.MapEpoch > store.Map.Epoch)
         && (registrations.ReportOf(registrations.Donor)?.Status.MapEpoch ?? 0) <= store.Map.Epoch
-        && (store.Map.Epoch > 0 || !directory.AwaitsCards)
+        && (store.Map.Epoch > 0 || !directory.AwaitsHeartbeats)
         && users.IsCurrent
         && (!registrations.Vote.IsDamaged || HasWitness)
-        && (Stranger is not null || !directory.Others.Any(card => directory.IsAlive(card.Replica) && IsNewer(card)));
+        && (Stranger is not null || !directory.Others.Any(node => directory.IsAlive(node.Replica) && IsNewer(node)));
 
     // A damaged log may lack a fence that this replica acknowledged. Each undamaged peer of that time has it, and a
     // group that received the slots has a later map.
@@ -54,7 +54,7 @@ internal sealed class MapIntake(
                     .Concat(directory.ForeignMembers.Select(static m => m.Group))
                     .All(group => group == own || group == SlotMap.SpareGroup || heard.Contains(group));
 
-            bool IsIntact(NodeCard peer) =>
+            bool IsIntact(NodeHeartbeat peer) =>
                 !peer.Is(NodeTraits.HasLostVotes) && registrations.Registry.Find(peer.ReplicaId) is { Complete: true };
         }
     }
@@ -64,20 +64,20 @@ internal sealed class MapIntake(
         store.Owned.IsEmpty
         && contents.Keyspace.Count == 0
         && store.Map.FirstGroup != context.Settings.Group.Name
-        && !directory.Others.Any(card => card.Group == store.Map.FirstGroup && directory.IsAlive(card.Replica)
-            && card.Lineage == store.Map.Lineage);
+        && !directory.Others.Any(node => node.Group == store.Map.FirstGroup && directory.IsAlive(node.Replica)
+            && node.Lineage == store.Map.Lineage);
 
     /// <summary>Fetches the sender's map if it is newer. False if the sender belongs to another cluster.</summary>
-    public bool OnCard(NodeCard card)
+    public bool OnHeartbeat(NodeHeartbeat heartbeat)
     {
-        if (IsNewer(card))
+        if (IsNewer(heartbeat))
         {
-            Request(card.Replica);
+            Request(heartbeat.Replica);
             return true;
         }
-        if (card.Lineage == 0 || card.Lineage == store.Map.Lineage || lifecycle.IsRecovering)
+        if (heartbeat.Lineage == 0 || heartbeat.Lineage == store.Map.Lineage || lifecycle.IsRecovering)
             return true;
-        Stranger = (card.Name, context.ElapsedMs);
+        Stranger = (heartbeat.Name, context.ElapsedMs);
         return false;
     }
 
@@ -86,7 +86,7 @@ internal sealed class MapIntake(
         if (context.ElapsedMs < _nextRequestMs)
             return;
         _nextRequestMs = context.ElapsedMs + RequestIntervalMs;
-        post.Send(from, new MapRequest(context.Identity.Incarnation));
+        outbox.Send(from, new MapRequest(context.Identity.Incarnation));
     }
 
     public void OnUpdate(MapUpdate update)
@@ -116,8 +116,8 @@ internal sealed class MapIntake(
 
     private bool IsOfPeers(SlotMap map) => peers.Serving().Any(p => directory.Find(p.Replica)?.Lineage == map.Lineage);
 
-    private bool IsNewer(NodeCard card) =>
-        IsNewer(card.Replica, card.Lineage, card.Epoch, card.Is(NodeTraits.HasMoved));
+    private bool IsNewer(NodeHeartbeat heartbeat) =>
+        IsNewer(heartbeat.Replica, heartbeat.Lineage, heartbeat.Epoch, heartbeat.Is(NodeTraits.HasMoved));
 
     private bool IsNewer(IncarnationId sender, ulong lineage, long epoch, bool hasMoved)
     {

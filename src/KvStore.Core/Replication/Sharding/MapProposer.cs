@@ -5,10 +5,11 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>
-/// The proposer of Paxos, with one instance for each epoch. The map of an epoch names the keepers that decide the next
-/// one, so changing them needs no protocol of its own (Lamport's reconfiguration with α = 1).
+/// The proposer of Paxos, with one instance for each epoch. The map of an epoch names the acceptors that decide the
+/// next one, so changing them needs no protocol of its own (Lamport's reconfiguration with α = 1).
 /// </summary>
-internal sealed class MapProposer(ReplicaContext context, Registrations registrations, MapStore store, GroupPost post)
+internal sealed class MapProposer(
+    ReplicaContext context, Registrations registrations, MapStore store, GroupOutbox outbox)
 {
     private readonly Dictionary<ReplicaId, MapVote> _votes = [];
     private readonly HashSet<ReplicaId> _damaged = [];
@@ -37,19 +38,19 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
             return;
         _highestRound = Math.Max(_highestRound, answer.Vote.Promised.Clock);
         _isOutbid |= answer.Vote.Promised > _proposal.Ballot;
-        if (answer.HasLostVotes && registrations.Registry.Find(answer.Keeper) is not null)
-            _damaged.Add(answer.Keeper);
-        // A late promise must not replace the same keeper's acceptance.
+        if (answer.HasLostVotes && registrations.Registry.Find(answer.Acceptor) is not null)
+            _damaged.Add(answer.Acceptor);
+        // A late promise must not replace the same acceptor's acceptance.
         if (answer.Vote.Promised == _proposal.Ballot
-            && registrations.Registry.Find(answer.Keeper) is not null
-            && _votes.GetValueOrDefault(answer.Keeper)?.Accepted != _proposal.Ballot)
-            _votes[answer.Keeper] = answer.Vote;
+            && registrations.Registry.Find(answer.Acceptor) is not null
+            && _votes.GetValueOrDefault(answer.Acceptor)?.Accepted != _proposal.Ballot)
+            _votes[answer.Acceptor] = answer.Vote;
     }
 
     /// <summary>Takes the next step towards a decision on the next epoch.</summary>
     /// <param name="wanted">The map to propose; null to only prepare, and finish what another proposer began.</param>
-    /// <param name="nodes">The cards of the live nodes.</param>
-    public void Propose(SlotMap? wanted, IReadOnlyList<NodeCard> nodes)
+    /// <param name="nodes">The heartbeats of the live nodes.</param>
+    public void Propose(SlotMap? wanted, IReadOnlyList<NodeHeartbeat> nodes)
     {
         var map = store.Map;
         _isMapNewest = nodes.All(n => n.Epoch <= map.Epoch)
@@ -69,7 +70,7 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
         else if (_proposal.Value is { } value)
         {
             if (HasQuorum(vote => vote.Accepted == _proposal.Ballot))
-                post.SendToAllGroups(new MapUpdate(context.Identity.Incarnation, value));
+                outbox.SendToAllGroups(new MapUpdate(context.Identity.Incarnation, value));
             else
                 RepeatIfDue(_proposal);
         }
@@ -85,24 +86,24 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
         }
     }
 
-    // If every keeper has lost its votes, a group may have received slots in an epoch that none of them remembers.
+    // If every acceptor has lost its votes, a group may have received slots in an epoch that none of them remembers.
     private bool MayOwnSlots(GroupSlots group) =>
-        !group.Owned.IsEmpty || (!group.IsDraining && store.Map.Keepers.All(_damaged.Contains));
+        !group.Owned.IsEmpty || (!group.IsDraining && store.Map.Acceptors.All(_damaged.Contains));
 
     private bool HasQuorum(Func<MapVote, bool> agrees)
     {
         var registry = registrations.Registry;
-        var keepers = store.Map.Keepers.Where(k => registry.Find(k) is not { Forgotten: true }).ToArray();
-        var majority = (store.Map.Keepers.Count / 2) + 1;
-        if (keepers.Count(k => Agrees(k) && !_damaged.Contains(k)) >= majority)
+        var acceptors = store.Map.Acceptors.Where(k => registry.Find(k) is not { Forgotten: true }).ToArray();
+        var majority = (store.Map.Acceptors.Count / 2) + 1;
+        if (acceptors.Count(k => Agrees(k) && !_damaged.Contains(k)) >= majority)
             return true;
-        // The first map has no keepers, and a majority of later ones may have lost their data or votes. Then all that
+        // The first map has no acceptors, and a majority of later ones may have lost their data or votes. Then all that
         // are left must agree, or all voters if none is left, and no lost decision may have reached another group.
-        if (!Array.Exists(keepers, k => registry.Find(k) is not null))
-            keepers = Voters;
-        return _isMapNewest && keepers.Length > 0 && Array.TrueForAll(keepers, Agrees);
+        if (!Array.Exists(acceptors, k => registry.Find(k) is not null))
+            acceptors = Voters;
+        return _isMapNewest && acceptors.Length > 0 && Array.TrueForAll(acceptors, Agrees);
 
-        bool Agrees(ReplicaId keeper) => _votes.TryGetValue(keeper, out var vote) && agrees(vote);
+        bool Agrees(ReplicaId acceptor) => _votes.TryGetValue(acceptor, out var vote) && agrees(vote);
     }
 
     private void RepeatIfDue(MapProposal proposal)
@@ -115,6 +116,6 @@ internal sealed class MapProposer(ReplicaContext context, Registrations registra
     {
         _proposal = proposal;
         _repeatAtMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
-        post.SendToOwnGroup(proposal);
+        outbox.SendToOwnGroup(proposal);
     }
 }

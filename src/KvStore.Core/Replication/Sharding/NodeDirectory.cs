@@ -4,12 +4,14 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Core.Replication.Sharding;
 
-/// <summary>The members of other groups, and the last card of every other node. Bounded by the membership.</summary>
+/// <summary>
+/// The members of other groups, and the last heartbeat of every other node. Bounded by the membership.
+/// </summary>
 internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
 {
     private readonly Dictionary<string, (string Group, long SinceMs)> _foreign = new(StringComparer.Ordinal);
-    private readonly Dictionary<IncarnationId, (NodeCard Card, long HeardMs)> _cards = [];
-    private readonly Dictionary<string, NodeCard> _lastRemoved = new(StringComparer.Ordinal);
+    private readonly Dictionary<IncarnationId, (NodeHeartbeat Heartbeat, long HeardMs)> _heartbeats = [];
+    private readonly Dictionary<string, NodeHeartbeat> _lastRemoved = new(StringComparer.Ordinal);
     private long _tickedMs;
 
     /// <summary>Milliseconds in which this replica was running. Its own pauses are not a peer's silence.</summary>
@@ -17,7 +19,7 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
 
     public bool HasOtherGroups => _foreign.Values.Any(static member => member.Group != SlotMap.SpareGroup);
 
-    public IEnumerable<NodeCard> Others => _cards.Values.Select(static known => known.Card);
+    public IEnumerable<NodeHeartbeat> Others => _heartbeats.Values.Select(static known => known.Heartbeat);
 
     /// <summary>The group of each member outside this one, by member.</summary>
     public IEnumerable<(string Member, string Group)> ForeignMembers =>
@@ -26,20 +28,22 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
     /// <summary>True for a while if there are other groups, and none of their nodes has been heard yet.</summary>
     public bool AwaitsOtherGroups =>
         HasOtherGroups
-        && !Others.Any(card => card.Group != context.Settings.Group.Name && card.Group != SlotMap.SpareGroup)
+        && !Others.Any(node => node.Group != context.Settings.Group.Name && node.Group != SlotMap.SpareGroup)
         && _foreign.Values.All(member => RunningMs - member.SinceMs < context.Settings.SilenceMs);
 
     /// <summary>True for a while if a member of another group has not been heard yet.</summary>
-    public bool AwaitsCards => _foreign.Any(member => member.Value.Group != SlotMap.SpareGroup
+    public bool AwaitsHeartbeats => _foreign.Any(member => member.Value.Group != SlotMap.SpareGroup
         && RunningMs - member.Value.SinceMs < context.Settings.SilenceMs
-        && !Others.Any(card => card.Member == member.Key));
+        && !Others.Any(heartbeat => heartbeat.Member == member.Key));
 
-    public NodeCard? Find(IncarnationId node) => _cards.TryGetValue(node, out var known) ? known.Card : null;
+    public NodeHeartbeat? Find(IncarnationId node) =>
+        _heartbeats.TryGetValue(node, out var known) ? known.Heartbeat : null;
 
     /// <summary>Whether a node was heard recently. Akka's failure detector is too slow to route by.</summary>
     public bool IsAlive(IncarnationId node) =>
         node == context.Identity.Incarnation
-        || (_cards.TryGetValue(node, out var known) && RunningMs - known.HeardMs < context.Settings.LeaderTimeoutMs);
+        || (_heartbeats.TryGetValue(node, out var known)
+            && RunningMs - known.HeardMs < context.Settings.LeaderTimeoutMs);
 
     public void Tick()
     {
@@ -49,45 +53,45 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
 
     public void AddForeign(string member, string group) => _foreign.TryAdd(member, (group, RunningMs));
 
-    /// <summary>The card of the member that a group has lost last; null if it has lost none.</summary>
-    public NodeCard? LastRemovedFrom(string group) => _lastRemoved.GetValueOrDefault(group);
+    /// <summary>The heartbeat of the member that a group has lost last; null if it has lost none.</summary>
+    public NodeHeartbeat? LastRemovedFrom(string group) => _lastRemoved.GetValueOrDefault(group);
 
-    /// <summary>Forgets a member. One card is kept for each group that owns slots in the map.</summary>
+    /// <summary>Forgets a member. One heartbeat is kept for each group that owns slots in the map.</summary>
     public void Remove(string member, SlotMap map)
     {
-        if (Others.FirstOrDefault(card => card.Member == member) is { } last)
+        if (Others.FirstOrDefault(heartbeat => heartbeat.Member == member) is { } last)
             _lastRemoved[last.Group] = last;
         foreach (var group in _lastRemoved.Keys.Where(group => map[group].Owned.IsEmpty).ToList())
             _lastRemoved.Remove(group);
         _foreign.Remove(member);
-        RemoveCardsOf(member);
+        RemoveHeartbeatsOf(member);
     }
 
-    /// <summary>Whether a card is from a member, and names the group that the membership has for it.</summary>
-    public bool IsOfMember(NodeCard card) => card.Replica != context.Identity.Incarnation
-        && (card.Group == context.Settings.Group.Name
-            ? peers.Members.ContainsKey(card.Member)
-            : _foreign.TryGetValue(card.Member, out var member) && member.Group == card.Group);
+    /// <summary>Whether a heartbeat is from a member, and names the group that the membership has for it.</summary>
+    public bool IsOfMember(NodeHeartbeat heartbeat) => heartbeat.Replica != context.Identity.Incarnation
+        && (heartbeat.Group == context.Settings.Group.Name
+            ? peers.Members.ContainsKey(heartbeat.Member)
+            : _foreign.TryGetValue(heartbeat.Member, out var member) && member.Group == heartbeat.Group);
 
-    public void Note(NodeCard card)
+    public void Note(NodeHeartbeat heartbeat)
     {
-        if (Find(card.Replica) is not { } known)
-            RemoveCardsOf(card.Member);
-        else if (known.Sequence >= card.Sequence)
+        if (Find(heartbeat.Replica) is not { } known)
+            RemoveHeartbeatsOf(heartbeat.Member);
+        else if (known.Sequence >= heartbeat.Sequence)
             return;
-        _cards[card.Replica] = (card, RunningMs);
+        _heartbeats[heartbeat.Replica] = (heartbeat, RunningMs);
     }
 
-    /// <summary>Notes a sign of life other than a card.</summary>
+    /// <summary>Notes a sign of life other than a heartbeat.</summary>
     public void Hear(IncarnationId node)
     {
-        if (Find(node) is { } card)
-            _cards[node] = (card, RunningMs);
+        if (Find(node) is { } heartbeat)
+            _heartbeats[node] = (heartbeat, RunningMs);
     }
 
-    private void RemoveCardsOf(string member)
+    private void RemoveHeartbeatsOf(string member)
     {
-        foreach (var card in Others.Where(card => card.Member == member).ToList())
-            _cards.Remove(card.Replica);
+        foreach (var heartbeat in Others.Where(heartbeat => heartbeat.Member == member).ToList())
+            _heartbeats.Remove(heartbeat.Replica);
     }
 }

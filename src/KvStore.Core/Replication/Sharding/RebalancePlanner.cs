@@ -45,7 +45,7 @@ public static class RebalancePlanner
         select (donor, receiver, ranges);
 
     /// <summary>The memory of some of a group's ranges, if its data is spread evenly over them.</summary>
-    public static long EstimateBytes(GroupSlots group, RangeSet ranges, IReadOnlyList<NodeCard> nodes)
+    public static long EstimateBytes(GroupSlots group, RangeSet ranges, IReadOnlyList<NodeHeartbeat> nodes)
     {
         ArgumentNullException.ThrowIfNull(group);
         var bytes = nodes.Where(n => n.Group == group.Name).Select(static n => n.MemoryBytes).DefaultIfEmpty().Max();
@@ -53,7 +53,7 @@ public static class RebalancePlanner
     }
 
     /// <summary>Why the targets would not fit the memory of a receiver; null if they would.</summary>
-    public static string? RefusalByMemory(IReadOnlyList<GroupSlots> groups, IReadOnlyList<NodeCard> nodes)
+    public static string? RefusalByMemory(IReadOnlyList<GroupSlots> groups, IReadOnlyList<NodeHeartbeat> nodes)
     {
         foreach (var arriving in Moves(groups).GroupBy(static move => move.To.Name, StringComparer.Ordinal))
         {

@@ -6,8 +6,8 @@ using KvStore.Core.Slots;
 namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>
-/// Chooses the next slot map from the current one and the nodes' cards. It runs on the leader of the first group. All
-/// progress is in the map, so any node can resume it, and two at once only compete for the next epoch.
+/// Chooses the next slot map from the current one and the nodes' heartbeats. It runs on the leader of the first group.
+/// All progress is in the map, so any node can resume it, and two at once only compete for the next epoch.
 /// </summary>
 internal sealed class Rebalancer(ReplicaContext context, Registrations registrations, MapProposer proposer)
 {
@@ -33,8 +33,8 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
 
     /// <summary>The map that should follow; null if nothing should change now.</summary>
     /// <param name="map">The current map.</param>
-    /// <param name="nodes">The cards of the live nodes, this one included.</param>
-    public SlotMap? Next(SlotMap map, IReadOnlyList<NodeCard> nodes)
+    /// <param name="nodes">The heartbeats of the live nodes, this one included.</param>
+    public SlotMap? Next(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
     {
         if (map.Move is { Phase: MovePhase.Aborted })
             _retryAtMs = context.ElapsedMs + RetryMs;
@@ -49,19 +49,19 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         {
             Epoch = map.Epoch + 1,
             Lineage = map.Lineage == 0 ? registrations.Registry.Generation : map.Lineage,
-            Keepers = next.FirstGroup == context.Settings.Group.Name ? proposer.Voters : next.Keepers,
+            Acceptors = next.FirstGroup == context.Settings.Group.Name ? proposer.Voters : next.Acceptors,
         };
     }
 
-    private static NodeCard? LeaderOf(string group, IReadOnlyList<NodeCard> nodes) =>
+    private static NodeHeartbeat? LeaderOf(string group, IReadOnlyList<NodeHeartbeat> nodes) =>
         nodes.FirstOrDefault(n => n.Group == group && n.Is(NodeTraits.Leader | NodeTraits.Eligible));
 
     // 0 unless the group's serving nodes agree on one.
-    private static ulong GenerationOf(GroupSlots group, IReadOnlyList<NodeCard> nodes) =>
+    private static ulong GenerationOf(GroupSlots group, IReadOnlyList<NodeHeartbeat> nodes) =>
         nodes.Where(n => n.Group == group.Name && n.Is(NodeTraits.Serving)).Select(static n => n.Generation)
             .Distinct().ToList() is [var only] ? only : 0;
 
-    private static MoveReport ReportOf(NodeCard? node, SlotMove move) =>
+    private static MoveReport ReportOf(NodeHeartbeat? node, SlotMove move) =>
         node?.Move.Attempt == move.Attempt ? node.Move : MoveReport.None;
 
     private static SlotMap Enter(SlotMap map, MovePhase phase) => map with { Move = map.Move! with { Phase = phase } };
@@ -86,7 +86,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
             "The next slot map changes the owner of slots that were not fenced.");
     }
 
-    private void NoteSilentGroups(SlotMap map, IReadOnlyList<NodeCard> nodes)
+    private void NoteSilentGroups(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
     {
         if (context.ElapsedMs - _lastStepMs > context.Settings.LeaderTimeoutMs)
             _silentSinceMs.Clear();
@@ -105,7 +105,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         }
         : null;
 
-    private SlotMap? ApplyRequest(SlotMap map, IReadOnlyList<NodeCard> nodes)
+    private SlotMap? ApplyRequest(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
     {
         if (_request is not { } request || request.Number != map.Plan.Number + 1)
             return null;
@@ -131,7 +131,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         return planned.Groups.Count <= SlotMap.MaxGroups ? planned with { Plan = plan } : null;
     }
 
-    private SlotMap? Advance(SlotMap map, SlotMove move, IReadOnlyList<NodeCard> nodes)
+    private SlotMap? Advance(SlotMap map, SlotMove move, IReadOnlyList<NodeHeartbeat> nodes)
     {
         if (move.DroppedBy is { } group)
         {
@@ -163,7 +163,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         return !isWhole || context.ElapsedMs - _fence.SinceMs > MaxFenceMs ? Enter(map, MovePhase.Aborted) : null;
     }
 
-    private SlotMap? StartMove(SlotMap map, IReadOnlyList<NodeCard> nodes)
+    private SlotMap? StartMove(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
     {
         if (context.ElapsedMs < _retryAtMs)
             return null;
@@ -192,13 +192,13 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
     }
 
     // The nodes with the group's earlier data may return, and would then have keys in slots that have moved away.
-    private static string? Refounded(GroupSlots group, IReadOnlyList<NodeCard> nodes) =>
+    private static string? Refounded(GroupSlots group, IReadOnlyList<NodeHeartbeat> nodes) =>
         GenerationOf(group, nodes) is var generation && (generation == 0 || generation != group.Generation)
             ? $"group {group.Name} was down when the rebalance was planned, or has started again without its data"
             : null;
 
-    // A receiver whose clock is ahead would expire keys early. A card may be as old as the timeout.
-    private string? ClockSkew(string from, string to, IReadOnlyList<NodeCard> nodes)
+    // A receiver whose clock is ahead would expire keys early. A heartbeat may be as old as the timeout.
+    private string? ClockSkew(string from, string to, IReadOnlyList<NodeHeartbeat> nodes)
     {
         var limitMs = context.Settings.MaxDriftMs + context.Settings.LeaderTimeoutMs;
         return (Best(from), Best(to)) is ({ } sender, { } importer)
@@ -207,14 +207,14 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
             : null;
 
         // A node whose clock is wrong is not eligible, and counts only if its group has no better one.
-        NodeCard? Best(string group) => nodes.Where(n => n.Group == group && n.Is(NodeTraits.Serving))
+        NodeHeartbeat? Best(string group) => nodes.Where(n => n.Group == group && n.Is(NodeTraits.Serving))
             .MaxBy(static n => (n.Is(NodeTraits.Eligible), n.Is(NodeTraits.Leader)));
     }
 
-    private SlotMap? Tidy(SlotMap map, IReadOnlyList<NodeCard> nodes)
+    private SlotMap? Tidy(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
     {
         // This also makes the first map, which needs every voter, before an operator waits for it.
-        if (!map.Keepers.SequenceEqual(proposer.Voters))
+        if (!map.Acceptors.SequenceEqual(proposer.Voters))
             return map;
         if (map.IsRebalancing)
             return null;
@@ -226,20 +226,20 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         return context.Settings.Group.RebalancesAutomatically ? AddCompleteGroups(map, nodes) : null;
     }
 
-    private static SlotMap? HandOver(SlotMap map, IReadOnlyList<NodeCard> nodes)
+    private static SlotMap? HandOver(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
     {
         var heir = map.Groups.FirstOrDefault(
             g => !g.IsDraining && !g.Owned.IsEmpty && LeaderOf(g.Name, nodes) is { Missing: "" });
-        ReplicaId[] keepers =
+        ReplicaId[] acceptors =
         [
             .. nodes.Where(n => n.Group == heir?.Name && n.Is(NodeTraits.Voter | NodeTraits.Serving))
                 .Select(static n => n.ReplicaId).Order(),
         ];
-        return keepers.Length == 0 ? null : map with { FirstGroup = heir!.Name, Keepers = keepers };
+        return acceptors.Length == 0 ? null : map with { FirstGroup = heir!.Name, Acceptors = acceptors };
     }
 
     // Only for groups that are not in the map yet, so that a cancelled rebalance stays cancelled.
-    private SlotMap? AddCompleteGroups(SlotMap map, IReadOnlyList<NodeCard> nodes)
+    private SlotMap? AddCompleteGroups(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
     {
         var settings = context.Settings;
         var needed = Math.Max(settings.Group.ReplicationFactor, settings.LeastVoters);

@@ -38,14 +38,14 @@ internal sealed class UserExchange(
         users.Announce = store.Map.Lineage == 0 ? null : () => context.Outbox.Announce(Update);
 
     /// <summary>Sends the users to a node that has others.</summary>
-    public void OnCard(NodeCard card)
+    public void OnHeartbeat(NodeHeartbeat heartbeat)
     {
-        if (!IsExchanging(card.Lineage))
+        if (!IsExchanging(heartbeat.Lineage))
             return;
-        if (Differs(card))
-            context.Outbox.SendAtOnce(card.Replica, Update);
+        if (Differs(heartbeat))
+            context.Outbox.SendAtOnce(heartbeat.Replica, Update);
         else
-            _hasUsersOfServingNode |= card.Is(NodeTraits.Serving);
+            _hasUsersOfServingNode |= heartbeat.Is(NodeTraits.Serving);
     }
 
     /// <summary>Merges the users of a node of this cluster.</summary>
@@ -71,5 +71,5 @@ internal sealed class UserExchange(
 
     private bool IsExchanging(ulong lineage) => lineage != 0 && lineage == store.Map.Lineage && !lifecycle.IsRecovering;
 
-    private bool Differs(NodeCard card) => card.Lineage == store.Map.Lineage && card.Users != users.Registry.Hash;
+    private bool Differs(NodeHeartbeat node) => node.Lineage == store.Map.Lineage && node.Users != users.Registry.Hash;
 }

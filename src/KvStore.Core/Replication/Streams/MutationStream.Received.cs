@@ -173,7 +173,7 @@ internal sealed partial class MutationStream
         }
     }
 
-    /// <summary>The fence, and what a replica that loads must not take.</summary>
+    /// <summary>The origin filter, and what a replica that loads must not take.</summary>
     private bool MayTake(Mutations message)
     {
         // The first chunk would clear it anyway, and until then the keyspace may hold contents to set aside.

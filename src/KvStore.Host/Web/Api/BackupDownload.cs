@@ -70,7 +70,7 @@ internal sealed class BackupDownload(StoreConnection store, Func<ShardStatus> sh
         var group = status.Groups.FirstOrDefault(g => g.Slots.Owned.Contains(range));
         if (group is null || group.Name == status.Group)
             return [];
-        var node = group.Live.FirstOrDefault(static card => card.Is(NodeTraits.Serving))
+        var node = group.Live.FirstOrDefault(static live => live.Is(NodeTraits.Serving))
             ?? throw new ApiException("CLUSTERDOWN", $"group {group.Name} has no node that serves");
         return ["KVCLUSTER", "ON", $"{node.Replica:x16}"];
     }

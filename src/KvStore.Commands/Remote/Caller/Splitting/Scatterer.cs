@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Remote.Links;
 using KvStore.Core.Replication.Facets;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller.Splitting;
 

@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller.Splitting;
 

@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// <summary>
 /// Sends messages that may also be for this replica, so that it plays each role through the same code as its peers.
 /// </summary>
-internal sealed class GroupPost(ReplicaContext context)
+internal sealed class GroupOutbox(ReplicaContext context)
 {
     /// <summary>The messages to this replica. They are handled before the turn ends.</summary>
     public Queue<GroupMessage> Loopback { get; } = new();

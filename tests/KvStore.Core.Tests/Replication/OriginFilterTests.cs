@@ -13,7 +13,7 @@ namespace KvStore.Core.Tests.Replication;
 /// What comes from a replica that is not registered stays out, and who is not registered any more comes back as
 /// another.
 /// </summary>
-public sealed class FenceTests
+public sealed class OriginFilterTests
 {
     [Fact]
     public void Mutations_of_a_live_peer_that_is_not_registered_are_taken_only_of_a_registered_one_that_holds_them()

@@ -7,8 +7,10 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Sharding;
 
-/// <summary>Writes this node's <see cref="NodeCard"/>, and sends it when it is due or others wait for it.</summary>
-internal sealed class CardBoard(
+/// <summary>
+/// Writes this node's <see cref="NodeHeartbeat"/>, and sends it when it is due or others wait for it.
+/// </summary>
+internal sealed class Heartbeats(
     Lifecycle lifecycle,
     Registrations registrations,
     ReplicatedUsers users,
@@ -21,7 +23,7 @@ internal sealed class CardBoard(
     private long _sequence;
     private long _nextMs;
 
-    public NodeCard Current
+    public NodeHeartbeat Current
     {
         get
         {
@@ -61,8 +63,8 @@ internal sealed class CardBoard(
         | (lifecycle.IsRecovering ? NodeTraits.Recovering : NodeTraits.None)
         | (_context.Settings.Group.IsFounder ? NodeTraits.Founder : NodeTraits.None);
 
-    /// <summary>The card of a peer that sends none, because the cluster has only one group.</summary>
-    public NodeCard Of(Peer peer) => Current with
+    /// <summary>The heartbeat of a peer that sends none, because the cluster has only one group.</summary>
+    public NodeHeartbeat Of(Peer peer) => Current with
     {
         Replica = peer.Replica,
         Member = peer.Member,
@@ -76,12 +78,12 @@ internal sealed class CardBoard(
             | (Votes(peer.ReplicaId) ? NodeTraits.Voter : NodeTraits.None),
     };
 
-    /// <summary>Has the card sent with the next <see cref="SendIfDue"/>.</summary>
+    /// <summary>Has the heartbeat sent with the next <see cref="SendIfDue"/>.</summary>
     public void Hasten() => _nextMs = 0;
 
     public void SendIfDue()
     {
-        // The next move starts only from a leader's card that shows the current map.
+        // The next move starts only from a leader's heartbeat that shows the current map.
         var map = parts.Store.Map;
         var leadersEpoch = _context.Leader.IsActive && map.Move is null ? map.Epoch : _sent.LeadersEpoch;
         var state = (mover.Report.Attempt, mover.Report.Stage, Traits, leadersEpoch, map.Lineage);

@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// <summary>
 /// The acceptor of Paxos for the next slot map. It answers with its whole vote, once that is on disk.
 /// </summary>
-internal sealed class MapKeeper(ReplicaContext context, Lifecycle lifecycle, MapStore store, GroupPost post)
+internal sealed class MapAcceptor(ReplicaContext context, Lifecycle lifecycle, MapStore store, GroupOutbox outbox)
 {
     // Bounded by the replicas of the group that believe that they lead it.
     private readonly HashSet<IncarnationId> _proposers = [];
@@ -19,7 +19,7 @@ internal sealed class MapKeeper(ReplicaContext context, Lifecycle lifecycle, Map
             return;
         if (proposal.Epoch <= map.Epoch)
         {
-            post.Send(proposer, new MapUpdate(context.Identity.Incarnation, map));
+            outbox.Send(proposer, new MapUpdate(context.Identity.Incarnation, map));
             return;
         }
         if (proposal.Epoch != map.Epoch + 1 || proposal.Lineage != map.Lineage)
@@ -38,7 +38,7 @@ internal sealed class MapKeeper(ReplicaContext context, Lifecycle lifecycle, Map
             return;
         var answer = new MapAnswer(context.Identity.ReplicaId, store.Vote) { HasLostVotes = store.HasLostVotes };
         foreach (var proposer in _proposers)
-            post.Send(proposer, answer);
+            outbox.Send(proposer, answer);
         _proposers.Clear();
     }
 }
