@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Remote;
+using KvStore.Commands.Remote.Callee;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -37,6 +38,9 @@ internal sealed class TestHost
 
     /// <summary>The connections whose wait has ended since their batch last ran.</summary>
     public HashSet<ClientSession> Woken { get; } = [];
+
+    /// <summary>The remote session that ran last.</summary>
+    public RemoteSession? LastRemote { get; private set; }
 
     /// <summary>Whether large removals go on.</summary>
     public bool Removes { get; set; } = true;
@@ -91,7 +95,7 @@ internal sealed class TestHost
         Remote.Settle();
         Store.Parts.Tracking.Flush();
         for (; Remote.TryTake(out var remote); hasRun = true)
-            Execute(remote.Commands, remote.Session, remote.OnExecuted);
+            Execute((LastRemote = remote).Commands, remote.Session, remote.OnExecuted);
         if (_held.FindIndex(static held => held.IsOver()) is not (>= 0 and var at))
             return hasRun;
         var next = _held[at].Continue;

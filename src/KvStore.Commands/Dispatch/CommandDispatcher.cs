@@ -102,7 +102,7 @@ public sealed class CommandDispatcher(CommandParts parts)
     private BatchStatus Run(CommandBatch batch, ref CommandContext context)
     {
         var session = context.Session;
-        var isResumed = session.Waiting is not null;
+        var (isResumed, counted) = (session.Waiting is not null, CountOf(session));
         var state = _admission.ReadState(hasStarted: isResumed || session.Remote is { IsClosed: false });
         while (batch.Next < batch.Count)
         {
@@ -113,7 +113,7 @@ public sealed class CommandDispatcher(CommandParts parts)
             ref readonly var request = ref batch[batch.Next++];
             batch.Reply.Begin(request.IsText ? ReplyFormat.Text : session.Format);
             context.Point(batch.ArgumentsOf(in request));
-            _counters.Processed++;
+            _counters.Processed += counted;
             if (session.Tracking is not null)
                 _tracked.BeginRequest((CommandSpec?)request.Command, in context);
             if (request.Command is null)
@@ -268,7 +268,7 @@ public sealed class CommandDispatcher(CommandParts parts)
         context.IsSuspended = false;
         batch.Reply.Rollback();
         batch.Next--;
-        _counters.Processed--;
+        _counters.Processed -= CountOf(context.Session);
         if (context.Session.Remote is { HasStopped: true })
         {
             context.Session.Waiting = null;
@@ -279,6 +279,9 @@ public sealed class CommandDispatcher(CommandParts parts)
             ? BatchStatus.OutputFull
             : BatchStatus.Suspended;
     }
+
+    // A command counts once in each group, on the node that it came to first.
+    private static int CountOf(ClientSession session) => session.Remote is { IsPeer: true } ? 0 : 1;
 
     // QUIT, a protocol error, or CLIENT KILL from another connection.
     private static BatchStatus Close(CommandBatch batch)

@@ -1,8 +1,6 @@
 using System.Runtime.CompilerServices;
-using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
-using KvStore.Commands.Views.Types;
 using KvStore.Core;
 using KvStore.Protocol.Resp;
 

@@ -42,7 +42,7 @@ public sealed class RemoteExecution
         var (connections, limits) = (parts.Connections, parts.Limits);
         _incoming = new(
             replica, parts.Views.Server, _transport, new(parts.Table, replica.Quorum, tracking), parts.Waiters,
-            parts.Statistics.Counters, (link, id) => new(link, id, connections, blocked, limits));
+            (link, id) => new(link, id, connections, blocked, limits));
         _outgoing = new(replica, _transport, _nodes);
         _retries = new(replica, _nodes, blocked);
 

@@ -26,6 +26,9 @@ internal interface IRemoteSession
     /// <summary>True if the caller is this node.</summary>
     bool IsLocal { get; }
 
+    /// <summary>True if the caller is in this group.</summary>
+    bool IsPeer { get; }
+
     /// <summary>True if this node loads, or stops and wants the caller to use another.</summary>
     bool IsClosed { get; }
 

@@ -1,3 +1,4 @@
+using KvStore.Commands.Execution;
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
@@ -58,6 +59,41 @@ public sealed class LeaderFailureTests : IDisposable
         _nodes.Net.Loses = static (_, _, _) => false;
         _nodes.Run(2_000);
         _client.Lines("INCR n").ShouldBe("2");
+    }
+
+    [Fact]
+    public void A_follower_that_stays_behind_its_leader_refuses_a_read_and_the_transaction_of_a_watch()
+    {
+        _nodes.Net.Loses = static (_, _, message) => message is Mutations or TransferChunk;
+        _nodes.Connect("n1").Lines("SET k 1");
+        _nodes.Connect("n3").Lines("CONSISTENCY READ leader", "GET k").ShouldStartWith("OK ERR NOLEADER");
+        _client.Lines("WATCH k", "GET k").ShouldMatch(@"^ERR NOLEADER .* \(nil\)$");
+
+        _nodes.Net.Loses = static (_, _, _) => false;
+        _client.Lines("MULTI", "SET k 2", "EXEC").ShouldBe("OK QUEUED (nil)");
+    }
+
+    [Fact]
+    public void A_transaction_that_only_publishes_is_not_sent_again()
+    {
+        _client.Lines("WATCH k");
+        _nodes.Net.Crash(_nodes["n1"].Replica);
+        _client.Lines("MULTI", "PUBLISH c m", "EXEC").ShouldStartWith("OK QUEUED ERR TIMEOUT");
+    }
+
+    [Fact]
+    public void A_store_that_stops_answers_the_pops_that_are_blocked_there()
+    {
+        _client.Begin("BLPOP q 0");
+        _nodes.Run(100);
+        var blocked = _nodes["n1"].LastRemote!;
+        _nodes["n1"].Turn(() =>
+        {
+            blocked.Commands.Abandon("ERR stopped");
+            blocked.OnExecuted(BatchStatus.Close);
+            _nodes["n1"].Woken.Clear();
+        });
+        _client.AwaitLines().ShouldBe("ERR stopped");
     }
 
     [Fact]

@@ -58,6 +58,33 @@ public sealed class ConnectionStateTests : RoutingSpec
     }
 
     [Fact]
+    public void A_key_that_leaves_a_full_tracking_table_does_not_disturb_the_request_that_displaced_it()
+    {
+        Groups["g1-2"].Store.Parts.Tracking.MaxKeys = 1;
+        TestClient[] readers = [Groups.Connect("g2-1"), Groups.Connect("g2-1")];
+        foreach (var reader in readers)
+            reader.Resp("HELLO 3", "CLIENT TRACKING ON", $"GET {Near}");
+        Client.Resp("HELLO 3", "CLIENT TRACKING ON");
+        Client.Resp($"EVAL PING 1 {Groups.KeysOf("g1", 2)[1]}").ShouldContain("PONG");
+        string.Concat(readers.Select(static reader => reader.TakePushes())).ShouldEndWith(Near);
+    }
+
+    [Fact]
+    public void An_invalidation_waits_for_a_reply_that_came_ahead_also_during_a_read_barrier()
+    {
+        var later = Groups.KeysOf("g2", 2)[1];
+        Client.Resp("HELLO 3", "CLIENT TRACKING ON", "CONSISTENCY READ leader");
+        Groups.Delays = static (to, message) => to.Administration.Settings.Name == "g1-1" && message is LinkSegment;
+        Client.BeginRaw(string.Concat(new[] { Far, Near, later }.Select(static key => TestStore.Encode("GET", key))));
+        Groups.Run(100);
+        Groups.Connect("g2-1").Lines($"SET {later} 1");
+        Groups.Run(100);
+        Groups.Delays = static (_, _) => false;
+        Client.AwaitLines().ShouldBe("_ _ _");
+        Client.TakePushes().ShouldEndWith(later);
+    }
+
+    [Fact]
     public void BCAST_covers_other_groups_and_goes_on_after_a_node_is_lost()
     {
         Client.Resp("HELLO 3", "CLIENT TRACKING ON BCAST PREFIX k");

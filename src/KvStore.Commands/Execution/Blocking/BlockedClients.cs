@@ -26,7 +26,6 @@ public sealed class BlockedClients
         static (a, b) => (a.DeadlineMs, a.Number).CompareTo((b.DeadlineMs, b.Number))));
 
     private long _count;
-    private int _local;
 
     internal BlockedClients(Replica replica, IServerInfo server, WaitQueues queues) =>
         (_replica, _server, _queues) = (replica, server, queues);
@@ -89,7 +88,6 @@ public sealed class BlockedClients
         };
         waiter.Evict = () => End(client, WaitEnd.None);
         _queues.Add(waiter);
-        _local += waiter.NeedsLeader ? 1 : 0;
         SetDeadline(client, session.Remote is null ? waiter.TimeoutMs : 0);
         session.Remote?.OnBlocked(waiter.TimeoutMs, waiter.Command.MayWrite ? null : waiter.Arguments);
         return client;
@@ -129,7 +127,7 @@ public sealed class BlockedClients
     /// <summary>Takes commands out of this node's queues once it has lost the leadership, to send them on.</summary>
     internal void FollowLeader()
     {
-        if (_local == 0 || _replica.Leadership.IsClaiming)
+        if (_queues.NeedingLeader == 0 || _replica.Leadership.IsClaiming)
             return;
         foreach (var client in InOrder(static client => client.Waiter is { NeedsLeader: true }))
             End(client, WaitEnd.None);
@@ -169,7 +167,6 @@ public sealed class BlockedClients
 
     private void Finish(BlockedClient client)
     {
-        _local -= client.Waiter is { NeedsLeader: true } ? 1 : 0;
         client.Waiter = null;
         client.Session.Remote?.OnUnblocked();
         _byDeadline.Remove(client);

@@ -37,6 +37,8 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
 
     public bool IsLocal => link.IsLocal;
 
+    public bool IsPeer => isPeer;
+
     public bool HasLease => !_hasEnded && (link.IsLocal || link.Lease.IsValid);
 
     /// <summary>True while this node loads or stops. A leader serves its peers until it has a successor.</summary>
@@ -98,7 +100,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         while (_forLeader.TryTake(HasLease && leadership.IsLeading, isDeposed, out var next, out var reached))
             Start(next, reached is not null ? null : isDeposed ? RunOutcome.NeedsLeader : RunOutcome.Overdue);
         while (_forReplica.TryTake(HasLease, isRefused: false, out var next, out var reached))
-            Start(next, reached is not null ? null : RunOutcome.Ran);
+            Start(next, reached is not null ? null : RunOutcome.Overdue);
     }
 
     /// <summary>Has the store run a session's batch again.</summary>
@@ -107,9 +109,6 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     /// <summary>Sends the replies to a request: those that were set aside, and then the batch's output.</summary>
     public void Reply(RemoteSession session, RunOutcome outcome, List<byte[]> earlier)
     {
-        // The caller has counted them, for the same data.
-        if (isPeer)
-            all.Counters.Processed -= session.Commands.Next;
         if (!IsOpen(session))
             return;
         var to = transport.BeginFrame(FrameKind.Reply, session.Id);

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Views;
-using KvStore.Commands.Views.Statistics;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -16,7 +15,6 @@ internal sealed class IncomingLinks(
     LinkTransport transport,
     RequestReader reader,
     WaitQueues waiters,
-    CommandCounters counters,
     Func<IncomingLink, long, RemoteSession> createSession)
 {
     /// <summary>Beyond this many, the callers that are no longer members are forgotten.</summary>
@@ -34,8 +32,6 @@ internal sealed class IncomingLinks(
     private (long Changes, long Number, long AtMs) _confirmed;
 
     public RequestReader Reader => reader;
-
-    public CommandCounters Counters => counters;
 
     public IServerInfo Server => server;
 

@@ -53,6 +53,8 @@ public sealed class RemoteSession : IRemoteSession
 
     bool IRemoteSession.IsLocal => _link.IsLocal;
 
+    bool IRemoteSession.IsPeer => _link.IsPeer;
+
     bool IRemoteSession.IsClosed => _link.IsClosed;
 
     bool IRemoteSession.HasLease => _link.HasLease;
@@ -73,6 +75,9 @@ public sealed class RemoteSession : IRemoteSession
             status = BatchStatus.Close;
         }
 
+        // A store that stops gives back even the batches that are blocked.
+        if (_isBlocked && status == BatchStatus.Close)
+            Close();
         if (status != BatchStatus.OutputFull || Session.Closing)
         {
             Finish(status == BatchStatus.Close ? RunOutcome.Failed : _stoppedAs ?? RunOutcome.Ran);

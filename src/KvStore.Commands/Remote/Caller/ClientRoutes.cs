@@ -55,7 +55,7 @@ internal sealed class ClientRoutes(
     public bool HasReplies => Asked.Count > 0 || _stored > 0 || Gather is not null;
 
     /// <inheritdoc/>
-    public bool HasRead => HasReplies && !IsInBlockingCommand && Asked is not [{ IsBarrier: true }];
+    public bool HasRead => _stored > 0 || (HasReplies && !IsInBlockingCommand && Asked is not [{ IsBarrier: true }]);
 
     /// <inheritdoc/>
     public bool HasWritten => _writes is not null;
@@ -154,7 +154,7 @@ internal sealed class ClientRoutes(
     {
         SetBlocked(handle, 0);
         handle.Outcome = outcome;
-        if (outcome == RunOutcome.Lost)
+        if (outcome is RunOutcome.Lost or RunOutcome.Overdue)
             handle.Replies.Clear();
         if (handle.Target == Target.Leader)
             replica.Leadership.Forwards.Pending--;

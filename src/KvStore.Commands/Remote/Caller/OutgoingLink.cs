@@ -117,7 +117,7 @@ internal sealed class OutgoingLink(Link link, string group, Replica replica, Lin
     public void DeliverReplies()
     {
         while (_replies.TryTake(isOpen: true, isRefused: false, out var reply, out var reached))
-            Deliver(reply.Handle, reply.Outcome, reached);
+            Deliver(reply.Handle, reply.Outcome, reached, otherwise: RunOutcome.Overdue);
     }
 
     public void Tick(long passedMs)
@@ -130,7 +130,11 @@ internal sealed class OutgoingLink(Link link, string group, Replica replica, Lin
     public void End()
     {
         foreach (var ((handle, outcome), position) in _replies.All)
-            Deliver(handle, outcome, position is not null && _replies.HasReached(position) ? position : null);
+        {
+            var reached = position is not null && _replies.HasReached(position) ? position : null;
+            Deliver(handle, outcome, reached, otherwise: RunOutcome.Lost);
+        }
+
         transport.End(link);
 
         // Blocked commands keep their order at the next leader.
@@ -168,13 +172,15 @@ internal sealed class OutgoingLink(Link link, string group, Replica replica, Lin
 
     // Without the leader's mutations, the client would not read its own write, which may even be lost. A pop is
     // delivered all the same: a job that runs twice is better than one that is lost.
-    private void Deliver(SessionHandle handle, RunOutcome outcome, Position? reached)
+    private void Deliver(SessionHandle handle, RunOutcome outcome, Position? reached, RunOutcome otherwise)
     {
         if (handle.IsClosed || handle.Outcome is not null)
             return;
         if (handle.Unrepeatable > 0 && handle.Replies.Count > 0)
             handle.Client.WritesIn(group).Note(Node, reached?.Number ?? _number);
-        Finish(handle, reached is null && IsPeer && !handle.Client.IsInBlockingCommand ? RunOutcome.Lost : outcome);
+        if (reached is null && IsPeer && !handle.Client.IsInBlockingCommand)
+            outcome = handle.Unrepeatable > 0 ? RunOutcome.Lost : otherwise;
+        Finish(handle, outcome);
     }
 
     private void Finish(SessionHandle handle, RunOutcome outcome)

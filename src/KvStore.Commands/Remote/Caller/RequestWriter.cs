@@ -13,6 +13,7 @@ namespace KvStore.Commands.Remote.Caller;
 /// <summary>Writes requests in <see cref="RequestFormat"/>, one at a time.</summary>
 internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads, TimeProvider time)
 {
+    private readonly List<(CommandSpec Spec, RequestArguments Arguments)> _tracked = [];
     private SessionHandle _handle = null!;
     private int _commands;
 
@@ -78,17 +79,25 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         RequestFormat.WriteCommand(transport.Frame, Exec);
         foreach (ref readonly var command in transaction.Commands)
         {
-            if (command.Command is CommandSpec spec && RequestFormat.RunsRemotely(spec, _handle.Link.IsPeer))
-                Write(spec, transaction.ArgumentsOf(command));
-        }
+            if (command.Command is not CommandSpec spec || !RequestFormat.RunsRemotely(spec, _handle.Link.IsPeer))
+                continue;
+            Write(spec, transaction.ArgumentsOf(command));
 
-        _handle.Unrepeatable = transaction.MayWrite ? 1 : 0;
+            // A message must not be published twice either.
+            if (!spec.Has(CommandFlags.ReadOnly) && spec.Name != "select")
+                _handle.Unrepeatable = 1;
+        }
     }
 
     public void End()
     {
         transport.EndFrame(_handle.Link.Link);
         transport.AppendPosition(_handle.Link.Link);
+
+        // Only now, because a full table invalidates other keys, which may write a frame.
+        foreach (var (spec, arguments) in _tracked)
+            reads.Track(_handle.Client.Session, spec, arguments);
+        _tracked.Clear();
     }
 
     /// <summary>Sends a session in another group the options of CLIENT TRACKING, if they have changed.</summary>
@@ -117,8 +126,8 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     private void Write(CommandSpec spec, RequestArguments arguments)
     {
         RequestFormat.WriteCommand(transport.Frame, arguments);
-        if (_handle.Link.IsPeer)
-            reads.Track(_handle.Client.Session, spec, arguments);
+        if (_handle.Link.IsPeer && _handle.Client.Session.Tracking is not null)
+            _tracked.Add((spec, arguments));
     }
 
     private static RequestFlags FlagsOf(SessionHandle handle, ref readonly CommandContext context)

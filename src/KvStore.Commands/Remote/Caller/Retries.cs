@@ -42,8 +42,8 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     /// <summary>Has a command wait for the end of a fence, unless that is overdue.</summary>
     public Verdict AwaitFence(ref CommandContext context) => (_groups.RunningMs - _changedAtMs) switch
     {
-        >= MaxMsWhenStopping when context.Server.Stopping => Verdict.Refuse(Errors.Stopping, context.Spec.Role),
-        >= MaxFenceMs => Verdict.Refuse(Errors.SlotMoving, context.Spec.Role),
+        >= MaxMsWhenStopping when context.Server.Stopping => Refuse(Errors.Stopping, ref context),
+        >= MaxFenceMs => Refuse(Errors.SlotMoving, ref context),
         _ => Wait(ref context),
     };
 
@@ -53,32 +53,30 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         var isDown = !nodes.IsUp(group);
         var missingMs = nodes.NoteMissing(group, isDown ? Target.Replica : target);
         if (missingMs >= MaxMsWhenStopping && context.Server.Stopping)
-            return Verdict.Refuse(Errors.Stopping, context.Spec.Role);
+            return Refuse(Errors.Stopping, ref context);
         if (isDown && missingMs >= MaxDownMs)
-            return Verdict.Refuse(Errors.GroupDown(group), context.Spec.Role);
+            return Refuse(Errors.GroupDown(group), ref context);
 
         // A client that is blocked anyway outlasts a slow election.
         var isPatient = context.Session.Waiting is BlockedClient { IsBlocked: true } client
             && client.DeadlineMs > replica.ElapsedMs;
         return missingMs >= replica.Administration.Settings.ForwardTimeoutMs && !isPatient
-            ? RefuseWithoutLeader(ref context)
+            ? Refuse(Errors.NoLeader, ref context)
             : Wait(ref context);
     }
 
     /// <summary>Reacts to a request that has not run a command. Null if that may be admitted again now.</summary>
     public Verdict? AfterBounce(SessionHandle handle, ref CommandContext context)
     {
-        var (session, nowMs, node) = (context.Session, _groups.RunningMs, handle.Link.Node);
+        var (session, nowMs, node, group) = (context.Session, _groups.RunningMs, handle.Link.Node, handle.Link.Group);
         var count = nowMs - session.Bounces.LastMs > ForgetAfterMs ? 1 : session.Bounces.Count + 1;
-        var needsLeader = handle.Outcome is RunOutcome.NeedsLeader or RunOutcome.Overdue;
+        var needsLeader = handle.Outcome == RunOutcome.NeedsLeader;
         session.Bounces = count > MaxRetries ? default : new(count, nowMs);
-        if (count > MaxRetries || handle.Outcome == RunOutcome.Overdue
+        if (handle.Outcome == RunOutcome.Overdue
             || handle is { Outcome: RunOutcome.Unreached, Target: Target.Leader, Link.Link.IsStalled: true })
-        {
-            return needsLeader || handle.Outcome == RunOutcome.Unreached
-                ? RefuseWithoutLeader(ref context)
-                : Verdict.Refuse(Errors.SlotMoving, context.Spec.Role);
-        }
+            return Refuse(handle.Target == Target.Leader ? Errors.NoLeader : Errors.GroupDown(group), ref context);
+        if (count > MaxRetries)
+            return Refuse(needsLeader ? Errors.NoLeader : Errors.SlotMoving, ref context);
 
         session.DeletesOnLeader |= needsLeader && context.Spec.DeletesKeys;
         var epoch = handle.Outcome >= RunOutcome.Lost ? _groups.Map.Epoch : handle.Epoch;
@@ -88,7 +86,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
             _groups.OfferMap(node);
 
         // The retry must follow the offer, which leaves with this turn.
-        var isOutdated = epoch > _groups.Map.Epoch || (needsLeader && nodes.LeaderOf(handle.Link.Group) == node);
+        var isOutdated = epoch > _groups.Map.Epoch || (needsLeader && nodes.LeaderOf(group) == node);
         return isOutdated || count > QuickRetries ? Wait(ref context) : null;
     }
 
@@ -113,13 +111,19 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         _waiting.Clear();
     }
 
-    // Clients know NOLEADER as the reply to EXEC, without EXECABORT.
-    private Verdict RefuseWithoutLeader(ref CommandContext context)
+    private Verdict Refuse(string error, ref CommandContext context)
     {
+        // A client that has not read this error must not commit its transaction unguarded.
+        if (context.Spec.Has(CommandFlags.Watches))
+            (context.Session.Watch ??= new Watch()).IsBroken = true;
+        if (error != Errors.NoLeader)
+            return Verdict.Refuse(error, context.Spec.Role);
+
+        // Clients know NOLEADER as the reply to EXEC, without EXECABORT.
         replica.Leadership.Forwards.Failed++;
         if (context.Spec.Role == TransactionRole.Executes)
             context.Connections.Discard(context.Session);
-        return Verdict.Refuse(Errors.NoLeader);
+        return Verdict.Refuse(error);
     }
 
     private Verdict Wait(ref CommandContext context)

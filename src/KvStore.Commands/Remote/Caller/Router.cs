@@ -137,7 +137,7 @@ internal sealed class Router(
             return retries.AwaitNode(group, target, ref context);
 
         // A watch on this node does not see all writes on that one.
-        if (spec.Role == TransactionRole.Executes && session.Watch is { Keys.Count: > 0 })
+        if (spec.Role == TransactionRole.Executes && session.Watch is { Keys.Count: > 0 } or { IsBroken: true })
         {
             context.Connections.Discard(session);
             context.Reply.NullArray();

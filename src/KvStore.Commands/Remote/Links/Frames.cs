@@ -49,7 +49,7 @@ internal enum RunOutcome : byte
     /// <summary>The callee is loading or stopping.</summary>
     Closed,
 
-    /// <summary>The callee did not become active as the leader, or get the caller's writes, in time.</summary>
+    /// <summary>One end waited too long for the other's writes, or the callee for its lease or its role.</summary>
     Overdue,
 
     /// <summary>The last reply is an error that stands for all remaining commands. The session has ended.</summary>

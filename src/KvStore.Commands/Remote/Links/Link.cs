@@ -98,7 +98,8 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     }
 
     /// <summary>Takes in a segment, and hands over the frames that it completes. They stay valid.</summary>
-    /// <exception cref="FormatException">The segment is malformed, and the link must be ended.</exception>
+    /// <param name="segment">The segment. A malformed one stalls the link, so that it ends after its lease.</param>
+    /// <param name="deliver">Takes a frame, or throws <see cref="FormatException"/>.</param>
     public void Receive(LinkSegment segment, Action<ReadOnlyMemory<byte>> deliver)
     {
         if (IsStalled)
@@ -117,16 +118,13 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
             return;
         _received++;
         _bytesToAcknowledge += segment.Bytes.Length;
-        for (var from = new ByteReader(segment.Bytes, "segment of a link"); !from.IsEmpty;)
+        try
         {
-            var (isLast, frame) = (from.Flag(), from.Block());
-            if (!isLast || _partial is not null)
-                (_partial ??= new ByteWriter(InitialBytes)).Rest(frame.Span);
-            if (!isLast)
-                continue;
-            if (_partial is not null)
-                (frame, _partial) = (_partial.ToArray(), null);
-            deliver(frame);
+            Unpack(segment.Bytes, deliver);
+        }
+        catch (FormatException)
+        {
+            _unacknowledgedMs = MaxStalledMs;
         }
     }
 
@@ -152,6 +150,21 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
 
         if (_owesAcknowledgement || _idleMs >= HeartbeatMs)
             Send(number: 0, []);
+    }
+
+    private void Unpack(ReadOnlyMemory<byte> bytes, Action<ReadOnlyMemory<byte>> deliver)
+    {
+        for (var from = new ByteReader(bytes, "segment of a link"); !from.IsEmpty;)
+        {
+            var (isLast, frame) = (from.Flag(), from.Block());
+            if (!isLast || _partial is not null)
+                (_partial ??= new ByteWriter(InitialBytes)).Rest(frame.Span);
+            if (!isLast)
+                continue;
+            if (_partial is not null)
+                (frame, _partial) = (_partial.ToArray(), null);
+            deliver(frame);
+        }
     }
 
     private void Seal()

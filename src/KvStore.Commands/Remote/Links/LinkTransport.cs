@@ -112,20 +112,12 @@ internal sealed class LinkTransport(Replica replica)
             Send(new LinkReset(message.Address.Reversed()));
     }
 
-    /// <summary>Hands a message to its link. False if the link must end, as reset or malformed.</summary>
+    /// <summary>Hands a message to its link. False if the other end has reset the link.</summary>
     public bool TryDeliver(LinkMessage message, Link link, Action<ReadOnlyMemory<byte>> deliver)
     {
         if (message is not LinkSegment segment)
             return false;
-        try
-        {
-            link.Receive(segment, deliver);
-        }
-        catch (FormatException)
-        {
-            return false;
-        }
-
+        link.Receive(segment, deliver);
         if (link.NeedsFlush)
             FlushLater(link);
         return true;
