@@ -14,7 +14,7 @@ namespace KvStore.Simulator.Faults;
 internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
 {
     // The machines that have all of their data, running or not, and the replica that each stores.
-    private readonly Dictionary<Machine, ReplicaId> _intact = [];
+    private readonly Dictionary<Machine, (ReplicaId Id, ulong Generation)> _intact = [];
     private readonly HashSet<ReplicaId> _destroyed = [];
     private Machine? _damaged;
     private bool _hasFormed;
@@ -40,9 +40,9 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
         foreach (var machine in cluster.Running.Where(static m => m.Process!.HasRecovered))
         {
             var replica = machine.Process!.Replica!;
-            if (IsIntact(machine, replica))
-                _intact[machine] = replica.Status.ReplicaId;
-            else if (_intact.GetValueOrDefault(machine) != replica.Status.ReplicaId)
+            if (IsIntact(machine, replica) && !HasAnotherDatabase(machine, replica))
+                _intact[machine] = (replica.Status.ReplicaId, replica.Status.Registry.Generation);
+            else if (_intact.GetValueOrDefault(machine).Id != replica.Status.ReplicaId)
                 _intact.Remove(machine);
         }
         if (_damaged is not null && (_intact.ContainsKey(_damaged) || !_damaged.IsWanted))
@@ -87,6 +87,11 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
         && !machine.Process!.IsLeaving
         && machine.Disk?.Damage.Any() != true;
 
+    // A node that has lost its data and founded a database of its own serves, but has none of its group's data.
+    private bool HasAnotherDatabase(Machine machine, Replica replica) => MachinesOf(machine.Group).Any(
+        m => m != machine && _intact.TryGetValue(m, out var held)
+            && held.Generation != replica.Status.Registry.Generation);
+
     // Accepted damage may also take the record of an identity that the folder had taken on.
     private bool IsGone(RegisteredView replica) => _destroyed.Contains(replica.ReplicaId) || cluster.Running.Any(
         m => m.Name == replica.Name && m.Process!.Replica is { Ready: true } own
@@ -100,11 +105,11 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
         var others = MachinesOf(machine.Group).Where(m => m != machine).ToList();
         if (others.Count < plan.GroupSize - 1 || !others.TrueForAll(_intact.ContainsKey))
             return false;
-        var kept = _intact.Where(held => held.Key != machine).Select(static held => held.Value).ToHashSet();
+        var kept = _intact.Where(held => held.Key != machine).Select(static held => held.Value.Id).ToHashSet();
         kept.RemoveWhere(id => Replicas.Any(r => r.Status.Registry.Find(id) is { Forgotten: true }));
         var peers = others.Select(static m => m.Process!.LastReplica).OfType<Replica>().ToList();
         return peers.Count == others.Count
-            && others.TrueForAll(m => kept.Contains(_intact[m]))
+            && others.TrueForAll(m => kept.Contains(_intact[m].Id))
             && peers.TrueForAll(peer => KeepsMap(peer, kept) && KeepsQuorum(peer, kept));
     }
 

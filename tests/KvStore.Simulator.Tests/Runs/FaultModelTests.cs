@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runs;
 
@@ -30,5 +31,30 @@ public sealed class FaultModelTests
         result.Violation.ShouldBeNull();
         result.Coverage.Of("fault Replace").ShouldBe(replaced);
         result.GotEveryCheck.ShouldBe(!hasDisasters);
+    }
+
+    [Fact]
+    public void No_machine_joins_one_that_has_founded_another_database_without_its_data()
+    {
+        var calm = CalmPlan.Of(PlanGenerator.Draw(1));
+        var emptied = new Fault(
+            TimeSpan.FromSeconds(6), FaultKind.ReplaceAndStartFirst, 0, 0, TimeSpan.FromSeconds(20), 0);
+        var result = Simulation.Run(calm with
+        {
+            IsCalm = false,
+            Nodes = 3,
+            Skews = new TimeSpan[3],
+            Durability = new() { Folder = "data" },
+            Replica = new() { LeastVoters = 3 },
+            Workload = calm.Workload with
+            {
+                Clients = 1, Think = TimeSpan.FromSeconds(1), OneNode = false, Level = ConsistencyLevel.Quorum,
+            },
+            Faulty = TimeSpan.FromSeconds(12),
+            Schedule = [emptied, emptied with { At = TimeSpan.FromSeconds(10), Kind = FaultKind.Join }],
+        });
+
+        (result.Coverage.Of("fault ReplaceAndStartFirst"), result.Coverage.Of("fault Join")).ShouldBe((1, 0));
+        result.Violation.ShouldBeNull();
     }
 }
