@@ -64,7 +64,7 @@ public sealed class ConnectionStateTests : RoutingSpec
         TestClient[] readers = [Groups.Connect("g2-1"), Groups.Connect("g2-1")];
         foreach (var reader in readers)
             reader.Resp("HELLO 3", "CLIENT TRACKING ON", $"GET {Near}");
-        Client.Resp("HELLO 3", "CLIENT TRACKING ON");
+        Client.Resp("HELLO 3", $"INCR {{{Near}}}linked", "CLIENT TRACKING ON");
         Client.Resp($"EVAL PING 1 {Groups.KeysOf("g1", 2)[1]}").ShouldContain("PONG");
         string.Concat(readers.Select(static reader => reader.TakePushes())).ShouldEndWith(Near);
     }

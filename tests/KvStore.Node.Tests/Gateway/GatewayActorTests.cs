@@ -118,6 +118,15 @@ public sealed class GatewayActorTests : NodeSpec
             _gone = gone;
             var replica = new Replica(new ReplicaSettings(), new(7), hashSeed: 7, member: "one");
             replica.Advance(1_000_000);
+
+            // WATCH runs on the leader.
+            replica.MemberUp(replica.Member);
+            for (var ticks = 1; ticks <= 100 && !replica.Leadership.IsLeading; ticks++)
+            {
+                replica.Advance(1_000_000 + (100 * ticks));
+                replica.Tick();
+            }
+
             var shown = new ReplicaViews(replica);
             var views = new CommandViews
             {
