@@ -74,4 +74,7 @@ internal sealed record DiskFaults
     /// succeeds, and what was not synced before the failure is lost with the power, unless it was written again.
     /// </summary>
     public bool ForgetsFailedSyncs { get; init; } = true;
+
+    /// <summary>Compares with <see cref="None"/> by value. A record compares its lists by reference.</summary>
+    public bool IsNone() => Losses.SequenceEqual(None.Losses) && this with { Losses = None.Losses } == None;
 }

@@ -66,7 +66,7 @@ internal static class LeaderPlan
     /// <summary>Whether the leader's failures are the only faults, so that each failover must be quick.</summary>
     public static bool HasFailoversOnly(RunPlan plan) =>
         plan.Links == Network.LinkFaults.None
-        && plan.Disks == DiskFaults.None
+        && plan.Disks.IsNone()
         && plan.Schedule.All(static fault => fault.Kind == FaultKind.FailOver);
 
     /// <summary>The operations of a calm run: the leader is moved, and nodes are restarted one at a time.</summary>

@@ -53,7 +53,7 @@ internal sealed record Simplification(string Name, Func<RunPlan, RunPlan?> Apply
             "messages out of order",
             static plan => plan.Links.Reordering > 0 ? plan with { Links = plan.Links with { Reordering = 0 } } : null),
         new("logs", static plan => plan.Durability is not null ? plan with { Durability = null } : null),
-        new("disk faults", static plan => plan.Disks != DiskFaults.None ? plan with { Disks = DiskFaults.None } : null),
+        new("disk faults", static plan => !plan.Disks.IsNone() ? plan with { Disks = DiskFaults.None } : null),
         new(
             "clocks that are wrong",
             static plan => plan.Skews.Any(static s => s != TimeSpan.Zero)

@@ -54,6 +54,24 @@ public sealed class LinkTests
         inFlight.Select(static segment => segment.Bytes.Length).ShouldBe(Enumerable.Repeat(SegmentBytes, 16));
     }
 
+    [Fact]
+    public void A_lost_segment_is_repeated_with_the_next_tick_once_a_silent_peer_is_heard_again()
+    {
+        List<LinkSegment> inFlight = [];
+        var link = Open(Address, inFlight);
+        link.Write("frame"u8);
+        link.Flush();
+        for (var tick = 0; tick < 20; tick++)
+            link.Tick(100);
+        inFlight.Clear();
+
+        var heartbeat = new LinkSegment(Address.Reversed(), Number: 0, Acknowledged: 0, CalleeMs: 1, Bytes: default);
+        link.Receive(heartbeat, static _ => { });
+        link.Tick(100);
+
+        inFlight.ShouldContain(static segment => segment.Number == 1);
+    }
+
     private static Link Open(LinkAddress address, List<LinkSegment> inFlight) =>
         new(address, SegmentBytes, static () => 1, message => inFlight.Add((LinkSegment)message));
 

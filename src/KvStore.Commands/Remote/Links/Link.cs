@@ -104,6 +104,10 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     {
         if (IsStalled)
             return;
+
+        // The network is whole again, so the backoff is over.
+        if (SilentMs >= 2 * HeartbeatMs)
+            _repeatAfterMs = FirstRepeatMs;
         SilentMs = 0;
         Lease.Receive(segment.CalleeMs);
         while (_acknowledged < segment.Acknowledged && _inFlight.TryDequeue(out var arrived))
