@@ -24,6 +24,7 @@ public sealed class StalledPeerTests
         await using var stalled = await NodeUnderTest.StartAsync("n2", seeds: [writer.Remoting], more: NoDowning);
         await stalled.WaitUntilReadyAsync(members: 2);
         await writer.WaitUntilWritableAsync();
+        await WaitUntilSubscribedAsync(writer, stalled);
         await using var client = new KvClient($"127.0.0.1:{writer.GatewayPort}");
 
         // First the transport's queue fills. Once that connection has timed out, Akka's writer waits for the next.
@@ -61,6 +62,17 @@ public sealed class StalledPeerTests
         accusations.ShouldNotBeEmpty();
         accusations.ShouldAllBe(line => line.Contains(paused.Remoting, StringComparison.Ordinal));
     }
+
+    // A subscription spreads by gossip after the join. Until then nothing is published to the peer, which gets its
+    // writes by asking for them.
+    private static Task WaitUntilSubscribedAsync(NodeUnderTest writer, NodeUnderTest peer) => Eventually.AreTrueAsync(
+        async () =>
+        {
+            var requested = (await peer.InfoAsync())["refills_requested"];
+            return await writer.AskAllAsync(["SET probe 1", "WAIT 1 0"]) is [_, "1"]
+                && (await peer.InfoAsync())["refills_requested"] == requested;
+        },
+        () => $"{peer.Name} gets no published writes:\n{peer.Output}");
 
     private static async Task OverwriteAsync(KvClient client, char filler)
     {
