@@ -45,7 +45,7 @@ public sealed class Groups
         _outbox = new(_context);
         _users = new(_context, lifecycle, registrations, users, _directory, _store);
         _intake = new(_context, lifecycle, registrations, peers, parts.Contents, _directory, _store, _users, _outbox);
-        _acceptor = new(_context, lifecycle, _store, _outbox);
+        _acceptor = new(_context, lifecycle, registrations, _store, _outbox);
         _proposer = new(_context, registrations, _store, _outbox);
         _rebalancer = new(_context, registrations, _proposer);
         _mover = new(lifecycle, parts);

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Core.Replication.Sharding;
@@ -6,7 +7,8 @@ namespace KvStore.Core.Replication.Sharding;
 /// <summary>
 /// The acceptor of Paxos for the next slot map. It answers with its whole vote, once that is on disk.
 /// </summary>
-internal sealed class MapAcceptor(ReplicaContext context, Lifecycle lifecycle, MapStore store, GroupOutbox outbox)
+internal sealed class MapAcceptor(
+    ReplicaContext context, Lifecycle lifecycle, Registrations registrations, MapStore store, GroupOutbox outbox)
 {
     // Bounded by the replicas of the group that believe that they lead it.
     private readonly HashSet<IncarnationId> _proposers = [];
@@ -22,7 +24,8 @@ internal sealed class MapAcceptor(ReplicaContext context, Lifecycle lifecycle, M
             outbox.Send(proposer, new MapUpdate(context.Identity.Incarnation, map));
             return;
         }
-        if (proposal.Epoch != map.Epoch + 1 || proposal.Lineage != map.Lineage)
+        if (proposal.Epoch != map.Epoch + 1 || proposal.Lineage != map.Lineage
+            || store.IsForeign(proposal.Value, registrations.Registry))
             return;
         var vote = store.Vote.Epoch == proposal.Epoch ? store.Vote : MapVote.None with { Epoch = proposal.Epoch };
         if (proposal.Ballot >= vote.Promised && proposal.Value is not null && proposal.Ballot != vote.Accepted)

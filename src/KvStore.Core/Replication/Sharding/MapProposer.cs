@@ -40,11 +40,15 @@ internal sealed class MapProposer(
         _isOutbid |= answer.Vote.Promised > _proposal.Ballot;
         if (answer.HasLostVotes && registrations.Registry.Find(answer.Acceptor) is not null)
             _damaged.Add(answer.Acceptor);
+        // The acceptor may have voted in a database that it has left since.
+        var vote = store.IsForeign(answer.Vote.Value, registrations.Registry)
+            ? MapVote.None with { Epoch = answer.Vote.Epoch, Promised = answer.Vote.Promised }
+            : answer.Vote;
         // A late promise must not replace the same acceptor's acceptance.
         if (answer.Vote.Promised == _proposal.Ballot
             && registrations.Registry.Find(answer.Acceptor) is not null
             && _votes.GetValueOrDefault(answer.Acceptor)?.Accepted != _proposal.Ballot)
-            _votes[answer.Acceptor] = answer.Vote;
+            _votes[answer.Acceptor] = vote;
     }
 
     /// <summary>Takes the next step towards a decision on the next epoch.</summary>
@@ -70,7 +74,7 @@ internal sealed class MapProposer(
         else if (_proposal.Value is { } value)
         {
             if (HasQuorum(vote => vote.Accepted == _proposal.Ballot))
-                outbox.SendToAllGroups(new MapUpdate(context.Identity.Incarnation, value));
+                Announce(value);
             else
                 RepeatIfDue(_proposal);
         }
@@ -104,6 +108,13 @@ internal sealed class MapProposer(
         return _isMapNewest && acceptors.Length > 0 && Array.TrueForAll(acceptors, Agrees);
 
         bool Agrees(ReplicaId acceptor) => _votes.TryGetValue(acceptor, out var vote) && agrees(vote);
+    }
+
+    // Once for each round of answers, so that the turn ends even if this replica does not adopt the map.
+    private void Announce(SlotMap decided)
+    {
+        _votes.Clear();
+        outbox.SendToAllGroups(new MapUpdate(context.Identity.Incarnation, decided));
     }
 
     private void RepeatIfDue(MapProposal proposal)

@@ -42,6 +42,13 @@ internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents co
 
     private SlotMapItem Stored => new(Map, HasLostVotes ? Vote with { Epoch = LostVotesMark } : Vote);
 
+    /// <summary>
+    /// Whether a proposed map is the first one of another database. Its proposal does not show that, since no database
+    /// has a lineage before its first map.
+    /// </summary>
+    public bool IsForeign(SlotMap? proposed, ReplicaRegistry registry) =>
+        proposed is not null && Map.Lineage == 0 && proposed.Lineage != registry.Generation;
+
     public void Adopt(SlotMap map)
     {
         CorruptStateException.ThrowUnless(
