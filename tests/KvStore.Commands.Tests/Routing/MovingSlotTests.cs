@@ -112,6 +112,20 @@ public sealed class MovingSlotTests : RoutingSpec
     }
 
     [Fact]
+    public void A_watched_key_may_move_to_a_group_where_an_earlier_watch_has_ended_unseen()
+    {
+        Client.Lines($"WATCH {Far}", "UNWATCH").ShouldBe("OK OK");
+        Client.Lines($"WATCH {Near}").ShouldBe("OK");
+        var map = Groups.Cluster.Map;
+        GroupSlots[] swapped =
+            [map["g1"] with { Target = map["g2"].Owned }, map["g2"] with { Target = map["g1"].Owned }];
+        Groups.Net.Turn(Groups["g1-1"].Replica, r => r.Groups.RequestPlan(map.Plan.Number + 1, swapped, 0));
+        Groups.RunUntil(() => Groups.Cluster.Map["g2"].Owned == map["g1"].Owned && Groups.Cluster.IsAtRest);
+
+        Client.Lines("MULTI", $"SET {Near} 1", "EXEC").ShouldBe("OK QUEUED (nil)");
+    }
+
+    [Fact]
     public void FLUSHALL_during_a_move_deletes_key_by_key()
     {
         Client.Lines($"MSET {Near} 1 {Far} 1");

@@ -113,10 +113,12 @@ public sealed class RemoteSession : IRemoteSession
     {
         (Request, Session.IsGone) = (request, false);
 
-        // A watch that began in another session, or has ended here, has missed changes.
-        if (request.Watch == 0)
+        // A watch that began in another session, or has ended here, has missed changes. The keys that this session
+        // has may be those of an earlier watch, and must not count as slots of the transaction.
+        var isBroken = request.Watch != _watchNumber || Session.Watch is null;
+        if (request.Watch == 0 || isBroken)
             _connections.Unwatch(Session);
-        else if (request.Watch != _watchNumber || Session.Watch is null)
+        if (request.Watch != 0 && isBroken)
             (Session.Watch ??= new Watch()).IsBroken = true;
     }
 
