@@ -105,8 +105,17 @@ internal sealed class Backfills(ReplicaContext context, Lifecycle lifecycle, Pee
                 && peer.Vector[origin].Number > progress.Applied)
                 candidates.Add(peer.Replica);
         }
+        if (candidates.Count == 0)
+            candidates.AddRange(ReturningDonors(origin, progress));
         return candidates.Count == 0 ? IncarnationId.None : candidates[attempts % candidates.Count];
     }
+
+    // After a partition, commands go to the leader as soon as it is heard, and wait for these mutations. The failure
+    // detector takes seconds longer. These peers come last, because they may not hear this replica.
+    private IEnumerable<IncarnationId> ReturningDonors(IncarnationId origin, OriginProgress progress) => peers.All
+        .Where(peer => !peers.IsReachable(peer) && context.ElapsedMs - peer.HeardMs < context.Settings.LeaderTimeoutMs)
+        .Where(peer => peer.Replica == origin || (peer.Ready && peer.Vector[origin].Number > progress.Applied))
+        .Select(static peer => peer.Replica);
 
     private sealed class Backfill
     {

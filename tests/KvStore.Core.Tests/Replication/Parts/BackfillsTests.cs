@@ -58,6 +58,7 @@ public sealed class BackfillsTests
     public void Who_is_out_of_reach_or_loads_or_holds_no_more_is_not_asked()
     {
         _bench.Peers.MemberUnreachable("n2#2");
+        _bench.Pass(2_000);
         _bench.Hear(PartBench.StatusOf(3, All) with { Ready = false });
         _bench.Hear(PartBench.StatusOf(4, PartBench.VectorOf(2, 1, 10)));
         _backfills.RequestAll();
@@ -65,6 +66,21 @@ public sealed class BackfillsTests
         _bench.Hear(PartBench.StatusOf(4, All));
         _backfills.RequestAll();
         AskedName().ShouldBe("n4");
+    }
+
+    [Fact]
+    public void An_unreachable_peer_that_is_heard_is_asked_only_if_there_is_no_other()
+    {
+        _bench.Peers.MemberUnreachable("n2#2");
+        _backfills.RequestAll();
+        AskedName().ShouldBe("n3");
+
+        _bench.Pass(2_000);
+        _bench.Hear(PartBench.StatusOf(2, All));
+        foreach (var member in (string[])["n2#2", "n3#3", "n4#4"])
+            _bench.Peers.MemberUnreachable(member);
+        _backfills.RequestAll();
+        AskedName().ShouldBe("n2");
     }
 
     [Fact]
