@@ -30,6 +30,7 @@ internal sealed class Election(
     // What each peer had applied when it first followed the current claim.
     private readonly Dictionary<IncarnationId, VersionVector> _targets = [];
     private long _lastTickMs;
+    private long _resumedAtMs;
     private long _claims;
     private long _claimedAtMs = -1;
 
@@ -75,6 +76,8 @@ internal sealed class Election(
         var hasPaused = HasPaused;
         RunningMs += Math.Min(context.ElapsedMs - _lastTickMs, MaxTickMs);
         _lastTickMs = context.ElapsedMs;
+        if (hasPaused)
+            _resumedAtMs = context.ElapsedMs;
         if (hasPaused && IsClaiming)
             Claim();
         Update();
@@ -163,7 +166,7 @@ internal sealed class Election(
     {
         var waitedMs = RunningMs - _sinceMs;
         var hasHeardAll = Live.All(peer => _targets.ContainsKey(peer.Replica))
-            && peers.Members.All(m => !m.Value.Reachable || peers.All.Any(peer => peer.Member == m.Key));
+            && peers.Members.All(m => !MayBeAlive(m.Value) || peers.All.Any(peer => peer.Member == m.Key));
         var missing = _targets.Where(t => IsAlive(peers.Find(t.Key)) && !causality.Covers(t.Value)).ToList();
         foreach (var (_, target) in missing)
             causality.Fetch(target);
@@ -177,6 +180,10 @@ internal sealed class Election(
             && (missing.Count == 0 || waitedMs >= context.Settings.SilenceMs))
             Report(View with { IsActive = true });
     }
+
+    // A member that has never been heard counts as dead after the same silence as a peer.
+    private bool MayBeAlive(OtherMember member) =>
+        member.Reachable && context.ElapsedMs - Math.Max(member.SinceMs, _resumedAtMs) < TimeoutMs;
 
     private void Claim()
     {

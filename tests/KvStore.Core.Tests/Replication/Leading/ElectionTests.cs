@@ -235,6 +235,50 @@ public sealed class ElectionTests : IDisposable
         _n2.Leadership.LeaderName.ShouldBe("n1");
     }
 
+    [Fact]
+    public void A_new_leader_does_not_wait_for_a_member_that_has_been_silent_since_long_before()
+    {
+        _cluster.Turn(_n2, static r => r.MemberUp("silent"));
+        _cluster.Run(1_000);
+        _cluster.Crash(_n1);
+        _cluster.Run(2_200);
+
+        Leaders().ShouldBe([_n2]);
+    }
+
+    [Fact]
+    public void A_leader_that_was_paused_waits_for_a_member_that_it_had_no_time_to_hear()
+    {
+        _cluster.Kill(_n2);
+        _cluster.Kill(_n3);
+        _cluster.Turn(_n1, static r => r.MemberUp("new"));
+        RunWithout(_n1, 3_000);
+        _cluster.Run(1_500);
+        Leaders().ShouldBeEmpty();
+
+        _cluster.Run(1_000);
+        Leaders().ShouldBe([_n1]);
+    }
+
+    [Fact]
+    public void A_leader_and_a_follower_that_returns_exchange_their_writes_before_membership_notices_it()
+    {
+        CutOff(_n1);
+        foreach (var other in (Replica[])[_n2, _n3])
+        {
+            _cluster.Turn(other, r => r.MemberUnreachable(_n1.Member));
+            _cluster.Turn(_n1, r => r.MemberUnreachable(other.Member));
+        }
+        _cluster.Run(3_000);
+        _cluster.Turn(_n1, static r => ReplicaCluster.Set(r, "a", "1"));
+        _cluster.Turn(_n2, static r => ReplicaCluster.Set(r, "b", "2"));
+        _cluster.Loses = static (_, _, _) => false;
+        _cluster.Run(1_000);
+
+        Leaders().ShouldBe([_n2]);
+        (ReplicaCluster.Get(_n2, "a"), ReplicaCluster.Get(_n1, "b")).ShouldBe(("1", "2"));
+    }
+
     private Replica Start()
     {
         var replica = _cluster.Start();
