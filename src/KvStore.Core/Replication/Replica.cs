@@ -241,7 +241,8 @@ public sealed partial class Replica : IDisposable
         _scheduler.StartDue();
         _collector.Collect();
         // After a restart, renewals may be later in the log, or among the mutations that are yet to be fetched.
-        if (Data.SweepsExpired && (Ready || !(_lifecycle.IsRecovering || _lifecycle.IsComplete)))
+        // And until a transfer runs, no peer may have corrected the time.
+        if (Data.SweepsExpired && (Ready || (!_lifecycle.IsComplete && _receiver.IsTransferring)))
             _contents.Expiry.ExpireDue();
         _scheduler.CheckSuspects();
         _contents.Reclaim();

@@ -44,6 +44,25 @@ public sealed class EarlyExpiryTests : IDisposable
         (wrong.Status.ClockFault, Visible(wrong)).ShouldBe((null, Entries));
     }
 
+    [Fact]
+    public void With_half_a_transfer_it_expires_nothing_before_it_hears_a_peer()
+    {
+        var joiner = _cluster.StartUnseen();
+        _cluster.Receives = (replica, message) =>
+        {
+            if (message is not TransferChunk || joiner.Data.EntryCount == 0)
+                replica.Receive(message);
+        };
+        _cluster.Join(joiner);
+        _cluster.Run(1_000);
+
+        var wrong = Restart(joiner, AheadMs);
+        _cluster.Run(1_000);
+
+        wrong.Data.EntryCount.ShouldBePositive();
+        (wrong.Status.IsComplete, wrong.Status.Counters.Expired).ShouldBe((false, 0));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
