@@ -20,10 +20,10 @@ internal sealed class ObservedRun : IDisposable
     // Found in the middle of an actor's turn, whose supervisor takes it for the actor's own failure.
     private InvariantViolationException? _found;
 
-    public ObservedRun()
+    public ObservedRun(bool isCalm = false)
     {
         var plan = PlanGenerator.Draw(1) with { Nodes = 1, Durability = null, Schedule = [], Skews = [TimeSpan.Zero] };
-        plan = plan with { Workload = plan.Workload with { OneNode = true } };
+        plan = plan with { IsCalm = isCalm, Workload = plan.Workload with { OneNode = true } };
         SynchronizationContext.SetSynchronizationContext(new QueueContext(_queue));
         var trace = new Trace(_queue, output: null);
         _cluster = new SimulatedCluster(plan, new Streams(plan.Seed), _queue, trace);

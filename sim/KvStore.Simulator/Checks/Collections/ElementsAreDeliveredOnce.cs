@@ -9,11 +9,17 @@ namespace KvStore.Simulator.Checks.Collections;
 /// <summary>
 /// Under all faults, an element is stored and delivered only if a client pushed it to that key, a push runs once, and
 /// no two elements share a list position or a stream entry's name. An element that is pushed in a
-/// <see cref="StablePeriod"/> is not delivered twice in it. It also fills <see cref="RunView.Elements"/>.
+/// <see cref="StablePeriod"/> is not delivered twice in it. Consumer groups of one name that different leaders created
+/// count separately, because the later one replaces the other whenever it merges in. It also fills
+/// <see cref="RunView.Elements"/>.
 /// </summary>
 internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
 {
-    private readonly Dictionary<(string Key, string Element), ClientOperation> _delivered = [];
+    // The generation is that of the consumer group, and 0 for a pop.
+    private readonly Dictionary<(string Key, string Element), List<(UInt128 Generation, ClientOperation By)>>
+        _delivered = [];
+
+    private readonly Dictionary<(string Key, string Id, string Consumer), UInt128> _pendingIn = [];
 
     public override string Name => "elements are delivered once";
 
@@ -21,6 +27,11 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written)
     {
+        if (written.Kind == RecordKind.Value && GroupMember.PendingIdOf(written) is { } id)
+        {
+            var (consumer, generation) = GroupMember.OwnerOf(written);
+            _pendingIn[(Covering.KeyOf(written.Key), id, consumer)] = generation;
+        }
         var earlier = View.Elements.At(written.Key);
         if (written.Kind == RecordKind.Deleted && earlier is not null)
             earlier.RemovedAt ??= View.Now;
@@ -49,15 +60,38 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
             var pusher = CheckPushed(key, ValueText.LastNumber(element) ?? 0, operation);
             if (!ElementCalls.Pushed(pusher).Contains(element))
                 Fail($"{operation} has a damaged element of {pusher}");
-            if (!_delivered.TryAdd((key, element), operation)
+            if (NoteDelivery(key, element, operation) is { } earlier
                 && View.Periods.Current is { } period
                 && pusher.Call >= period.From)
-                Fail($"an element was delivered twice: {_delivered[(key, element)]} and {operation}");
+                Fail($"an element was delivered twice: {earlier} and {operation}");
             Checked();
         }
     }
 
     public override void AtEnd() => Excuse(View.Forks.Cause);
+
+    // Returns the earlier delivery that this one repeats, if any.
+    private ClientOperation? NoteDelivery(string key, string element, ClientOperation operation)
+    {
+        var generation = GenerationOf(key, element, operation);
+        if (!_delivered.TryGetValue((key, element), out var deliveries))
+            _delivered[(key, element)] = deliveries = [];
+        var repeated = deliveries.Find(d => d.Generation == generation || HasCreatedGroup(key, d.By.Return)).By;
+        deliveries.Add((generation, operation));
+        return repeated;
+    }
+
+    private UInt128 GenerationOf(string key, string element, ClientOperation operation)
+    {
+        if (operation.Arguments is not ["XREADGROUP", .., var consumer, "COUNT", _, "STREAMS", _, _])
+            return 0;
+        var entry = operation.Reply!.Items[0].Items[1].Items.First(e => ElementCalls.ElementOf(e) == element);
+        return _pendingIn.GetValueOrDefault((key, entry.Items[0].ToString(), consumer));
+    }
+
+    // A leader that has the group must refuse that, so it explains no second generation.
+    private bool HasCreatedGroup(string key, TimeSpan? since) => View.History.Operations.Any(
+        o => o is { Arguments: ["XGROUP", "CREATE", var of, ..], Outcome: Outcome.Ok } && of == key && o.Call > since);
 
     private ClientOperation CheckPushed(string key, long element, object where)
     {
