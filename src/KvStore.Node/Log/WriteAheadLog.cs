@@ -20,7 +20,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// How often the log is synced under <see cref="FsyncPolicy.Never"/> while there are tombstones, which are
+    /// How often the log is synced under <see cref="FsyncPolicy.Never"/> while any replica has tombstones, which are
     /// collected only once they are on every disk.
     /// </summary>
     private static readonly TimeSpan CollectionInterval = TimeSpan.FromSeconds(10);
@@ -182,7 +182,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
             FsyncPolicy.Interval => time.GetElapsedTime(_lastSyncAt) >= settings.FsyncInterval,
             // Only the claim of the last sync is missing. Under Never, no write may cause a sync.
             _ when _synced == writer.ItemsWritten => time.GetElapsedTime(_lastSyncAt) >= settings.FsyncInterval,
-            _ => replica.Data.Tombstones > 0 && time.GetElapsedTime(_lastSyncAt) >= CollectionInterval,
+            _ => time.GetElapsedTime(_lastSyncAt) >= CollectionInterval && replica.Persistence.CollectionAwaitsSync,
         };
     }
 

@@ -39,6 +39,7 @@ internal static class StatusFormats
         to.Int64(status.Entries);
         to.Vector(status.Applied);
         to.Flag(status.Complete);
+        to.Flag(status.HasTombstones);
         to.UInt64(status.ReplicaId.Value);
         to.Vector(status.Synced);
         to.Vector(status.Collected);
@@ -66,6 +67,7 @@ internal static class StatusFormats
         new(from.Incarnation(), from.Text(), from.Text(), from.Flag(), from.Number(), from.Vector())
         {
             Complete = from.Flag(),
+            HasTombstones = from.Flag(),
             ReplicaId = new ReplicaId(from.UInt64()),
             Synced = from.Vector(),
             Collected = from.Vector(),

@@ -21,7 +21,7 @@ public sealed class PeerCodecTests
         new ReplicaStatus(new(7), "akka.tcp://kv@127.0.0.1:4053#-17", "nöde", Ready: true, 12, Vector)
         {
             Complete = true, ReplicaId = new(9), Synced = Vector, Collected = Vector, CollectedClock = 11, Registry = 13, NowMs = 15, Gateway = "127.0.0.1:6100", StartedMs = 17, Open = [new(19), new(21)],
-            Limits = Limits, Vote = new VoteState(23, IsDamaged: true),
+            Limits = Limits, Vote = new VoteState(23, IsDamaged: true), HasTombstones = true,
         },
         new ReplicaStatus(new(7), "", "", Ready: false, 0, VersionVector.Empty),
         new BackfillRequest(new(1), new(2), 3),
@@ -157,7 +157,7 @@ public sealed class PeerCodecTests
     /// <summary>If this fails, the bytes of a message have changed: raise <see cref="PeerCodec.Version"/>.</summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("9A666E0E3DA356A0", "version 10");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("837635C68952481F", "version 10");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(

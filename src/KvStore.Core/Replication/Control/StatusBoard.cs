@@ -79,6 +79,7 @@ internal sealed class StatusBoard(
             identity.Incarnation, identity.Member, identity.Name, lifecycle.IsServing, entries, origins.Vector())
         {
             Complete = lifecycle.IsComplete || lifecycle.IsRecovering,
+            HasTombstones = contents.Tombstones > 0,
             ReplicaId = identity.ReplicaId,
             Synced = origins.Synced,
             // Of contents that were given up, and of those that are not complete, nothing is claimed.

@@ -104,6 +104,12 @@ public sealed class Persistence
     /// </summary>
     public bool MustSetAside => _lifecycle.HasUnsavedContents;
 
+    /// <summary>
+    /// True while this replica or a peer has tombstones. Their collection depends on what every replica has synced, so
+    /// the owner must sync now and then, whatever its policy.
+    /// </summary>
+    public bool CollectionAwaitsSync => _contents.Tombstones > 0 || _registrations.HasReportedTombstones();
+
     private bool HasPendingItems => _origins.Pending.Length > 0 || _log.HasUnwritten;
 
     /// <summary>Replays one item of a snapshot or the log, in written order. Replaying it twice is harmless.</summary>

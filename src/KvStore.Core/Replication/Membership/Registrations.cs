@@ -97,6 +97,17 @@ internal sealed class Registrations(ReplicaContext context, LogQueue log, Durabi
         return false;
     }
 
+    /// <summary>Whether a registered replica had tombstones at its last status.</summary>
+    public bool HasReportedTombstones()
+    {
+        foreach (var report in _reports.Values)
+        {
+            if (report.Status.HasTombstones)
+                return true;
+        }
+        return false;
+    }
+
     public ReplicaReport? ReportOf(ReplicaId replicaId) => _reports.GetValueOrDefault(replicaId);
 
     /// <summary>Keeps what a registered replica says; false where its sender is not one.</summary>

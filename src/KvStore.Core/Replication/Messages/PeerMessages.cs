@@ -63,6 +63,9 @@ public sealed record ReplicaStatus(
     /// </summary>
     public bool Complete { get; init; }
 
+    /// <summary>True while it has tombstones, whose collection may wait for the receiver to sync.</summary>
+    public bool HasTombstones { get; init; }
+
     /// <summary>The identity of the data that it holds: it outlives the process where there is a data folder.</summary>
     public ReplicaId ReplicaId { get; init; }
 
