@@ -102,6 +102,13 @@ internal sealed class TestStore : IDisposable
     public static ClientSession Connect(long id, int maxBytes = int.MaxValue) =>
         new(id, "10.0.0.9:5000", "10.0.0.1:6100", StartMs) { Pushes = new TestPushes(maxBytes) };
 
+    /// <summary>Makes the replica a cluster of one. Only a replica that serves expires keys by itself.</summary>
+    public void Serve()
+    {
+        Replica.MemberUp(Replica.Member);
+        Replica.Tick();
+    }
+
     /// <summary>Publishes these events of keys.</summary>
     public void Notify(string letters)
     {

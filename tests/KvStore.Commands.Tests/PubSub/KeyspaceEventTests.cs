@@ -86,6 +86,7 @@ public sealed class KeyspaceEventTests : IDisposable
     [Fact]
     public void A_key_that_has_expired_says_so_when_it_is_found()
     {
+        _store.Serve();
         Listen("KEx");
         _store.Send("SET foo bar PX 100\nSET other bar PX 100\n");
         _store.Replica.Advance(TestStore.StartMs + 200);

@@ -50,6 +50,7 @@ public sealed class InvalidationTests : TrackingFixture
     [InlineData("HSET k a 1 b 2")]
     public void A_key_that_expires_is_invalidated_without_being_read_again(string setup)
     {
+        Store.Serve();
         Send("CLIENT TRACKING ON NOLOOP", setup, "PEXPIRE k 100", "TYPE k");
         Store.Replica.Advance(TestStore.StartMs + 100);
         Store.Replica.Tick();
