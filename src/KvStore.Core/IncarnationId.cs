@@ -11,6 +11,10 @@ public readonly record struct IncarnationId(ulong Value) : IComparable<Incarnati
     /// <summary>Stands for none.</summary>
     public static IncarnationId None => default;
 
+    /// <summary>The origin of the mutations that a database commits by consensus. No process has it.</summary>
+    /// <param name="generation">The database.</param>
+    public static IncarnationId OfCommits(ulong generation) => new(generation ^ 0xC0AA_17ED_C0AA_17ED);
+
     /// <summary>By number, below <paramref name="right"/>.</summary>
     public static bool operator <(IncarnationId left, IncarnationId right) => left.Value < right.Value;
 

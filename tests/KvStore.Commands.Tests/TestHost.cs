@@ -74,10 +74,9 @@ internal sealed class TestHost
     public void Execute(CommandBatch batch, ClientSession session, Action<BatchStatus> executed)
     {
         var status = Store.Dispatcher.Run(batch, session);
-        var write = Store.Dispatcher.StartWritePhase(session);
         Woken.Remove(session);
         if (status != BatchStatus.Suspended)
-            _held.Add((() => write is not { IsOver: false } && session.Announcement is not { IsOver: false }, Return));
+            _held.Add((() => session.Announcement is not { IsOver: false }, Return));
         else if (session.Waiting is { IsWoken: true, IsOver: false })
             _held.Add((() => Woken.Contains(session), Resume));
         else

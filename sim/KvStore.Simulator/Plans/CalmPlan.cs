@@ -25,7 +25,7 @@ internal static class CalmPlan
             Disks = DiskFaults.None with { MinLatency = plan.Disks.MinLatency, MaxLatency = plan.Disks.MaxLatency },
             Schedule = [],
             Skews = [.. plan.Skews.Select(static _ => TimeSpan.Zero)],
-            Replica = plan.Replica with { QuorumTimeoutMs = defaults.QuorumTimeoutMs, BallotMs = defaults.BallotMs },
+            Replica = plan.Replica with { QuorumTimeoutMs = defaults.QuorumTimeoutMs },
             Workload = plan.Workload with { Patience = patience },
         };
         return !plan.Workload.UsesLeader ? calm : calm with

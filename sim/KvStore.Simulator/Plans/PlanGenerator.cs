@@ -58,10 +58,8 @@ internal sealed class PlanGenerator(long seed)
     {
         var voters = WithVoters(plan, ConsistencyLevel.Linearizable);
         var random = new Streams(plan.Seed).Ballots;
-        var roundTripMs = 2 * (int)voters.Links.MeanDelay.TotalMilliseconds;
         return random.Next(2) == 0 ? voters : voters with
         {
-            Replica = voters.Replica with { BallotMs = (roundTripMs * random.Next(1, 4)) + random.Next(4, 40) },
             Workload = voters.Workload with { Keys = random.Next(1, 4) },
         };
     }

@@ -17,8 +17,9 @@ internal sealed class BlockedCommands(BlockedClients blocked, Replica replica)
     {
         var (spec, session) = (context.Spec, context.Session);
         context.Waiter = null;
-        waiter.NeedsLeader =
-            spec.Writes && CommandLevels.Of(spec, context.Arguments, session.Levels) == ConsistencyLevel.Leader;
+        waiter.IsInRounds = replica.Data.IsDrafting;
+        waiter.NeedsLeader = waiter.IsInRounds
+            || (spec.Writes && CommandLevels.Of(spec, context.Arguments, session.Levels) == ConsistencyLevel.Leader);
         context.Suspend(blocked.Wait(session, waiter));
     }
 

@@ -25,14 +25,13 @@ public sealed class CommandDispatcher(CommandParts parts)
     private readonly CommandCounters _counters = parts.Statistics.Counters;
     private readonly Admission _admission = parts.Admission;
     private readonly BlockedClients _blockedClients = parts.Blocked;
-    private readonly QuorumPhases _quorum = new(parts.Views.Replica.Quorum, parts.Statistics, parts.Views.Time);
     private readonly TrackedCommands _tracked = new(parts.Executor, parts.Tracking);
     private readonly BlockedCommands _blocked = new(parts.Blocked, parts.Views.Replica);
     private readonly WaiterRunner _waiters =
         new(parts.Executor, parts.Views, parts.Waiters, parts.Blocked, parts.Admission, parts.Placement, parts.Limits);
 
     /// <summary>Runs commands on other nodes, and theirs on this one.</summary>
-    public RemoteExecution Remote { get; } = new(parts);
+    public RemoteExecution Remote => field ??= new(parts, _waiters, Run);
 
     /// <summary>True while keys have changed whose waiters <see cref="ServeWaiters"/> has not run yet.</summary>
     public bool HasReadyWaiters => _waiters.HasReady;
@@ -59,15 +58,11 @@ public sealed class CommandDispatcher(CommandParts parts)
         }
         if (session.User == User.Anonymous)
             _views.Users.Admit(session);
-        if (batch.Next == 0)
+        // A suspended command may already have been sent at the old levels.
+        if (batch.Next == 0 && session.Waiting is null)
         {
-            // A suspended command may already have asked the voters at the old levels.
-            if (session.Waiting is null)
-            {
-                session.UpdateLevels();
-                (session.IsCaughtUp, session.ExtraBarriers, session.DeletesOnLeader) = (false, 0, false);
-            }
-            session.Quorum?.BeginBatch();
+            session.UpdateLevels();
+            (session.IsCaughtUp, session.ExtraBarriers, session.DeletesOnLeader) = (false, 0, false);
         }
         _executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
         var context = _executor.ContextFor(session, batch.Reply);
@@ -88,15 +83,6 @@ public sealed class CommandDispatcher(CommandParts parts)
                     Silence(batch.Reply, session);
             }
         }
-    }
-
-    /// <summary>
-    /// Starts the write phase for the commands of the last run. Their replies must wait for the result, if not null.
-    /// </summary>
-    public WritePhase? StartWritePhase(ClientSession session)
-    {
-        ArgumentNullException.ThrowIfNull(session);
-        return session.Quorum is { } state ? _quorum.Write(state) : null;
     }
 
     private BatchStatus Run(CommandBatch batch, ref CommandContext context)
@@ -122,8 +108,7 @@ public sealed class CommandDispatcher(CommandParts parts)
                 Dispatch(batch, (CommandSpec)request.Command, ref context, ref state);
             if (context.IsSuspended)
                 return Suspend(batch, ref context);
-            // Above level leader, the write phase must start before anything else writes the keys.
-            if (_waiters.HasReady && context.MayRunInSlices)
+            if (_waiters.HasReady)
                 _waiters.Serve();
             if (request.IsText)
                 TypingHints.AppendTo(batch.Reply, context.Arguments);
@@ -197,12 +182,8 @@ public sealed class CommandDispatcher(CommandParts parts)
 
     private Verdict InvolveOtherNodes(Verdict verdict, CommandBatch batch, ref CommandContext context)
     {
-        verdict = verdict.Kind switch
-        {
-            VerdictKind.AskVoters => _quorum.Read(batch, ref context),
-            VerdictKind.ToLeader or VerdictKind.ToGroups => Remote.Router.Start(verdict.Kind, batch, ref context),
-            _ => verdict,
-        };
+        if (verdict.Kind is VerdictKind.ToLeader or VerdictKind.ToRound or VerdictKind.ToGroups)
+            verdict = Remote.Router.Start(verdict.Kind, batch, ref context);
         // The caller of a remote session tries another node instead.
         return context.Session.Remote is not null && verdict.Error is Errors.Loading or Errors.Stopping
             ? Router.HandBack(ref context)
@@ -248,7 +229,7 @@ public sealed class CommandDispatcher(CommandParts parts)
             if (spec.Keys.First != 1)
             {
                 // EVAL script numkeys key ..., of which the parser does not limit the key.
-                if (spec.FindsKey is not null && arguments.Count > 3 && arguments[2] is not [(byte)'0']
+                if (spec.ExecutesOthers && arguments.Count > 3 && arguments[2] is not [(byte)'0']
                     && arguments[3].Length <= _limits.MaxKeyBytes)
                     keyspace.FetchAhead(arguments[3]);
                 continue;

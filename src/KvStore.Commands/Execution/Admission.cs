@@ -18,7 +18,6 @@ namespace KvStore.Commands.Execution;
 /// </summary>
 internal sealed class Admission(
     CommandViews views,
-    CollectionTypes types,
     RequestLimits limits,
     ClientPause pause,
     RemovalQueue removals,
@@ -27,6 +26,7 @@ internal sealed class Admission(
     RunningTransaction running)
 {
     private readonly Groups _groups = views.Replica.Groups;
+    private readonly Sequencer _sequencer = views.Replica.Quorum.Sequencer;
 
     /// <summary>Reads the node's state for a run of a batch.</summary>
     /// <param name="hasStarted">True for a command that has already started: a stopping node lets it finish.</param>
@@ -61,13 +61,18 @@ internal sealed class Admission(
         if (isRouted)
             return new Verdict(VerdictKind.ToGroups);
         var level = LevelOf(spec, context.Arguments, session);
-        if (CommandLevels.RefusalAt(level, spec, context.Arguments) is { } unsupported)
+        if (CommandLevels.RefusalOf(spec, context.Arguments, session.Levels) is { } unsupported)
             return Verdict.Refuse(unsupported, spec.Role);
+        if (session.Remote is { IsInRounds: true })
+            return DecideInRound(spec, in context, level);
         if (removals.Count > 0 && level <= ConsistencyLevel.Leader && WaitsForRemoval(spec, ref context))
             return Verdict.Wait;
-        if (level == ConsistencyLevel.Leader)
-            return views.Replica.Leadership.IsLeading ? Verdict.Run : new Verdict(VerdictKind.ToLeader);
-        return level == ConsistencyLevel.One ? Verdict.Run : new Verdict(VerdictKind.AskVoters);
+        if (level == ConsistencyLevel.One)
+            return Verdict.Run;
+        return level > ConsistencyLevel.Leader ? new Verdict(VerdictKind.ToRound)
+            : !views.Replica.Leadership.IsLeading ? new Verdict(VerdictKind.ToLeader)
+            : _sequencer.Undecided is not null && WaitsForRound(spec, ref context) ? Verdict.Wait
+            : Verdict.Run;
     }
 
     /// <summary>The level of a command on this node's data: that of DEL depends on the types of its keys.</summary>
@@ -86,7 +91,7 @@ internal sealed class Admission(
     /// <summary>The removal that locks a key of a command, or one of a script's KEYS; null if none.</summary>
     public Removal? RemovalLocking(CommandSpec spec, RequestArguments arguments)
     {
-        var keys = spec.FindsKey is not null && spec.Role != TransactionRole.Executes
+        var keys = spec.IsScript
             ? new CommandKeys(KeyPositions.NoKey, KeyPositions.Counted(arguments, index: 2), arguments.Count)
             : spec.KeysIn(arguments);
         foreach (var i in keys)
@@ -112,7 +117,7 @@ internal sealed class Admission(
     /// <summary>Why EXEC must skip one command of its transaction; null if it may run.</summary>
     public string? RefusalInTransaction(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         Denial(spec, arguments, session, CommandOrigin.Transaction)
-        ?? Exceeding(RefusalByLevel(spec, arguments, session));
+        ?? Exceeding(CommandLevels.RefusalOf(spec, arguments, session.Levels));
 
     /// <summary>Why a blocking command whose key is ready may no longer run; null if it may.</summary>
     public string? RefusalOfWaiter(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
@@ -131,28 +136,10 @@ internal sealed class Admission(
         var state = ReadState(hasStarted: true);
         return Denial(spec, arguments, script.Session, CommandOrigin.Script)
             ?? script.RefusalAsReadOnly(spec)
-            ?? Exceeding(script.RefusalAsConfined(spec, arguments)
-                ?? placement.RefusalInScript(spec, arguments, script)
+            ?? Exceeding(placement.RefusalInScript(spec, arguments, script)
                 ?? RefusalBySize(spec, arguments)
                 ?? (script.HasWritten || script.AllowsOom ? null : RefusalByNode(spec, in state))
-                ?? RefusalByLevel(spec, arguments, script.Session));
-    }
-
-    /// <summary>
-    /// Why a command cannot run at its level on the data as it is now; null if it can. For a command that asks the
-    /// voters, this is known only after the read phase.
-    /// </summary>
-    public string? RefusalByLevel(CommandSpec spec, RequestArguments arguments, ClientSession session)
-    {
-        if (!spec.Has(CommandFlags.OnlyLinearizable | CommandFlags.WritesAllMembers))
-            return null;
-        if (CommandLevels.Of(spec, arguments, session.Levels) != ConsistencyLevel.Linearizable)
-            return spec.Has(CommandFlags.OnlyLinearizable) ? Errors.OnlyLinearizable(spec) : null;
-        // A ballot covers the key's own entry, not those of its members.
-        return spec.Has(CommandFlags.WritesAllMembers)
-            && views.Databases[session.Database].TypeOf(arguments[1]) is var type && type.IsCollection()
-            ? Errors.NoCollectionAtThisLevel(spec, Encoding.ASCII.GetString(types.NameOf(type)))
-            : null;
+                ?? CommandLevels.RefusalOf(spec, arguments, script.Session.Levels));
     }
 
     /// <summary>Why this node cannot run a command now; null if it can. Evicts keys if it needs memory.</summary>
@@ -179,15 +166,44 @@ internal sealed class Admission(
         // A read that is itself running in slices keeps its state in the suspension.
         if (context.Session.Waiting is { HasRead: true })
             return false;
+        var removal = RemovalLocking(spec, in context);
+        if (removal is not null)
+            context.Suspend(new KeyLockWait(removal));
+        return removal is not null;
+    }
+
+    private Removal? RemovalLocking(CommandSpec spec, ref readonly CommandContext context)
+    {
         var removal = RemovalLocking(spec, context.Arguments);
         if (spec.Role == TransactionRole.Executes && context.Session.Transaction is { } transaction)
         {
             foreach (ref readonly var command in transaction.Commands)
                 removal ??= RemovalLocking((CommandSpec)command.Command, transaction.ArgumentsOf(command));
         }
-        if (removal is not null)
-            context.Suspend(new KeyLockWait(removal));
-        return removal is not null;
+        return removal;
+    }
+
+    // A draft cannot wait, so its command is handed back instead.
+    private Verdict DecideInRound(CommandSpec spec, ref readonly CommandContext context, ConsistencyLevel level)
+    {
+        if (_sequencer.IsFull || (removals.Count > 0 && RemovalLocking(spec, in context) is not null))
+            return new Verdict(VerdictKind.ToGroups);
+        counters.Linearizable += level == ConsistencyLevel.Linearizable ? 1 : 0;
+        counters.AtQuorum += level is ConsistencyLevel.Quorum or ConsistencyLevel.All ? 1 : 0;
+        return Verdict.Run;
+    }
+
+    // The keyspace does not show the undecided entry, which would then overwrite this command or be overwritten.
+    private bool WaitsForRound(CommandSpec spec, ref CommandContext context)
+    {
+        if (!spec.MayWrite || context.Session.Waiting is not (null or RoundWait or KeyLockWait))
+            return false;
+        var waits = spec.ExecutesOthers || !spec.HasKeys;
+        foreach (var i in spec.KeysIn(context.Arguments))
+            waits |= _sequencer.IsWriting(new StorageKey(context.Session.Database, context[i]).ToArray());
+        if (waits)
+            context.Suspend(new RoundWait(_sequencer, _sequencer.Undecided!));
+        return waits;
     }
 
     private Verdict DecideOnQueueing(
@@ -273,5 +289,12 @@ internal sealed class Admission(
         return !context.Session.IsSubscribed || context.Session.RespVersion == 3 || spec.Has(CommandFlags.Subscribed)
             ? null
             : Errors.OnlyForSubscribers(spec);
+    }
+
+    private sealed record RoundWait(Sequencer Sequencer, Round Round) : ISuspension
+    {
+        public bool IsOver => Sequencer.Undecided != Round;
+
+        public bool IsBlocked => false;
     }
 }

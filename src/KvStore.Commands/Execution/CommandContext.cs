@@ -145,12 +145,8 @@ public ref struct CommandContext
     /// <summary>Set by a blocking command that has to wait, for its caller to take.</summary>
     internal Waiter? Waiter { get; set; }
 
-    /// <summary>True if the command must not write any entry that its arguments do not name.</summary>
-    internal readonly bool IsConfined =>
-        CommandLevels.Of(Spec, _arguments, Session.Levels) == ConsistencyLevel.Linearizable;
-
     /// <summary>True if a long command may run in slices, with other clients' commands in between.</summary>
-    internal readonly bool MayRunInSlices => Session.Levels.Strongest <= ConsistencyLevel.Leader;
+    internal readonly bool MayRunInSlices => !Replica.Data.IsDrafting;
 
     /// <summary>Argument <paramref name="index"/>; 0 is the command's name.</summary>
     public readonly ReadOnlySpan<byte> this[int index]

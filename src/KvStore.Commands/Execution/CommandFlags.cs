@@ -66,25 +66,14 @@ public enum CommandFlags
     /// <summary>Counts the keys that it finds by itself, where others that read have them looked for before.</summary>
     CountsKeys = 65536,
 
-    /// <summary>
-    /// Offered above level one: it reads, or what it writes does not depend on what it finds. All else would lose a
-    /// write where two nodes execute it at the same time.
-    /// </summary>
-    Quorum = 131072,
-
-    /// <summary>
-    /// Offered at level linearizable alone: what it does depends on what it finds, or on one clock.
-    /// </summary>
-    Linearizable = 262144,
+    /// <summary>A write that does not depend on what it finds, and so takes the write level.</summary>
+    Blind = 131072,
 
     /// <summary>WATCH. It runs on the node that will run the transaction.</summary>
     Watches = 1 << 22,
 
     /// <summary>Refused below level linearizable, where it could not keep its guarantee.</summary>
     OnlyLinearizable = 524288,
-
-    /// <summary>Writes every member if its key is a collection.</summary>
-    WritesAllMembers = 1048576,
 
     /// <summary>May wait for another client to write one of its keys.</summary>
     Blocking = 1 << 23,

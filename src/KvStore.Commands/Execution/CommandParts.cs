@@ -27,15 +27,16 @@ public sealed class CommandParts
         (Table, Views, Limits) = (table, views, limits);
         Statistics = new(table, views.Time);
         CheckedStreams = new(views.Observers);
-        Running = new(views.Replica.Data) { RolledBack = CheckedStreams.Clear };
-        Watched = new(views.Observers, Running);
-        Waiters = new(views.Observers, table.Types);
+        RoundEffects = new(CheckedStreams.Clear);
+        Running = new(views.Replica.Data, RoundEffects) { RolledBack = CheckedStreams.Clear };
+        Watched = new(views.Observers, Running, views.Replica.Data);
+        Waiters = new(views.Observers, table.Types, views.Replica.Data);
         Blocked = new(views.Replica, views.Server, Waiters);
         Tracking = new(views);
         Connections = new(views, Watched, Tracking);
         Pause = new(views.Time);
         Placement = new(table, views.Replica, views.Server);
-        Admission = new(views, table.Types, limits, Pause, Removals, Placement, Statistics.Counters, Running);
+        Admission = new(views, limits, Pause, Removals, Placement, Statistics.Counters, Running);
         Settings = new(
         [
             .. CommonSettings.Of(Statistics.SlowLog), .. Encodings.Settings, Tracking.Setting, .. views.Settings,
@@ -88,6 +89,8 @@ public sealed class CommandParts
     internal WatchedKeys Watched { get; }
 
     internal RunningTransaction Running { get; }
+
+    internal RoundEffects RoundEffects { get; }
 
     internal CheckedStreams CheckedStreams { get; }
 

@@ -126,8 +126,8 @@ public sealed class CommandSpec : CommandShape
     /// <summary>True when it executes other commands, and so may write though its own flags don't say so.</summary>
     public bool ExecutesOthers { get; init; }
 
-    /// <summary>For what executes others: finds their key, for level linearizable.</summary>
-    internal EnclosedKey.Finder? FindsKey { get; init; }
+    /// <summary>True for EVAL and its variants.</summary>
+    internal bool IsScript => Group == "scripting" && Name.StartsWith("eval", StringComparison.Ordinal);
 
     /// <summary>For a write that depends on what it finds only with some options: whether it has one of them.</summary>
     internal Func<RequestArguments, bool>? IsConditional { get; init; }

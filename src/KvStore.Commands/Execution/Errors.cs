@@ -55,35 +55,18 @@ internal static class Errors
         return spec.Role == TransactionRole.Executes ? Discarded(reason) : reason;
     }
 
-    public static string NotAtThisLevel(CommandSpec spec) =>
-        $"ERR '{spec.Name}' is not supported at this consistency level; "
-        + (CommandLevels.IsLinearizable(spec) ? "use CONSISTENCY linearizable, or leader" : "use CONSISTENCY leader");
-
-    public static string TooManyKeysForVoters(CommandSpec spec) =>
-        $"ERR '{spec.Name}' names more than {QuorumRound.MaxKeys} keys, the maximum at level linearizable";
-
-    public static string SeveralKeysInTransaction =>
-        "ERR a transaction at level linearizable can use only one key, but this one names or watches others; "
-        + "CONSISTENCY leader allows it";
-
-    public static string MembersInTransaction(CommandSpec spec) =>
-        $"ERR a transaction at level linearizable can use only one string key; send '{spec.Name}' outside it";
-
-    public static string TooManyInBallot =>
-        $"ERR a transaction or script at level linearizable is limited to {EnclosedKey.MaxCommands} commands";
-
-    public static string OtherKeyInScript =>
-        "ERR a script at level linearizable can use only one string key, passed in KEYS; "
-        + "CONSISTENCY leader allows it";
-
-    public static string NoCollectionAtThisLevel(CommandSpec spec, string type) =>
-        $"ERR '{spec.Name}' on a {type} is not supported at level linearizable; use CONSISTENCY leader";
-
     public static string OnlyLinearizable(CommandSpec spec) =>
         $"ERR '{spec.Name}' requires level linearizable: send CONSISTENCY WRITE linearizable first";
 
-    public static string NoQuorum(string? reason) =>
-        $"NOQUORUM {reason ?? "the voters have not answered"}; not applied";
+    public static string NoQuorum(string voters) => $"NOQUORUM needed replies from {voters}; not applied";
+
+    public const string NoRound = "NOQUORUM no leader with a majority of the voters was ready in time; not applied";
+
+    public static string Unacknowledged(string voters) =>
+        $"TIMEOUT needed acknowledgements from {voters}; it may or may not have been applied";
+
+    public static string EntryTooLong(int maxBytes) =>
+        $"ERR the writes exceed {maxBytes} bytes, the most that the voters commit at once; not applied";
 
     public const string NoLeader = "NOLEADER no leader was ready for the command in time; not applied";
 

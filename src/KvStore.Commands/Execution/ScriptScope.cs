@@ -7,18 +7,13 @@ namespace KvStore.Commands.Execution;
 internal sealed class ScriptScope
 {
     private bool _isReadOnly;
-    private byte[]? _key;
     private int _database;
-    private int _commands;
 
     /// <summary>The connection that sent the script.</summary>
     public ClientSession Session { get; private set; } = null!;
 
     /// <summary>Commands that need memory run even when the limit is reached.</summary>
     public bool AllowsOom { get; private set; }
-
-    /// <summary>The script may use only one key.</summary>
-    public bool IsConfined { get; private set; }
 
     /// <summary>The slot of its KEYS, while keys are on several groups.</summary>
     public SlotScope Slots { get; set; }
@@ -30,25 +25,13 @@ internal sealed class ScriptScope
     public void Begin(ClientSession client, bool isReadOnly, bool allowsOom)
     {
         (Session, _database, _isReadOnly, AllowsOom) = (client, client.Database, isReadOnly, allowsOom);
-        (IsConfined, HasWritten, _commands) = (false, false, 0);
+        HasWritten = false;
     }
 
     /// <summary>Ends the run. A SELECT in the script does not outlast it.</summary>
     public void End() => Session.Database = _database;
 
-    /// <summary>Confines the run to one key, or to none if it is null.</summary>
-    public void Confine(byte[]? key) => (IsConfined, _key) = (true, key);
-
     /// <summary>Why a read-only script may not call a command; null if it may.</summary>
     public string? RefusalAsReadOnly(CommandSpec spec) =>
         _isReadOnly && spec.MayWrite ? "ERR Write commands are not allowed from read-only scripts." : null;
-
-    /// <summary>Counts a call, and returns why it exceeds the limits of a confined run; null if it does not.</summary>
-    public string? RefusalAsConfined(CommandSpec spec, RequestArguments arguments)
-    {
-        if (IsConfined && spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
-            && (_key is null || Session.Database != _database || !EnclosedKey.IsAllOf(spec, arguments, _key)))
-            return Errors.OtherKeyInScript;
-        return IsConfined && ++_commands > EnclosedKey.MaxCommands ? Errors.TooManyInBallot : null;
-    }
 }

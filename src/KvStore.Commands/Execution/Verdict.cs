@@ -15,8 +15,8 @@ internal enum VerdictKind
     /// <summary>The command is suspended, and is admitted again when its wait is over.</summary>
     Wait,
 
-    /// <summary>Run the command between the read phase and the write phase of a quorum.</summary>
-    AskVoters,
+    /// <summary>Send the command to this group's leader, which runs it in a round of consensus.</summary>
+    ToRound,
 
     /// <summary>Send the command to this group's leader, or catch up with the leader before a read.</summary>
     ToLeader,

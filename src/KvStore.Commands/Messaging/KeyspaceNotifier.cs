@@ -42,6 +42,7 @@ public sealed class KeyspaceNotifier(
         .ToDictionary(StringComparer.Ordinal);
 
     private readonly SubscriberEvents _local = new(subscriptions, peers, replica, parts.Running);
+    private readonly RoundEffects _round = parts.RoundEffects;
     private int _depth;
     private long _evicted;
 
@@ -70,6 +71,9 @@ public sealed class KeyspaceNotifier(
 
     // The keyspace reports a change before its mutation is numbered.
     private long NextNumber => replica.Status.LastNumber + 1;
+
+    // The writes of a draft are reported again when they are committed.
+    private bool IsDrafting => replica.Data.IsDrafting;
 
     // What the node reads while it loads is no news.
     private bool IsLoading => _views.Server.Loading;
@@ -120,7 +124,7 @@ public sealed class KeyspaceNotifier(
     {
         var isEvicted = entry.Kind == EntryKind.Deleted && HasEvicted();
         var name = StorageKey.Parse(key);
-        if (entry.Kind == EntryKind.Value && !name.IsExpiry)
+        if (entry.Kind == EntryKind.Value && !name.IsExpiry && !IsDrafting)
             Expiries.OnWritten(key, entry);
         if (Wanted == KeyspaceEventClasses.None || IsLoading || !IsOwned(key))
             return;
@@ -133,7 +137,7 @@ public sealed class KeyspaceNotifier(
         {
             Remember(name, entry);
         }
-        else
+        else if (!IsDrafting)
         {
             var derived = isEvicted ? KeyEvent.Evicted
                 : name.IsExpiry && entry.ExpiresAtMs == 0 ? KeyEvent.Persist
@@ -164,12 +168,18 @@ public sealed class KeyspaceNotifier(
         _evicted = replica.Status.Counters.Evicted;
         _views.Observers.Remove(this);
         _executor.RemoveObserver(this);
-        _executor.NamedEvents = null;
+        (_executor.NamedEvents, _round.Announce) = (null, null);
         if ((peers.Published | peers.Wanted) == KeyspaceEventClasses.None)
             return;
         _views.Observers.Add(this);
         _executor.AddObserver(this);
-        _executor.NamedEvents = _named;
+        (_executor.NamedEvents, _round.Announce) = (_named, AnnounceCommitted);
+    }
+
+    private void AnnounceCommitted(NamedMutations named, Action<Mutations> apply)
+    {
+        peers.Committed = named;
+        Receive(named, apply);
     }
 
     private KeyEvent EventOf(bool isWritten, KeyType collection) => (isWritten, collection) switch
@@ -302,11 +312,24 @@ public sealed class KeyspaceNotifier(
     {
         if (named is not { } keyEvent)
             return;
+        if (IsDrafting)
+        {
+            AddToRound(new NamedEvent((int)keyEvent.Class, keyEvent.Name, change.Database, change.Key));
+            return;
+        }
         _local.Publish(keyEvent, change.Database, change.Key);
         if (!_running.HoldsEffects)
             peers.Add(change.Number, keyEvent, change.Database, change.Key);
         else if (peers.Wanted != KeyspaceEventClasses.None)
             ShareAtCommit(keyEvent, change);
+    }
+
+    private void AddToRound(NamedEvent named)
+    {
+        if (_running.HoldsEffects)
+            _running.Hold(() => _round.Events.Add(named), named.Key.Length);
+        else
+            _round.Events.Add(named);
     }
 
     // The numbers of a transaction's mutations are final only then.

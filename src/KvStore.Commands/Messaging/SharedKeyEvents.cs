@@ -40,6 +40,9 @@ public sealed class SharedKeyEvents : ISharedState
     /// <summary>The classes of events that any peer publishes.</summary>
     internal KeyspaceEventClasses Wanted { get; private set; }
 
+    /// <summary>The last entry that this node has committed as the leader, until it is published.</summary>
+    internal NamedMutations? Committed { get; set; }
+
     /// <summary>Called when <see cref="Wanted"/> has changed.</summary>
     internal Action? WantedChanged { get; set; }
 
@@ -60,6 +63,13 @@ public sealed class SharedKeyEvents : ISharedState
     public PeerMessage Attach(Mutations mutations)
     {
         ArgumentNullException.ThrowIfNull(mutations);
+        if (Committed is var (entry, named) && (entry.Origin, entry.First) == (mutations.Origin, mutations.First))
+        {
+            Committed = null;
+            var isShared = Wanted != KeyspaceEventClasses.None
+                && Fits(entry.Records.Length + named.Sum(static e => (long)e.Key.Length + EventBytes));
+            return isShared ? new NamedMutations(mutations, named) : mutations;
+        }
         if (Wanted == KeyspaceEventClasses.None)
             return mutations;
         if (_completeAfter.Origin != _replica.Incarnation)
@@ -68,8 +78,7 @@ public sealed class SharedKeyEvents : ISharedState
             return mutations;
         var before = _queuedBytes;
         var events = Take(mutations.Last);
-        var sizeBytes = mutations.Records.Length + before - _queuedBytes;
-        var fits = sizeBytes <= _replica.Administration.Settings.LongestMessageBytes;
+        var fits = Fits(mutations.Records.Length + before - _queuedBytes);
         return fits && mutations.First > _completeAfter.Number ? new NamedMutations(mutations, events) : mutations;
     }
 
@@ -107,6 +116,8 @@ public sealed class SharedKeyEvents : ISharedState
         if (_queuedBytes > MaxQueuedBytes)
             Restart();
     }
+
+    private bool Fits(long sizeBytes) => sizeBytes <= _replica.Administration.Settings.LongestMessageBytes;
 
     // A command's events are not in the order of its mutations, so the whole queue is searched.
     private List<NamedEvent> Take(long lastNumber)

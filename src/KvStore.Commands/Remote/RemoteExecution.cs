@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Remote.Callee;
 using KvStore.Commands.Remote.Caller;
 using KvStore.Commands.Remote.Caller.Splitting;
@@ -28,20 +29,24 @@ public sealed class RemoteExecution
     private readonly IncomingLinks _incoming;
     private readonly OutgoingLinks _outgoing;
     private readonly NodeChooser _nodes;
+    private readonly Rounds _rounds;
     private readonly Retries _retries;
+    private readonly Repeats _repeats;
     private readonly Scatterer _scatterer;
     private readonly NodeCalls _nodeCalls;
     private readonly RemoteTracking _tracking;
     private long _tickedMs;
+    private long _lastClient;
 
-    internal RemoteExecution(CommandParts parts)
+    internal RemoteExecution(CommandParts parts, WaiterRunner waiters, BatchExecutor execute)
     {
         var (replica, placement, admission) = (parts.Views.Replica, parts.Placement, parts.Admission);
         var (blocked, tracking) = (parts.Blocked, parts.Tracking);
         (_replica, _transport, _nodes) = (replica, new(replica), new(replica));
         var (connections, limits) = (parts.Connections, parts.Limits);
+        _rounds = new(replica, _transport, parts.RoundEffects, waiters, execute);
         _incoming = new(
-            replica, parts.Views.Server, _transport, new(parts.Table, replica.Quorum, tracking), parts.Waiters,
+            replica, parts.Views.Server, _transport, new(parts.Table, replica.Quorum, tracking), parts.Waiters, _rounds,
             (link, id) => new(link, id, connections, blocked, limits));
         _outgoing = new(replica, _transport, _nodes);
         _retries = new(replica, _nodes, blocked);
@@ -49,7 +54,9 @@ public sealed class RemoteExecution
         var reads = new LocalTracking(tracking);
         var writer = new RequestWriter(_transport, reads, parts.Views.Time);
         var targets = new Targets(
-            replica, admission, _nodes, _outgoing, session => new(session, replica, blocked, tracking));
+            replica, admission, _nodes, _outgoing, session => new(++_lastClient, session, replica, blocked, tracking));
+        _repeats = new(replica, _nodes, _outgoing, writer);
+        _outgoing.Repeat = _repeats.Add;
         _scatterer = new(replica.Groups, targets, writer, _retries);
         _nodeCalls = new(replica.Groups, targets, _outgoing, writer);
         _tracking = new(replica.Groups, tracking, targets, writer);
@@ -95,16 +102,19 @@ public sealed class RemoteExecution
     public void Settle()
     {
         _incoming.Settle();
+        _rounds.Settle();
         _outgoing.Settle();
+        _repeats.Settle();
         _retries.Settle();
     }
 
     /// <summary>Takes the next session whose batch must run, until <see cref="RemoteSession.OnExecuted"/>.</summary>
     public bool TryTake([NotNullWhen(true)] out RemoteSession? session) => _incoming.TryTake(out session);
 
-    /// <summary>Sends the requests and replies of this round.</summary>
+    /// <summary>Sends the requests and replies of this round, and proposes the commands that wait for one.</summary>
     public void Flush()
     {
+        _rounds.Run();
         _transport.Flush();
         while (_transport.Loopback.TryDequeue(out var message))
             Receive(message);
@@ -119,6 +129,8 @@ public sealed class RemoteExecution
         _nodeCalls.Tick();
         _outgoing.Tick(passedMs);
         _incoming.Tick(passedMs);
+        _rounds.Tick();
+        _repeats.Tick();
         _scatterer.Tick();
         _tracking.Tick();
         _retries.WakeAll();

@@ -191,9 +191,6 @@ public sealed class ClientSession
         init => Levels = field = value;
     }
 
-    /// <summary>Its quorum phases; null until a command asks the voters.</summary>
-    internal QuorumState? Quorum { get; set; }
-
     /// <summary>Its state on other nodes; null until a command is sent to one.</summary>
     internal IRoutes? Routes { get; set; }
 

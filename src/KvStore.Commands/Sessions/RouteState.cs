@@ -29,6 +29,9 @@ internal interface IRemoteSession
     /// <summary>True if the caller is in this group.</summary>
     bool IsPeer { get; }
 
+    /// <summary>True if its commands run in rounds of consensus.</summary>
+    bool IsInRounds { get; }
+
     /// <summary>True if this node loads, or stops and wants the caller to use another.</summary>
     bool IsClosed { get; }
 
@@ -57,6 +60,9 @@ internal interface IRemoteSession
 
     /// <summary>Tells the caller that its command has left the queues.</summary>
     void OnUnblocked();
+
+    /// <summary>Has its blocked command go on in a round. Only if <see cref="IsInRounds"/>.</summary>
+    void Wake();
 }
 
 /// <summary>A leader that was lost while a pop was blocked there. It may have served the pop unseen.</summary>

@@ -6,7 +6,7 @@ namespace KvStore.Commands.Sessions;
 /// The EXEC or script that runs now. If it exceeds a limit that Redis does not have, it is rolled back. So the effects
 /// that others could observe, such as messages and keyspace events, are held until it ends. Used on the store's turn.
 /// </summary>
-internal sealed class RunningTransaction(ReplicaData data)
+internal sealed class RunningTransaction(ReplicaData data, RoundEffects round)
 {
     /// <summary>Beyond this the held effects take place at once, even if a rollback follows.</summary>
     private const long MaxHeldBytes = 64 << 20;
@@ -65,12 +65,25 @@ internal sealed class RunningTransaction(ReplicaData data)
         HoldsEffects = true;
     }
 
+    /// <summary>Has a message published at the commit, which for a draft is that of its round.</summary>
+    public void HoldMessage(Action publish, int copiedBytes)
+    {
+        if (!data.IsDrafting)
+            Hold(publish, copiedBytes);
+        else if (HoldsEffects)
+            Hold(() => round.Messages.Add(publish), copiedBytes);
+        else
+            round.Messages.Add(publish);
+    }
+
     /// <summary>
     /// Commits what was written so far, before a command that may replicate or replace the data. If there was anything,
     /// the transaction is no longer rolled back. Call <see cref="Resume"/> after that command.
     /// </summary>
     public void KeepWrites()
     {
+        if (data.IsDrafting)
+            return;
         _hasKeptWrites |= HasWritten;
         data.KeepWrites();
         Release(isRolledBack: false);

@@ -1,4 +1,5 @@
 using KvStore.Core.Memory;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
@@ -15,6 +16,11 @@ internal sealed class Watch
     /// <summary>True when a watched key has changed: the next transaction is not executed.</summary>
     public bool IsBroken { get; set; }
 
+    /// <summary>
+    /// True if it began in a draft. It then learns of writes when they are drafted, not at the commit.
+    /// </summary>
+    public bool IsInRounds { get; set; }
+
     /// <summary>The slots of the keys that remote sessions watch for the connection.</summary>
     public SlotScope RemoteSlots { get; set; }
 
@@ -26,7 +32,8 @@ internal sealed class Watch
 /// Finds the connections that watch a key when a client, a peer, a repair or time has changed it. It observes the
 /// keyspace while there are any. Used on the store's turn only.
 /// </summary>
-internal sealed class WatchedKeys(KeyspaceObservers observers, RunningTransaction transaction) : IKeyspaceObserver
+internal sealed class WatchedKeys(KeyspaceObservers observers, RunningTransaction transaction, ReplicaData data)
+    : IKeyspaceObserver
 {
     /// <summary>What a watched key takes beside its bytes, roughly.</summary>
     private const int OverheadBytes = 128;
@@ -53,6 +60,7 @@ internal sealed class WatchedKeys(KeyspaceObservers observers, RunningTransactio
         if (!watches.TryAdd(watch, exists))
             return;
         watch.Keys.Add(name);
+        watch.IsInRounds = data.IsDrafting;
         watch.Bytes += name.Length + OverheadBytes;
     }
 
@@ -79,7 +87,14 @@ internal sealed class WatchedKeys(KeyspaceObservers observers, RunningTransactio
         Break(KeyOf(key), isGone: entry.Kind != EntryKind.Value, isUncommitted: transaction.IsWriting);
 
     /// <inheritdoc/>
-    public void OnExpired(ReadOnlySpan<byte> key) => Break(KeyOf(key), isGone: true);
+    public void OnExpired(ReadOnlySpan<byte> key)
+    {
+        // An expiry is not undone with a draft, so it concerns every watch.
+        if (!_watched.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(KeyOf(key), out var watches))
+            return;
+        foreach (var (watch, existed) in watches)
+            watch.IsBroken |= existed;
+    }
 
     /// <inheritdoc/>
     public void OnFlushed()
@@ -89,10 +104,10 @@ internal sealed class WatchedKeys(KeyspaceObservers observers, RunningTransactio
     }
 
     // That what was not there is gone is no change.
-    private static void Break(Dictionary<Watch, bool> watches, bool isGone)
+    private void Break(Dictionary<Watch, bool> watches, bool isGone)
     {
         foreach (var (watch, existed) in watches)
-            watch.IsBroken |= existed || !isGone;
+            watch.IsBroken |= (existed || !isGone) && (watch.IsInRounds ? !data.IsApplyingDraft : !data.IsDrafting);
     }
 
     private void Break(ReadOnlySpan<byte> name, bool isGone, bool isUncommitted = false)

@@ -48,16 +48,14 @@ public sealed partial class Replica
             case UsersUpdate update:
                 _users.OnUpdate(update);
                 break;
-            case QuorumRead or QuorumReport or QuorumHold or QuorumHeld:
-                Quorum.Receive(message);
-                break;
-            case LeaderMove or StillBusy or GroupMessage or LinkMessage:
+            case QuorumMessage or LeaderMove or StillBusy or GroupMessage or LinkMessage:
                 break;
             default:
                 OnSyncMessage(message);
                 break;
         }
         Leadership.Receive(message);
+        Quorum.Receive(message);
         _status.SendIfLeaderChanged();
         Groups.Receive(message);
     }

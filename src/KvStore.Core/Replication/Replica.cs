@@ -20,9 +20,8 @@ namespace KvStore.Core.Replication;
 /// <item>With a log, recover first: set <see cref="Persistence.IsRecovering"/>, pass each stored item to
 /// <see cref="Persistence.Restore"/>, and clear the flag. Recovery may span many turns.</item>
 /// <item>Begin every turn with <see cref="Advance(long, long)"/>.</item>
-/// <item>Give it the turn's input: <see cref="Receive"/>, a membership event, <see cref="Tick"/>,
-/// <see cref="Quorum.CheckBallots"/> when due, or client commands. Commands need <see cref="Ready"/>, and wait for
-/// <see cref="Persistence.MayStamp"/>.</item>
+/// <item>Give it the turn's input: <see cref="Receive"/>, a membership event, <see cref="Tick"/>, or client
+/// commands. Commands need <see cref="Ready"/>, and wait for <see cref="Persistence.MayStamp"/>.</item>
 /// <item>Optionally call <see cref="Tick"/> ahead of its time if <see cref="NeedsTick"/>.</item>
 /// <item>Call <see cref="Flush"/> after a tick, and soon after any turn that leaves <see cref="NeedsFlush"/> true. One
 /// flush may cover many turns.</item>
@@ -32,7 +31,7 @@ namespace KvStore.Core.Replication;
 /// clock reservation requires it: flush and write,
 /// call <see cref="Persistence.SyncStarting"/>, sync, and call <see cref="Persistence.SyncDone"/>.
 /// Call <see cref="Persistence.SyncClaimed"/> once that sync is itself recorded on disk.</item>
-/// <item>Release a reply once its writes are as durable as the policy promises and its quorum round has ended. Release
+/// <item>Release a reply once its writes are as durable as the policy promises and its round is committed. Release
 /// neither replies nor marked effects while <see cref="Persistence.HasUnreservedVersions"/>.</item>
 /// <item>For a snapshot, flush and write, call <see cref="Persistence.BeginSnapshot"/>, take chunks over any number of
 /// turns, and call <see cref="Persistence.EndSnapshot"/>, also after a failure.</item>
@@ -49,6 +48,7 @@ public sealed partial class Replica : IDisposable
     private readonly ClockGuard _guard;
     private readonly Contents _contents;
     private readonly Origins _origins;
+    private readonly Tail _tail;
     private readonly Backfills _backfills;
     private readonly MutationStream _stream;
     private readonly OriginCloser _closer;
@@ -93,16 +93,18 @@ public sealed partial class Replica : IDisposable
         _contents = new(_context, log, watermark);
         _origins = new(_context, _lifecycle, durability, registrations);
         var conflicts = new ConflictDetector(_context, _lifecycle, _contents.Keyspace, _contents.Displaced);
-        _backfills = new(_context, _lifecycle, _peers, _origins);
+        _tail = new(_context, log, registrations, _origins);
+        var draft = new Draft(_context, _contents);
+        _backfills = new(_context, _lifecycle, registrations, _peers, _origins);
         _stream = new(
             _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, conflicts, _backfills);
-        var writes = new ClientWrites(_context, _clock, _peers, _contents, conflicts, _stream);
-        Data = new(_context, _contents, writes, _stream);
+        var writes = new ClientWrites(_context, _clock, _peers, _contents, conflicts, _stream, draft);
+        Data = new(_context, _contents, writes, _stream, draft);
         _closer = new(_context, _lifecycle, log, registrations, _peers, watermark, _origins);
-        _collector = new(_context, _lifecycle, log, registrations, watermark, _contents, _origins, _closer);
+        _collector = new(_context, _lifecycle, log, registrations, watermark, _contents, _origins, _tail, _closer);
         var rebuild = new Rebuild(
-            _context, _lifecycle, log, durability, registrations, _peers, watermark, _contents, _origins, _stream,
-            _collector);
+            _context, _lifecycle, log, durability, registrations, _peers, watermark, _contents, _origins, _tail,
+            _stream, _collector);
         var donor = new SyncDonor(_context, _lifecycle, registrations, _peers, watermark, _contents, _origins, _stream);
         var suspects = new SuspectRepair(_context, _lifecycle, watermark, _contents, _stream);
         _receiver = new(
@@ -111,7 +113,8 @@ public sealed partial class Replica : IDisposable
         _scheduler = new(_context, _lifecycle, registrations, _peers, _contents, _receiver);
         _syncs = new(donor, _receiver, _scheduler);
         _users = new(_context, _lifecycle, log, _peers);
-        _status = new(_context, _lifecycle, registrations, _users, _peers, watermark, _contents, _origins, _closer);
+        _status = new(
+            _context, _lifecycle, registrations, _users, _peers, watermark, _contents, _origins, _tail, _closer);
         var directory = new ReplicaDirectory(_context, registrations, _peers, _origins);
         _registrar = new(
             _context, _lifecycle, _clock, registrations, _peers, directory, _status, _receiver,
@@ -123,20 +126,23 @@ public sealed partial class Replica : IDisposable
         _bootstrap = new(
             _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents,
             _origins, _backfills, _guard, _status, _receiver, _registrar);
-        Quorum = new(
-            _context, _lifecycle, log, _clock, durability, registrations, _peers, watermark, _contents, _origins,
-            _stream, writes);
         Leadership = new(
-            _context, _lifecycle, registrations, _peers, _guard, watermark, _origins, _backfills, _stream, _scheduler);
+            _context, _lifecycle, registrations, _peers, _guard, watermark, _origins, _tail, _backfills, _stream,
+            _scheduler);
+        Quorum = new(
+            _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents, _origins, _stream, writes,
+            _tail, draft, Leadership);
         var maps = new MapStore(_context, log, _contents);
         Groups = new(_lifecycle, registrations, _peers, _users, _status, MovePartsOf(registrations, writes, maps));
         var voters = Quorum.Electorate;
         var recovery = new ReplicaRecovery(
             _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, rebuild, voters,
-            maps);
+            _tail, maps);
         Persistence = new(
             _context, _lifecycle, log, _clock, durability, registrations, _contents, _origins, rebuild, Quorum, Groups,
-            new(_context, _lifecycle, _clock, registrations, _users, watermark, _contents, _origins, voters, maps),
+            new(
+                _context, _lifecycle, _clock, registrations, _users, watermark, _contents, _origins, voters, _tail,
+                maps),
             recovery);
         Administration = new(_context, _lifecycle, _users, _status, _registrar, _generations, _bootstrap, _scheduler);
         Status = new(
@@ -147,7 +153,7 @@ public sealed partial class Replica : IDisposable
     /// <summary>Reads and writes the keyspace.</summary>
     public ReplicaData Data { get; }
 
-    /// <summary>Quorum rounds, ballots, acknowledgements and session tokens.</summary>
+    /// <summary>Consensus, acknowledgements and session tokens.</summary>
     public Quorum Quorum { get; }
 
     /// <summary>The elected leader.</summary>
@@ -184,7 +190,7 @@ public sealed partial class Replica : IDisposable
     /// True if <see cref="Flush"/> has something to put into the outbox. A loading replica's acknowledgements do not
     /// count: they cannot leave yet, and the owner would flush in a loop.
     /// </summary>
-    public bool NeedsFlush => _stream.NeedsFlush || Quorum.NeedsFlush || Groups.NeedsFlush;
+    public bool NeedsFlush => _stream.NeedsFlush || Groups.NeedsFlush;
 
     /// <summary>
     /// True if a step towards serving, this replica's or a peer's, waits for the next <see cref="Tick"/>. Ticking now
@@ -262,9 +268,7 @@ public sealed partial class Replica : IDisposable
     public void Flush()
     {
         Groups.Flush();
-        // Mutations leave before the questions that are about them, and what those bring is logged with the rest.
         _stream.PublishPending();
-        Quorum.Flush();
         _stream.Flush();
     }
 
@@ -273,5 +277,6 @@ public sealed partial class Replica : IDisposable
 
     private MoveParts MovePartsOf(Registrations registrations, ClientWrites writes, MapStore maps) => new(
         _context, _contents, writes, new(_context, _clock, _peers, _origins, _stream), Leadership.Causality,
-        new(_context, registrations, _peers, _origins, Leadership.Causality), new(_context, _peers), maps, _scheduler);
+        new(_context, registrations, _peers, _origins, _tail, Leadership.Causality), new(_context, _peers), maps,
+        _scheduler);
 }

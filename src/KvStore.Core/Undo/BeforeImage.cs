@@ -24,6 +24,12 @@ internal unsafe struct BeforeImage
     /// <summary>A member's place in the order of arrival.</summary>
     public uint Sequence;
 
+    /// <summary>For a member: the <see cref="MemberSet.Newest"/> of its set; None if there was no set.</summary>
+    public VersionStamp NewestOfSet;
+
+    /// <summary>For a member: the <see cref="MemberSet.NewestValueClock"/> of its set.</summary>
+    public ulong NewestValueClockOfSet;
+
     private EntryKind _kind;
     private long _expiresAtMs;
     private int _keyLength;

@@ -62,8 +62,11 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
             }
             Restore(_last);
             var name = StorageKey.Parse(BeforeImage.Key(_last));
-            if (name.IsMember)
-                owners.GetAlternateLookup<ReadOnlySpan<byte>>().Add(name.Owner.In(ref buffer));
+            if (!name.IsMember)
+                continue;
+            owners.GetAlternateLookup<ReadOnlySpan<byte>>().Add(name.Owner.In(ref buffer));
+            if (_last->NewestOfSet != VersionStamp.None && SetOf(BeforeImage.Key(_last)) is var set && set != null)
+                (set->Newest, set->NewestValueClock) = (_last->NewestOfSet, _last->NewestValueClockOfSet);
         }
         foreach (var owner in owners)
             Derive(owner, nowMs);
@@ -77,6 +80,8 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         Add(key, entry);
         if (record != null && record->Form == RecordForm.Member)
             _last->Sequence = Record.Sequence(record);
+        if (StorageKey.NamesMember(key) && SetOf(key) is var set && set != null)
+            (_last->NewestOfSet, _last->NewestValueClockOfSet) = (set->Newest, set->NewestValueClock);
     }
 
     bool IUndoLog.HasImagesOf(MemberSet* set)
@@ -105,6 +110,13 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
     }
 
     private Partition PartitionOf(ReadOnlySpan<byte> key) => keyspace.PartitionOf(Slot.Of(key));
+
+    // Null if the member's key has no set of its type.
+    private MemberSet* SetOf(ReadOnlySpan<byte> member)
+    {
+        var partition = PartitionOf(member);
+        return partition.MembersOf(partition.FindOwner(member)).OfType(StorageKey.Parse(member).Collection);
+    }
 
     private void Add(ReadOnlySpan<byte> key, in EntryView entry)
     {
@@ -153,26 +165,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
     {
         var partition = PartitionOf(name);
         var key = partition.FindAny(name, keyspace.HashOf(name));
-        if (key == null)
-            return;
-        for (var set = partition.MembersOf(key).First; set != null; set = set->Next)
-            FindNewest(set);
-        partition.Review(key, nowMs);
-    }
-
-    private void FindNewest(MemberSet* set)
-    {
-        var (newest, valueClock) = (VersionStamp.None, 0UL);
-        foreach (var index in (ReadOnlySpan<CountedTree>)[set->Values, set->Tombstones])
-        {
-            for (var walk = MemberWalk.FromLast(index); walk.MoveNext();)
-            {
-                var version = Record.Version(walk.Current, keyspace.Incarnations);
-                newest = version > newest ? version : newest;
-                valueClock = walk.Current->Kind == EntryKind.Deleted ? valueClock : Math.Max(valueClock, version.Clock);
-            }
-        }
-        set->Newest = newest;
-        set->NewestValueClock = valueClock;
+        if (key != null)
+            partition.Review(key, nowMs);
     }
 }

@@ -16,9 +16,6 @@ internal enum HoldReason
     /// </summary>
     Sync,
 
-    /// <summary>A batch was executed above level one, and too few voters hold yet what its replies say.</summary>
-    Voters,
-
     /// <summary>A batch changed a subscription, script or setting, and a live peer does not know yet.</summary>
     Announcement,
 

@@ -27,7 +27,6 @@ internal sealed class ReplyGate
 
     // Replies wait until so many items of the log are written, or synced.
     private readonly Queue<(long Items, ClientBatch Batch, BatchStatus Status)> _awaitingSync = new();
-    private readonly List<(WritePhase Voters, long Items, ClientBatch Batch, BatchStatus Status)> _awaitingVoters = [];
     private readonly List<(long Items, ClientBatch Batch, BatchStatus Status)> _awaitingPeers = [];
     private readonly Queue<Effect> _awaitingWrite = new();
 
@@ -43,7 +42,6 @@ internal sealed class ReplyGate
         HoldReason.ClockReservation => _awaitingClock.Count,
         HoldReason.Suspension => _suspended.Count + _blocked.Count + _woken.Count,
         HoldReason.Sync => _awaitingSync.Count,
-        HoldReason.Voters => _awaitingVoters.Count,
         HoldReason.Announcement => _awaitingPeers.Count,
         _ => _awaitingWrite.Count,
     };
@@ -159,47 +157,6 @@ internal sealed class ReplyGate
         }
     }
 
-    /// <summary>
-    /// Holds a batch that was executed above level one until enough voters hold what its replies say, for
-    /// <see cref="HoldReason.Voters"/>.
-    /// </summary>
-    /// <param name="batch">The batch.</param>
-    /// <param name="status">Where its run ended.</param>
-    /// <param name="voters">What they were asked.</param>
-    /// <param name="awaited">As for <see cref="Return"/>.</param>
-    public void AwaitVoters(ClientBatch batch, BatchStatus status, WritePhase voters, long awaited)
-    {
-        Hold(HoldReason.Voters, batch);
-        _awaitingVoters.Add((voters, awaited, batch, status));
-    }
-
-    /// <summary>
-    /// Has the batches that the voters have answered for wait for the log of this node alone. Where too few have, and
-    /// what became of the writes is unknown, the client gets that as an error, and the connection closes.
-    /// </summary>
-    /// <param name="answerable">As for <see cref="Return"/>.</param>
-    public void ReturnHeld(long answerable)
-    {
-        for (var i = 0; i < _awaitingVoters.Count; i++)
-        {
-            var (voters, items, batch, status) = _awaitingVoters[i];
-            if (!voters.IsOver)
-                continue;
-            _awaitingVoters.RemoveAt(i--);
-            batch.HeldFor = null;
-            if (voters.Round.Failure is { } failure)
-            {
-                Fail(batch, failure);
-                status = BatchStatus.Close;
-            }
-            else
-            {
-                voters.Confirmed();
-            }
-            Return(batch, status, isReadOnly: false, items, answerable);
-        }
-    }
-
     /// <summary>Has the batches whose changes have reached the peers wait for the log alone.</summary>
     /// <param name="answerable">As for <see cref="Return"/>.</param>
     public void ReturnAnnounced(long answerable)
@@ -252,11 +209,9 @@ internal sealed class ReplyGate
         Abandon(error, keepsReads: false);
         ClientBatch[] others =
         [
-            .. _awaitingVoters.Select(static held => held.Batch), .. _awaitingPeers.Select(static held => held.Batch),
-            .. _suspended, .. _blocked.Values, .. _woken, .. _awaitingClock,
+            .. _awaitingPeers.Select(static held => held.Batch), .. _suspended, .. _blocked.Values, .. _woken, .. _awaitingClock,
         ];
         _awaitingPeers.Clear();
-        _awaitingVoters.Clear();
         _suspended.Clear();
         _blocked.Clear();
         _woken.Clear();

@@ -25,11 +25,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     private const string Ended = "ERR this node has stopped; the last request may or may not have been applied";
 
     private readonly Reminder _flush = new(store, Flush.Instance);
-    private ITimerScheduler _timers = null!;
     private bool _isFlushQueued;
-
-    // On the replica's clock; null if no timer runs.
-    private long? _ballotsDueAtMs;
 
     public Replica Replica => replica;
 
@@ -57,11 +53,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         PollLoop.Current is not null && (Gate.Count(HoldReason.Sync) > 0 || replica.Quorum.AwaitsSync);
 
     /// <summary>Begins recovery from the log.</summary>
-    public void Start(ITimerScheduler timers)
-    {
-        _timers = timers;
-        log.Start(timers);
-    }
+    public void Start(ITimerScheduler timers) => log.Start(timers);
 
     /// <summary>Closes the log and fails the clients that still wait.</summary>
     /// <param name="isInOrder">False if the store failed in the middle of a turn.</param>
@@ -86,10 +78,6 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
                 // What cannot be logged is dropped. The numbers show the gap, and it is backfilled later.
                 if (log.MayReceive(peer))
                     replica.Receive(peer);
-                return true;
-            case BallotsDue:
-                _ballotsDueAtMs = null;
-                replica.Quorum.CheckBallots();
                 return true;
             default:
                 return log.Receive(message) || Departure.Receive(message, sender);
@@ -127,12 +115,8 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             ActorEngine.SendDeferred();
         outbox.Clear();
         Settle(isWritten, isEndOfRound);
-        WakeForBallots();
-        if (replica.NeedsFlush && (!log.DefersFlush || replica.Quorum.NeedsFlush || replica.Groups.NeedsFlush))
+        if (replica.NeedsFlush && (!log.DefersFlush || replica.Groups.NeedsFlush))
             QueueFlush();
-        // A quorum phase costs every voter a wake-up, and perhaps a sync, however few commands share it.
-        if (replica.Quorum.NeedsFlush)
-            PollLoop.Current?.ExtendRound();
     }
 
     /// <summary>Publishes the mutations so far, even during a sync, because a position names them.</summary>
@@ -171,14 +155,6 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             return;
         _isFlushQueued = true;
         _flush.TellAtEndOfRound();
-    }
-
-    private void WakeForBallots()
-    {
-        if (replica.Quorum.BallotsDueMs is not { } dueMs || _ballotsDueAtMs <= replica.ElapsedMs + dueMs)
-            return;
-        _ballotsDueAtMs = replica.ElapsedMs + dueMs;
-        _timers.StartSingleTimer(BallotsDue.Instance, BallotsDue.Instance, TimeSpan.FromMilliseconds(dueMs));
     }
 
     private void Send(in Effect effect)

@@ -8,11 +8,3 @@ internal sealed record Flush : INoSerializationVerificationNeeded
 {
     public static readonly Flush Instance = new();
 }
-
-/// <summary>
-/// The shard's timer: linearizable commands that lost their keys to another node try again before the next tick.
-/// </summary>
-internal sealed record BallotsDue : INoSerializationVerificationNeeded
-{
-    public static readonly BallotsDue Instance = new();
-}

@@ -82,7 +82,6 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
             ExtendClockReservation();
         if ((_removals.HasWork && !shard.AwaitsClockReservation) || shard.Replica.HasTombstonesToCollect)
             QueueSlice();
-        _gate.ReturnHeld(shard.Log.Answerable);
         _gate.ReturnAnnounced(shard.Log.Answerable);
     }
 
@@ -163,13 +162,8 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
             batch.Session.Announcement = links.AwaitPeers();
         else if (batch.Session.Announcement is { IsOver: true })
             batch.Session.Announcement = null;
-        // Start the write phase now even if no reply waits for it, before the read phase goes stale.
-        var write = _dispatcher.StartWritePhase(batch.Session);
         shard.Drain();
-        if (write is null || status == BatchStatus.Suspended)
-            _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);
-        else
-            _gate.AwaitVoters(batch, status, write, log.Awaited);
+        _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);
         if (_removals.HasWork || (status == BatchStatus.Suspended && batch.Session.Waiting is SlicedReply))
             QueueSlice();
     }

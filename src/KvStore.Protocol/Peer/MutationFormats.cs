@@ -7,7 +7,7 @@ namespace KvStore.Protocol.Peer;
 /// <summary>The numbered stream of an origin, and what closes its gaps.</summary>
 internal static class MutationFormats
 {
-    private const int HeadBytes = 20;
+    private const int HeadBytes = 28;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
@@ -36,6 +36,7 @@ internal static class MutationFormats
     public static void Write(ByteWriter to, Mutations message)
     {
         to.Incarnation(message.Origin);
+        to.Incarnation(message.Sender);
         to.Int64(message.First);
         to.Vector(message.Dependencies);
         to.Records(message.Count, message.Records);
@@ -43,10 +44,11 @@ internal static class MutationFormats
 
     public static Mutations ReadMutations(ref ByteReader from)
     {
-        var (origin, first, dependencies) = (from.Incarnation(), from.Number(), from.Vector());
+        var (origin, sender) = (from.Incarnation(), from.Incarnation());
+        var (first, dependencies) = (from.Number(), from.Vector());
         var (count, records) = from.Records();
         return origin != IncarnationId.None && first > 0 && count > 0 && first <= long.MaxValue - count
-            ? new Mutations(origin, first, count, records) { Dependencies = dependencies }
+            ? new Mutations(origin, first, count, records) { Dependencies = dependencies, Sender = sender }
             : throw from.Malformed("mutations without an origin, a number or a record");
     }
 

@@ -7,7 +7,7 @@ namespace KvStore.Protocol.Peer;
 /// <summary>What a replica says of itself, and the registries that all share.</summary>
 internal static class StatusFormats
 {
-    private const int FixedBytes = 256;
+    private const int FixedBytes = 320;
     private const int Utf8BytesOfChar = 3;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
@@ -52,8 +52,7 @@ internal static class StatusFormats
         to.Incarnations(status.Open);
         to.UInt64(status.Generation);
         to.UInt64(status.Users);
-        to.UInt64(status.Vote.Epoch);
-        to.Flag(status.Vote.IsDamaged);
+        Write(to, status.Vote);
         Write(to, status.Limits);
         to.Int64(status.Leader.Sequence);
         to.Incarnation(status.Leader.Leader);
@@ -80,7 +79,7 @@ internal static class StatusFormats
             Open = from.Incarnations(),
             Generation = from.UInt64(),
             Users = from.UInt64(),
-            Vote = new VoteState(from.UInt64(), from.Flag()),
+            Vote = ReadVote(ref from),
             Limits = ReadLimits(ref from),
             Leader = new LeaderView(from.Number(), from.Incarnation(), from.Number(), from.Flag(), from.Flag()),
             MapEpoch = from.Number(),
@@ -141,4 +140,20 @@ internal static class StatusFormats
         to.Incarnation(message.Replica);
         to.Rest(message.Registry.Bytes.Span);
     }
+
+    private static void Write(ByteWriter to, VoteState vote)
+    {
+        to.UInt64(vote.Epoch);
+        to.Flag(vote.IsDamaged);
+        to.Version(vote.Promised);
+        to.Int64(vote.Undecided.Number);
+        to.Version(vote.Undecided.Term);
+        to.UInt64(vote.Undecided.Clock);
+    }
+
+    private static VoteState ReadVote(ref ByteReader from) => new(from.UInt64(), from.Flag())
+    {
+        Promised = from.Stamp(),
+        Undecided = new UndecidedEntry(from.Number(), from.Stamp(), from.Clock()),
+    };
 }

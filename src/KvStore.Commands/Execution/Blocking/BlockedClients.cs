@@ -170,7 +170,11 @@ public sealed class BlockedClients
         client.Waiter = null;
         client.Session.Remote?.OnUnblocked();
         _byDeadline.Remove(client);
-        if (_waiting.Remove(client))
+        if (!_waiting.Remove(client))
+            return;
+        if (client.Session.Remote is { IsInRounds: true } remote)
+            remote.Wake();
+        else
             Woken?.Invoke(client.Session);
     }
 

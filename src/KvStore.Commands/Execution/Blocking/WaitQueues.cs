@@ -1,6 +1,7 @@
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Memory;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
@@ -10,7 +11,8 @@ namespace KvStore.Commands.Execution.Blocking;
 /// The waiters of this node by key. While there are any, it observes the keyspace and notes which of their keys have
 /// changed, whether a command, a peer or a repair wrote them. Used on the store's turn.
 /// </summary>
-internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes types) : IKeyspaceObserver
+internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes types, ReplicaData data)
+    : IKeyspaceObserver
 {
     /// <summary>The most memory for all waiters. One client can name many long keys.</summary>
     public const long MaxBytes = 256 * 1024 * 1024;
@@ -19,8 +21,11 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
     private byte[] _name = [];
     private long _bytes;
 
-    /// <summary>The queues whose keys have changed, in the order of their first change.</summary>
-    public List<KeyQueue> Ready { get; } = [];
+    /// <summary>The changed keys of waiters that run at once. They learn of a draft's writes at the commit.</summary>
+    public ReadyQueues Ready { get; } = new();
+
+    /// <summary>The changed keys of waiters that run in drafts.</summary>
+    public ReadyQueues ReadyForRound { get; } = new();
 
     /// <summary>How many waiters have <see cref="Waiter.NeedsLeader"/>.</summary>
     public int NeedingLeader { get; private set; }
@@ -45,6 +50,7 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
                 continue;
             waiter.Places.Add((queue, queue.Waiters.AddLast(waiter)));
             queue.NeedingKey += waiter.NeedsKey ? 1 : 0;
+            queue.InRounds += waiter.IsInRounds ? 1 : 0;
         }
         _bytes += waiter.Bytes;
         NeedingLeader += waiter.NeedsLeader ? 1 : 0;
@@ -66,6 +72,7 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
         {
             queue.Waiters.Remove(node);
             queue.NeedingKey -= waiter.NeedsKey ? 1 : 0;
+            queue.InRounds -= waiter.IsInRounds ? 1 : 0;
             if (queue.Waiters.Count == 0)
                 _queues.Remove(queue.Name);
         }
@@ -81,7 +88,7 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
         if (QueueOf(key) is not { } queue)
             return;
         Changes++;
-        if (!queue.IsReady && CanEndWait(StorageKey.Parse(key)))
+        if (CanEndWait(StorageKey.Parse(key)))
             MarkReady(queue);
     }
 
@@ -119,8 +126,9 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
 
     private void MarkReady(KeyQueue queue)
     {
-        if (!queue.IsReady)
+        if (queue.InRounds > 0 && !data.IsApplyingDraft)
+            ReadyForRound.Add(queue);
+        if (queue.InRounds < queue.Waiters.Count && !data.IsDrafting)
             Ready.Add(queue);
-        queue.IsReady = true;
     }
 }

@@ -38,6 +38,9 @@ internal sealed class Waiter(
     /// <summary>True if it may run only while this node is the leader.</summary>
     public bool NeedsLeader { get; set; }
 
+    /// <summary>True if it runs only in the draft of a round.</summary>
+    public bool IsInRounds { get; set; }
+
     /// <summary>Takes its reply, once it has left the queues.</summary>
     public Action<ReadOnlySpan<byte>> Answer { get; set; } = null!;
 
@@ -77,6 +80,6 @@ internal sealed class KeyQueue(byte[] name)
     /// <summary>How many of them have <see cref="Waiter.NeedsKey"/>.</summary>
     public int NeedingKey { get; set; }
 
-    /// <summary>The key has changed, and its waiters have not been tried since.</summary>
-    public bool IsReady { get; set; }
+    /// <summary>How many of them have <see cref="Waiter.IsInRounds"/>.</summary>
+    public int InRounds { get; set; }
 }

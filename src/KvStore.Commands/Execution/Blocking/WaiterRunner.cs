@@ -18,12 +18,16 @@ internal sealed class WaiterRunner(
     Placement placement,
     RequestLimits limits)
 {
-    private readonly List<KeyQueue> _ready = queues.Ready;
     private readonly Replica _replica = views.Replica;
     private readonly ArgumentList _arguments = new();
     private readonly ReplyBuffer _output = new(limits.MaxReplyBytes);
 
-    public bool HasReady => _ready.Count > 0;
+    public bool HasReady => Ready.Count > 0;
+
+    /// <summary>True while waiters need a round, in whose draft <see cref="Serve()"/> runs them.</summary>
+    public bool HasReadyForRound => queues.ReadyForRound.Count > 0;
+
+    private ReadyQueues Ready => _replica.Data.IsDrafting ? queues.ReadyForRound : queues.Ready;
 
     private ReplyWriter Reply => field ??= new ReplyWriter(_output);
 
@@ -42,16 +46,15 @@ internal sealed class WaiterRunner(
             || (queues.NeedingLeader > 0 && !_replica.Leadership.IsLeading))
             return false;
         // The list grows when a waiter writes another key, as BLMOVE does.
-        for (var i = 0; i < _ready.Count; i++)
-        {
-            Serve(_ready[i]);
-            _ready[i].IsReady = false;
-        }
-        _ready.Clear();
+        var (ready, served) = (Ready, 0);
+        for (; served < ready.Count && TryServe(ready[served]); served++)
+            ready.OnServed(ready[served]);
+        ready.RemoveServed(served);
         return true;
     }
 
-    private void Serve(KeyQueue queue)
+    // False if the draft is full before all waiters have had their turn.
+    private bool TryServe(KeyQueue queue)
     {
         var name = StorageKey.Parse(queue.Name);
         for (var next = queue.Waiters.First; next is not null;)
@@ -59,9 +62,13 @@ internal sealed class WaiterRunner(
             var type = views.Databases[name.Database].TypeOf(name.Key);
             // So that one push costs O(1), however many wait.
             if (!type.IsCollection() && queue.NeedingKey == 0)
-                return;
+                return true;
+            if (_replica.Quorum.Sequencer.IsFull)
+                return false;
             var waiter = next.Value;
             next = next.Next;
+            if (waiter.IsInRounds != _replica.Data.IsDrafting)
+                continue;
             // The loop may have read the push before a close that came earlier.
             if (type == waiter.Type && type != KeyType.Stream && waiter.Session.IsSocketClosed?.Invoke() == true)
                 waiter.Session.IsGone = true;
@@ -70,6 +77,7 @@ internal sealed class WaiterRunner(
             else if (type == waiter.Type || waiter.NeedsKey)
                 Try(waiter, name.Key, type);
         }
+        return true;
     }
 
     private void Try(Waiter waiter, ReadOnlySpan<byte> key, KeyType type)
@@ -82,7 +90,7 @@ internal sealed class WaiterRunner(
             waiter.Evict();
             return;
         }
-        var readyBefore = _ready.Count;
+        var readyBefore = Ready.Count;
         Reply.Begin(waiter.Format);
         var refusal = type != waiter.Type ? "UNBLOCKED the stream key no longer exists"
             : admission.RefusalOfWaiter(spec, waiter.Arguments, waiter.Session);
@@ -98,7 +106,8 @@ internal sealed class WaiterRunner(
         }
         if (_output.Length == 0)
         {
-            ForgetReadyFrom(readyBefore);
+            // Waiters that write and go on waiting must not wake each other for ever.
+            Ready.RemoveFrom(readyBefore);
             return;
         }
         queues.Remove(waiter);
@@ -116,13 +125,5 @@ internal sealed class WaiterRunner(
         for (var i = 0; i < arguments.Count; i++)
             _arguments.Add(i < keys[0] || i > keys[^1] ? arguments[i] : key);
         return _arguments.Take(0, arguments.Count);
-    }
-
-    // Waiters that write and go on waiting must not wake each other for ever.
-    private void ForgetReadyFrom(int index)
-    {
-        for (var i = index; i < _ready.Count; i++)
-            _ready[i].IsReady = false;
-        _ready.RemoveRange(index, _ready.Count - index);
     }
 }

@@ -58,11 +58,20 @@ public sealed class ClientTracking : IKeyspaceObserver
         Table.Trim();
     }
 
-    void IKeyspaceObserver.OnChanged(ReadOnlySpan<byte> key, in EntryView entry) => OnKeyChanged(key, _writer);
+    // The writes of a draft are reported again when they are committed.
+    void IKeyspaceObserver.OnChanged(ReadOnlySpan<byte> key, in EntryView entry)
+    {
+        if (!_views.Replica.Data.IsDrafting)
+            OnKeyChanged(key, _writer);
+    }
 
     void IKeyspaceObserver.OnExpired(ReadOnlySpan<byte> key) => OnKeyChanged(key, writer: null);
 
-    void IKeyspaceObserver.OnFlushed() => InvalidateAll();
+    void IKeyspaceObserver.OnFlushed()
+    {
+        if (!_views.Replica.Data.IsDrafting)
+            InvalidateAll();
+    }
 
     /// <summary>Tells every connection to drop all keys.</summary>
     internal void InvalidateAll()

@@ -8,7 +8,7 @@ namespace KvStore.Commands.Families.Expiry;
 internal static class ExpiryTable
 {
     private const string Group = "generic";
-    private const CommandFlags Changes = Write | Fast | Linearizable | WritesAllMembers;
+    private const CommandFlags Changes = Write | Fast;
 
     public static CommandSpec[] Commands { get; } =
     [
@@ -35,24 +35,24 @@ internal static class ExpiryTable
             Summary = "Set the expiration for a key as a UNIX timestamp specified in milliseconds",
             Since = "2.6.0",
         },
-        new(Group, "ttl", 2, ReadOnly | Fast | Quorum, OneKey, ExpiryCommands.Ttl)
+        new(Group, "ttl", 2, ReadOnly | Fast, OneKey, ExpiryCommands.Ttl)
         {
             Syntax = "key",
             Summary = "Get the time to live for a key in seconds",
         },
-        new(Group, "pttl", 2, ReadOnly | Fast | Quorum, OneKey, ExpiryCommands.PTtl)
+        new(Group, "pttl", 2, ReadOnly | Fast, OneKey, ExpiryCommands.PTtl)
         {
             Syntax = "key",
             Summary = "Get the time to live for a key in milliseconds",
             Since = "2.6.0",
         },
-        new(Group, "expiretime", 2, ReadOnly | Fast | Quorum, OneKey, ExpiryCommands.ExpireTime)
+        new(Group, "expiretime", 2, ReadOnly | Fast, OneKey, ExpiryCommands.ExpireTime)
         {
             Syntax = "key",
             Summary = "Get the expiration Unix timestamp for a key",
             Since = "7.0.0",
         },
-        new(Group, "pexpiretime", 2, ReadOnly | Fast | Quorum, OneKey, ExpiryCommands.PExpireTime)
+        new(Group, "pexpiretime", 2, ReadOnly | Fast, OneKey, ExpiryCommands.PExpireTime)
         {
             Syntax = "key",
             Summary = "Get the expiration Unix timestamp for a key in milliseconds",

@@ -72,10 +72,8 @@ internal static class HashCommands
             deleted++;
             if (context.Keyspace.TypeOf(context[1]) != KeyType.String)
                 continue;
-            // A string that lost to the hash must not reappear when the last field goes. A confined command leaves it:
-            // deleting the key could also delete fields that only the voters have.
-            if (!context.IsConfined)
-                context.Keyspace.Delete(context[1]);
+            // A string that lost to the hash must not reappear when the last field goes.
+            context.Keyspace.Delete(context[1]);
             break;
         }
         context.Reply.Integer(deleted);

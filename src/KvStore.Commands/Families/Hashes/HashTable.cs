@@ -19,7 +19,7 @@ internal static class HashTable
 
     private static CommandSpec[] OnFields() =>
     [
-        new(Group, "hset", -4, Write | DenyOom | Fast | Quorum, OneKey, HashCommands.Set)
+        new(Group, "hset", -4, Write | DenyOom | Fast | Blind, OneKey, HashCommands.Set)
         {
             Members = FieldsAndValues,
             Syntax = "key field value [field value ...]",
@@ -27,7 +27,7 @@ internal static class HashTable
             Since = Since2,
             Complexity = "O(1) for each field/value pair added",
         },
-        new(Group, "hmset", -4, Write | DenyOom | Fast | Quorum, OneKey, HashCommands.MultiSet)
+        new(Group, "hmset", -4, Write | DenyOom | Fast | Blind, OneKey, HashCommands.MultiSet)
         {
             Members = FieldsAndValues,
             Syntax = "key field value [field value ...]",
@@ -35,21 +35,21 @@ internal static class HashTable
             Since = Since2,
             Complexity = "O(N) where N is the number of fields being set.",
         },
-        new(Group, "hsetnx", 4, Write | DenyOom | Fast | Linearizable, OneKey, HashCommands.SetIfAbsent)
+        new(Group, "hsetnx", 4, Write | DenyOom | Fast, OneKey, HashCommands.SetIfAbsent)
         {
             Members = OneField,
             Syntax = "key field value",
             Summary = "Set the value of a hash field, only if the field does not exist",
             Since = Since2,
         },
-        new(Group, "hget", 3, ReadOnly | Fast | CountsKeys | Quorum, OneKey, HashCommands.Get)
+        new(Group, "hget", 3, ReadOnly | Fast | CountsKeys, OneKey, HashCommands.Get)
         {
             Members = OneField,
             Syntax = "key field",
             Summary = "Get the value of a hash field",
             Since = Since2,
         },
-        new(Group, "hmget", -3, ReadOnly | Fast | Quorum, OneKey, HashCommands.MultiGet)
+        new(Group, "hmget", -3, ReadOnly | Fast, OneKey, HashCommands.MultiGet)
         {
             Members = AllFields,
             Syntax = "key field [field ...]",
@@ -57,14 +57,14 @@ internal static class HashTable
             Since = Since2,
             Complexity = "O(N) where N is the number of fields being requested.",
         },
-        new(Group, "hexists", 3, ReadOnly | Fast | Quorum, OneKey, HashCommands.Exists)
+        new(Group, "hexists", 3, ReadOnly | Fast, OneKey, HashCommands.Exists)
         {
             Members = OneField,
             Syntax = "key field",
             Summary = "Determine if a hash field exists",
             Since = Since2,
         },
-        new(Group, "hdel", -3, Write | Fast | Quorum, OneKey, HashCommands.Delete)
+        new(Group, "hdel", -3, Write | Fast | Blind, OneKey, HashCommands.Delete)
         {
             Members = AllFields,
             Syntax = "key field [field ...]",
@@ -72,7 +72,7 @@ internal static class HashTable
             Since = Since2,
             Complexity = "O(N) where N is the number of fields to be removed.",
         },
-        new(Group, "hstrlen", 3, ReadOnly | Fast | Quorum, OneKey, HashCommands.StringLength)
+        new(Group, "hstrlen", 3, ReadOnly | Fast, OneKey, HashCommands.StringLength)
         {
             Members = OneField,
             Syntax = "key field",
@@ -83,14 +83,14 @@ internal static class HashTable
 
     private static CommandSpec[] OnNumbers() =>
     [
-        new(Group, "hincrby", 4, Write | DenyOom | Fast | Linearizable, OneKey, HashCommands.IncrementBy)
+        new(Group, "hincrby", 4, Write | DenyOom | Fast, OneKey, HashCommands.IncrementBy)
         {
             Members = OneField,
             Syntax = "key field increment",
             Summary = "Increment the integer value of a hash field by the given number",
             Since = Since2,
         },
-        new(Group, "hincrbyfloat", 4, Write | DenyOom | Fast | Linearizable, OneKey, HashCommands.IncrementByFloat)
+        new(Group, "hincrbyfloat", 4, Write | DenyOom | Fast, OneKey, HashCommands.IncrementByFloat)
         {
             Members = OneField,
             Syntax = "key field increment",

@@ -12,7 +12,7 @@ internal static class HyperLogLogTable
 
     public static CommandSpec[] Commands { get; } =
     [
-        new(Group, "pfadd", -2, Write | DenyOom | Fast | Linearizable, OneKey, HyperLogLogCommands.Add)
+        new(Group, "pfadd", -2, Write | DenyOom | Fast, OneKey, HyperLogLogCommands.Add)
         {
             Difference = "A change replicates the whole string, up to 12 KB. After a partition the later string wins; "
                 + "the two are not merged.",
@@ -21,7 +21,7 @@ internal static class HyperLogLogTable
             Since = Since,
             Complexity = "O(N) for N elements.",
         },
-        new(Group, "pfcount", -2, ReadOnly | Quorum, AllKeys, HyperLogLogCommands.Count)
+        new(Group, "pfcount", -2, ReadOnly, AllKeys, HyperLogLogCommands.Count)
         {
             Difference = "Does not cache the count in the value.",
             Syntax = "key [key ...]",

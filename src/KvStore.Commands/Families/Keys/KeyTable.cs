@@ -14,14 +14,14 @@ internal static class KeyTable
 
     private static CommandSpec[] OnKeys() =>
     [
-        new(Group, "del", -2, Write | Quorum, AllKeys, KeyCommands.Delete)
+        new(Group, "del", -2, Write | Blind, AllKeys, KeyCommands.Delete)
         {
             DeletesKeys = true,
             Syntax = "key [key ...]",
             Summary = "Delete a key",
             Complexity = "O(N) where N is the number of keys that will be removed.",
         },
-        new(Group, "unlink", -2, Write | Fast | Quorum, AllKeys, KeyCommands.Delete)
+        new(Group, "unlink", -2, Write | Fast | Blind, AllKeys, KeyCommands.Delete)
         {
             DeletesKeys = true,
             Syntax = "key [key ...]",
@@ -29,7 +29,7 @@ internal static class KeyTable
             Since = "4.0.0",
             Complexity = "O(N) where N is the number of keys that will be removed.",
         },
-        new(Group, "exists", -2, ReadOnly | Fast | CountsKeys | Quorum, AllKeys, KeyCommands.Exists)
+        new(Group, "exists", -2, ReadOnly | Fast | CountsKeys, AllKeys, KeyCommands.Exists)
         {
             Syntax = "key [key ...]",
             Summary = "Determine if a key exists",
@@ -70,7 +70,7 @@ internal static class KeyTable
         {
             Summary = "Return the number of keys",
         },
-        new(WholeGroup, "flushall", -1, Write | Dangerous | Quorum, NoKey, KeyspaceCommands.FlushAll)
+        new(WholeGroup, "flushall", -1, Write | Dangerous | Blind, NoKey, KeyspaceCommands.FlushAll)
         {
             Syntax = "[ASYNC | SYNC]",
             Summary = "Remove all keys",

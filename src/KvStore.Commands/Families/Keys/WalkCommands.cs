@@ -33,13 +33,15 @@ internal static class WalkCommands
             return;
         var mark = context.Reply.BeginDeferred();
         var (groups, self) = (context.Replica.Groups, context.Replica.Incarnation);
-        cursor = groups.IsActive ? CursorTag.Remove(cursor, self, start: (ulong)CursorTag.RangeOf(cursor)) : cursor;
+        // The next page of a round may run on another leader.
+        var isTagged = groups.IsActive || context.Replica.Data.IsDrafting;
+        cursor = isTagged ? CursorTag.Remove(cursor, self, start: (ulong)CursorTag.RangeOf(cursor)) : cursor;
         var covered = context.IsClusterClient ? groups.Owned : RangeSet.All;
         var stops = covered.Without(groups.Served);
         var walked = Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops);
         if (walked is not var (next, count))
             return;
-        var isWithinRange = groups.IsActive && next >= RangeSet.Ranges;
+        var isWithinRange = isTagged && next >= RangeSet.Ranges;
         context.Reply.EndDeferredScan(mark, isWithinRange ? CursorTag.Add(next, self) : next, count);
     }
 

@@ -31,7 +31,7 @@ internal static class MessageCommands
     {
         if (context[1].Length > context.Limits.MaxKeyBytes)
             context.ExceedLimit(RequestError.KeyTooLong(context[1].Length, context.Limits).Message);
-        else if (context.Running.HoldsEffects)
+        else if (context.Running.HoldsEffects || context.Replica.Data.IsDrafting)
             PublishAtCommit(in context, isSharded);
         else
             context.Reply.Integer(context.Subscriptions.Publish(isSharded, context[1], context[2]));
@@ -41,7 +41,7 @@ internal static class MessageCommands
     {
         var (subscriptions, channel, message) = (context.Subscriptions, context[1].ToArray(), context[2].ToArray());
         context.Reply.Integer(subscriptions.CountReceivers(isSharded, channel));
-        context.Running.Hold(
+        context.Running.HoldMessage(
             () => subscriptions.Publish(isSharded, channel, message), channel.Length + message.Length);
     }
 

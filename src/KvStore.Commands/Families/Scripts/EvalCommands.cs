@@ -79,8 +79,6 @@ internal static class EvalCommands
             script.Flags.HasFlag(ScriptFlags.AllowOom));
         if (context.Replica.Groups.IsRouting)
             scope.Slots = Placement.OfScript(context.Arguments);
-        if (context.IsConfined)
-            scope.Confine(keys == 0 ? null : context[FirstKey].ToArray());
         var call = new ScriptCall(context.Arguments, FirstKey, keys, caller);
         // A script in EXEC belongs to that transaction.
         var running = context.Running;

@@ -17,7 +17,6 @@ internal static class ScriptTable
         new(Group, "eval", -3, NoScript | Stale, NoKey, EvalCommands.Eval)
         {
             ExecutesOthers = true,
-            FindsKey = EnclosedKey.OfScript,
             Syntax = EvalSyntax,
             Summary = "Execute a Lua script server side",
             Since = "2.6.0",
@@ -25,7 +24,6 @@ internal static class ScriptTable
         },
         new(Group, "eval_ro", -3, NoScript | Stale | ReadOnly, NoKey, EvalCommands.EvalReadOnly)
         {
-            FindsKey = EnclosedKey.OfScript,
             Syntax = EvalSyntax,
             Summary = "Execute a read-only Lua script server side",
             Since = "7.0.0",
@@ -34,7 +32,6 @@ internal static class ScriptTable
         new(Group, "evalsha", -3, NoScript | Stale, NoKey, EvalCommands.EvalSha)
         {
             ExecutesOthers = true,
-            FindsKey = EnclosedKey.OfScript,
             Syntax = EvalShaSyntax,
             Summary = "Execute a Lua script server side",
             Since = "2.6.0",
@@ -42,7 +39,6 @@ internal static class ScriptTable
         },
         new(Group, "evalsha_ro", -3, NoScript | Stale | ReadOnly, NoKey, EvalCommands.EvalShaReadOnly)
         {
-            FindsKey = EnclosedKey.OfScript,
             Syntax = EvalShaSyntax,
             Summary = "Execute a read-only Lua script server side",
             Since = "7.0.0",

@@ -26,7 +26,7 @@ internal static class ReplicationSection
         WriteCollection(context.Replica, info);
         WriteGaps(status, context.Server.LoadingMs, info);
         WriteSessions(context.Replica, info);
-        WriteBallots(context.Replica, info);
+        WriteConsensus(context.Replica, info);
         info.Field("last_mutation", status.LastNumber);
         WritePeers(status, info);
     }
@@ -120,14 +120,17 @@ internal static class ReplicationSection
         info.Field("entries_with_tombstones", replica.Data.EntryCount);
     }
 
-    private static void WriteBallots(Replica replica, InfoText info)
+    private static void WriteConsensus(Replica replica, InfoText info)
     {
-        var status = replica.Status;
-        var counters = status.Counters;
-        info.Field("linearizable_ballots_refused", counters.BallotsRefused);
-        info.Field("linearizable_reads_written", counters.Confirmed);
-        info.Field("promises_open", replica.Quorum.OpenPromises);
-        info.Field("promises_dropped", counters.PromisesDropped);
+        var (counters, sequencer) = (replica.Status.Counters, replica.Quorum.Sequencer);
+        info.Field("consensus_committed", sequencer.Committed);
+        info.Field("consensus_rounds", counters.Rounds);
+        info.Field("consensus_terms", counters.Terms);
+        info.Field("linearizable_ballots_refused", counters.Outbid);
+        info.Field("promises_open", sequencer.HasTail ? 1 : 0);
+        // Released names of events that cannot happen.
+        info.Field("linearizable_reads_written", 0);
+        info.Field("promises_dropped", 0);
     }
 
     private static void WritePeers(Status status, InfoText info)

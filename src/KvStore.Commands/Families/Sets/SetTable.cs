@@ -17,7 +17,7 @@ internal static class SetTable
 
     private static CommandSpec[] OnNamedMembers() =>
     [
-        new(Group, "sadd", -3, Write | DenyOom | Fast | Quorum | Leader, OneKey, SetCommands.Add)
+        new(Group, "sadd", -3, Write | DenyOom | Fast | Blind | Leader, OneKey, SetCommands.Add)
         {
             Members = AllMembers,
             Difference = "Adding an existing member writes nothing, so it does not outlast a removal on the other side of a partition.",
@@ -25,20 +25,20 @@ internal static class SetTable
             Summary = "Add members to a set",
             Complexity = "O(M log N) for M members named and a set of N.",
         },
-        new(Group, "srem", -3, Write | Fast | Quorum | Leader, OneKey, SetCommands.Remove)
+        new(Group, "srem", -3, Write | Fast | Blind | Leader, OneKey, SetCommands.Remove)
         {
             Members = AllMembers,
             Syntax = "key member [member ...]",
             Summary = "Remove members from a set",
             Complexity = "O(M log N) for M members named and a set of N.",
         },
-        new(Group, "sismember", 3, ReadOnly | Fast | Quorum, OneKey, SetCommands.IsMember)
+        new(Group, "sismember", 3, ReadOnly | Fast, OneKey, SetCommands.IsMember)
         {
             Members = OneMember,
             Syntax = "key member",
             Summary = "Test whether a set has a member",
         },
-        new(Group, "smismember", -3, ReadOnly | Fast | Quorum, OneKey, SetCommands.AreMembers)
+        new(Group, "smismember", -3, ReadOnly | Fast, OneKey, SetCommands.AreMembers)
         {
             Members = AllMembers,
             Syntax = "key member [member ...]",

@@ -24,7 +24,7 @@ internal static partial class SortedSetTable
 
     private static CommandSpec[] OnMembers() =>
     [
-        new(Group, "zadd", -4, Grows | Fast | Quorum, OneKey, AddCommand.Add)
+        new(Group, "zadd", -4, Grows | Fast | Blind, OneKey, AddCommand.Add)
         {
             Members = (new(3, -1, 2), KeyType.SortedSet),
             MovableMembers = AddCommand.FindMembers,
@@ -35,7 +35,7 @@ internal static partial class SortedSetTable
             Since = "1.2.0",
             Complexity = PerMember,
         },
-        new(Group, "zincrby", 4, Grows | Fast | Linearizable, OneKey, AddCommand.IncrementBy)
+        new(Group, "zincrby", 4, Grows | Fast, OneKey, AddCommand.IncrementBy)
         {
             Members = (new(3, 3, 1), KeyType.SortedSet),
             Syntax = "key increment member",
@@ -43,7 +43,7 @@ internal static partial class SortedSetTable
             Since = "1.2.0",
             Complexity = Logarithmic,
         },
-        new(Group, "zrem", -3, Shrinks | Fast | Quorum, OneKey, MemberCommands.Remove)
+        new(Group, "zrem", -3, Shrinks | Fast | Blind, OneKey, MemberCommands.Remove)
         {
             Members = AllMembers,
             Syntax = "key member [member ...]",
@@ -51,14 +51,14 @@ internal static partial class SortedSetTable
             Since = "1.2.0",
             Complexity = PerMember,
         },
-        new(Group, "zscore", 3, ReadOnly | Fast | CountsKeys | Quorum, OneKey, MemberCommands.GetScore)
+        new(Group, "zscore", 3, ReadOnly | Fast | CountsKeys, OneKey, MemberCommands.GetScore)
         {
             Members = AllMembers,
             Syntax = "key member",
             Summary = "Get the score of a member",
             Since = "1.2.0",
         },
-        new(Group, "zmscore", -3, ReadOnly | Fast | Quorum, OneKey, MemberCommands.GetScores)
+        new(Group, "zmscore", -3, ReadOnly | Fast, OneKey, MemberCommands.GetScores)
         {
             Members = AllMembers,
             Syntax = "key member [member ...]",

@@ -8,7 +8,7 @@ namespace KvStore.Commands.Families.Strings;
 internal static class StringTable
 {
     private const string Group = "string";
-    private const CommandFlags Lock = Write | Fast | Extension | Linearizable | OnlyLinearizable;
+    private const CommandFlags Lock = Write | Fast | Extension | OnlyLinearizable;
 
     private const string RangeComplexity = "O(N) where N is the length of the returned string.";
 
@@ -16,44 +16,44 @@ internal static class StringTable
 
     private static CommandSpec[] Reading() =>
     [
-        new(Group, "get", 2, ReadOnly | Fast | CountsKeys | Quorum, OneKey, GetCommands.Get)
+        new(Group, "get", 2, ReadOnly | Fast | CountsKeys, OneKey, GetCommands.Get)
         {
             Syntax = "key",
             Summary = "Get the value of a key",
         },
-        new(Group, "mget", -2, ReadOnly | Fast | CountsKeys | Quorum, AllKeys, MultipleKeyCommands.MultiGet)
+        new(Group, "mget", -2, ReadOnly | Fast | CountsKeys, AllKeys, MultipleKeyCommands.MultiGet)
         {
             Syntax = "key [key ...]",
             Summary = "Get the values of all the given keys",
             Complexity = "O(N) where N is the number of keys to retrieve.",
             Difference = "At level one, reading more than 256 keys is not atomic.",
         },
-        new(Group, "getdel", 2, Write | Fast | Linearizable, OneKey, GetCommands.GetDel)
+        new(Group, "getdel", 2, Write | Fast, OneKey, GetCommands.GetDel)
         {
             Syntax = "key",
             Summary = "Get the value of a key and delete the key",
             Since = "6.2.0",
         },
-        new(Group, "getex", -2, Write | Fast | Linearizable, OneKey, GetCommands.GetExpiring)
+        new(Group, "getex", -2, Write | Fast, OneKey, GetCommands.GetExpiring)
         {
             Syntax = "key [EX seconds | PX milliseconds | EXAT unix-seconds | PXAT unix-milliseconds | PERSIST]",
             Summary = "Get the value of a key and optionally set its expiration",
             Since = "6.2.0",
         },
-        new(Group, "strlen", 2, ReadOnly | Fast | Quorum, OneKey, GetCommands.StringLength)
+        new(Group, "strlen", 2, ReadOnly | Fast, OneKey, GetCommands.StringLength)
         {
             Syntax = "key",
             Summary = "Get the length of the value stored in a key",
             Since = "2.2.0",
         },
-        new(Group, "getrange", 4, ReadOnly | Quorum, OneKey, RangeCommands.GetRange)
+        new(Group, "getrange", 4, ReadOnly, OneKey, RangeCommands.GetRange)
         {
             Syntax = "key start end",
             Summary = "Get a substring of the string stored at a key",
             Since = "2.4.0",
             Complexity = RangeComplexity,
         },
-        new(Group, "substr", 4, ReadOnly | Quorum, OneKey, RangeCommands.GetRange)
+        new(Group, "substr", 4, ReadOnly, OneKey, RangeCommands.GetRange)
         {
             Syntax = "key start end",
             Summary = "Get a substring of the string stored at a key; the old name of GETRANGE",
@@ -70,7 +70,7 @@ internal static class StringTable
 
     private static CommandSpec[] Setting() =>
     [
-        new(Group, "set", -3, Write | DenyOom | Quorum, OneKey, SetCommand.Set)
+        new(Group, "set", -3, Write | DenyOom | Blind, OneKey, SetCommand.Set)
         {
             Syntax = "key value [NX | XX | IFVERSION version] [GET | VERSION] "
                 + "[EX seconds | PX milliseconds | EXAT unix-seconds | PXAT unix-milliseconds | KEEPTTL]",
@@ -79,34 +79,34 @@ internal static class StringTable
                 + "with `VERSION` it returns the new version",
             IsConditional = SetCommand.IsConditional,
         },
-        new(Group, "put", 3, Write | DenyOom | Extension | Quorum, OneKey, SetCommand.Put)
+        new(Group, "put", 3, Write | DenyOom | Extension | Blind, OneKey, SetCommand.Put)
         {
             Syntax = "key value",
             Summary = "Set a key; in a text line the value is the rest of the line",
         },
-        new(Group, "getset", 3, Write | DenyOom | Fast | Linearizable, OneKey, GetCommands.GetSet)
+        new(Group, "getset", 3, Write | DenyOom | Fast, OneKey, GetCommands.GetSet)
         {
             Syntax = "key value",
             Summary = "Set the string value of a key and return its old value",
         },
-        new(Group, "setnx", 3, Write | DenyOom | Fast | Linearizable, OneKey, SetCommand.SetIfAbsent)
+        new(Group, "setnx", 3, Write | DenyOom | Fast, OneKey, SetCommand.SetIfAbsent)
         {
             Syntax = "key value",
             Summary = "Set the value of a key, only if the key does not exist",
         },
-        new(Group, "setex", 4, Write | DenyOom | Quorum, OneKey, SetCommand.SetForSeconds)
+        new(Group, "setex", 4, Write | DenyOom | Blind, OneKey, SetCommand.SetForSeconds)
         {
             Syntax = "key seconds value",
             Summary = "Set the value and expiration of a key",
             Since = "2.0.0",
         },
-        new(Group, "psetex", 4, Write | DenyOom | Quorum, OneKey, SetCommand.SetForMilliseconds)
+        new(Group, "psetex", 4, Write | DenyOom | Blind, OneKey, SetCommand.SetForMilliseconds)
         {
             Syntax = "key milliseconds value",
             Summary = "Set the value and expiration in milliseconds of a key",
             Since = "2.6.0",
         },
-        new(Group, "mset", -3, Write | DenyOom | Quorum, KeysAndValues, MultipleKeyCommands.MultiSet)
+        new(Group, "mset", -3, Write | DenyOom | Blind, KeysAndValues, MultipleKeyCommands.MultiSet)
         {
             Syntax = "key value [key value ...]",
             Summary = "Set multiple keys to multiple values",
@@ -124,41 +124,41 @@ internal static class StringTable
 
     private static CommandSpec[] Changing() =>
     [
-        new(Group, "append", 3, Write | DenyOom | Fast | Linearizable, OneKey, RangeCommands.Append)
+        new(Group, "append", 3, Write | DenyOom | Fast, OneKey, RangeCommands.Append)
         {
             Syntax = "key value",
             Summary = "Append a value to a key",
             Since = "2.0.0",
             Complexity = "O(N) where N is the length of the whole value.",
         },
-        new(Group, "setrange", 4, Write | DenyOom | Linearizable, OneKey, RangeCommands.SetRange)
+        new(Group, "setrange", 4, Write | DenyOom, OneKey, RangeCommands.SetRange)
         {
             Syntax = "key offset value",
             Summary = "Overwrite part of a string at key starting at the specified offset",
             Since = "2.2.0",
             Complexity = "O(N) where N is the length of the whole value.",
         },
-        new(Group, "incr", 2, Write | DenyOom | Fast | Linearizable, OneKey, CounterCommands.Increment)
+        new(Group, "incr", 2, Write | DenyOom | Fast, OneKey, CounterCommands.Increment)
         {
             Syntax = "key",
             Summary = "Increment the integer value of a key by one",
         },
-        new(Group, "decr", 2, Write | DenyOom | Fast | Linearizable, OneKey, CounterCommands.Decrement)
+        new(Group, "decr", 2, Write | DenyOom | Fast, OneKey, CounterCommands.Decrement)
         {
             Syntax = "key",
             Summary = "Decrement the integer value of a key by one",
         },
-        new(Group, "incrby", 3, Write | DenyOom | Fast | Linearizable, OneKey, CounterCommands.IncrementBy)
+        new(Group, "incrby", 3, Write | DenyOom | Fast, OneKey, CounterCommands.IncrementBy)
         {
             Syntax = "key increment",
             Summary = "Increment the integer value of a key by the given amount",
         },
-        new(Group, "decrby", 3, Write | DenyOom | Fast | Linearizable, OneKey, CounterCommands.DecrementBy)
+        new(Group, "decrby", 3, Write | DenyOom | Fast, OneKey, CounterCommands.DecrementBy)
         {
             Syntax = "key decrement",
             Summary = "Decrement the integer value of a key by the given number",
         },
-        new(Group, "incrbyfloat", 3, Write | DenyOom | Fast | Linearizable, OneKey, CounterCommands.IncrementByFloat)
+        new(Group, "incrbyfloat", 3, Write | DenyOom | Fast, OneKey, CounterCommands.IncrementByFloat)
         {
             Syntax = "key increment",
             Summary = "Increment the float value of a key by the given amount",
@@ -168,12 +168,12 @@ internal static class StringTable
 
     private static CommandSpec[] Comparing() =>
     [
-        new(Group, "getv", 2, ReadOnly | Fast | Extension | Quorum, OneKey, VersionCommands.Get)
+        new(Group, "getv", 2, ReadOnly | Fast | Extension, OneKey, VersionCommands.Get)
         {
             Syntax = "key",
             Summary = "Get the value of a key and its version, which SET takes as IFVERSION",
         },
-        new(Group, "cas", 4, Write | DenyOom | Extension | Linearizable, OneKey, VersionCommands.CompareAndSet)
+        new(Group, "cas", 4, Write | DenyOom | Extension, OneKey, VersionCommands.CompareAndSet)
         {
             Syntax = "key expected value",
             Summary = "Set a key only if it has the expected value, keeping its time to live",

@@ -24,7 +24,6 @@ internal static class TransactionTable
             Complexity = "Depends on commands in the transaction",
             Role = TransactionRole.Executes,
             ExecutesOthers = true,
-            FindsKey = EnclosedKey.OfTransaction,
         },
         new(Group, "discard", 1, NoScript | Always | Fast | AllowBusy, NoKey, TransactionCommands.Discard)
         {

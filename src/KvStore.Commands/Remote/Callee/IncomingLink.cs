@@ -57,7 +57,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     {
         var from = new ByteReader(frame, "frame of a link");
         var (kind, id) = ((FrameKind)from.Byte(), from.Number());
-        if (!_sessions.TryGetValue(id, out var session) && kind is FrameKind.Run or FrameKind.Track)
+        if (!_sessions.TryGetValue(id, out var session) && kind is FrameKind.Client or FrameKind.Run or FrameKind.Track)
         {
             if (_sessions.Count >= MaxSessions)
                 throw from.Malformed("too many sessions");
@@ -67,7 +67,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         switch (kind)
         {
             case FrameKind.Run:
-                var request = all.Reader.Read(ref from, session!);
+                var request = all.Reader.Read(ref from, session!, link.Address.To);
                 session!.Begin(request);
                 (request.IsForLeader ? _forLeader : _forReplica).Add((session, request.Number));
                 break;
@@ -75,6 +75,9 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
                 var position = Position.Read(ref from, replica, link.Address.To, isPeer);
                 _forLeader.OnPosition(position);
                 _forReplica.OnPosition(isPeer ? position with { Awaited = VersionVector.Empty } : position);
+                break;
+            case FrameKind.Client:
+                all.Reader.ReadClient(ref from, session!.Session);
                 break;
             case FrameKind.Track:
                 all.Reader.ReadTracking(ref from, session!.Session);
@@ -205,7 +208,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         else
         {
             session.HasStarted = true;
-            replica.Leadership.Forwards.Run += session.Request.Value.IsForLeader ? 1 : 0;
+            replica.Leadership.Forwards.Run += session.Request.Value.IsForLeader && !session.IsInRounds ? 1 : 0;
             all.Queue(session);
         }
     }

@@ -15,6 +15,7 @@ internal sealed class IncomingLinks(
     LinkTransport transport,
     RequestReader reader,
     WaitQueues waiters,
+    Rounds rounds,
     Func<IncomingLink, long, RemoteSession> createSession)
 {
     /// <summary>Beyond this many, the callers that are no longer members are forgotten.</summary>
@@ -38,6 +39,8 @@ internal sealed class IncomingLinks(
     /// <summary>True while a live node has a link that it will end once this one says that it is leaving.</summary>
     public bool HasCallers =>
         _links.Any(link => link.Value is { IsLocal: false, IsFromFollower: false } && transport.IsAlive(link.Key));
+
+    private long Written => replica.Status.LastNumber + replica.Quorum.Sequencer.Committed;
 
     public void Receive(LinkMessage message)
     {
@@ -85,7 +88,7 @@ internal sealed class IncomingLinks(
                 link.SayLeaving();
         }
 
-        if (replica.Status.LastNumber != _confirmed.Number && replica.ElapsedMs - _confirmed.AtMs >= ConfirmAfterMs)
+        if (Written != _confirmed.Number && replica.ElapsedMs - _confirmed.AtMs >= ConfirmAfterMs)
             ConfirmBlocked();
     }
 
@@ -94,13 +97,16 @@ internal sealed class IncomingLinks(
     /// <summary>Queues a session whose batch must run. The flush gives the store a turn, and takes the reply.</summary>
     public void Queue(RemoteSession session)
     {
-        _ready.Enqueue(session);
+        if (session.IsInRounds)
+            rounds.Add(session);
+        else
+            _ready.Enqueue(session);
         transport.RequestFlush();
     }
 
     private void ConfirmBlocked()
     {
-        _confirmed = (waiters.Changes, replica.Status.LastNumber, replica.ElapsedMs);
+        _confirmed = (waiters.Changes, Written, replica.ElapsedMs);
         foreach (var link in _links.Values)
             link.ConfirmBlocked();
     }
@@ -118,7 +124,12 @@ internal sealed class IncomingLinks(
         // Only a cluster with several groups sends heartbeats that name the group.
         var isPeer = replica.Groups.Find(address.To) is not { } caller || caller.Group == replica.Groups.Name;
         _lastLinks[address.To] = address.Link;
-        _links[address.To] = new IncomingLink(transport.Open(address), isPeer, this, replica, transport);
+        var link = transport.Open(address);
+        _links[address.To] = new IncomingLink(link, isPeer, this, replica, transport);
+
+        // No request of this link can be in an entry up to this position.
+        if (!isPeer)
+            transport.AppendPosition(link);
     }
 
     private void End(IncomingLink link)

@@ -1,8 +1,10 @@
+using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Callee;
@@ -21,6 +23,7 @@ public sealed class RemoteSession : IRemoteSession
     private long _replyBytes;
     private long _watchNumber;
     private bool _isBlocked;
+    private bool _isAbandoned;
     private RunOutcome? _stoppedAs;
 
     internal RemoteSession(
@@ -51,6 +54,11 @@ public sealed class RemoteSession : IRemoteSession
     /// <summary>True once the store has been given that request.</summary>
     internal bool HasStarted { get; set; }
 
+    /// <inheritdoc cref="IRemoteSession.IsInRounds"/>
+    internal bool IsInRounds => Request?.Level > ConsistencyLevel.Leader;
+
+    bool IRemoteSession.IsInRounds => IsInRounds;
+
     bool IRemoteSession.IsLocal => _link.IsLocal;
 
     bool IRemoteSession.IsPeer => _link.IsPeer;
@@ -68,26 +76,16 @@ public sealed class RemoteSession : IRemoteSession
     /// <summary>Takes the batch back from the store, once its replies may leave.</summary>
     public void OnExecuted(BatchStatus status)
     {
-        // No caller sends a command that needs a connection's own thread, and this would never get past it.
-        if (Session.Waiting is IOutsideWork)
-        {
-            Commands.Abandon("ERR this command cannot be forwarded");
-            status = BatchStatus.Close;
-        }
+        if (OutcomeOf(status) is { } outcome)
+            Finish(outcome);
+        else
+            _link.Continue(this);
+    }
 
-        // A store that stops gives back even the batches that are blocked.
-        if (_isBlocked && status == BatchStatus.Close)
-            Close();
-        if (status != BatchStatus.OutputFull || Session.Closing)
-        {
-            Finish(status == BatchStatus.Close ? RunOutcome.Failed : _stoppedAs ?? RunOutcome.Ran);
-            return;
-        }
-
-        _replies.Add(Commands.Output.Written.ToArray());
-        _replyBytes += Commands.Output.Length;
-        Commands.Output.Clear();
-        _link.Continue(this);
+    void IRemoteSession.Wake()
+    {
+        if (!_isAbandoned)
+            _link.Continue(this);
     }
 
     void IRemoteSession.Stop(bool needsLeader) =>
@@ -122,6 +120,51 @@ public sealed class RemoteSession : IRemoteSession
             (Session.Watch ??= new Watch()).IsBroken = true;
     }
 
+    /// <summary>Runs its batch in a draft. Returns null if the command is blocked.</summary>
+    internal RunOutcome? Run(BatchExecutor execute)
+    {
+        while (execute(Commands, Session) is var status && status != BatchStatus.Suspended)
+        {
+            if (OutcomeOf(status) is { } outcome)
+                return outcome;
+        }
+
+        CorruptStateException.ThrowUnless(_isBlocked, "A command in a draft waits, although it does not block.");
+        return null;
+    }
+
+    /// <summary>The replies to its request so far.</summary>
+    internal ReadOnlySpan<byte> Replies() => _replies.Count == 0
+        ? Commands.Output.Written
+        : (byte[])[.. _replies.SelectMany(static replies => replies), .. Commands.Output.Written];
+
+    /// <summary>Takes the replies with which its request was committed, in place of running it.</summary>
+    internal void Replay(ReadOnlyMemory<byte> replies) => _replies.Add(replies.ToArray());
+
+    /// <summary>Replaces its replies with an error, for <see cref="RunOutcome.Failed"/>.</summary>
+    internal void Fail(string error)
+    {
+        Commands.Output.Clear();
+        _replies.Clear();
+        _replies.Add(Encoding.UTF8.GetBytes($"-{error}\r\n"));
+    }
+
+    /// <summary>Ends a request for a round, and the session with it.</summary>
+    /// <param name="error">The reply to all of its commands; null to have the caller repeat it.</param>
+    internal void Abandon(string? error)
+    {
+        if (Request is null)
+            return;
+        _isAbandoned = true;
+        Close();
+        (Session.Waiting, _isAbandoned) = (null, false);
+        Commands.Output.Clear();
+        _replies.Clear();
+        if (error is not null)
+            Fail(error);
+        Finish(error is null ? RunOutcome.InDoubt : RunOutcome.Failed);
+    }
+
     /// <summary>Ends the request, and sends its replies.</summary>
     internal void Finish(RunOutcome outcome)
     {
@@ -152,7 +195,7 @@ public sealed class RemoteSession : IRemoteSession
             Session.Waiting?.TryEnd(withError: why == Cancellation.Error);
         else if (HasStarted)
             _blocked.Check(Session);
-        else if (Commands.HasWrites)
+        else if (Commands.HasWrites && !Request.Value.IsRepeat)
             Finish(RunOutcome.Ran);
     }
 
@@ -166,5 +209,27 @@ public sealed class RemoteSession : IRemoteSession
             _connections.End(Session);
         else
             Finish(RunOutcome.Ran);
+    }
+
+    // Null if the batch must run again, after its output was set aside.
+    private RunOutcome? OutcomeOf(BatchStatus status)
+    {
+        // No caller sends a command that needs a connection's own thread, and this would never get past it.
+        if (Session.Waiting is IOutsideWork)
+        {
+            Commands.Abandon("ERR this command cannot be forwarded");
+            status = BatchStatus.Close;
+        }
+
+        // A store that stops gives back even the batches that are blocked.
+        if (_isBlocked && status == BatchStatus.Close)
+            Close();
+        if (status != BatchStatus.OutputFull || Session.Closing)
+            return status == BatchStatus.Close ? RunOutcome.Failed : _stoppedAs ?? RunOutcome.Ran;
+
+        _replies.Add(Commands.Output.Written.ToArray());
+        _replyBytes += Commands.Output.Length;
+        Commands.Output.Clear();
+        return null;
     }
 }

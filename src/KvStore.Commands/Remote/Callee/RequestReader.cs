@@ -4,6 +4,7 @@ using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
+using KvStore.Core;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Facets;
@@ -17,7 +18,22 @@ namespace KvStore.Commands.Remote.Callee;
 /// <param name="Watch">The number of the connection's last WATCH; 0 for none.</param>
 /// <param name="IsForLeader">True if the caller took this node for the leader.</param>
 /// <param name="IsLarge">True if its memory should not be kept for the next one.</param>
-internal readonly record struct Request(long Number, long Watch, bool IsForLeader, bool IsLarge);
+internal readonly record struct Request(long Number, long Watch, bool IsForLeader, bool IsLarge)
+{
+    /// <summary>Above level leader for a request that runs in a round. Only such a one has the other fields.</summary>
+    public ConsistencyLevel Level { get; init; }
+
+    /// <summary>True if it must not run twice.</summary>
+    public bool MayWrite { get; init; }
+
+    /// <summary>True if it was sent before, and may have been committed.</summary>
+    public bool IsRepeat { get; init; }
+
+    /// <summary>For a repeat: a committed number up to which it was not.</summary>
+    public long Since { get; init; }
+
+    public ClientId Client { get; init; }
+}
 
 /// <summary>Reads the frames of <see cref="RequestFormat"/> and the tracking options into a remote session.</summary>
 internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTracking tracking)
@@ -33,11 +49,12 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
 
     /// <summary>Reads a request into a session and its batch.</summary>
     /// <exception cref="FormatException">The request is malformed.</exception>
-    public Request Read(ref ByteReader from, RemoteSession remote)
+    public Request Read(ref ByteReader from, RemoteSession remote, IncarnationId caller)
     {
         var (session, flags) = (remote.Session, (RequestFlags)from.Byte());
         if (remote.Request is not null)
             throw from.Malformed("a second request for one session");
+        var round = flags.HasFlag(RequestFlags.Round) ? ReadRound(ref from, caller) : default;
         if ((session.Database = from.Byte()) >= StorageKey.Databases)
             throw from.Malformed("an unknown database");
         session.RespVersion = flags.HasFlag(RequestFlags.Resp3) ? 3 : 2;
@@ -46,9 +63,7 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
         if (session.Tracking is { Mode: not TrackingMode.Broadcast } options)
             options.Mode = flags.HasFlag(RequestFlags.TracksReads) ? TrackingMode.Default : TrackingMode.OptIn;
 
-        if (flags.HasFlag(RequestFlags.Client))
-            (session.Address, session.User) = (from.ShortText(), FindUser(from.Block().Span, from.Block().Span));
-        else if (session.User == User.Anonymous)
+        if (session.User == User.Anonymous)
             throw from.Malformed("a request without a user");
         session.ExpectedRanges = new(flags.HasFlag(RequestFlags.Ranges) ? from.UInt64() : 0);
         session.Remote!.Doubt =
@@ -60,8 +75,18 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
         }
 
         ReadCommands(ref from, remote, flags.HasFlag(RequestFlags.Transaction));
-        return new(number, watch, flags.HasFlag(RequestFlags.ForLeader), from.Position > RetainedBytes);
+        return round with
+        {
+            Number = number,
+            Watch = watch,
+            IsForLeader = flags.HasFlag(RequestFlags.ForLeader),
+            IsLarge = from.Position > RetainedBytes,
+        };
     }
+
+    /// <summary>Applies the connection's address and user.</summary>
+    public void ReadClient(ref ByteReader from, ClientSession session) =>
+        (session.Address, session.User) = (from.ShortText(), FindUser(from.Block().Span, from.Block().Span));
 
     /// <summary>Applies the connection's options of CLIENT TRACKING.</summary>
     public void ReadTracking(ref ByteReader from, ClientSession session)
@@ -110,6 +135,17 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
             _users.Clear();
         return _users[key] = new User(key.Name, RuleBuilder.Read(table, key.Rules, []));
     }
+
+    private static Request ReadRound(ref ByteReader from, IncarnationId caller) => new()
+    {
+        Level = ReadLevel(ref from) is > ConsistencyLevel.Leader and var level
+            ? level
+            : throw from.Malformed("a round at a level that has none"),
+        MayWrite = from.Flag(),
+        IsRepeat = from.Flag(),
+        Since = from.Number(),
+        Client = new ClientId(caller, from.Number()),
+    };
 
     private static ConsistencyLevel ReadLevel(ref ByteReader from) =>
         (ConsistencyLevel)from.Byte() is <= ConsistencyLevel.Linearizable and var level

@@ -15,7 +15,8 @@ namespace KvStore.Commands.Remote.Caller;
 /// ahead of their turn. It is also the suspension of a command that waits for them.
 /// </summary>
 internal sealed class ClientRoutes(
-    ClientSession session, Replica replica, BlockedClients blocked, ClientTracking tracking) : IRoutes, ISuspension
+    long number, ClientSession session, Replica replica, BlockedClients blocked, ClientTracking tracking)
+    : IRoutes, ISuspension
 {
     /// <summary>A longer pipeline does not keep its table of replies for the next one.</summary>
     private const int RetainedReplies = 256;
@@ -25,6 +26,9 @@ internal sealed class ClientRoutes(
     private Dictionary<string, ForwardedWrites>? _writes;
     private int _stored;
     private int _inFlight;
+
+    /// <summary>Names the connection among those of this process.</summary>
+    public long Number => number;
 
     public ClientSession Session => session;
 
@@ -122,7 +126,8 @@ internal sealed class ClientRoutes(
             Handles.Remove(last);
         }
 
-        Handles.Add(link.Open(this, target));
+        Handles.Add(new SessionHandle(this, target));
+        link.Attach(Handles[^1]);
         return Handles[^1];
     }
 
@@ -153,7 +158,7 @@ internal sealed class ClientRoutes(
     public void OnEnded(SessionHandle handle, RunOutcome outcome)
     {
         SetBlocked(handle, 0);
-        handle.Outcome = outcome;
+        (handle.Outcome, handle.Request, handle.Repeats) = (outcome, null, 0);
         if (outcome is RunOutcome.Lost or RunOutcome.Overdue)
             handle.Replies.Clear();
         if (handle.Target == Target.Leader)

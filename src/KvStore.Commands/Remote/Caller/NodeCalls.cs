@@ -30,7 +30,8 @@ internal sealed class NodeCalls(Groups groups, Targets targets, OutgoingLinks li
                 : $"ERR node '{NameIn(in context)}' is unreachable");
         }
         var client = targets.RoutesOf(context.Session);
-        var handle = links.To(callee.Replica, callee.Group).Open(client, Target.Named);
+        var handle = new SessionHandle(client, Target.Named);
+        links.To(callee.Replica, callee.Group).Attach(handle);
         client.Ask(handle);
         writer.Begin(handle, in context);
         writer.Add(context.Spec, context.Arguments);

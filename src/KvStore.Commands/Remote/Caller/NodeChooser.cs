@@ -24,9 +24,10 @@ internal sealed class NodeChooser(Replica replica)
 
     private long NowMs => replica.Groups.RunningMs;
 
-    /// <summary>The leader of a group; null if none is known. In this group, null also while this node leads.</summary>
-    public IncarnationId? LeaderOf(string group) =>
+    /// <summary>The leader of a group; null if none is known. This node counts only for a round.</summary>
+    public IncarnationId? LeaderOf(string group, Target target = Target.Leader) =>
         group != replica.Groups.Name ? NodesOf(group).Leader
+        : target == Target.Round && replica.Leadership.IsClaiming ? replica.Incarnation
         : replica.Leadership.Followed is { } leader && MayLead(leader) ? leader
         : null;
 
@@ -80,7 +81,7 @@ internal sealed class NodeChooser(Replica replica)
         foreach (var ((group, target), _) in _missingSinceMs)
         {
             var isLeading = group == replica.Groups.Name && replica.Leadership.IsLeading;
-            if (target == Target.Leader ? isLeading || LeaderOf(group) is not null : IsUp(group))
+            if (target != Target.Replica ? isLeading || LeaderOf(group) is not null : IsUp(group))
                 _missingSinceMs.Remove((group, target));
         }
     }

@@ -11,7 +11,8 @@ namespace KvStore.Commands.Remote.Caller;
 /// A caller's link to one node, with the sessions that its connections have there. A reply is delivered once this node
 /// has the callee's position.
 /// </summary>
-internal sealed class OutgoingLink(Link link, string group, Replica replica, LinkTransport transport, NodeChooser nodes)
+internal sealed class OutgoingLink(
+    Link link, string group, Replica replica, LinkTransport transport, NodeChooser nodes, Action<SessionHandle> repeat)
 {
     private readonly Dictionary<long, SessionHandle> _handles = [];
     private readonly PositionQueue<(SessionHandle Handle, RunOutcome Outcome)> _replies =
@@ -22,6 +23,7 @@ internal sealed class OutgoingLink(Link link, string group, Replica replica, Lin
 
     // The callee's last mutation, as of its last position.
     private long _number;
+    private (IncarnationId Origin, long Number)? _committed;
 
     public Link Link => link;
 
@@ -47,17 +49,21 @@ internal sealed class OutgoingLink(Link link, string group, Replica replica, Lin
     /// <summary>True while <see cref="DeliverReplies"/> has replies to look at.</summary>
     public bool HasWaiting => _replies.HasWaiting;
 
-    public SessionHandle Open(ClientRoutes client, Target target)
+    /// <summary>A committed number that no request which is sent now can be in; null if none is known.</summary>
+    public long? Committed => IsPeer ? replica.Quorum.Sequencer.Committed : _committed?.Number;
+
+    /// <summary>Opens a session.</summary>
+    public void Attach(SessionHandle handle)
     {
-        var handle = new SessionHandle(client, this, ++_lastHandle, target);
+        (handle.Link, handle.Id, handle.IsClosed, handle.SentRules) = (this, ++_lastHandle, false, null);
         _handles.Add(handle.Id, handle);
-        return handle;
     }
 
     public void Close(SessionHandle handle)
     {
-        if (!_handles.Remove(handle.Id))
+        if (handle.IsClosed)
             return;
+        _handles.Remove(handle.Id);
         handle.IsClosed = true;
         transport.BeginFrame(FrameKind.Close, handle.Id);
         transport.EndFrame(link);
@@ -65,6 +71,8 @@ internal sealed class OutgoingLink(Link link, string group, Replica replica, Lin
 
     public void Cancel(SessionHandle handle, Cancellation why)
     {
+        if (handle.IsClosed)
+            return;
         transport.BeginFrame(FrameKind.Cancel, handle.Id).Byte((byte)why);
         transport.EndFrame(link);
     }
@@ -78,9 +86,7 @@ internal sealed class OutgoingLink(Link link, string group, Replica replica, Lin
         switch (kind)
         {
             case FrameKind.Position:
-                var position = Position.Read(ref from, replica, Node, IsPeer);
-                _number = position.Number;
-                _replies.OnPosition(position);
+                OnPosition(Position.Read(ref from, replica, Node, IsPeer));
                 break;
             case FrameKind.Leaving:
                 IsLeaving = true;
@@ -91,11 +97,12 @@ internal sealed class OutgoingLink(Link link, string group, Replica replica, Lin
                 break;
             case FrameKind.Blocked when handle is { Outcome: null }:
                 var timeoutMs = from.Int64();
+                handle.Repeats = 0;
                 handle.Client.SetBlocked(handle, ++_lastBlocked);
                 handle.Client.OnBlocked(timeoutMs, from.IsEmpty ? null : RequestFormat.ReadCommand(ref from, new()));
                 break;
             case FrameKind.Unblocked when handle is { Outcome: null }:
-                handle.Client.SetBlocked(handle, 0);
+                Unblock(handle);
                 break;
             case FrameKind.Track when handle is not null:
                 if (--handle.UnconfirmedOptions == 0 && handle.HasMissedChanges)
@@ -129,12 +136,7 @@ internal sealed class OutgoingLink(Link link, string group, Replica replica, Lin
     /// <summary>Ends the link, and the requests that are in flight.</summary>
     public void End()
     {
-        foreach (var ((handle, outcome), position) in _replies.All)
-        {
-            var reached = position is not null && _replies.HasReached(position) ? position : null;
-            Deliver(handle, outcome, reached, otherwise: RunOutcome.Lost);
-        }
-
+        DeliverAll(static _ => true);
         transport.End(link);
 
         // Blocked commands keep their order at the next leader.
@@ -147,9 +149,55 @@ internal sealed class OutgoingLink(Link link, string group, Replica replica, Lin
             handle.Client.OnSessionLost(handle);
             if (handle is { Outcome: null, BlockedAs: > 0, Unrepeatable: > 0, Target: Target.Leader })
                 handle.Client.OnLostWhileBlocked(handle, new Doubt(group, Node, _number));
-            if (handle.Outcome is null)
+            if (handle is { Outcome: null, Request: not null } && (mayHaveRun || handle.Repeats > 0))
+                Repeat(handle);
+            else if (handle.Outcome is null)
                 handle.Client.OnEnded(handle, mayHaveRun ? RunOutcome.Lost : RunOutcome.Unreached);
         }
+    }
+
+    /// <summary>Takes the requests for rounds from a node that no longer leads, without waiting for the link.</summary>
+    public void LeaveRounds()
+    {
+        DeliverAll(static handle => handle.Target == Target.Round);
+        var open = _handles.Values.Where(static handle => handle is { Target: Target.Round, Outcome: null });
+        foreach (var handle in open.OrderBy(static handle => handle.BlockedAs).ToList())
+            Finish(handle, RunOutcome.InDoubt);
+    }
+
+    private void OnPosition(Position position)
+    {
+        if (_committed is null)
+        {
+            foreach (var handle in _handles.Values)
+                handle.Since ??= position.Committed.Number;
+        }
+
+        (_number, _committed) = (position.Number, position.Committed);
+        _replies.OnPosition(position);
+    }
+
+    private void DeliverAll(Func<SessionHandle, bool> isWanted)
+    {
+        foreach (var ((handle, outcome), position) in _replies.All.Where(reply => isWanted(reply.Item.Handle)))
+        {
+            var reached = position is not null && _replies.HasReached(position) ? position : null;
+            Deliver(handle, outcome, reached, otherwise: RunOutcome.Lost);
+        }
+    }
+
+    private void Repeat(SessionHandle handle)
+    {
+        Unblock(handle);
+        repeat(handle);
+    }
+
+    // The callee reports an unblocked command before its entry, so it is in none up to the last position.
+    private void Unblock(SessionHandle handle)
+    {
+        if (handle.BlockedAs > 0 && _committed is var (_, number))
+            handle.Since = Math.Max(handle.Since ?? 0, number);
+        handle.Client.SetBlocked(handle, 0);
     }
 
     private void OnReply(SessionHandle handle, ref ByteReader from)
@@ -164,33 +212,45 @@ internal sealed class OutgoingLink(Link link, string group, Replica replica, Lin
             nodes.AvoidClosed(Node);
 
         var isBarrier = handle.IsBarrier && outcome == RunOutcome.Ran;
-        if ((handle.Replies.Count > 0 || isBarrier) && (!IsPeer || handle.Target == Target.Leader))
+        if ((handle.Replies.Count > 0 || isBarrier) && (!IsPeer || handle.Target is Target.Leader or Target.Round))
             _replies.Add((handle, outcome));
         else
             Finish(handle, outcome);
     }
 
     // Without the leader's mutations, the client would not read its own write, which may even be lost. A pop is
-    // delivered all the same: a job that runs twice is better than one that is lost.
+    // delivered all the same: a job that runs twice is better than one that is lost. So is what is committed.
     private void Deliver(SessionHandle handle, RunOutcome outcome, Position? reached, RunOutcome otherwise)
     {
         if (handle.IsClosed || handle.Outcome is not null)
             return;
+        var isInRound = handle.Target == Target.Round;
         if (handle.Unrepeatable > 0 && handle.Replies.Count > 0)
-            handle.Client.WritesIn(group).Note(Node, reached?.Number ?? _number);
-        if (reached is null && IsPeer && !handle.Client.IsInBlockingCommand)
+        {
+            var (origin, number) =
+                isInRound ? reached?.Committed ?? _committed ?? default : (Node, reached?.Number ?? _number);
+            handle.Client.WritesIn(group).Note(origin, number);
+        }
+
+        if (reached is null && IsPeer && !isInRound && !handle.Client.IsInBlockingCommand)
             outcome = handle.Unrepeatable > 0 ? RunOutcome.Lost : otherwise;
         Finish(handle, outcome);
     }
 
     private void Finish(SessionHandle handle, RunOutcome outcome)
     {
-        if (outcome == RunOutcome.Failed)
+        // Only a round can tell that an earlier attempt was not committed.
+        if (handle.Repeats > 0 && outcome != RunOutcome.Ran && handle.Replies.Count == 0)
+            outcome = RunOutcome.InDoubt;
+        if (outcome is RunOutcome.Failed or RunOutcome.InDoubt)
         {
             Close(handle);
             handle.Client.OnSessionLost(handle);
         }
 
-        handle.Client.OnEnded(handle, outcome);
+        if (outcome == RunOutcome.InDoubt && handle.Request is not null)
+            Repeat(handle);
+        else
+            handle.Client.OnEnded(handle, outcome == RunOutcome.InDoubt ? RunOutcome.Lost : outcome);
     }
 }

@@ -14,6 +14,10 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
     private readonly Dictionary<IncarnationId, OutgoingLink> _links = [];
     private readonly List<OutgoingLink> _waiting = [];
     private long _lastLink;
+    private long _leaderChanges;
+
+    /// <summary>Takes a request for a round that may have been committed without a reply.</summary>
+    public Action<SessionHandle> Repeat { get; set; } = null!;
 
     /// <summary>The link to a node, which is opened if there is none.</summary>
     public OutgoingLink To(IncarnationId node, string group)
@@ -21,7 +25,7 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
         if (_links.TryGetValue(node, out var link))
             return link;
         var address = new LinkAddress(replica.Incarnation, node, ++_lastLink, IsFromCaller: true);
-        return _links[node] = new OutgoingLink(transport.Open(address), group, replica, transport, nodes);
+        return _links[node] = new OutgoingLink(transport.Open(address), group, replica, transport, nodes, Repeat);
     }
 
     public void Receive(LinkMessage message)
@@ -41,6 +45,8 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
         foreach (var link in _waiting)
             link.DeliverReplies();
         _waiting.RemoveAll(static link => !link.HasWaiting);
+        if (_leaderChanges != replica.Leadership.Changes)
+            FollowLeaders();
     }
 
     public void Tick(long passedMs)
@@ -54,6 +60,18 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
             var isUnused = replica.ElapsedMs - link.UsedAtMs >= MaxUnusedMs && link.IsIdle && !link.HasState;
             if (isLost || isUnused || (link.IsLeaving && link.IsIdle))
                 End(link);
+        }
+
+        FollowLeaders();
+    }
+
+    private void FollowLeaders()
+    {
+        _leaderChanges = replica.Leadership.Changes;
+        foreach (var link in _links.Values)
+        {
+            if (nodes.LeaderOf(link.Group, Target.Round) is { } leader && leader != link.Node)
+                link.LeaveRounds();
         }
     }
 

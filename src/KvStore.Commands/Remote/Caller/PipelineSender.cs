@@ -43,7 +43,7 @@ internal sealed class PipelineSender(
     {
         var client = targets.RoutesOf(context.Session);
         _count = 0;
-        ShareOf(group).Add(batch.Next - 1, context.Spec, target == Target.Leader);
+        ShareOf(group).Add(batch.Next - 1, context.Spec, target);
         if (MayLookAhead(client, in context))
             LookAhead(batch, client, in context);
 
@@ -53,7 +53,7 @@ internal sealed class PipelineSender(
             var count = share.Group == _groups.Name ? share.ForLeader : share.Items.Count;
             var handle = count == 0
                 ? null
-                : targets.SessionAt(share.Group, share.ForLeader > 0 ? Target.Leader : Target.Replica, client);
+                : targets.SessionAt(share.Group, share.Target, client);
             if (handle is not null)
                 Send(batch, handle, share, count, in context);
             else if (i == 0)
@@ -93,19 +93,23 @@ internal sealed class PipelineSender(
         Share share, int at, CommandSpec spec, RequestArguments arguments, ref readonly CommandContext context)
     {
         var level = targets.LevelIn(share.Group, spec, arguments, context.Session);
-        var needsLeader = level == ConsistencyLevel.Leader;
-        if (share.Group == _groups.Name)
+        var target = level switch
+        {
+            ConsistencyLevel.One => Target.Replica,
+            ConsistencyLevel.Leader => Target.Leader,
+            _ => Target.Round,
+        };
+        if (share.Group == _groups.Name && target != Target.Round)
         {
             // A slow read stays here: it may run in slices. A node that cannot log writes cannot apply the leader's.
-            share.IsClosed |= level > ConsistencyLevel.Leader
-                || CommandLevels.RefusalAt(level, spec, arguments) is not null
-                || !(spec.MayWrite || spec.Has(CommandFlags.Fast)) || context.Server.WriteRefusal is not null;
-            needsLeader &= spec.MayWrite;
+            share.IsClosed |= !(spec.MayWrite || spec.Has(CommandFlags.Fast)) || context.Server.WriteRefusal is not null;
+            target = spec.MayWrite ? target : Target.Replica;
         }
 
-        share.IsClosed |= (needsLeader && share.ForLeader == 0 && !targets.HasLeader(share.Group))
-            || (HandsOver(spec) && FollowsOtherWrites(share, spec));
-        share.Add(at, spec, needsLeader);
+        if (target != Target.Replica && target != share.Target)
+            share.IsClosed |= share.ForLeader > 0 || !targets.HasLeader(share.Group, target);
+        share.IsClosed |= HandsOver(spec) && FollowsOtherWrites(share, spec);
+        share.Add(at, spec, target);
     }
 
     // Null if it must wait for its turn, and so must all after it.
@@ -156,7 +160,7 @@ internal sealed class PipelineSender(
         return _shares[_count++];
     }
 
-    private static bool LoadsScript(CommandSpec spec) => spec.FindsKey is not null && spec.Name is "eval" or "eval_ro";
+    private static bool LoadsScript(CommandSpec spec) => spec.ExecutesOthers && spec.Name is "eval" or "eval_ro";
 
     private static bool HandsOver(CommandSpec spec) =>
         spec.Has(CommandFlags.Leader) || spec.DeletesKeys || spec.ExecutesOthers;
@@ -176,23 +180,28 @@ internal sealed class PipelineSender(
         /// <summary>How many of them there are, up to the last that needs the leader.</summary>
         public int ForLeader { get; private set; }
 
+        /// <summary>Where they go.</summary>
+        public Target Target { get; private set; }
+
         /// <summary>True once a command must wait for its turn.</summary>
         public bool IsClosed { get; set; }
 
         public void Begin(string group)
         {
             (Group, ForLeader, IsClosed, _firstWrite, _hasOtherWrites) = (group, 0, false, null, false);
+            Target = Target.Replica;
             Items.Clear();
         }
 
-        public void Add(int at, CommandSpec spec, bool needsLeader)
+        public void Add(int at, CommandSpec spec, Target target)
         {
             if (spec.MayWrite)
                 _hasOtherWrites |= !ReferenceEquals(_firstWrite ??= spec, spec);
             if (IsClosed)
                 return;
             Items.Add(at);
-            ForLeader = needsLeader ? Items.Count : ForLeader;
+            if (target != Target.Replica)
+                (ForLeader, Target) = (Items.Count, target);
         }
 
         public bool HasWritesBesides(CommandSpec spec) =>

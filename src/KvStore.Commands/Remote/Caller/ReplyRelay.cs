@@ -27,11 +27,12 @@ internal sealed class ReplyRelay(
     private static readonly byte[] LeaderLost = Line(Errors.LeaderLost);
     private static readonly byte[] NodeLost = Line(Errors.NodeLost);
     private static readonly byte[] NoLeader = Line(Errors.NoLeader);
+    private static readonly byte[] NoRound = Line(Errors.NoRound);
     private static readonly byte[] SlotMoving = Line(Errors.SlotMoving);
 
     /// <summary>The reply to a command that may have run on a node whose link was lost.</summary>
     public static ReadOnlyMemory<byte> UnknownOutcome(SessionHandle handle) =>
-        handle is { Target: Target.Leader, Link.IsPeer: true } ? LeaderLost : NodeLost;
+        handle is { Target: Target.Leader, Link.IsPeer: true } or { Target: Target.Round } ? LeaderLost : NodeLost;
 
     /// <summary>Whether a callee has refused a command because its slot is moving.</summary>
     public static bool IsSlotMoving(ReadOnlyMemory<byte> reply) => reply.Span.SequenceEqual(SlotMoving);
@@ -75,6 +76,8 @@ internal sealed class ReplyRelay(
         var (client, items, replies) = (handle.Client, handle.Items, handle.Replies);
         if (handle.Target == Target.Leader)
             NoteLeaderCall(handle);
+        else if (handle is { Target: Target.Round, Replies.Count: > 0, Client.IsInBlockingCommand: false })
+            statistics.CountAtLevel(handle.Level, handle.SentAt, handle.Replies.Count);
 
         // After a lost link, a read before a write fails too: if it were sent again, it could see that write. After an
         // overdue request, each later command for the leader would wait as long again.
@@ -86,11 +89,11 @@ internal sealed class ReplyRelay(
             else if (handle.Outcome == RunOutcome.Lost && i < handle.Unrepeatable)
                 client.Store(at, UnknownOutcome(handle));
             else if (handle.Outcome == RunOutcome.Overdue && at >= batch.Next && NeedsLeader(batch, at, handle))
-                client.Store(at, NoLeader);
+                client.Store(at, handle.Target == Target.Round ? NoRound : NoLeader);
         }
     }
 
-    private bool NeedsLeader(CommandBatch batch, int at, SessionHandle handle) => Target.Leader == targets.Of(
+    private bool NeedsLeader(CommandBatch batch, int at, SessionHandle handle) => Target.Replica != targets.Of(
         handle.Link.Group, PipelineSender.SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]), handle.Client.Session);
 
     private void NoteLeaderCall(SessionHandle handle)
@@ -122,6 +125,11 @@ internal sealed class ReplyRelay(
             var watch = session.Watch ??= new Watch();
             watch.RemoteSlots = watch.RemoteSlots.With(context.Placement.Of(spec, context.Arguments, session));
             watch.RemoteNumber = client.Requests;
+        }
+        else if (spec.Has(CommandFlags.Watches) && reply.Span.StartsWith("-NOQUORUM"u8))
+        {
+            // A client that has not read this error must not commit its transaction unguarded.
+            (session.Watch ??= new Watch()).IsBroken = true;
         }
 
         if (!spec.Has(CommandFlags.Blocking))

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Remote.Links;
@@ -16,6 +17,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     private readonly List<(CommandSpec Spec, RequestArguments Arguments)> _tracked = [];
     private SessionHandle _handle = null!;
     private int _commands;
+    private int _start;
 
     private static RequestArguments Exec { get; } = OneArgument("exec"u8);
 
@@ -29,29 +31,24 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         VersionVector? writes = null)
     {
         var session = context.Session;
-        (_handle, _commands, handle.SentAt) = (handle, 0, handle.Target == Target.Leader ? time.GetTimestamp() : 0);
+        (_handle, _commands, handle.SentAt) = (handle, 0, IsForLeader(handle) ? time.GetTimestamp() : 0);
+        WriteClient(handle);
         WriteTracking(handle, isLate: true);
 
-        var (user, doubt) = (session.User.Forwarded, (session.Waiting as BlockedClient)?.Doubt);
+        var doubt = (session.Waiting as BlockedClient)?.Doubt;
         var flags = FlagsOf(handle, in context)
-            | (ReferenceEquals(handle.SentRules, user.Permissions) ? RequestFlags.None : RequestFlags.Client)
             | (ranges.IsEmpty ? RequestFlags.None : RequestFlags.Ranges)
             | (doubt is null ? RequestFlags.None : RequestFlags.Doubt)
             | (writes is null ? RequestFlags.None : RequestFlags.Writes);
         var to = transport.BeginFrame(FrameKind.Run, handle.Id);
+        _start = to.Length;
         to.Byte((byte)flags);
+        if (handle.Target == Target.Round)
+            WriteRound(to, handle);
         to.Byte((byte)session.Database);
         WriteLevels(to, session.Levels, isScanning: handle.Target == Target.Cursor);
         to.Int64(++handle.Client.Requests);
         to.Int64(session.Watch?.RemoteNumber ?? 0);
-        if (flags.HasFlag(RequestFlags.Client))
-        {
-            to.ShortText(session.Address);
-            to.Block(user.Name);
-            to.Block(session.User.MayDoAll ? [] : user.Permissions);
-            handle.SentRules = user.Permissions;
-        }
-
         if (!ranges.IsEmpty)
             to.UInt64(ranges.Bits);
         if (doubt is not null)
@@ -69,6 +66,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     {
         Write(spec, arguments);
         _commands++;
+        RaiseLevel(CommandLevels.Of(spec, arguments, _handle.Client.Session.Levels));
         if (spec.MayWrite)
             _handle.Unrepeatable = _commands;
     }
@@ -77,6 +75,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     public void Add(Transaction transaction)
     {
         RequestFormat.WriteCommand(transport.Frame, Exec);
+        RaiseLevel(_handle.Client.Session.Levels.Strongest);
         foreach (ref readonly var command in transaction.Commands)
         {
             if (command.Command is not CommandSpec spec || !RequestFormat.RunsRemotely(spec, _handle.Link.IsPeer))
@@ -91,6 +90,14 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
 
     public void End()
     {
+        if (_handle.Target == Target.Round)
+        {
+            var request = transport.Frame.Bytes[_start..];
+            request[RequestFormat.RoundOffset] = (byte)_handle.Level;
+            request[RequestFormat.RoundOffset + 1] = _handle.Unrepeatable > 0 ? (byte)1 : (byte)0;
+            _handle.Request = _handle.Unrepeatable > 0 ? request.ToArray() : null;
+        }
+
         transport.EndFrame(_handle.Link.Link);
         transport.AppendPosition(_handle.Link.Link);
 
@@ -98,6 +105,19 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         foreach (var (spec, arguments) in _tracked)
             reads.Track(_handle.Client.Session, spec, arguments);
         _tracked.Clear();
+    }
+
+    /// <summary>Sends a request for a round again, to the session that its handle has now.</summary>
+    public void Repeat(SessionHandle handle)
+    {
+        WriteClient(handle);
+        WriteTracking(handle, isLate: true);
+        var request = handle.Request.AsSpan();
+        request[RequestFormat.RoundOffset + 2] = 1;
+        BinaryPrimitives.WriteInt64LittleEndian(request[(RequestFormat.RoundOffset + 3)..], handle.Since ??= 0);
+        transport.BeginFrame(FrameKind.Run, handle.Id).Rest(request);
+        transport.EndFrame(handle.Link.Link);
+        transport.AppendPosition(handle.Link.Link);
     }
 
     /// <summary>Sends a session in another group the options of CLIENT TRACKING, if they have changed.</summary>
@@ -123,6 +143,37 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         transport.EndFrame(handle.Link.Link);
     }
 
+    private void WriteClient(SessionHandle handle)
+    {
+        var session = handle.Client.Session;
+        var user = session.User.Forwarded;
+        if (ReferenceEquals(handle.SentRules, user.Permissions))
+            return;
+        var to = transport.BeginFrame(FrameKind.Client, handle.Id);
+        to.ShortText(session.Address);
+        to.Block(user.Name);
+        to.Block(session.User.MayDoAll ? [] : user.Permissions);
+        handle.SentRules = user.Permissions;
+        transport.EndFrame(handle.Link.Link);
+    }
+
+    // End and Repeat fill in all but the client.
+    private static void WriteRound(ByteWriter to, SessionHandle handle)
+    {
+        (handle.Level, handle.Since) = (ConsistencyLevel.Quorum, handle.Link.Committed);
+        to.Append(3 + sizeof(long)).Clear();
+        to.Int64(handle.Client.Number);
+    }
+
+    // Level all is the strongest in a round.
+    private void RaiseLevel(ConsistencyLevel level)
+    {
+        if (_handle.Level != ConsistencyLevel.All && level > ConsistencyLevel.Quorum)
+            _handle.Level = level;
+    }
+
+    private static bool IsForLeader(SessionHandle handle) => handle.Target is Target.Leader or Target.Round;
+
     private void Write(CommandSpec spec, RequestArguments arguments)
     {
         RequestFormat.WriteCommand(transport.Frame, arguments);
@@ -144,14 +195,15 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
 
         return (ReplyWriter.RelayFormatOf(format) == ReplyFormat.Resp3 ? RequestFlags.Resp3 : RequestFlags.None)
             | (isTransaction ? RequestFlags.Transaction : RequestFlags.None)
-            | (handle.Target == Target.Leader ? RequestFlags.ForLeader : RequestFlags.None)
+            | (IsForLeader(handle) ? RequestFlags.ForLeader : RequestFlags.None)
+            | (handle.Target == Target.Round ? RequestFlags.Round : RequestFlags.None)
             | (session.Tracking is { TracksReads: true } ? RequestFlags.TracksReads : RequestFlags.None);
     }
 
     // A scan promises only the keys that were there when it began, so it may go on at a follower.
     private static void WriteLevels(ByteWriter to, ConsistencyLevels levels, bool isScanning)
     {
-        to.Byte((byte)(isScanning && levels.Read == ConsistencyLevel.Leader ? ConsistencyLevel.One : levels.Read));
+        to.Byte((byte)(isScanning ? ConsistencyLevel.One : levels.Read));
         to.Byte((byte)levels.Write);
         to.Byte((byte)levels.Conditional);
     }

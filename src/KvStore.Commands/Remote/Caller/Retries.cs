@@ -61,7 +61,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         var isPatient = context.Session.Waiting is BlockedClient { IsBlocked: true } client
             && client.DeadlineMs > replica.ElapsedMs;
         return missingMs >= replica.Administration.Settings.ForwardTimeoutMs && !isPatient
-            ? Refuse(Errors.NoLeader, ref context)
+            ? Refuse(NoLeader(target), ref context)
             : Wait(ref context);
     }
 
@@ -73,10 +73,15 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         var needsLeader = handle.Outcome == RunOutcome.NeedsLeader;
         session.Bounces = count > MaxRetries ? default : new(count, nowMs);
         if (handle.Outcome == RunOutcome.Overdue
-            || handle is { Outcome: RunOutcome.Unreached, Target: Target.Leader, Link.Link.IsStalled: true })
-            return Refuse(handle.Target == Target.Leader ? Errors.NoLeader : Errors.GroupDown(group), ref context);
+            || (handle is { Outcome: RunOutcome.Unreached, Link.Link.IsStalled: true }
+                && handle.Target is Target.Leader or Target.Round))
+        {
+            var isForLeader = handle.Target is Target.Leader or Target.Round;
+            return Refuse(isForLeader ? NoLeader(handle.Target) : Errors.GroupDown(group), ref context);
+        }
+
         if (count > MaxRetries)
-            return Refuse(needsLeader ? Errors.NoLeader : Errors.SlotMoving, ref context);
+            return Refuse(needsLeader ? NoLeader(handle.Target) : Errors.SlotMoving, ref context);
 
         session.DeletesOnLeader |= needsLeader && context.Spec.DeletesKeys;
         var epoch = handle.Outcome >= RunOutcome.Lost ? _groups.Map.Epoch : handle.Epoch;
@@ -86,7 +91,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
             _groups.OfferMap(node);
 
         // The retry must follow the offer, which leaves with this turn.
-        var isOutdated = epoch > _groups.Map.Epoch || (needsLeader && nodes.LeaderOf(group) == node);
+        var isOutdated = epoch > _groups.Map.Epoch || (needsLeader && nodes.LeaderOf(group, handle.Target) == node);
         return isOutdated || count > QuickRetries ? Wait(ref context) : null;
     }
 
@@ -110,6 +115,8 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         _waiting.ForEach(static retry => retry.End());
         _waiting.Clear();
     }
+
+    private static string NoLeader(Target target) => target == Target.Round ? Errors.NoRound : Errors.NoLeader;
 
     private Verdict Refuse(string error, ref CommandContext context)
     {

@@ -47,7 +47,7 @@ internal sealed class Router(
     public Verdict Start(VerdictKind kind, CommandBatch batch, ref CommandContext context)
     {
         if (context.Session.Remote is not null)
-            return HandBack(ref context, needsLeader: kind == VerdictKind.ToLeader);
+            return HandBack(ref context, needsLeader: kind != VerdictKind.ToGroups);
         if (context.Spec.Has(CommandFlags.NamesNode))
             return nodeCalls.Start(ref context);
 
@@ -58,10 +58,10 @@ internal sealed class Router(
             return Verdict.Wait;
         }
 
-        return kind == VerdictKind.ToLeader ? ToLeader(batch, ref context) : ToGroups(batch, ref context);
+        return kind == VerdictKind.ToGroups ? ToGroups(batch, ref context) : ToLeader(kind, batch, ref context);
     }
 
-    private Verdict ToLeader(CommandBatch batch, ref CommandContext context)
+    private Verdict ToLeader(VerdictKind kind, CommandBatch batch, ref CommandContext context)
     {
         var (spec, session, own) = (context.Spec, context.Session, replica.Groups.Name);
         var transaction = spec.Role == TransactionRole.Executes ? session.Transaction : null;
@@ -73,6 +73,8 @@ internal sealed class Router(
         // This node's memory may have filled since the commands were queued.
         if (transaction is not null && admission.RefusalOfTransaction(transaction) is { } refusal)
             return Verdict.Refuse(refusal, spec.Role);
+        if (kind == VerdictKind.ToRound)
+            return Send(batch, own, Target.Round, ref context);
         var runsThere = transaction is null
             ? spec.MayWrite || spec.Has(CommandFlags.Watches) || ReadsExpiredKey(in context)
             : transaction.MayWrite || session.Watch is { RemoteNumber: > 0 };

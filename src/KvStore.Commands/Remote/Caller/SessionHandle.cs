@@ -1,4 +1,5 @@
 using KvStore.Commands.Remote.Links;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Slots;
 
 namespace KvStore.Commands.Remote.Caller;
@@ -12,6 +13,9 @@ internal enum Target : byte
     /// <summary>The leader.</summary>
     Leader,
 
+    /// <summary>The leader, which runs the request in a round of consensus. It may be this node.</summary>
+    Round,
+
     /// <summary>The node that made the cursor of a scan, which another connection may have begun.</summary>
     Cursor,
 
@@ -21,16 +25,16 @@ internal enum Target : byte
 
 /// <summary>A connection's session on another node, as the caller sees it, with its one request.</summary>
 /// <param name="client">The connection.</param>
-/// <param name="link">The link to the node.</param>
-/// <param name="id">The session's number on the link.</param>
 /// <param name="target">Why the session is on that node.</param>
-internal sealed class SessionHandle(ClientRoutes client, OutgoingLink link, long id, Target target)
+internal sealed class SessionHandle(ClientRoutes client, Target target)
 {
     public ClientRoutes Client => client;
 
-    public OutgoingLink Link => link;
+    /// <summary>The link to the node. A repeated request moves to another.</summary>
+    public OutgoingLink Link { get; set; } = null!;
 
-    public long Id => id;
+    /// <summary>The session's number on the link.</summary>
+    public long Id { get; set; }
 
     public Target Target => target;
 
@@ -63,6 +67,21 @@ internal sealed class SessionHandle(ClientRoutes client, OutgoingLink link, long
 
     /// <summary>The timestamp at which a request for the leader was sent.</summary>
     public long SentAt { get; set; }
+
+    /// <summary>The level of a request for a round.</summary>
+    public ConsistencyLevel Level { get; set; }
+
+    /// <summary>The bytes of a request for a round that must not run twice, until it is answered.</summary>
+    public byte[]? Request { get; set; }
+
+    /// <summary>A committed number up to which that request is in no entry; null until the link has said one.</summary>
+    public long? Since { get; set; }
+
+    /// <summary>How often that request has been in doubt, since a leader last said that it is blocked.</summary>
+    public int Repeats { get; set; }
+
+    /// <summary>When the first of those times was, in the replica's running time.</summary>
+    public long DoubtSinceMs { get; set; }
 
     /// <summary>Orders the blocked commands of a link; 0 unless the callee has this one in its queues.</summary>
     public long BlockedAs { get; set; }

@@ -19,18 +19,22 @@ internal sealed class Targets(
 
     /// <summary>The level of a command in a group. Only a replica knows whether a DEL needs the leader.</summary>
     public ConsistencyLevel LevelIn(string group, CommandSpec spec, RequestArguments args, ClientSession session) =>
-        spec.DeletesKeys && session.DeletesOnLeader ? ConsistencyLevel.Leader
+        spec.DeletesKeys && session.DeletesOnLeader && session.Levels.Write == ConsistencyLevel.One
+            ? ConsistencyLevel.Leader
         : group == replica.Groups.Name ? admission.LevelOf(spec, args, session)
         : CommandLevels.Of(spec, args, session);
 
     /// <summary>The target of a command, or of its part, in a group.</summary>
     public Target Of(string group, CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        LevelIn(group, spec, arguments, session) == ConsistencyLevel.Leader
-        && !(group == replica.Groups.Name && replica.Leadership.IsLeading)
-            ? Target.Leader
-            : Target.Replica;
+        LevelIn(group, spec, arguments, session) switch
+        {
+            > ConsistencyLevel.Leader => Target.Round,
+            ConsistencyLevel.Leader when !(group == replica.Groups.Name && replica.Leadership.IsLeading) =>
+                Target.Leader,
+            _ => Target.Replica,
+        };
 
-    public bool HasLeader(string group) => nodes.LeaderOf(group) is not null;
+    public bool HasLeader(string group, Target target) => nodes.LeaderOf(group, target) is not null;
 
     /// <summary>A connection's session at a leader or replica; null if the group has none.</summary>
     public SessionHandle? SessionAt(string group, Target target, ClientRoutes client)
@@ -38,8 +42,8 @@ internal sealed class Targets(
         var last = client.Find(group, target);
         if (last is { Outcome: null })
             return last;
-        var node = target == Target.Leader
-            ? nodes.LeaderOf(group)
+        var node = target is Target.Leader or Target.Round
+            ? nodes.LeaderOf(group, target)
             : nodes.ReplicaOf(group, last is { IsClosed: false } ? last.Link.Node : null);
         return node is null ? null : Keep(last, node.Value) ?? client.Open(links.To(node.Value, group), target);
     }

@@ -35,6 +35,11 @@ internal enum FrameKind : byte
 
     /// <summary>To the caller: that command has left its queues, and may have taken something.</summary>
     Unblocked,
+
+    /// <summary>
+    /// To the callee: the connection's address and user, before its first request and after a change.
+    /// </summary>
+    Client,
 }
 
 /// <summary>How a request ended. Unless it was <see cref="Lost"/>, the commands without a reply have not run.</summary>
@@ -51,6 +56,9 @@ internal enum RunOutcome : byte
 
     /// <summary>One end waited too long for the other's writes, or the callee for its lease or its role.</summary>
     Overdue,
+
+    /// <summary>Its round may still be committed, so the request must be repeated. The session has ended.</summary>
+    InDoubt,
 
     /// <summary>The last reply is an error that stands for all remaining commands. The session has ended.</summary>
     Failed,

@@ -7,17 +7,23 @@ namespace KvStore.Commands.Remote.Links;
 
 /// <summary>
 /// The writes that the other end of a link had seen when it sent some requests or replies.
-/// <code>position = the version vector of the sender's group, its dependencies on other groups</code>
+/// <code>position = the version vector of the sender's group, its dependencies on other groups, its commit
+/// origin 8 and number 8</code>
 /// </summary>
 /// <param name="Awaited">Those of this node's group.</param>
 /// <param name="Number">The number of the sender's last mutation.</param>
 /// <param name="AtMs">When it arrived, in this node's running time.</param>
 internal sealed record Position(VersionVector Awaited, long Number, long AtMs)
 {
+    /// <summary>The last committed mutation that the sender had.</summary>
+    public (IncarnationId Origin, long Number) Committed { get; private init; }
+
     public static void Write(ByteWriter to, Replica replica)
     {
         to.Vector(replica.Leadership.Causality.Position());
         to.Vector(replica.Groups.Dependencies.Position);
+        to.Incarnation(replica.Quorum.Sequencer.Origin);
+        to.Int64(replica.Quorum.Sequencer.Committed);
     }
 
     /// <summary>Reads a position, and has the replica note the writes of other groups.</summary>
@@ -27,7 +33,10 @@ internal sealed record Position(VersionVector Awaited, long Number, long AtMs)
         var lacking = dependencies.Learn(from.Vector());
         if (!isPeer)
             dependencies.Learn(own);
-        return new(isPeer ? own : lacking, own[sender].Number, replica.Groups.RunningMs);
+        return new(isPeer ? own : lacking, own[sender].Number, replica.Groups.RunningMs)
+        {
+            Committed = (from.Incarnation(), from.Number()),
+        };
     }
 }
 

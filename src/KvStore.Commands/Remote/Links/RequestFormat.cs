@@ -23,8 +23,8 @@ internal enum RequestFlags : byte
     /// <summary>The connection tracks the keys that it reads.</summary>
     TracksReads = 8,
 
-    /// <summary>It names the client, which the first request of a session does, and one after a change.</summary>
-    Client = 16,
+    /// <summary>It runs in a round of consensus, and has the fields for that.</summary>
+    Round = 16,
 
     /// <summary>It is a part of a command on all keys, and has the ranges that the group must serve.</summary>
     Ranges = 32,
@@ -39,17 +39,22 @@ internal enum RequestFlags : byte
 /// <summary>
 /// A request to a remote session. Lengths and counts have 4 bytes.
 /// <code>
-/// request  flags 1, database 1, levels 3, number 8, watch 8, [client], [ranges 8], [doubt], [writes], commands
-/// client   address, user block, rules block
+/// request  flags 1, [round], database 1, levels 3, number 8, watch 8, [ranges 8], [doubt], [writes], commands
+/// round    level 1, may-write 1, is-repeat 1, since 8, client 8
+/// client   address, user block, rules block; a frame of its own
 /// doubt    group, leader 8, number 8
 /// command  count, argument blocks
 /// </code>
 /// The watch is the number of the connection's last WATCH on any node, or 0 if it watches nothing. The user's rules
 /// travel along, because a user in a node's configuration may differ between nodes; they are empty for a user who may
-/// do everything. A request without commands is a read barrier.
+/// do everything. A request without commands is a read barrier. A repeated request was not committed up to the number
+/// <c>since</c>.
 /// </summary>
 internal static class RequestFormat
 {
+    /// <summary>Where the level stands in a request for a round.</summary>
+    public const int RoundOffset = 1;
+
     /// <summary>Whether a command in a transaction runs on the callee. The rest concern the client's node.</summary>
     /// <param name="spec">The command.</param>
     /// <param name="isPeer">True if the callee is in the same group. A SCAN cursor then stays with the client.</param>

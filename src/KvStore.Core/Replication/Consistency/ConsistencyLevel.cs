@@ -16,8 +16,6 @@ public enum ConsistencyLevel : byte
     /// <summary>Every voter, on its disk.</summary>
     All,
 
-    /// <summary>
-    /// A majority, which promises the keys to one coordinator at a time: commands may depend on what they find.
-    /// </summary>
+    /// <summary>The same as <see cref="Quorum"/>.</summary>
     Linearizable,
 }

@@ -6,6 +6,8 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Streams;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Consistency;
 
@@ -19,14 +21,14 @@ namespace KvStore.Core.Replication.Consistency;
 /// After the voters change, a replica must install the new epoch before it votes: it completes sync sessions, begun
 /// when both sides knew that epoch, with enough of the earlier voters (<see cref="VoterChange"/>), or with one replica
 /// that has installed it. Those answer no question of an earlier epoch again, so everything that an earlier majority
-/// acknowledged is then stored here. docs/internals/quorums.md has the argument.
+/// acknowledged is then stored here. docs/internals/consensus.md has the argument.
 /// </para>
 /// </summary>
 internal sealed class Electorate(
     ReplicaContext context,
     Lifecycle lifecycle,
     LogQueue log,
-    ClockReservation clock,
+    Tail tail,
     Registrations registrations,
     Peers peers)
 {
@@ -138,8 +140,10 @@ internal sealed class Electorate(
             return;
         if (HasSyncedWithAll() || HasSyncedWithInstalled() || HasSyncedWithMajorities())
         {
-            // The clock has passed the ballots of earlier epochs, and a restart must not set it back.
-            clock.Extend();
+            // So the terms of this epoch are above those of earlier ones.
+            var promised = _gathered.Values.Select(static donor => donor.Promised).DefaultIfEmpty().Max();
+            if (promised > tail.Promised)
+                tail.Promise(promised);
             Record(_epoch);
             return;
         }
@@ -147,7 +151,9 @@ internal sealed class Electorate(
         {
             if (peers.Find(other.Incarnation) is not { } peer)
                 continue;
-            if (!_gathered.ContainsKey(other.ReplicaId) || (peer.Vote.Epoch == _epoch && !IsDamaged))
+            if (_gathered.TryGetValue(other.ReplicaId, out var donor) && !tail.Includes(donor.Undecided))
+                context.Outbox.SendAtOnce(peer.Replica, new Prepare(context.Identity.Incarnation, Registry, default));
+            else if (!_gathered.ContainsKey(other.ReplicaId) || (peer.Vote.Epoch == _epoch && !IsDamaged))
                 peer.ScheduleSync(SyncSessionReason.Returned);
         }
     }
@@ -161,10 +167,15 @@ internal sealed class Electorate(
             || registrations.Registry.FindCurrent(session.Donor) is not { } donor)
             return;
         _gathered[donor.ReplicaId] = session.DonorVote;
-        // The donor's clock is above every ballot that it has promised, and new promises begin above this one.
-        if (Self is { VoteChanges: > 0 })
-            context.Clock.Observe(session.Vector![session.Donor].Clock);
         Check();
+    }
+
+    /// <summary>Takes over the tail of a replica with which a session was completed.</summary>
+    public void OnTail(Promise answer)
+    {
+        if (VotesUnder != Epoch && answer.Registry == Registry && answer.Tail?.Entry.First == tail.Committed + 1
+            && tail.Accept(answer.Tail))
+            Check();
     }
 
     /// <summary>
@@ -197,21 +208,25 @@ internal sealed class Electorate(
     {
         foreach (var one in _everVoted)
         {
-            if (one.ReplicaId != context.Identity.ReplicaId && !_gathered.ContainsKey(one.ReplicaId))
+            if (one.ReplicaId != context.Identity.ReplicaId && Gathered(one.ReplicaId) is null)
                 return false;
         }
         return true;
     }
 
     // A damaged replica may have lost writes of the current epoch, which a single peer need not have.
-    private bool HasSyncedWithInstalled() => !IsDamaged && _gathered.Values.Any(donor => donor.Epoch == _epoch);
+    private bool HasSyncedWithInstalled() => !IsDamaged && _gathered.Keys.Any(id => Gathered(id)?.Epoch == _epoch);
 
     private bool HasSyncedWithMajorities() =>
         Basis is { } basis
         && VoterChange.IsCovered(
             basis,
             registrations.Registry,
-            id => id == context.Identity.ReplicaId || (_gathered.TryGetValue(id, out var donor) && !donor.IsDamaged));
+            id => id == context.Identity.ReplicaId || Gathered(id) is { IsDamaged: false });
+
+    // A session carries only what is applied. The donor's tail may be committed too.
+    private VoteState? Gathered(ReplicaId id) =>
+        _gathered.TryGetValue(id, out var donor) && tail.Includes(donor.Undecided) ? donor : null;
 
     // Null for a replica that has not been heard lately.
     private VoteState? StateOf(RegisteredReplica replica) =>

@@ -1,334 +1,247 @@
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
-using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Consistency;
 
 /// <summary>
-/// Asks the voters for commands at level linearizable. A read asks what they hold, and is answered by that where a
-/// majority knows of no write under way. All else asks them to promise the keys as well: it is executed under a ballot,
-/// and the voters are told at its end what to hold. That is CASPaxos (Rystsov 2018) with clocks for ballots, and the
-/// entry of the keyspace for the accepted value; docs/internals/quorums.md has the argument.
+/// The proposer of Multi-Paxos, on the elected leader, with one undecided entry at a time. It asks for a term only when
+/// it needs one. docs/internals/consensus.md has the safety argument.
+/// <list type="number">
+/// <item>A majority promises the term, and this replica catches up with it.</item>
+/// <item>It commits the tail of the highest term among them, and then an empty entry.</item>
+/// <item>From then on it commits the rounds that it is given.</item>
+/// </list>
 /// </summary>
 internal sealed class Proposer(
     ReplicaContext context,
     ClockReservation clock,
+    Registrations registrations,
+    Peers peers,
     Electorate electorate,
-    QuorumEntries entries,
+    Leadership leadership,
+    Tail tail,
     Voter voter,
-    Coordinator coordinator,
-    ClientWrites writes)
+    MutationStream stream)
 {
-    /// <summary>
-    /// When a majority has answered, and not as it was hoped, the others are waited for so long: they may decide who
-    /// has a key.
-    /// </summary>
-    private const long PatienceMs = 20;
+    /// <summary>A question that was lost, or came to a voter that was not ready, is repeated after this.</summary>
+    private const long RepeatMs = 200;
 
-    /// <summary>
-    /// A question that no majority answers is asked anew after this; one for promises when its ballot is over.
-    /// </summary>
-    private const long SilenceMs = 200;
+    private Term? _term;
+    private long _lastRound;
+    private bool _isRecovering;
 
-    /// <summary>The longest pause between two tries, by chance: some writes of others, each with a sync.</summary>
-    private const int LongestPauseMs = 64;
+    /// <summary>The round that waits for a majority; null for none.</summary>
+    public Round? Open { get; private set; }
 
-    /// <summary>How many messages of one ballot may bring entries before it is given up.</summary>
-    private const int MaxRefusalsAtOnce = 2;
+    /// <summary>The term in which rounds may be proposed; none while there is no such term.</summary>
+    public VersionStamp Established => _term is { IsEstablished: true } term ? term.Stamp : VersionStamp.None;
 
-    private readonly BallotKeys _keys = new(context, entries, writes);
+    public int Majority => (electorate.Size / 2) + 1;
 
-    // Bounded by the connections of the node: each waits for one at most.
-    private readonly List<QuorumRound> _open = [];
-    private readonly List<QuorumRound> _leaving = [];
-    private readonly List<QuorumRound> _ending = [];
-    private QuorumRound? _later;
-    private long _laterMs;
+    private IncarnationId Self => context.Identity.Incarnation;
 
-    /// <summary>True while something waits for the next flush.</summary>
-    public bool NeedsFlush => _leaving.Count + _ending.Count > 0;
-
-    /// <summary>
-    /// In how many milliseconds <see cref="Check"/> has something to do that does not wait for a tick; null for none.
-    /// </summary>
-    public long? DueMs
+    /// <summary>Asks the voters for a term, unless this replica has one or may not lead.</summary>
+    public void Acquire()
     {
-        get
-        {
-            long? due = _later is null ? null : _laterMs;
-            foreach (var round in _open)
-            {
-                if (!round.IsSettled && (due is null || round.UntilMs < due))
-                    due = round.UntilMs;
-            }
-            return due is { } at ? Math.Max(0, at - context.ElapsedMs) : null;
-        }
-    }
-
-    /// <summary>
-    /// The question that a command adds its keys to; null when its time is up, and nothing was executed.
-    /// </summary>
-    public QuorumRound? Join(Contention contention)
-    {
-        contention.SinceMs ??= context.ElapsedMs;
-        if (context.ElapsedMs - contention.SinceMs >= context.Settings.QuorumTimeoutMs)
-            return null;
-        if (contention.Refusals <= MaxRefusalsAtOnce && contention.Obstacle == 0)
-            return Join(_leaving, contention.AsksForPromise);
-        if (_later is { IsFull: false })
-            return _later;
-        if (_later is { } full)
-            _leaving.Add(full);
-        // The more have asked in vain, the longer one of them has it for itself.
-        var longest = Math.Min(LongestPauseMs, 2 << Math.Min(contention.Refusals, 5));
-        _laterMs = context.ElapsedMs + 1 + (long)(entries.NextRandom() % (ulong)longest);
-        return _later = new QuorumRound(isRead: true) { AsksForPromise = true };
-    }
-
-    /// <summary>
-    /// Whether a command may be executed now on what a round has brought. Then it is, and <see cref="JoinHold"/>
-    /// follows on the same turn.
-    /// </summary>
-    /// <param name="round">The round.</param>
-    /// <param name="first">The first of the command's keys in it.</param>
-    /// <param name="count">How many there are.</param>
-    /// <param name="deletes">Whether the command deletes them, whatever they are.</param>
-    public bool Admit(QuorumRound round, int first, int count, bool deletes)
-    {
-        if (round.Epoch != electorate.Epoch || round.Origin != context.Identity.Incarnation)
-            return false;
-        if (round.Collections.Count > 0 && !All(first, count, i => !_keys.MayLackMembers(round, round.Keys[i]!)))
-            return false;
-        if (!round.AsksForPromise)
-            return _keys.IsDecided(round, 0) && All(first, count, i => _keys.IsDecided(round, i));
-        if (round.HasEnded || !clock.MayStampBelow(round.Ballot.Limit) || !All(first, count, round.IsPromised))
-            return false;
-        for (var i = first; i < first + count; i++)
-            round.Executed.Add(round.Keys[i]!);
-        if (deletes)
-            _keys.ConfirmAbsence(round, first, count);
-        _keys.IsExecuting = true;
-        return true;
-    }
-
-    /// <summary>Takes note that a round does not admit a command, which is to ask again.</summary>
-    public void GiveUp(QuorumRound round, Contention contention)
-    {
-        if (round.Answers < round.Needed(ConsistencyLevel.Quorum))
-            round.PendingVoters = electorate.Pending;
-        if (!round.AsksForPromise)
-        {
-            contention.AsksForPromise = true;
+        EndIfOver();
+        if (_term is not null || !leadership.IsLeading || !registrations.IsRegistered)
             return;
-        }
-        End(round);
-        contention.Refusals++;
-        var obstacle = round.Obstacle;
-        // The first stays the one to get past: others of the round, whose keys change hands, would begin the wait anew.
-        if (obstacle == 0 || context.Clock.Last >= contention.Obstacle)
-            (contention.Obstacle, contention.ObstacleSinceMs) = (obstacle, context.ElapsedMs);
-        if (obstacle == 0)
-            return;
-        context.Counters.BallotsRefused++;
-        // Its coordinator is gone, or slower than it may be; what it still writes is below what comes now.
-        if (context.ElapsedMs - contention.ObstacleSinceMs >= context.Settings.BallotMs)
-            context.Clock.Observe(contention.Obstacle);
+        context.Clock.Observe(tail.Promised.Clock);
+        _term = new Term(clock.Stamp(), electorate.Epoch);
+        context.Counters.Terms++;
+        Ask();
+        Settle();
     }
 
-    /// <summary>Has the voters hold what was executed under a ballot, and what had to be written again.</summary>
-    /// <returns>Null where there is nothing to hold.</returns>
-    public QuorumRound? JoinHold(QuorumRound round, int first, int count)
+    /// <summary>Asks the voters to store an entry, or only to confirm the term.</summary>
+    public Round Propose(Mutations? entry, Action<Mutations, Action<Mutations>>? commit = null)
     {
-        if (!round.AsksForPromise)
-            return null;
-        _keys.IsExecuting = false;
-        End(round);
-        _keys.Confirm(round, first, count);
-        var isWaiting = false;
-        for (var i = first; i < first + count; i++)
+        CorruptStateException.ThrowUnless(
+            _term is { Promises: null } && Open is null && (entry is null || entry.First == tail.Committed + 1),
+            "An entry was proposed without a term, or before the last one was decided.");
+
+        // The voters need what the position names.
+        stream.PublishPending();
+        var round = Open = new Round(++_lastRound, leadership.Causality.Position(), entry)
         {
-            var key = round.Keys[i]!;
-            // A key without a promise is that of a refused command; another ballot of this node may have written it.
-            if (!round.IsPromised(i) || !_keys.IsWritten(round, key))
-            {
-                round.Executed.Remove(key);
-                continue;
-            }
-            isWaiting = true;
-            // Also a key that was only written again: releasing it would let another ballot in before it is held.
-            round.Executed.Add(key);
-            round.Hold ??= coordinator.JoinEnd(round);
-            round.Hold.AddOnce(key, valueBytes: 0);
-            if (StorageKey.NamesMember(key))
-                round.Hold.AddOnce(QuorumEntries.OwnerOf(key), valueBytes: 0);
-        }
-        return isWaiting ? round.Hold : null;
-    }
+            StartedMs = context.ElapsedMs,
+            Commit = commit,
+        };
 
-    /// <summary>
-    /// Ends the ballots under which commands were executed. Their last writes are in what leaves before.
-    /// </summary>
-    public void EndBallots()
-    {
-        _keys.IsExecuting = false;
-        foreach (var round in _ending)
-        {
-            var rest = BallotKeys.Unwritten(round);
-            if (round.Hold is { } hold)
-                hold.Released.AddRange(rest);
-            else
-                Release(round, rest);
-            round.HasEnded = true;
-            _open.Remove(round);
-        }
-        _ending.Clear();
-    }
-
-    /// <summary>Sends the questions that wait.</summary>
-    public void Ask()
-    {
-        foreach (var round in _leaving)
-        {
-            round.Origin = context.Identity.Incarnation;
-            round.Epoch = electorate.Epoch;
-            if (round.AsksForPromise)
-            {
-                var begin = context.Clock.Tick(context.NowMs);
-                round.Ballot = new Ballot(begin, begin + HybridClock.Units(context.Settings.BallotMs));
-                // A node that only reads has reserved no clocks, and may have to write what it reads.
-                _ = clock.CoversOrExtend(round.Ballot.Limit);
-            }
-            round.Begin(coordinator.NextId(), electorate.Registry, electorate.Voters, electorate.Size);
-            round.UntilMs = context.ElapsedMs + (round.AsksForPromise ? context.Settings.BallotMs : SilenceMs);
-            _open.Add(round);
-            var question = Compose(round);
-            foreach (var one in round.Voters)
-                Ask(one.Incarnation, question);
-        }
-        _leaving.Clear();
-    }
-
-    /// <summary>Goes on without those who do not answer, and asks again where it is time.</summary>
-    public void Check()
-    {
-        foreach (var round in _open)
-            round.IsSettled |= context.ElapsedMs >= round.UntilMs;
-        // One that no command has come back for ends by itself.
-        _open.RemoveAll(r => r.IsSettled && (!r.AsksForPromise || !clock.MayStampBelow(r.Ballot.Limit)));
-        if (_later is null || context.ElapsedMs < _laterMs)
-            return;
-        _leaving.Add(_later);
-        _later = null;
-    }
-
-    public void OnReport(QuorumReport report)
-    {
-        if (_open.Find(r => r.Id == report.Round && !r.IsSettled) is not { } round
-            || round.Registry != electorate.Registry
-            || electorate.Find(report.Replica) is not { } replica
-            || report.Versions.Count != round.Count
-            || (report.Promises.Count != 0 && report.Promises.Count != round.Count))
-            return;
-        context.Clock.Observe(report.Clock);
-        entries.Merge(report.Count, report.Records);
-        BallotKeys.NoteCollections(round, report);
-        if (report.HasMore)
-        {
-            Ask(report.Replica, Compose(round));
-            return;
-        }
-        round.Answer(replica, report.Versions, report.Promises);
-        Settle(round);
-    }
-
-    /// <summary>Answers the questions to this replica's voter that had to wait for the disk.</summary>
-    public void AnswerPromisable()
-    {
-        foreach (var question in voter.TakePromisable())
-        {
-            if (question.Replica == context.Identity.Incarnation)
-                Ask(question.Replica, question);
-            else if (voter.Report(question) is { } report)
-                context.Outbox.SendAtOnce(question.Replica, report);
-        }
-    }
-
-    private static QuorumRound Join(List<QuorumRound> rounds, bool asksForPromise)
-    {
-        if (rounds.FindLast(r => r.AsksForPromise == asksForPromise) is { IsFull: false } last)
-            return last;
-        var round = new QuorumRound(isRead: true) { AsksForPromise = asksForPromise };
-        rounds.Add(round);
+        // Even a leader without a vote stores the entry, which keeps tombstones from being collected above it.
+        if (entry is not null && !electorate.IsVoting)
+            tail.Accept(new Proposal(_term!.Stamp, entry));
+        Ask();
         return round;
     }
 
-    private static bool All(int first, int count, Func<int, bool> condition)
+    /// <summary>Whether every voter has acknowledged a round of the current term, or a later one.</summary>
+    public bool IsEverywhere(Round round) => _term?.CountAcknowledging(round) >= electorate.Size;
+
+    /// <summary>Whether a voter has acknowledged the last round of the current term.</summary>
+    public bool HasAcknowledged(RegisteredReplica one) =>
+        _term?.Acknowledged.GetValueOrDefault(one.ReplicaId) == _lastRound;
+
+    public void Receive(QuorumMessage answer)
     {
-        for (var i = first; i < first + count; i++)
+        EndIfOver();
+        if (_term is not { } term
+            || answer.Registry != term.Registry
+            || electorate.Find(answer.Replica) is not { ReplicaId: var from })
+            return;
+        switch (answer)
         {
-            if (!condition(i))
-                return false;
+            case Outbid when answer.Term > term.Stamp:
+                context.Clock.Observe(answer.Term.Clock);
+                context.Counters.Outbid++;
+                End();
+                break;
+            case Promise promise when promise.Term == term.Stamp:
+                term.Promises?[from] = promise;
+                break;
+            case Accepted accepted when accepted.Term == term.Stamp:
+                term.Acknowledged[from] = Math.Max(term.Acknowledged.GetValueOrDefault(from), accepted.Round);
+                break;
+            default:
+                break;
         }
+    }
+
+    /// <summary>Takes every step that the answers and the applied mutations allow. Call it after each input.</summary>
+    public void Settle()
+    {
+        do
+        {
+            while (voter.OwnAnswers.TryDequeue(out var answer))
+                Receive(answer);
+            EndIfOver();
+        }
+        while (_term is { } term && Step(term));
+    }
+
+    /// <summary>Repeats overdue questions, and decides the tails that lost leaders have left.</summary>
+    public void Tick()
+    {
+        EndIfOver();
+        if (_term is { } term && (term.Promises is not null || Open is not null))
+        {
+            foreach (var promise in term.Promises?.Values ?? Enumerable.Empty<Promise>())
+                leadership.Causality.Fetch(promise.Position);
+            if (context.ElapsedMs >= term.RepeatAtMs || term.Registry != electorate.Registry)
+                Ask();
+        }
+        else if (leadership.IsLeading && IsTailLeft())
+        {
+            // With a term, such a tail is of a higher one.
+            End();
+            Acquire();
+        }
+    }
+
+    private bool IsTailLeft() => tail.Proposal is not null
+        || peers.All.Any(peer => peer.Vote.Undecided.Number > tail.Committed && leadership.IsAlive(peer.Replica));
+
+    private bool Step(Term term)
+    {
+        if (Open is { } round)
+        {
+            if (term.CountAcknowledging(round) < Majority)
+                return false;
+            Commit(round);
+            term.IsEstablished |= !_isRecovering;
+            return true;
+        }
+
+        if (term.IsEstablished)
+            return false;
+        Mutations? recovered = null;
+        if (term.Promises is { } promises)
+        {
+            var reached = promises.Values.Where(promise => leadership.Causality.Covers(promise.Position)).ToList();
+            if (reached.Count < Majority)
+                return false;
+            recovered = reached.Select(static promise => promise.Tail)
+                .Where(proposal => proposal?.Entry.First == tail.Committed + 1)
+                .MaxBy(static proposal => proposal!.Term)?.Entry;
+            term.Promises = null;
+        }
+
+        _isRecovering = recovered is not null;
+        Propose(recovered ?? EmptyEntry());
         return true;
     }
 
-    private void End(QuorumRound round)
+    private Mutations EmptyEntry()
     {
-        if (!round.HasEnded && !_ending.Contains(round))
-            _ending.Add(round);
+        var (origin, records) = (registrations.CommitOrigin, new RecordBuffer());
+        records.Add(EntryRecord.OfReceipt(clock.Stamp() with { Incarnation = origin }, []), origin);
+        return new Mutations(origin, tail.Committed + 1, Count: 1, records.Take());
     }
 
-    private void Settle(QuorumRound round)
+    private void Commit(Round round)
     {
-        var isAsWanted = All(
-            1, round.Count - 1, i => round.AsksForPromise ? round.IsPromised(i) : _keys.IsDecided(round, i));
-        if (isAsWanted || round.Answers == round.Voters.Count)
-            round.IsSettled = true;
-        else if (round.Answers == round.Needed(ConsistencyLevel.Quorum))
-            round.UntilMs = Math.Min(round.UntilMs, context.ElapsedMs + PatienceMs);
+        (Open, round.State) = (null, RoundState.Committed);
+        context.Counters.Rounds++;
+        if (round.Entry is not { } entry)
+            return;
+        if (round.Commit is { } commit)
+            commit(entry, stream.Commit);
+        else
+            stream.Commit(entry);
+        _term!.Committed = entry.Last;
     }
 
-    private void Release(QuorumRound round, IEnumerable<byte[]> keys)
+    private void Ask()
     {
-        var buffer = new RecordBuffer();
-        foreach (var key in keys)
-            QuorumEntries.AddName(ref buffer, key, clock: 0);
-        var message = new QuorumHold(
-            context.Identity.Incarnation, round.Registry, Round: 0, Number: 0, buffer.Count, buffer.Written)
+        var term = _term!;
+        // A voter that restarts may have lost data, and with it its answer.
+        if (term.Registry != electorate.Registry)
         {
-            Ballot = round.Ballot.Clock,
-        };
-        foreach (var one in round.Voters)
+            term.Promises?.Clear();
+            term.Acknowledged.Clear();
+        }
+
+        (term.Registry, term.RepeatAtMs) = (electorate.Registry, context.ElapsedMs + RepeatMs);
+        QuorumMessage question = Open is { } round
+            ? new Accept(Self, term.Registry, term.Stamp, round.Id, round.Position, round.Entry)
+            : new Prepare(Self, term.Registry, term.Stamp);
+        foreach (var one in electorate.Voters)
         {
-            if (one.Incarnation == context.Identity.Incarnation)
-                voter.Hold(message);
+            if (term.Promises?.ContainsKey(one.ReplicaId) ?? HasAcknowledged(one))
+                continue;
+            if (one.Incarnation != Self)
+                context.Outbox.SendAtOnce(one.Incarnation, question);
+            else if (question is Accept accept)
+                voter.OnAccept(accept);
             else
-                context.Outbox.SendAtOnce(one.Incarnation, message);
+                voter.OnPrepare((Prepare)question);
         }
     }
 
-    private void Ask(IncarnationId replica, QuorumRead question)
+    private void EndIfOver()
     {
-        if (replica != context.Identity.Incarnation)
-            context.Outbox.SendAtOnce(replica, question);
-        else if (voter.Report(question) is { } report)
-            OnReport(report);
+        if (_term is not { } term)
+            return;
+
+        // Another leader has committed, so the rounds of this one would be based on old data.
+        var isOvertaken = Open?.Entry is { } entry
+            ? tail.Committed >= entry.First
+            : term.IsEstablished && tail.Committed != term.Committed;
+        if (isOvertaken
+            || !leadership.IsClaiming
+            || term.Stamp.Incarnation != Self
+            || term.Epoch != electorate.Epoch
+            || term.Stamp < tail.Promised)
+            End();
     }
 
-    private QuorumRead Compose(QuorumRound round)
+    private void End()
     {
-        var buffer = new RecordBuffer();
-        foreach (var key in round.Keys)
-        {
-            entries.AddQuestion(ref buffer, isFlush: key is null, key);
-            if (key is not null && entries.IsCollection(key))
-                round.Collections.Add(key);
-        }
-        return new QuorumRead(round.Origin, round.Registry, round.Id, buffer.Count, buffer.Written)
-        {
-            Ballot = round.Ballot,
-        };
+        Open?.State = RoundState.InDoubt;
+        (_term, Open) = (null, null);
     }
 }

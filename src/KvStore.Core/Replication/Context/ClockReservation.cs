@@ -19,9 +19,6 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
     /// </summary>
     private const ulong Margin = Step / 10;
 
-    /// <summary>What one turn stamps at most: a round to the voters names fewer keys.</summary>
-    private const ulong TurnMargin = 2UL << HybridClock.CounterBits;
-
     /// <summary>
     /// After this long without a write it is no longer moved ahead; the next write waits for one sync.
     /// </summary>
@@ -81,28 +78,6 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
         _asked = Next + Step;
         log.Persist(new ClockReservationItem(_asked));
     }
-
-    /// <summary>
-    /// Whether no start would stamp or promise anything up to a clock; where one could, a reservation that reaches
-    /// beyond it is written with the next flush.
-    /// </summary>
-    public bool CoversOrExtend(ulong clock)
-    {
-        // Who promises is as busy as who stamps.
-        _stampedMs = context.ElapsedMs;
-        if (!context.Settings.Durable || clock <= Claimed)
-            return true;
-        if (_asked < clock)
-        {
-            _asked = Math.Max(clock, Next) + Step;
-            log.Persist(new ClockReservationItem(_asked));
-        }
-        return false;
-    }
-
-    /// <summary>Whether all that a turn may stamp now is below a clock, and reserved.</summary>
-    public bool MayStampBelow(ulong clock) =>
-        Next + TurnMargin < clock && (!context.Settings.Durable || Next + TurnMargin < _reserved);
 
     /// <summary>Moves it ahead while there are writes, so that none waits for a sync.</summary>
     /// <param name="hasTombstones">What others stamped is collected only up to what is reserved here.</param>

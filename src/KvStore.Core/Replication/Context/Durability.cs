@@ -57,13 +57,6 @@ internal sealed class Durability(ReplicaContext context, ClockReservation reserv
     public void Forget() => (_synced, _syncing, _unclaimed) = (VersionVector.Empty, null, null);
 
     /// <summary>
-    /// Whether a power cut would leave what is held under a version: what its origin stamps has growing clocks and
-    /// numbers.
-    /// </summary>
-    public bool IsSynced(VersionStamp version) =>
-        !context.Settings.Durable || _synced[version.Incarnation].Clock >= version.Clock;
-
-    /// <summary>
     /// The registry that others are told to be known here. They close origins by it, and collect what a replica that is
     /// registered in it has: the next process of this node must not fall back behind it.
     /// </summary>

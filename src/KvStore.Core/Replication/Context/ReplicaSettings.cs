@@ -99,18 +99,8 @@ public sealed record ReplicaSettings
     /// </summary>
     public bool WaitsForMajority { get; init; }
 
-    /// <summary>
-    /// How long a command above level one waits for the voters, in each of its two rounds;
-    /// <c>kv.consistency.timeout</c>.
-    /// </summary>
+    /// <summary>The bound on each wait of a command for the voters; <c>kv.consistency.timeout</c>.</summary>
     public long QuorumTimeoutMs { get; init; } = 5_000;
-
-    /// <summary>
-    /// How long a command at level linearizable may take from its question to the voters until it is executed: a slow
-    /// round trip with a sync in it. Others wait as long for the keys of a node that has died. Less than half a second,
-    /// which is how far clocks are reserved ahead in any case.
-    /// </summary>
-    public int BallotMs { get; init; } = 400;
 
     /// <summary>
     /// A node whose wall clock is further than this from the clocks of most of its live peers refuses client writes:
@@ -276,19 +266,14 @@ public sealed class ReplicaCounters
     /// <summary>Overwrites that came to light outside of the numbered stream, and may have been conflicts.</summary>
     public long PossibleConflicts { get; internal set; }
 
-    /// <summary>
-    /// How often commands at level linearizable had to ask for their keys again, since another coordinator had them.
-    /// </summary>
-    public long BallotsRefused { get; internal set; }
+    /// <summary>Terms that this replica has asked the voters for.</summary>
+    public long Terms { get; internal set; }
 
-    /// <summary>
-    /// Keys that were written again at level linearizable since a command had only read them, and could not know
-    /// whether a write was under way.
-    /// </summary>
-    public long Confirmed { get; internal set; }
+    /// <summary>Those that it lost because a voter had promised a higher one.</summary>
+    public long Outbid { get; internal set; }
 
-    /// <summary>Promises to coordinators that made room for others before their ballots had ended.</summary>
-    public long PromisesDropped { get; internal set; }
+    /// <summary>Rounds that it has committed as the leader.</summary>
+    public long Rounds { get; internal set; }
 
     /// <summary>Entries whose expiry was found to have passed.</summary>
     public long Expired { get; internal set; }

@@ -17,6 +17,7 @@ internal sealed class StatusBoard(
     Watermark watermark,
     Contents contents,
     Origins origins,
+    Tail tail,
     OriginCloser closer)
 {
     private long _reportedLeader;
@@ -86,7 +87,7 @@ internal sealed class StatusBoard(
             Collected = lifecycle.IsComplete ? watermark.Collected : VersionVector.Empty,
             CollectedClock = lifecycle.IsComplete ? watermark.Clock : 0,
             Registry = registrations.Synced.Hash,
-            Vote = registrations.Vote,
+            Vote = registrations.Vote with { Promised = tail.Promised, Undecided = tail.Undecided },
             Users = users.Registry.Hash,
             NowMs = context.Time.ReportedMs(lifecycle.IsServing),
             WallMs = context.Time.WallMs,

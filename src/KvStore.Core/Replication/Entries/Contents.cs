@@ -47,6 +47,9 @@ internal sealed class Contents : IDisposable
     /// <summary>Collects the changes of ranges that this replica is sending to another group.</summary>
     public ChangedNames? Changes { get; set; }
 
+    /// <summary>Collects the keys that reads find expired while a draft is open; null at other times.</summary>
+    public HashSet<byte[]>? FoundExpired { get; set; }
+
     /// <summary>Deleted and expired keys that wait to be collected. A missing value waits for a peer instead.</summary>
     public long Tombstones => Keyspace.Count - Keyspace.Live - Keyspace.Missing.Now;
 
@@ -86,6 +89,7 @@ internal sealed class Contents : IDisposable
             type = hasMembers ? Keyspace.TypeOfCollection(key, _context.NowMs) : KeyType.None;
             if (hasMembers && type == KeyType.None)
                 ExpireMembers(key);
+            NoteIfExpired(key, type);
             return false;
         }
         type = KeyType.String;
@@ -94,6 +98,7 @@ internal sealed class Contents : IDisposable
         type = KeyType.None;
         if (entry.Kind == EntryKind.Value)
             Expiry.ExpireRead(key);
+        NoteIfExpired(key, type);
         entry = default;
         return false;
     }
@@ -104,7 +109,7 @@ internal sealed class Contents : IDisposable
     /// </summary>
     public bool IsCollected(in EntryRecord record) =>
         record.Version.Clock <= _watermark.Clock
-            && record.Kind != RecordKind.Flush
+            && record.Kind < RecordKind.Flush
             && !Keyspace.TryGet(record.Key, out _);
 
     /// <summary>
@@ -126,6 +131,8 @@ internal sealed class Contents : IDisposable
     {
         previous = VersionStamp.None;
         _context.Clock.Observe(record.Version.Clock);
+        if (record.Kind == RecordKind.Receipt)
+            return false;
         if (record.Kind == RecordKind.Flush)
         {
             var raised = record.Version > Keyspace.FlushVersion;
@@ -241,4 +248,10 @@ internal sealed class Contents : IDisposable
     }
 
     public void Dispose() => Keyspace.Dispose();
+
+    private void NoteIfExpired(ReadOnlySpan<byte> name, KeyType type)
+    {
+        if (FoundExpired is { } found && type == KeyType.None && Keyspace.HasLapsed(name))
+            found.Add(StorageKey.Parse(name).Owner.ToArray());
+    }
 }

@@ -26,6 +26,7 @@ public sealed class Leadership
         ClockGuard guard,
         Watermark watermark,
         Origins origins,
+        Tail tail,
         Backfills backfills,
         MutationStream stream,
         SyncScheduler scheduler)
@@ -34,7 +35,7 @@ public sealed class Leadership
         Causality = new(context, watermark, origins, backfills);
         _election = new(context, lifecycle, peers, guard, Causality, scheduler);
         _recent = new(context, origins, stream);
-        _renewals = new(context, registrations, peers, origins, _election);
+        _renewals = new(context, registrations, peers, origins, tail, _election);
     }
 
     /// <summary>Orders messages after the writes that their sender had applied.</summary>

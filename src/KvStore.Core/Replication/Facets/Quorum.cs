@@ -8,8 +8,7 @@ using KvStore.Core.Replication.Streams;
 namespace KvStore.Core.Replication.Facets;
 
 /// <summary>
-/// Everything for which a client waits on other replicas: quorum rounds, linearizable ballots, acknowledgements (WAIT)
-/// and session tokens.
+/// Everything for which a client waits on other replicas: consensus, acknowledgements (WAIT) and session tokens.
 /// </summary>
 public sealed class Quorum
 {
@@ -19,9 +18,7 @@ public sealed class Quorum
     private readonly MutationStream _stream;
     private readonly Origins _origins;
     private readonly ClientSessions _sessions;
-    private readonly VoterPromises _promises;
     private readonly Voter _voter;
-    private readonly Coordinator _coordinator;
     private readonly Proposer _proposer;
 
     internal Quorum(
@@ -29,24 +26,27 @@ public sealed class Quorum
         Lifecycle lifecycle,
         LogQueue log,
         ClockReservation clock,
-        Durability durability,
         Registrations registrations,
         Peers peers,
         Watermark watermark,
         Contents contents,
         Origins origins,
         MutationStream stream,
-        ClientWrites writes)
+        ClientWrites writes,
+        Tail tail,
+        Draft draft,
+        Leadership leadership)
     {
         (_context, _registrations, _peers, _stream, _origins) = (context, registrations, peers, stream, origins);
         _sessions = new(context, registrations, watermark, contents, origins);
-        Electorate = new(context, lifecycle, log, clock, registrations, peers);
-        var entries = new QuorumEntries(log, contents, stream);
-        _promises = new(context, clock, Electorate, registrations, peers, origins);
-        _voter = new(context, log, durability, Electorate, entries, origins, _promises);
-        _coordinator = new(context, Electorate, entries, _voter, origins);
-        _proposer = new(context, clock, Electorate, entries, _voter, _coordinator, writes);
+        Electorate = new(context, lifecycle, log, tail, registrations, peers);
+        _voter = new(context, Electorate, tail, origins, leadership.Causality);
+        _proposer = new(context, clock, registrations, peers, Electorate, leadership, tail, _voter, stream);
+        Sequencer = new(context, registrations, Electorate, leadership, _proposer, tail, draft, writes, stream);
     }
+
+    /// <summary>Commits the rounds of commands above level leader.</summary>
+    public Sequencer Sequencer { get; }
 
     /// <summary>Whether this replica votes at the levels above one.</summary>
     public bool IsVoting => Electorate.IsVoting;
@@ -54,47 +54,14 @@ public sealed class Quorum
     /// <summary>Which running voters cannot vote yet, and for whom they wait; null if all of them can.</summary>
     public string? PendingVoters => Electorate.Pending;
 
-    /// <summary>True while a request to the voters waits for the next flush.</summary>
-    public bool NeedsFlush => _coordinator.NeedsFlush || _proposer.NeedsFlush;
-
     /// <summary>True while this voter's answer waits for a sync, whatever the fsync policy is.</summary>
     public bool AwaitsSync => _voter.AwaitsSync;
-
-    /// <summary>The number of keys promised to ballots that have not ended.</summary>
-    public int OpenPromises => _promises.Open;
-
-    /// <summary>The delay until <see cref="CheckBallots"/> is due; null if the next tick is soon enough.</summary>
-    public long? BallotsDueMs => _proposer.DueMs;
 
     /// <summary>Whether an operator removed this replica from the voters.</summary>
     internal bool HasLostVote =>
         _registrations.Registry.Find(_context.Identity.ReplicaId) is { VoteChanges: > 0, Votes: false };
 
     internal Electorate Electorate { get; }
-
-    /// <summary>Returns the read phase that the next flush sends, to which a command adds its keys.</summary>
-    public QuorumRound JoinRead() => _coordinator.JoinRead();
-
-    /// <inheritdoc cref="Coordinator.JoinHold"/>
-    public QuorumRound? JoinHold(QuorumRound read, int first, int count, ConsistencyLevel level, bool hasWritten) =>
-        _coordinator.JoinHold(read, first, count, level, hasWritten);
-
-    /// <inheritdoc cref="Proposer.Join(Contention)"/>
-    public QuorumRound? JoinBallot(Contention contention) => _proposer.Join(contention);
-
-    /// <inheritdoc cref="Proposer.Admit"/>
-    public bool Admit(QuorumRound round, int first, int count, bool deletes = false) =>
-        _proposer.Admit(round, first, count, deletes);
-
-    /// <inheritdoc cref="Proposer.GiveUp"/>
-    public void GiveUp(QuorumRound round, Contention contention) => _proposer.GiveUp(round, contention);
-
-    /// <inheritdoc cref="Proposer.JoinHold"/>
-    public QuorumRound? JoinBallotHold(QuorumRound round, int first, int count) =>
-        _proposer.JoinHold(round, first, count);
-
-    /// <summary>Handles the ballot deadlines that <see cref="BallotsDueMs"/> announced.</summary>
-    public void CheckBallots() => _proposer.Check();
 
     /// <summary>Asks peers to acknowledge with the next flush, instead of at most ten times a second.</summary>
     /// <param name="forwarded">Writes on a leader that the peers are asked about too.</param>
@@ -157,41 +124,32 @@ public sealed class Quorum
     internal void Check()
     {
         Electorate.Check();
-        _promises.Check();
-        _coordinator.Check();
-        _proposer.Check();
+        _voter.Tick();
+        _proposer.Tick();
+        Settle();
     }
 
-    /// <summary>Sends the waiting requests. The mutations that they refer to must be published first.</summary>
-    internal void Flush()
-    {
-        _voter.NoteApplied();
-        _proposer.EndBallots();
-        _coordinator.Flush();
-        _proposer.Ask();
-    }
-
+    /// <summary>Takes in any peer message, after the rest of the replica has.</summary>
     internal void Receive(PeerMessage message)
     {
         switch (message)
         {
-            case QuorumRead question:
-                if (_voter.Report(question) is { } answer)
-                    _context.Outbox.SendAtOnce(question.Replica, answer);
+            case Prepare question:
+                _voter.OnPrepare(question);
                 break;
-            case QuorumReport report:
-                _coordinator.OnReport(report);
-                _proposer.OnReport(report);
+            case Accept question:
+                _voter.OnAccept(question);
                 break;
-            case QuorumHold question:
-                _voter.Hold(question);
+            case Promise { Term.Clock: 0 } answer:
+                Electorate.OnTail(answer);
                 break;
-            case QuorumHeld held:
-                _coordinator.OnHeld(held);
+            case QuorumMessage answer:
+                _proposer.Receive(answer);
                 break;
             default:
                 break;
         }
+        Settle();
     }
 
     internal void SyncStarting() => _voter.SyncStarting();
@@ -201,8 +159,13 @@ public sealed class Quorum
     internal void SyncClaimed()
     {
         _voter.SyncClaimed();
-        _coordinator.TakeOwn();
-        _proposer.AnswerPromisable();
+        Settle();
+    }
+
+    private void Settle()
+    {
+        _voter.Settle();
+        _proposer.Settle();
     }
 
     private int CountPeers(long number, ForwardedWrites? forwarded, bool onDisk)

@@ -19,9 +19,12 @@ public sealed class ReplicaData
     private readonly ClientWrites _writes;
     private readonly MutationStream _stream;
     private readonly UndoLog _undo;
+    private readonly Draft _draft;
 
-    internal ReplicaData(ReplicaContext context, Contents contents, ClientWrites writes, MutationStream stream)
+    internal ReplicaData(
+        ReplicaContext context, Contents contents, ClientWrites writes, MutationStream stream, Draft draft)
     {
+        _draft = draft;
         _context = context;
         _contents = contents;
         _writes = writes;
@@ -57,7 +60,13 @@ public sealed class ReplicaData
     public bool MayRollBack { get; private set; }
 
     /// <summary>Whether <see cref="RollBack"/> would undo anything.</summary>
-    public bool HasUncommittedWrites => _stream.HasUncommitted;
+    public bool HasUncommittedWrites => _stream.HasUncommitted || _draft.HasUncommitted;
+
+    /// <summary>True while the commands of a round run. Their writes are undone, and applied at the commit.</summary>
+    public bool IsDrafting => _draft.IsOpen;
+
+    /// <summary>True while such writes are applied by the leader that has drafted them.</summary>
+    public bool IsApplyingDraft => _draft.IsApplying;
 
     /// <summary>Entries with a value, including expired ones that have not been found yet.</summary>
     public long Count => _contents.Keyspace.Live;
@@ -237,6 +246,8 @@ public sealed class ReplicaData
     /// </summary>
     public bool MakeRoom()
     {
+        if (IsDrafting)
+            return _draft.HasRoom;
         if (!MayRollBack)
             return _writes.MakeRoom();
         if (_context.Settings.MemoryLimitBytes == 0 || HasUncommittedWrites)
@@ -253,9 +264,14 @@ public sealed class ReplicaData
     /// </summary>
     public void BeginTransaction()
     {
+        MayRollBack = true;
+        if (IsDrafting)
+        {
+            _draft.Save();
+            return;
+        }
         _stream.BeginTransaction(mayRollBack: true);
         _undo.Begin();
-        MayRollBack = true;
     }
 
     /// <summary>
@@ -264,7 +280,7 @@ public sealed class ReplicaData
     /// </summary>
     public bool TryBeginCommand()
     {
-        if (_stream.IsInTransaction)
+        if (_stream.IsInTransaction || IsDrafting)
             return false;
         _stream.BeginTransaction(mayRollBack: false);
         return true;
@@ -276,6 +292,11 @@ public sealed class ReplicaData
         if (!MayRollBack)
             return;
         MayRollBack = false;
+        if (IsDrafting)
+        {
+            _draft.Release();
+            return;
+        }
         _undo.Commit();
         _stream.ReleaseSavepoint();
     }
@@ -284,14 +305,20 @@ public sealed class ReplicaData
     public void EndTransaction()
     {
         KeepWrites();
-        _stream.EndTransaction();
+        if (!IsDrafting)
+            _stream.EndTransaction();
     }
 
     /// <summary>Ends the transaction and undoes its writes. None of them is logged or published.</summary>
     public void RollBack()
     {
+        MayRollBack = false;
+        if (IsDrafting)
+        {
+            _draft.RollBack();
+            return;
+        }
         _stream.RollBack();
         _undo.RollBack(NowMs);
-        MayRollBack = false;
     }
 }

@@ -22,6 +22,7 @@ internal sealed class ReplicaRecovery(
     MutationStream stream,
     Rebuild rebuild,
     Electorate electorate,
+    Tail tail,
     MapStore maps)
 {
     /// <summary>Takes back one item of the log or of a snapshot, in the order in which they were written.</summary>
@@ -100,6 +101,13 @@ internal sealed class ReplicaRecovery(
                 break;
             case VoterItem voter:
                 electorate.Restore(voter.Epoch);
+                break;
+            case PromiseItem promise:
+                tail.Restore(promise.Term);
+                break;
+            case TailItem { Proposal: var (term, entry) }:
+                // The records point into the reader's buffer.
+                tail.Restore(new Proposal(term, entry with { Records = entry.Records.ToArray() }));
                 break;
             case LoadingItem loading:
                 lifecycle.LoadFrom(new LoadSource(loading.Collected, loading.Clock));

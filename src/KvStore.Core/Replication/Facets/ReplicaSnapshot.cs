@@ -26,6 +26,7 @@ internal sealed class ReplicaSnapshot(
     Contents contents,
     Origins origins,
     Electorate electorate,
+    Tail tail,
     MapStore maps)
 {
     private const int LastPartition = Keyspace.Partitions - 1;
@@ -63,6 +64,7 @@ internal sealed class ReplicaSnapshot(
         if (context.Identity.ReplicaId != context.Identity.Folder)
             claims.Insert(0, new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: false));
         claims.AddRange(contents.Expiry.Expired);
+        claims.AddRange(tail.Items);
         foreach (var (origin, progress) in origins.Others)
             claims.AddRange(progress.Beyond.Select(r => new BeyondItem(origin, r.First, r.Last, r.Clock)));
         if (lifecycle.IsComplete)

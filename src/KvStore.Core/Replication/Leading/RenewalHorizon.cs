@@ -10,9 +10,10 @@ namespace KvStore.Core.Replication.Leading;
 /// <see cref="ExpiryHorizon"/>, this does not wait for a minority of the replicas that is silent.
 /// </summary>
 internal sealed class RenewalHorizon(
-    ReplicaContext context, Registrations registrations, Peers peers, Origins origins, Election election)
+    ReplicaContext context, Registrations registrations, Peers peers, Origins origins, Tail tail, Election election)
 {
     private List<(Peer Peer, long Number)> _awaited = [];
+    private long _awaitedCommit;
     private long _candidateMs;
     private long _settledMs;
 
@@ -25,13 +26,17 @@ internal sealed class RenewalHorizon(
             return _settledMs;
         _candidateMs = live.Aggregate(context.NowMs, static (least, peer) => Math.Min(least, peer.ClockMs));
         _awaited = live.ConvertAll(static peer => (peer, peer.Vector[peer.Replica].Number));
+        _awaitedCommit = live
+            .Select(peer => Math.Max(peer.Vector[registrations.CommitOrigin].Number, peer.Vote.Undecided.Number))
+            .Append(tail.Undecided.Number)
+            .Max();
         TrySettle(live);
         return _settledMs;
     }
 
     private bool TrySettle(List<Peer> live)
     {
-        if (_awaited.Exists(awaited =>
+        if (tail.Committed < _awaitedCommit || _awaited.Exists(awaited =>
             live.Contains(awaited.Peer) && origins.AppliedOf(awaited.Peer.Replica) < awaited.Number))
             return false;
         _settledMs = _candidateMs;

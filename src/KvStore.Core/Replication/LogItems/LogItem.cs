@@ -86,6 +86,12 @@ public sealed record ExpiredItem(long TimeMs, ulong Clock) : LogItem
 /// </summary>
 public sealed record VoterItem(ulong Epoch) : LogItem;
 
+/// <summary>This replica accepts no entry of a lower term.</summary>
+public sealed record PromiseItem(VersionStamp Term) : LogItem;
+
+/// <summary>An entry that this replica has proposed or accepted. It is applied only once it is committed.</summary>
+public sealed record TailItem(Proposal Proposal) : LogItem;
+
 /// <summary>The state of the replica registry, whose own codec knows what the bytes mean.</summary>
 public sealed record RegistryItem(ReadOnlyMemory<byte> State) : LogItem;
 

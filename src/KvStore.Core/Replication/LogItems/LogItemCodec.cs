@@ -42,7 +42,11 @@ public static class LogItemCodec
             14, static (to, item) => to.Block(item.State.Span), static (ref from) => new UsersItem(from.Block())),
         new ByteFormat<LogItem, VoterItem>(
             15, static (to, item) => to.UInt64(item.Epoch), static (ref from) => new VoterItem(from.UInt64())),
-        new ByteFormat<LogItem, SlotMapItem>(16, Write, static (ref from) => new(from.Map(), from.Vote())));
+        new ByteFormat<LogItem, SlotMapItem>(16, Write, static (ref from) => new(from.Map(), from.Vote())),
+        new ByteFormat<LogItem, PromiseItem>(
+            17, static (to, item) => to.Version(item.Term), static (ref from) => new PromiseItem(from.Version())),
+        new ByteFormat<LogItem, TailItem>(
+            18, Write, static (ref from) => new TailItem(new Proposal(from.Version(), ReadMutations(ref from).Message))));
 
     /// <summary>Appends the bytes of <paramref name="item"/>.</summary>
     /// <exception cref="ArgumentException">A kind of item that has no bytes.</exception>
@@ -87,6 +91,12 @@ public static class LogItemCodec
             throw from.Malformed("mutations without an origin, a number or a record");
         EntryRecord.Validate(records.Span, count);
         return new MutationsItem(new Mutations(origin, first, count, records));
+    }
+
+    private static void Write(ByteWriter to, TailItem item)
+    {
+        to.Version(item.Proposal.Term);
+        Write(to, new MutationsItem(item.Proposal.Entry));
     }
 
     private static void Write(ByteWriter to, EntriesItem item)

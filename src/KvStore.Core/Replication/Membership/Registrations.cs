@@ -27,6 +27,9 @@ internal sealed class Registrations(ReplicaContext context, LogQueue log, Durabi
     /// <summary>The registry that others are told to be known here.</summary>
     public ReplicaRegistry Synced => durability.SyncedOf(Registry);
 
+    /// <summary>The origin of the mutations that this database commits by consensus. It is never gone.</summary>
+    public IncarnationId CommitOrigin => IncarnationId.OfCommits(Registry.Generation);
+
     /// <summary>Whether this process has registered under its present incarnation.</summary>
     public bool HasRegistered { get; set; }
 
@@ -46,7 +49,8 @@ internal sealed class Registrations(ReplicaContext context, LogQueue log, Durabi
         Registry.FindCurrent(context.Identity.Incarnation)?.ReplicaId == context.Identity.ReplicaId;
 
     /// <summary>Whether an origin accepts nothing more, as the registry has it.</summary>
-    public bool IsGone(IncarnationId origin) => origin != context.Identity.Incarnation && !Registry.IsCurrent(origin);
+    public bool IsGone(IncarnationId origin) =>
+        origin != context.Identity.Incarnation && origin != CommitOrigin && !Registry.IsCurrent(origin);
 
     /// <summary>
     /// Whether a replica is registered and has said that it knows the same registry: from then on it takes nothing of

@@ -18,12 +18,15 @@ public enum RecordKind : byte
 
     /// <summary>FLUSHALL: raises the flush version to the record's version. Has neither key nor value.</summary>
     Flush = 3,
+
+    /// <summary>Ends a committed entry, and changes no key. Its value says which requests the entry has run.</summary>
+    Receipt = 4,
 }
 
 /// <summary>
 /// One change of one key, in the form in which it is queued, sent and stored:
 /// <code>
-///   head      1   kind (bits 0-1) and which of the optional fields follow (bits 4-6)
+///   head      1   kind (bits 0-2) and which of the optional fields follow (bits 4-6)
 ///   clock     8   version's clock, little-endian like all below
 ///   [start    8]  version's incarnation id; without it the one of the stream's origin
 ///   [replaced 16] clock and incarnation id of the version that this one replaced
@@ -35,7 +38,7 @@ public enum RecordKind : byte
 /// </summary>
 public readonly ref struct EntryRecord
 {
-    private const byte KindMask = 0x03;
+    private const byte KindMask = 0x07;
     private const byte StartFlag = 0x10;
     private const byte ReplacedFlag = 0x20;
     private const byte ExpiryFlag = 0x40;
@@ -88,6 +91,10 @@ public readonly ref struct EntryRecord
         key,
         entry.Value);
 
+    /// <summary>The record that ends a committed entry.</summary>
+    public static EntryRecord OfReceipt(VersionStamp version, ReadOnlySpan<byte> requests) =>
+        new(RecordKind.Receipt, version, VersionStamp.None, 0, [], requests);
+
     /// <summary>
     /// An upper bound of the bytes that <see cref="Write"/> takes for a key and a value of these lengths.
     /// </summary>
@@ -133,7 +140,8 @@ public readonly ref struct EntryRecord
             throw Malformed("no record");
         var head = source[0];
         source = source[1..];
-        if ((head & ~(KindMask | StartFlag | ReplacedFlag | ExpiryFlag)) != 0)
+        if ((head & ~(KindMask | StartFlag | ReplacedFlag | ExpiryFlag)) != 0
+            || (head & KindMask) > (byte)RecordKind.Receipt)
             throw Malformed("unknown flags");
         var kind = (RecordKind)(head & KindMask);
         var clock = ReadUInt64(ref source);

@@ -22,6 +22,9 @@ public sealed record Mutations(IncarnationId Origin, long First, int Count, Read
 
     /// <summary>The writes of other groups that the sender knew of. They are sent, but not logged.</summary>
     public VersionVector Dependencies { get; init; } = VersionVector.Empty;
+
+    /// <summary>The replica that sends them, for mutations of the commit origin. It is not logged either.</summary>
+    public IncarnationId Sender { get; init; }
 }
 
 /// <summary>

@@ -2,102 +2,64 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Messages;
 
-/// <summary>
-/// "Which versions do you hold of these, and how far is your clock?" Asked of every voter before a command above level
-/// one is executed, for all that arrived together. If it is lost, it is asked again.
-/// </summary>
-/// <param name="Replica">Who asks.</param>
-/// <param name="Registry">The hash of the registry that it knows: one that knows another does not answer.</param>
-/// <param name="Round">Named in the answer; never used again.</param>
-/// <param name="Count">How many.</param>
-/// <param name="Records">As many <see cref="EntryRecord"/>s without values: a flush, and deletions of keys, under the
-/// versions that the asker has.</param>
-public sealed record QuorumRead(
-    IncarnationId Replica, ulong Registry, long Round, int Count, ReadOnlyMemory<byte> Records) : PeerMessage
-{
-    /// <summary>What the voter is to promise for the keys as well; none where they are only read.</summary>
-    public Ballot Ballot { get; init; }
-}
+/// <summary>A message between a leader and a voter. If it or its answer is lost, the leader repeats it.</summary>
+/// <param name="Replica">The sender.</param>
+/// <param name="Registry">The hash of the registry that it knows. A replica that knows another ignores it.</param>
+/// <param name="Term">The leader's term.</param>
+public abstract record QuorumMessage(IncarnationId Replica, ulong Registry, VersionStamp Term) : PeerMessage;
 
 /// <summary>
-/// The clocks under which one replica, and no other, may write some keys: all above the first, and below the limit.
+/// Asks a voter to accept nothing of a lower term. With no term, a replica that installs an epoch asks for the tail.
 /// </summary>
-/// <param name="Clock">Stamps nothing itself, and is never used again by its replica.</param>
-/// <param name="Limit">The first clock that is no longer in it.</param>
-public readonly record struct Ballot(ulong Clock, ulong Limit)
-{
-    /// <summary>Whether there is none.</summary>
-    public bool IsNone => Limit == 0;
-}
+public sealed record Prepare(IncarnationId Replica, ulong Registry, VersionStamp Term)
+    : QuorumMessage(Replica, Registry, Term);
 
-/// <summary>What a voter says of a key when it is asked for a promise.</summary>
-/// <param name="IsGiven">It will not promise the key to another before that ballot has ended.</param>
-/// <param name="Limit">
-/// The limit of a ballot that was promised earlier, and under which something may have been written that the voter does
-/// not hold; 0 where there is none.
-/// </param>
-public readonly record struct KeyPromise(bool IsGiven, ulong Limit);
+/// <summary>Answers a <see cref="Prepare"/> once the promise is on disk.</summary>
+/// <param name="Replica">The voter.</param>
+/// <param name="Registry">As in the question.</param>
+/// <param name="Term">As in the question.</param>
+/// <param name="Position">The mutations that the voter has applied.</param>
+/// <param name="Tail">The entry that it has accepted and does not know to be decided; null for none.</param>
+public sealed record Promise(
+    IncarnationId Replica, ulong Registry, VersionStamp Term, VersionVector Position, Proposal? Tail)
+    : QuorumMessage(Replica, Registry, Term);
 
-/// <summary>
-/// Answers a <see cref="QuorumRead"/>. If it is lost, the question comes again.
-/// </summary>
-/// <param name="Replica">Who answers.</param>
-/// <param name="Round">As in the question.</param>
-/// <param name="Clock">The greatest clock that it has seen: no version that it holds is above it.</param>
-/// <param name="Versions">What a power cut would leave of each, in the order of the question.</param>
-/// <param name="HasMore">Some entries found no room: the asker takes these in, and asks again.</param>
-/// <param name="Count">How many entries.</param>
-/// <param name="Records">Those that are newer than what the asker has, synced or not.</param>
-public sealed record QuorumReport(
-    IncarnationId Replica,
-    long Round,
-    ulong Clock,
-    IReadOnlyList<VersionStamp> Versions,
-    bool HasMore,
-    int Count,
-    ReadOnlyMemory<byte> Records) : PeerMessage
-{
-    /// <summary>
-    /// In the order of the question. Empty where nothing was to be promised, and no other ballot is open.
-    /// </summary>
-    public IReadOnlyList<KeyPromise> Promises { get; init; } = [];
-}
+/// <summary>Asks a voter to store an entry, or only to confirm the term.</summary>
+/// <param name="Replica">The leader.</param>
+/// <param name="Registry">The registry that it knows.</param>
+/// <param name="Term">Its term.</param>
+/// <param name="Round">Grows with each round of the leader's process.</param>
+/// <param name="Position">The mutations that the round may have read. The voter must have them on disk too.</param>
+/// <param name="Entry">What the round has written; null for nothing.</param>
+public sealed record Accept(
+    IncarnationId Replica, ulong Registry, VersionStamp Term, long Round, VersionVector Position, Mutations? Entry)
+    : QuorumMessage(Replica, Registry, Term);
 
-/// <summary>
-/// "Hold my mutations up to a number, and these entries, and tell me when a power cut would leave them." If it is lost,
-/// it is asked again.
-/// </summary>
-/// <param name="Replica">Who asks, and the origin of the mutations.</param>
-/// <param name="Registry">As in a <see cref="QuorumRead"/>.</param>
-/// <param name="Round">As there.</param>
-/// <param name="Number">The last mutation that counts; 0 for none.</param>
-/// <param name="Count">How many entries.</param>
-/// <param name="Records">Entries of others that a client is about to be shown, under their versions.</param>
-public sealed record QuorumHold(
-    IncarnationId Replica, ulong Registry, long Round, long Number, int Count, ReadOnlyMemory<byte> Records)
-    : PeerMessage
-{
-    /// <summary>
-    /// The clock of a ballot that has ended; 0 for none. Then the records only name its keys: those that were written,
-    /// which the voter holds only where its promise still stands, under the ballot's clock, and those that were not,
-    /// under none.
-    /// </summary>
-    public ulong Ballot { get; init; }
-}
+/// <summary>Answers an <see cref="Accept"/> once a power cut would leave all that it asked for.</summary>
+public sealed record Accepted(IncarnationId Replica, ulong Registry, VersionStamp Term, long Round)
+    : QuorumMessage(Replica, Registry, Term);
 
-/// <summary>
-/// "All that you asked for is on my disk." Answers a <see cref="QuorumHold"/>; if it is lost, the question comes again.
-/// </summary>
-public sealed record QuorumHeld(IncarnationId Replica, long Round) : PeerMessage
-{
-    /// <summary>
-    /// The positions of the ballot's keys for which this answer does not count: the voter did not promise them to the
-    /// ballot, or has promised them to another since.
-    /// </summary>
-    public IReadOnlyList<int> Refused { get; init; } = [];
-}
+/// <summary>Tells a leader that the voter has promised a higher term, which the message names.</summary>
+public sealed record Outbid(IncarnationId Replica, ulong Registry, VersionStamp Term)
+    : QuorumMessage(Replica, Registry, Term);
+
+/// <summary>An entry, and the term in which it was proposed.</summary>
+public sealed record Proposal(VersionStamp Term, Mutations Entry);
+
+/// <summary>Describes a replica's tail, which may still be committed.</summary>
+/// <param name="Number">The number of its first mutation; 0 if there is no tail.</param>
+/// <param name="Term">The term in which it was proposed.</param>
+/// <param name="Clock">The lowest clock in any entry that the replica has had for that number.</param>
+public readonly record struct UndecidedEntry(long Number, VersionStamp Term, ulong Clock);
 
 /// <summary>Where a replica stands as a voter; part of its status.</summary>
 /// <param name="Epoch">The last set of voters that it has installed, as a hash; 0 for none.</param>
 /// <param name="IsDamaged">It may lack writes that it has acknowledged, so it counts for no majority.</param>
-public readonly record struct VoteState(ulong Epoch, bool IsDamaged);
+public readonly record struct VoteState(ulong Epoch, bool IsDamaged)
+{
+    /// <summary>The highest term that it has promised.</summary>
+    public VersionStamp Promised { get; init; }
+
+    /// <summary>Its tail.</summary>
+    public UndecidedEntry Undecided { get; init; }
+}

@@ -44,11 +44,12 @@ public sealed class Dependencies
         List<KeyValuePair<IncarnationId, OriginMark>>? lacking = null;
         foreach (var (origin, mark) in position.Marks)
         {
-            if (_directory.Find(origin) is not { } node)
+            var node = _directory.Find(origin);
+            if ((node?.Group ?? _directory.GroupOfCommits(origin)) is not { } group)
                 continue;
-            if (node.Group != _context.Settings.Group.Name)
+            if (group != _context.Settings.Group.Name)
                 Merge(origin, mark.Number);
-            else if (_causality.Lacks(origin, mark.Number) && _directory.IsAlive(origin))
+            else if (_causality.Lacks(origin, mark.Number) && (node is null || _directory.IsAlive(origin)))
                 (lacking ??= []).Add(new(origin, mark));
         }
 
@@ -71,7 +72,7 @@ public sealed class Dependencies
     {
         foreach (var (origin, _) in _marks)
         {
-            if (_directory.Find(origin) is null)
+            if (_directory.Find(origin) is null && _directory.GroupOfCommits(origin) is null)
                 _marks.Remove(origin);
         }
 

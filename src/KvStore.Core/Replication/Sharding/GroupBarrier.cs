@@ -11,7 +11,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// serves. This replica has one role in a move at a time, and so one wait of each kind.
 /// </summary>
 internal sealed class GroupBarrier(
-    ReplicaContext context, Registrations registrations, Peers peers, Origins origins, Causality causality)
+    ReplicaContext context, Registrations registrations, Peers peers, Origins origins, Tail tail, Causality causality)
 {
     private (long Epoch, ulong Registry, VersionVector Writes, IncarnationId[] Open)? _target;
     private VersionVector? _asked;
@@ -47,8 +47,10 @@ internal sealed class GroupBarrier(
         // Writes to other ranges go on, so the first statuses that qualify set the target.
         if (_target is not { } target || target.Epoch != epoch || target.Registry != registrations.Registry.Hash)
         {
+            var proposed = new OriginMark(tail.LastProposed(reports.Select(static r => r.Status)), Clock: 0);
             var writes = reports.Aggregate(
-                VersionVector.Empty, static (all, r) => VersionVector.Max(all, r.Status.Applied));
+                new VersionVector([KeyValuePair.Create(registrations.CommitOrigin, proposed)]),
+                static (all, r) => VersionVector.Max(all, r.Status.Applied));
             var open = reports.SelectMany(static r => r.Status.Open).ToArray();
             _target = target = (epoch, registrations.Registry.Hash, writes, open);
         }

@@ -39,6 +39,10 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
     public NodeHeartbeat? Find(IncarnationId node) =>
         _heartbeats.TryGetValue(node, out var known) ? known.Heartbeat : null;
 
+    /// <summary>The group whose commit origin this is; null for any other origin.</summary>
+    public string? GroupOfCommits(IncarnationId origin) =>
+        Others.FirstOrDefault(node => IncarnationId.OfCommits(node.Generation) == origin)?.Group;
+
     /// <summary>Whether a node was heard recently. Akka's failure detector is too slow to route by.</summary>
     public bool IsAlive(IncarnationId node) =>
         node == context.Identity.Incarnation

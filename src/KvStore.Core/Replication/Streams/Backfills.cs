@@ -10,7 +10,8 @@ namespace KvStore.Core.Replication.Streams;
 /// sessions, and the gap ends when the origin is closed; the number stays where it is, since a replica that is away may
 /// come back with what is missing.
 /// </summary>
-internal sealed class Backfills(ReplicaContext context, Lifecycle lifecycle, Peers peers, Origins origins)
+internal sealed class Backfills(
+    ReplicaContext context, Lifecycle lifecycle, Registrations registrations, Peers peers, Origins origins)
 {
     private readonly Dictionary<IncarnationId, Backfill> _underWay = [];
 
@@ -97,6 +98,8 @@ internal sealed class Backfills(ReplicaContext context, Lifecycle lifecycle, Pee
         var candidates = new List<IncarnationId>();
         if (peers.Find(origin) is { } self && peers.IsReachable(self))
             candidates.Add(origin);
+        else if (origin == registrations.CommitOrigin && peers.Find(context.Leader.Leader) is { } leader)
+            candidates.Add(leader.Replica);
         foreach (var peer in peers.All)
         {
             if (peer.Replica != origin

@@ -18,7 +18,8 @@ internal sealed class ClientWrites(
     Peers peers,
     Contents contents,
     ConflictDetector conflicts,
-    MutationStream stream)
+    MutationStream stream,
+    Draft draft)
 {
     /// <summary>
     /// Keys and members that one command may evict: about two milliseconds of the owner's turn. A command that this
@@ -34,6 +35,9 @@ internal sealed class ClientWrites(
     /// </summary>
     private const int TombstonePart = 8;
 
+    /// <summary>The time that an entry may take from its draft to its commit, if it renews a collection.</summary>
+    private const long CommitMarginMs = 5_000;
+
     // Names in memory at a time while a database is flushed.
     private const int KeysPerWalk = 1_000;
 
@@ -42,22 +46,18 @@ internal sealed class ClientWrites(
     private byte[] _owner = [];
     private byte[] _expiry = [];
 
-    /// <summary>
-    /// True while a command runs at level linearizable. Ballots order the versions of the key's own entry, so there a
-    /// change of expiry writes the string again.
-    /// </summary>
-    public bool IsUnderBallot { get; set; }
-
     public bool MayStamp => clock.MayStamp;
 
-    public VersionStamp NextStamp() => clock.Stamp();
+    public bool MayStampOrExtend() => clock.MayStampOrExtend();
+
+    public VersionStamp NextStamp() => draft.IsOpen ? clock.Stamp() with { Incarnation = draft.Origin } : clock.Stamp();
 
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
     {
         if (StorageKey.NamesMember(key) && contents.Keyspace.RuleOf(key) is { IsOfCollection: true } rule)
             SetMember(key, value, expiresAtMs, rule);
         else
-            Write(key, new EntryView(clock.Stamp(), EntryKind.Value, expiresAtMs, value));
+            Write(key, new EntryView(NextStamp(), EntryKind.Value, expiresAtMs, value));
     }
 
     public bool Delete(ReadOnlySpan<byte> key)
@@ -66,22 +66,22 @@ internal sealed class ClientWrites(
         // An expired key needs the tombstone too: a renewal that is still in flight would bring it back.
         if (!exists && !contents.Keyspace.HasLapsed(key))
             return false;
-        Write(key, new EntryView(clock.Stamp(), EntryKind.Deleted, 0, []));
+        Write(key, new EntryView(NextStamp(), EntryKind.Deleted, 0, []));
         if (StorageKey.NamesMember(key))
             ResetIfEmpty(key, contents.Keyspace.RuleOf(key));
         return exists;
     }
 
-    /// <summary>
-    /// Writes again, under a new version, what clients see of a key: its value, or that there is none. Not of a
-    /// collection.
-    /// </summary>
-    public void Confirm(ReadOnlySpan<byte> key)
+    /// <summary>Writes tombstones over the keys that the open draft has found expired.</summary>
+    public void ConfirmExpiries()
     {
-        if (contents.TryGet(key, out var entry, out var type))
-            Set(key, entry.Value, entry.ExpiresAtMs);
-        else if (type == KeyType.None)
-            Write(key, new EntryView(clock.Stamp(), EntryKind.Deleted, 0, []));
+        var found = contents.FoundExpired!;
+        contents.FoundExpired = null;
+        foreach (var key in found)
+        {
+            if (!contents.Exists(key))
+                Delete(key);
+        }
     }
 
     public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs)
@@ -92,7 +92,9 @@ internal sealed class ClientWrites(
         if (type == KeyType.None)
             return false;
         var currentMs = isString ? entry.ExpiresAtMs : contents.Keyspace.ExpiryOfCollection(key);
-        var mustRewrite = IsUnderBallot || _planner.MayBeCollected(key, currentMs);
+        // Every replica may let the value expire before the entry is committed.
+        var isAtRisk = draft.IsOpen && currentMs != 0 && currentMs - context.NowMs < CommitMarginMs;
+        var mustRewrite = isAtRisk || (draft.IsOpen && isString) || _planner.MayBeCollected(key, currentMs);
         if (isString && mustRewrite)
         {
             Set(key, entry.Value, expiresAtMs);
@@ -126,9 +128,9 @@ internal sealed class ClientWrites(
 
     public void FlushAll()
     {
-        var version = clock.Stamp();
+        var version = NextStamp();
         contents.RaiseFlushVersion(version);
-        stream.Queue(new EntryRecord(RecordKind.Flush, version, VersionStamp.None, 0, [], []));
+        Queue(new EntryRecord(RecordKind.Flush, version, VersionStamp.None, 0, [], []));
     }
 
     public bool MakeRoom()
@@ -142,7 +144,7 @@ internal sealed class ClientWrites(
     private void SetMember(ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, long expiresAtMs, in ExpiryRule rule)
     {
         var isReset = ResetIfEmpty(member, rule);
-        var version = clock.Stamp();
+        var version = NextStamp();
         // A deadline of its own would outlast a concurrent PERSIST.
         var ownMs = !isReset && rule.Governs(version) ? 0 : expiresAtMs;
         Write(member, new EntryView(version, EntryKind.Value, ownMs, value));
@@ -172,7 +174,7 @@ internal sealed class ClientWrites(
     {
         var value = rule.Write(stackalloc byte[ExpiryRule.MaxValueBytes]);
         var name = StorageKey.Parse(key).Expiry.In(ref _expiry);
-        Write(name, new EntryView(clock.Stamp(), EntryKind.Value, rule.DeadlineMs, value));
+        Write(name, new EntryView(NextStamp(), EntryKind.Value, rule.DeadlineMs, value));
     }
 
     private void Write(ReadOnlySpan<byte> key, in EntryView entry)
@@ -181,10 +183,17 @@ internal sealed class ClientWrites(
         if (outcome != ApplyOutcome.Applied)
             throw new CorruptStateException(
                 $"The clock stamped {entry.Version}, and the keyspace or its flush version is above it: {outcome}.");
-        if (peers.HasMembers)
+        if (peers.HasMembers && !draft.IsOpen)
             conflicts.Remember(key, entry.Version, replaced);
-        stream.Queue(
-            new EntryRecord((RecordKind)entry.Kind, entry.Version, replaced, entry.ExpiresAtMs, key, stored.Value));
+        Queue(new EntryRecord((RecordKind)entry.Kind, entry.Version, replaced, entry.ExpiresAtMs, key, stored.Value));
+    }
+
+    private void Queue(in EntryRecord record)
+    {
+        if (draft.IsOpen)
+            draft.Add(record);
+        else
+            stream.Queue(record);
     }
 
     private bool Evict(long limit)

@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Streams;
 /// registered replica shows entries that all of them had, and a time that all of them had reached. None of them renews
 /// such an entry after that status, so its expiry is final once everything that they wrote before it has arrived.
 /// </summary>
-internal sealed class ExpiryHorizon(ReplicaContext context, Registrations registrations, Origins origins)
+internal sealed class ExpiryHorizon(ReplicaContext context, Registrations registrations, Origins origins, Tail tail)
 {
     private Candidate? _candidate;
 
@@ -29,7 +29,10 @@ internal sealed class ExpiryHorizon(ReplicaContext context, Registrations regist
             registrations.Registry.Hash,
             reports.Aggregate(context.NowMs, static (least, report) => Math.Min(least, report.Status.NowMs)),
             commonClock,
-            [.. reports.Select(static r => (r.Status.Replica, r.Status.Applied[r.Status.Replica].Number))]);
+            [
+                .. reports.Select(static r => (r.Status.Replica, r.Status.Applied[r.Status.Replica].Number)),
+                (registrations.CommitOrigin, tail.LastProposed(reports.Select(static r => r.Status))),
+            ]);
         TryAdopt(_candidate);
     }
 

@@ -22,14 +22,17 @@ internal sealed partial class MutationStream
     public void Receive(Mutations message)
     {
         // Published messages come back to their publisher.
-        if (message.Origin == context.Identity.Incarnation)
+        if (message.Origin == context.Identity.Incarnation || message.Sender == context.Identity.Incarnation)
             return;
         context.Counters.Received += message.Count;
-        if (!MayTake(message))
-        {
+        if (MayTake(message))
+            Take(message);
+        else
             context.Counters.Late += message.Count;
-            return;
-        }
+    }
+
+    private void Take(Mutations message)
+    {
         var progress = origins.Of(message.Origin);
         if (progress.Holds(message.First, message.Last) || progress.IsClosed)
         {
@@ -183,6 +186,9 @@ internal sealed partial class MutationStream
         // not noted as held: the transfer may end before.
         if (!lifecycle.IsComplete && LoadedClock > 0 && ClockOfFirst(message) <= LoadedClock)
             return false;
+        // Voters that were forgotten may go on committing, under the numbers that the others use too.
+        if (message.Origin == registrations.CommitOrigin)
+            return registrations.Registry.IsCurrent(message.Sender);
         // A late registration costs nothing: what was refused shows as a gap, and is asked for again.
         return registrations.Registry.IsCurrent(message.Origin)
             || registrations.IsHeldByRegistered(message.Origin, message.Last);
@@ -203,7 +209,12 @@ internal sealed partial class MutationStream
         {
             var record = records.Read();
             clock = record.Version.Clock;
-            if (progress.Holds(number))
+            // A deletion may confirm an expiry, which observers must learn of as such.
+            if (record.Kind == RecordKind.Deleted && message.Origin == registrations.CommitOrigin)
+                contents.Exists(record.Key);
+            if (record.Kind == RecordKind.Receipt)
+                context.Clock.Observe(clock);
+            else if (progress.Holds(number))
                 context.Counters.Superseded++;
             else if (contents.IsCollected(record))
                 NoteBelowCollected();

@@ -122,6 +122,18 @@ internal sealed partial class MutationStream(
         EndTransaction();
     }
 
+    /// <summary>Applies an entry that this replica has committed as the leader, and publishes it.</summary>
+    public void Commit(Mutations entry)
+    {
+        context.Settings.MutationTap?.Invoke(entry);
+        entry = ForPeers(entry);
+        Take(entry);
+        context.Counters.Published += entry.Count - 1;
+        context.Counters.MessagesPublished++;
+        // A majority has it on disk, so it need not wait for this replica's log.
+        context.Outbox.PublishAtOnce(entry);
+    }
+
     /// <summary>Time has passed.</summary>
     public void Tick() => _parts.DiscardOverdue();
 
@@ -191,7 +203,7 @@ internal sealed partial class MutationStream(
         var bytes = 0;
         foreach (var message in _backlog.From(request.Origin, request.From))
         {
-            foreach (var part in _parts.Split(WithDependencies(message)))
+            foreach (var part in _parts.Split(ForPeers(message)))
                 context.Outbox.SendAfterWrite(request.Replica, part);
             context.Counters.BackfillsSent++;
             sent += message.Count;
@@ -238,7 +250,7 @@ internal sealed partial class MutationStream(
         context.Settings.MutationTap?.Invoke(message);
         log.PersistNow(new MutationsItem(message));
         context.Counters.MessagesPublished++;
-        message = WithDependencies(message);
+        message = ForPeers(message);
         if (_parts.IsOneMessage(message))
         {
             context.Outbox.PublishAfterWrite(message);
@@ -248,11 +260,16 @@ internal sealed partial class MutationStream(
             context.Outbox.PublishAfterWrite(part);
     }
 
-    private Mutations WithDependencies(Mutations message) =>
-        context.Dependencies() is { Count: > 0 } writes ? message with { Dependencies = writes } : message;
+    private Mutations ForPeers(Mutations message)
+    {
+        if (message.Origin == registrations.CommitOrigin)
+            message = message with { Sender = context.Identity.Incarnation };
+        return context.Dependencies() is { Count: > 0 } writes ? message with { Dependencies = writes } : message;
+    }
 
     private void AcknowledgeOrigins()
     {
+        _acknowledge.Remove(registrations.CommitOrigin);
         foreach (var origin in _acknowledge)
             context.Outbox.SendAfterWrite(
                 origin, new Acknowledge(context.Identity.Incarnation, origin, origins.AppliedOf(origin)));

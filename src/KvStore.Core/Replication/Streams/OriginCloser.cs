@@ -137,5 +137,6 @@ internal sealed class OriginCloser(
     /// <summary>Whether an origin is not there to be asked for what is missing of it.</summary>
     private bool MayBeOpen(IncarnationId origin) =>
         registrations.IsGone(origin)
-        || (origin != context.Identity.Incarnation && !(peers.Find(origin) is { } peer && peers.IsReachable(peer)));
+        || (origin != context.Identity.Incarnation && origin != registrations.CommitOrigin
+            && !(peers.Find(origin) is { } peer && peers.IsReachable(peer)));
 }

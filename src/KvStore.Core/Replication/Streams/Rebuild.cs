@@ -29,6 +29,7 @@ internal sealed class Rebuild(
     Watermark watermark,
     Contents contents,
     Origins origins,
+    Tail tail,
     MutationStream stream,
     TombstoneCollector collector)
 {
@@ -101,6 +102,7 @@ internal sealed class Rebuild(
     public void ForgetClaims()
     {
         origins.Clear();
+        tail.Clear();
         stream.Clear();
         watermark.ForgetCollected();
         durability.Forget();

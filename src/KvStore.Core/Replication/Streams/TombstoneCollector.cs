@@ -28,6 +28,7 @@ internal sealed class TombstoneCollector(
     Watermark watermark,
     Contents contents,
     Origins origins,
+    Tail tail,
     OriginCloser closer)
 {
     /// <summary>
@@ -46,7 +47,7 @@ internal sealed class TombstoneCollector(
     /// </summary>
     private const long IntervalMs = 1_000;
 
-    private readonly ExpiryHorizon _horizon = new(context, registrations, origins);
+    private readonly ExpiryHorizon _horizon = new(context, registrations, origins, tail);
     private ulong _walkClock;
     private ulong _walkCursor;
     private long _nextWatermarkMs;
@@ -146,10 +147,12 @@ internal sealed class TombstoneCollector(
             return;
         var common = reports.Aggregate(
             origins.Synced, static (least, report) => VersionVector.Min(least, report.Status.Synced));
-        var least = OriginMark.ClosedClock;
+        var least = ClockOfCommits(common[registrations.CommitOrigin], reports);
         var hasOpenOrigin = false;
         foreach (var origin in closer.KnownOrigins(reports))
         {
+            if (origin == registrations.CommitOrigin)
+                continue;
             var mark = common[origin];
             if (mark.IsClosed || !closer.IsUnwritten(origin, reports))
                 least = Math.Min(least, mark.Clock);
@@ -161,5 +164,19 @@ internal sealed class TombstoneCollector(
         // A snapshot may have copied a member while it was live, and must still find its expiry entry.
         if (!hasOpenOrigin && watermark.SnapshotClock == OriginMark.ClosedClock)
             _horizon.Advance(reports, Math.Min(least, watermark.Clock));
+    }
+
+    // An entry is stamped above its leader's own mark. So the marks of the replicas bound the future entries, and only
+    // those that are undecided, or not yet on every disk, hold the watermark back.
+    private ulong ClockOfCommits(OriginMark synced, List<ReplicaReport> reports)
+    {
+        var origin = registrations.CommitOrigin;
+        var isEverywhere =
+            synced.Number >= tail.Committed && reports.TrueForAll(r => synced.Number >= r.Status.Applied[origin].Number);
+        return reports.Select(static r => r.Status.Vote.Undecided).Append(tail.Undecided)
+            .Where(entry => entry.Number > synced.Number)
+            .Select(static entry => entry.Clock - 1)
+            .Append(isEverywhere ? OriginMark.ClosedClock : synced.Clock)
+            .Min();
     }
 }

@@ -1,0 +1,72 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Facets;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Remote.Callee;
+
+/// <summary>Runs one batch, as far as it goes without waiting.</summary>
+internal delegate BatchStatus BatchExecutor(CommandBatch batch, ClientSession session);
+
+/// <summary>Runs the requests of a round in its draft, each at most once in all rounds of all leaders.</summary>
+internal sealed class DraftRunner(Sequencer sequencer, Receipts receipts, BatchExecutor execute)
+{
+    /// <summary>The requests in the draft. One without an outcome is blocked.</summary>
+    public List<(RemoteSession Session, RunOutcome? Outcome)> Ran { get; private set; } = [];
+
+    /// <summary>True if the draft needs an entry even without a write.</summary>
+    public bool HasRepeats { get; private set; }
+
+    /// <summary>True once no further request should begin.</summary>
+    public bool IsFull => sequencer.IsFull || receipts.Drafted.Length >= sequencer.RoomBytes / 2;
+
+    /// <summary>True if the writes do not fit into one entry.</summary>
+    public bool IsOverfull => sequencer.RoomBytes < receipts.Drafted.Length;
+
+    public void Begin(bool mayWrite)
+    {
+        receipts.Begin();
+        sequencer.BeginDraft(mayWrite);
+        (Ran, HasRepeats) = ([], false);
+    }
+
+    /// <summary>Runs a request, or goes on with one that was blocked.</summary>
+    public void Run(RemoteSession session)
+    {
+        var request = session.Request!.Value;
+        if (session.Session.Waiting is null && Recall(session, request) is { } known)
+        {
+            Ran.Add((session, known));
+            return;
+        }
+
+        var outcome = session.Run(execute);
+        Ran.Add((session, outcome));
+        if (outcome is null || !request.MayWrite)
+            return;
+
+        // The first attempt may still arrive, and must not write where this one has found nothing to do.
+        HasRepeats |= request.IsRepeat;
+        var roomBytes = outcome == RunOutcome.Failed ? -1 : (sequencer.RoomBytes - receipts.Drafted.Length) / 2;
+        receipts.Add(request.Client, request.Number, session.Replies(), roomBytes - Receipts.HeadBytes);
+    }
+
+    // Null if the request has not been committed before.
+    private RunOutcome? Recall(RemoteSession session, Request request)
+    {
+        if (!request.MayWrite)
+            return null;
+        var receipt = receipts.Find(request.Client);
+        if (!(receipt?.Request >= request.Number) && !(request.IsRepeat && request.Since < receipts.CompleteAfter))
+            return null;
+        if (receipt is { Replies: { } replies } && receipt.Value.Request == request.Number)
+        {
+            session.Replay(replies);
+            return RunOutcome.Ran;
+        }
+
+        session.Fail(Errors.LeaderLost);
+        return RunOutcome.Failed;
+    }
+}

@@ -1,0 +1,236 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Commands.Remote.Callee;
+
+/// <summary>
+/// Runs the leader's requests above level leader. All that wait run in one draft, and their replies leave when the
+/// voters have committed it. The next round begins only then. Used on the store's turn.
+/// </summary>
+internal sealed class Rounds
+{
+    private readonly Replica _replica;
+    private readonly Sequencer _sequencer;
+    private readonly LinkTransport _transport;
+    private readonly RoundEffects _effects;
+    private readonly WaiterRunner _waiters;
+    private readonly Receipts _receipts;
+    private readonly DraftRunner _draft;
+
+    // A session has one request at a time, so the links' sessions bound these.
+    private readonly List<(RemoteSession Session, long SinceMs)> _waiting = [];
+    private readonly Queue<RemoteSession> _served = new();
+    private readonly List<(RemoteSession Session, RunOutcome Outcome, Round Round, long SinceMs)> _awaitingAll = [];
+    private (Round Round, List<(RemoteSession Session, RunOutcome? Outcome)> Ran, long SinceMs)? _open;
+    private bool _asksAll;
+
+    public Rounds(
+        Replica replica, LinkTransport transport, RoundEffects effects, WaiterRunner waiters, BatchExecutor execute)
+    {
+        (_replica, _transport, _effects, _waiters) = (replica, transport, effects, waiters);
+        _sequencer = replica.Quorum.Sequencer;
+        _receipts = new(_sequencer);
+        _draft = new(_sequencer, _receipts, execute);
+    }
+
+    private long NowMs => _replica.Groups.RunningMs;
+
+    private bool HasWork => _waiting.Count > 0 || _waiters.HasReadyForRound || _asksAll;
+
+    /// <summary>Queues a request that has arrived, or a blocked one whose wait is over.</summary>
+    public void Add(RemoteSession session)
+    {
+        // The receipt of a waiter that was served must be in the entry that has its writes.
+        if (_replica.Data.IsDrafting)
+            _served.Enqueue(session);
+        else
+            _waiting.Add((session, NowMs));
+    }
+
+    /// <summary>Answers the requests of a round that has ended, and asks for the next. Call it after every input.</summary>
+    public void Settle()
+    {
+        if (_open is { Round.State: not RoundState.Open } ended)
+        {
+            _open = null;
+            foreach (var (session, outcome) in ended.Ran)
+                Answer(session, outcome, ended.Round);
+        }
+
+        if (_awaitingAll.Count > 0)
+            AnswerWhereEverywhere();
+        if (!HasWork)
+            return;
+        if (!_replica.Leadership.IsClaiming)
+            SendOn();
+        else if (MayBegin())
+            _transport.RequestFlush();
+    }
+
+    /// <summary>Runs a round if there is work and the last one is decided. Call it before the links are flushed.</summary>
+    public void Run()
+    {
+        if (_open is not null || !HasWork || !MayBegin())
+            return;
+        var hearsAll = _sequencer.HearsVoters(ConsistencyLevel.All);
+        _effects.Clear();
+        _draft.Begin(MayWrite());
+        var (kept, culprit) = (0, RunServed());
+        for (var i = 0; i < _waiting.Count; i++)
+        {
+            var session = _waiting[i].Session;
+            if (culprit is not null || _draft.IsFull || (!hearsAll && NeedsAll(session)))
+            {
+                _waiting[kept++] = _waiting[i];
+                continue;
+            }
+
+            _draft.Run(session);
+            culprit = _draft.IsOverfull ? session : RunServed();
+        }
+
+        _waiting.RemoveRange(kept, _waiting.Count - kept);
+        _sequencer.ConfirmExpiries();
+        if (_draft.IsOverfull)
+            Discard(culprit ?? _draft.Ran[^1].Session);
+        else
+            Propose();
+        Settle();
+    }
+
+    /// <summary>Fails the requests that have waited too long for the voters.</summary>
+    public void Tick()
+    {
+        var dueMs = NowMs - _replica.Administration.Settings.QuorumTimeoutMs;
+        foreach (var (session, _) in Take(_waiting, w => w.SinceMs <= dueMs || w.Session.Session.Closing))
+            Fail(session, mayHaveRun: session.Request!.Value.IsRepeat);
+        foreach (var held in Take(_awaitingAll, held => held.SinceMs <= dueMs))
+            Fail(held.Session, mayHaveRun: true);
+        if (_open is { } open && open.SinceMs <= dueMs)
+        {
+            foreach (var (session, _) in Take(open.Ran, static _ => true))
+                Fail(session, mayHaveRun: open.Round.Entry is not null || session.Request?.IsRepeat == true);
+        }
+
+        // A voter that has missed a round acknowledges it with a later one.
+        _asksAll = _awaitingAll.Count > 0;
+    }
+
+    private bool MayWrite() =>
+        _waiters.HasReadyForRound || _waiting.Exists(static w => w.Session.Request!.Value.MayWrite);
+
+    private bool MayBegin() => _sequencer.TryPrepare()
+        && (!MayWrite() || _sequencer.TryReserve())
+        && (_waiters.HasReadyForRound || _asksAll
+            || _waiting.Exists(static w => !NeedsAll(w.Session)) || _sequencer.HearsVoters(ConsistencyLevel.All));
+
+    // Returns the last one if the draft is too large now.
+    private RemoteSession? RunServed()
+    {
+        _waiters.Serve();
+        RemoteSession? last = null;
+        while (_served.TryDequeue(out var session))
+            _draft.Run(last = session);
+        return _draft.IsOverfull ? last : null;
+    }
+
+    private void Propose()
+    {
+        var hasEntry = _sequencer.HasWritten || _draft.HasRepeats || _effects.Messages.Count > 0;
+        if (hasEntry || _draft.Ran.Count > 0 || _asksAll)
+        {
+            var receipts = hasEntry ? (ReadOnlyMemory<byte>?)_receipts.Drafted.ToArray() : null;
+            _open = (_sequencer.Propose(receipts, Commit), _draft.Ran, NowMs);
+        }
+        else
+        {
+            _sequencer.Discard();
+        }
+
+        _asksAll = false;
+    }
+
+    // The others are repeated, because their replies may depend on writes that are undone.
+    private void Discard(RemoteSession culprit)
+    {
+        _sequencer.Discard();
+        _effects.Discard();
+        foreach (var (session, _) in _draft.Ran)
+        {
+            if (session == culprit)
+                session.Abandon(Errors.EntryTooLong(_replica.Administration.Settings.LongestMessageBytes));
+            else
+                session.Abandon(error: null);
+        }
+    }
+
+    private void Commit(Mutations entry, Action<Mutations> apply)
+    {
+        _receipts.Read(entry);
+        _effects.Commit(entry, apply);
+    }
+
+    private void Answer(RemoteSession session, RunOutcome? outcome, Round round)
+    {
+        if (round.State == RoundState.InDoubt)
+        {
+            _effects.Discard();
+            _waiting.RemoveAll(w => w.Session == session);
+            session.Abandon(error: null);
+        }
+        else if (outcome is { } end && NeedsAll(session))
+        {
+            _awaitingAll.Add((session, end, round, NowMs));
+        }
+        else if (outcome is { } last)
+        {
+            session.Finish(last);
+        }
+    }
+
+    private void AnswerWhereEverywhere()
+    {
+        foreach (var held in Take(_awaitingAll, held => _sequencer.IsEverywhere(held.Round)))
+            held.Session.Finish(held.Outcome);
+    }
+
+    // This node has lost the leadership, so its callers repeat their requests at the next leader.
+    private void SendOn()
+    {
+        foreach (var (session, _) in Take(_waiting, static _ => true))
+        {
+            if (session.Session.Waiting is null)
+                session.Finish(RunOutcome.NeedsLeader);
+            else
+                session.Abandon(error: null);
+        }
+
+        foreach (var held in Take(_awaitingAll, static _ => true))
+            held.Session.Abandon(error: null);
+        _asksAll = false;
+    }
+
+    private void Fail(RemoteSession session, bool mayHaveRun)
+    {
+        if (session.Request is not { } request)
+            return;
+        var voters = _sequencer.DescribeVoters(request.Level);
+        _waiting.RemoveAll(w => w.Session == session);
+        session.Abandon(mayHaveRun && request.MayWrite ? Errors.Unacknowledged(voters) : Errors.NoQuorum(voters));
+    }
+
+    private static bool NeedsAll(RemoteSession session) => session.Request?.Level == ConsistencyLevel.All;
+
+    private static List<T> Take<T>(List<T> items, Predicate<T> matches)
+    {
+        var taken = items.FindAll(matches);
+        items.RemoveAll(matches);
+        return taken;
+    }
+}

@@ -1,0 +1,97 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Streams;
+
+/// <summary>
+/// The durable state of consensus on one replica: the highest term that it has promised, and the one entry that it has
+/// proposed or accepted and does not know to be decided. That entry is not in the keyspace.
+/// </summary>
+internal sealed class Tail(ReplicaContext context, LogQueue log, Registrations registrations, Origins origins)
+{
+    private Proposal? _proposal;
+    private ulong _lowestClock;
+
+    public VersionStamp Promised { get; private set; }
+
+    /// <summary>The number of the last committed mutation that is applied here without a gap.</summary>
+    public long Committed => origins.AppliedOf(registrations.CommitOrigin);
+
+    /// <summary>The undecided entry; null for none.</summary>
+    public Proposal? Proposal
+    {
+        get
+        {
+            if (_proposal?.Entry is { } entry && entry.First <= origins.AppliedOf(entry.Origin))
+                _proposal = null;
+            return _proposal?.Entry.Origin == registrations.CommitOrigin ? _proposal : null;
+        }
+    }
+
+    public UndecidedEntry Undecided => Proposal is { } tail ? new(tail.Entry.First, tail.Term, _lowestClock) : default;
+
+    /// <summary>What a snapshot must store.</summary>
+    public IEnumerable<LogItem> Items
+    {
+        get
+        {
+            if (Promised != VersionStamp.None)
+                yield return new PromiseItem(Promised);
+            if (Proposal is { } proposal)
+                yield return new TailItem(proposal);
+        }
+    }
+
+    /// <summary>Logs a promise, even one that was given before, so that a sync follows.</summary>
+    public void Promise(VersionStamp term)
+    {
+        Restore(term);
+        log.Persist(new PromiseItem(Promised));
+    }
+
+    /// <summary>Stores an entry, unless its number is decided or this replica has one of a later term.</summary>
+    /// <returns>Whether the log has a new item.</returns>
+    public bool Accept(Proposal proposal)
+    {
+        if (Includes(new UndecidedEntry(proposal.Entry.First, proposal.Term, Clock: 0)))
+            return false;
+        Restore(proposal);
+        log.Persist(new TailItem(proposal));
+        return true;
+    }
+
+    /// <summary>Whether this replica has another's tail, or something that replaces it.</summary>
+    public bool Includes(UndecidedEntry other) => other.Number <= Committed
+        || (Proposal is { } own && (own.Entry.First, own.Term).CompareTo((other.Number, other.Term)) >= 0);
+
+    /// <summary>The number up to which this replica and those with these statuses may have proposed entries.</summary>
+    public long LastProposed(IEnumerable<ReplicaStatus> statuses) => statuses
+        .Select(status => Math.Max(status.Applied[registrations.CommitOrigin].Number, status.Vote.Undecided.Number))
+        .Append(Undecided.Number)
+        .Max();
+
+    public void Restore(VersionStamp promised)
+    {
+        context.Clock.Observe(promised.Clock);
+        if (promised > Promised)
+            Promised = promised;
+    }
+
+    public void Restore(Proposal proposal)
+    {
+        var entry = proposal.Entry;
+        var records = entry.Records.Span;
+        var isSameNumber = _proposal?.Entry.First == entry.First && _proposal.Entry.Origin == entry.Origin;
+        var clock = EntryRecord.Read(ref records, entry.Origin).Version.Clock;
+        // An entry that this one replaces may still be committed, from another voter's tail.
+        _lowestClock = isSameNumber ? Math.Min(_lowestClock, clock) : clock;
+        _proposal = proposal;
+        Restore(proposal.Term);
+    }
+
+    /// <summary>Forgets the entry, because the replica gives up its contents.</summary>
+    public void Clear() => _proposal = null;
+}
