@@ -43,7 +43,8 @@ internal static class CommandLevels
         ? session.Transaction is null
         : session.Transaction is { IsAborted: false } transaction
             && (transaction.MayWrite || session.Watch is { RemoteNumber: > 0 }
-                || session.Levels.Read == ConsistencyLevel.Leader || session.Levels.Strongest > ConsistencyLevel.Leader);
+                || session.Levels.Read == ConsistencyLevel.Leader
+                || session.Levels.Strongest > ConsistencyLevel.Leader);
 
     private static bool IsReadModifyWrite(CommandSpec spec, RequestArguments arguments) =>
         spec.IsConditional?.Invoke(arguments)

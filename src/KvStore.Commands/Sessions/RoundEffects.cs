@@ -15,7 +15,7 @@ internal sealed class RoundEffects(Action undone)
     /// <summary>Actions that publish messages.</summary>
     public List<Action> Messages { get; } = [];
 
-    /// <summary>Applies a committed entry with the given action, and publishes its events; null if none are on.</summary>
+    /// <summary>Applies a committed entry with the given action, and publishes its events; null if off.</summary>
     public Action<NamedMutations, Action<Mutations>>? Announce { get; set; }
 
     /// <summary>Applies the committed entry of the draft, and has its effects take place.</summary>

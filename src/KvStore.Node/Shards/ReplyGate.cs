@@ -209,7 +209,8 @@ internal sealed class ReplyGate
         Abandon(error, keepsReads: false);
         ClientBatch[] others =
         [
-            .. _awaitingPeers.Select(static held => held.Batch), .. _suspended, .. _blocked.Values, .. _woken, .. _awaitingClock,
+            .. _awaitingPeers.Select(static held => held.Batch), .. _suspended, .. _blocked.Values, .. _woken,
+            .. _awaitingClock,
         ];
         _awaitingPeers.Clear();
         _suspended.Clear();

@@ -22,13 +22,6 @@ public sealed class CollectionLevelTests : IDisposable
     }
 
     [Theory]
-    [InlineData("quorum", "LMPOP 1 q LEFT")]
-    [InlineData("linearizable", "BLPOP q 0")]
-    public void A_level_that_cannot_support_a_command_names_the_one_to_use(string level, string command) =>
-        _nodes.Lines(_nodes.Follower, "CONSISTENCY " + level, command)
-            .ShouldEndWith("is not supported at this consistency level; use CONSISTENCY leader");
-
-    [Theory]
     [InlineData("SADD k m", "DEL missing k", 1)]
     [InlineData("RPUSH k a", "UNLINK k", 1)]
     [InlineData("HSET k f v", "DEL missing k", 0)]

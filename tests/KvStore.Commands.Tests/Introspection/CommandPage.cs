@@ -92,20 +92,20 @@ internal static class CommandPage
                 page.Paragraph(string.Join(' ', members.Where(static name => !IsSubcommand(name)).Select(Title)));
                 continue;
             }
-            page.Table("Command", "Supported", "Levels", "Difference from Redis");
+            page.Table("Command", "Supported", "Difference from Redis");
             foreach (var name in members.Where(NeedsRow))
             {
                 var spec = Specs.GetValueOrDefault(name);
                 var note = spec is null ? WhyNot.GetValueOrDefault(name, whyNot)
                     : spec.Difference.Length > 0 ? spec.Difference
                     : Stubs.GetValueOrDefault(name, "");
-                page.Row(Title(name), Status(name), spec is null || Stubs.ContainsKey(name) ? "" : Levels(spec), note);
+                page.Row(Title(name), Status(name), note);
             }
         }
         page.Heading("Not in Redis 7.0");
-        page.Table("Command", "Levels", "Description");
+        page.Table("Command", "Description");
         foreach (var spec in StoreCommands.Table.WithSubcommands.Where(IsExtension))
-            page.Row($"{Title(spec.Name)} {spec.Syntax}".TrimEnd(), Levels(spec), spec.Summary);
+            page.Row($"{Title(spec.Name)} {spec.Syntax}".TrimEnd(), spec.Summary);
         return page;
     }
 
@@ -121,8 +121,8 @@ internal static class CommandPage
         page.Row("stub", $"{Count("stub")}", "Recognized, but it only refuses or does nothing.");
         page.Row("no", $"{Count("no")}", "An unknown command.");
         page.Paragraph(
-            "**Levels** are the [consistency levels](../guide/consistency.md) at which a command runs. At other "
-            + "levels it returns an [error](errors.md). A dash means that the level does not affect the command.");
+            "Every command runs at every [consistency level](../guide/consistency.md), except that LOCK and UNLOCK "
+            + "need one above `leader`.");
         page.List(
             "At level `one` a command runs on the node that receives it, and the result is replicated. INCR, APPEND, "
             + "SET NX and other read-modify-write commands are atomic on that node only: if two nodes change a key "
@@ -132,7 +132,7 @@ internal static class CommandPage
             "At `quorum` and `all`, SET refuses the options that read the old value, such as NX.",
             "At `linearizable`, a transaction (EXEC) or script may use only one key, which must be a string, and the "
             + "expiry of a hash cannot be changed.",
-            "At `linearizable`, EXPIRE and PERSIST write the value again. At other levels they write only the expiry.");
+            "Above `leader`, EXPIRE and PERSIST write a string again. Otherwise they write only the expiry.");
     }
 
     private static string Status(string name) =>
@@ -153,13 +153,8 @@ internal static class CommandPage
             return Specs.ContainsKey(container);
         // The subcommands of a stub are stubs too.
         return !Stubs.ContainsKey(container)
-            && (spec.Difference.Length > 0 || Stubs.ContainsKey(name) || CommandLevels.ApplyTo(spec));
+            && (spec.Difference.Length > 0 || Stubs.ContainsKey(name) || spec.MayWrite || spec.HasKeys);
     }
-
-    private static string Levels(CommandSpec spec) =>
-        spec.Subcommands.Any(CommandLevels.ApplyTo) ? "see subcommands"
-            : CommandLevels.ApplyTo(spec) ? string.Join(", ", CommandLevels.Of(spec))
-            : "-";
 
     private static bool IsExtension(CommandSpec spec) =>
         RedisCommand.All.All(c => c.Name != spec.Name)

@@ -17,7 +17,7 @@ public sealed class MovingSlotTests : RoutingSpec
         var client = Groups.Connect("g2-2");
         Groups.Cluster.Plan(0, "g2");
         Groups.RunUntil(() => Groups.Cluster.Map.Move is not null);
-        Groups.Delays = static (_, message) => message is LinkSegment or QuorumRead;
+        Groups.Delays = static (_, message) => message is LinkSegment;
         client.Begin(commands.Replace("{far}", Far, StringComparison.Ordinal));
         Groups.RunUntil(() => Groups["g2-1"].Replica.Groups.Owned.IsEmpty);
         Groups.Delays = static (_, _) => false;

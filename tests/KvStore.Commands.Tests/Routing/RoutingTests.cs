@@ -61,9 +61,8 @@ public sealed class RoutingTests : RoutingSpec
         Client.Lines("SELECT 3", $"HSET {Far} f v", "SELECT 0", $"EXISTS {Far}").ShouldBe("OK 1 OK 0");
         Client.Resp("HELLO 3", "SELECT 3");
         Client.Resp($"HGETALL {Far}").ShouldBe("%1 $1 f $1 v");
-        Client.Lines("SELECT 4", "CONSISTENCY quorum", $"SET {Far} 1", $"INCR {Far}")
-            .ShouldStartWith("OK OK OK ERR 'incr' is not supported at this consistency level");
-        Client.Lines("CONSISTENCY linearizable", $"INCR {Far}", $"INCR {Near}", $"GET {Far}").ShouldBe("OK 2 1 2");
+        Client.Lines("SELECT 4", "CONSISTENCY quorum", $"SET {Far} 1", $"INCR {Far}").ShouldBe("OK OK OK 2");
+        Client.Lines("CONSISTENCY linearizable", $"INCR {Far}", $"INCR {Near}", $"GET {Far}").ShouldBe("OK 3 1 3");
     }
 
     [Fact]

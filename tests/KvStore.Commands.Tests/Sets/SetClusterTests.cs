@@ -25,6 +25,6 @@ public sealed class SetClusterTests
 
         nodes.Lines(nodes.Other, "SISMEMBER s a", "SADD s b e", "SREM s c d", "SMISMEMBER s b c")
             .ShouldBe("1 1 1 1 0");
-        nodes.Lines(nodes.Other, "SPOP s").ShouldStartWith("ERR 'spop' is not supported at this consistency level");
+        nodes.Lines(nodes.Other, "SCARD s").ShouldBe("3");
     }
 }

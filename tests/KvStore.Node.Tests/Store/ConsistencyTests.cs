@@ -36,8 +36,7 @@ public sealed class ConsistencyTests : NodeSpec
             (await one.TalkAsync("HEXISTS h g\nDEL h\n")).ShouldBe("0\n1\n");
             (await other.TalkAsync("HGET h f\nHSTRLEN h f\n")).ShouldBe("(nil)\n0\n");
         }
-        (await one.TalkAsync("HSETNX h f 1\nHGETALL h\nCONSISTENCY linearizable\nHLEN h\n"))
-            .Split('\n').Count(static l => l.StartsWith("ERR 'h", StringComparison.Ordinal)).ShouldBe(3);
+        (await one.TalkAsync("HSETNX h f 1\nHGETALL h\nHLEN h\n")).ShouldBe("1\nf\n1\n\n1\n");
     }
 
     [Fact]
@@ -53,7 +52,7 @@ public sealed class ConsistencyTests : NodeSpec
             (await other.TalkAsync($"HINCRBY h n 1\nHSETNX h f{i} b\nSET k{i} b NX\nGET k{i}\n"))
                 .ShouldBe($"{i + 1}\n0\n(nil)\na\n");
         }
-        (await other.TalkAsync("INFO\n")).ShouldContain("linearizable_commands:30");
+        (await one.TalkAsync("INFO\n")).ShouldContain("linearizable_commands:61");
     }
 
     [Fact]
@@ -72,31 +71,21 @@ public sealed class ConsistencyTests : NodeSpec
 
         var counted = await Task.WhenAll(Enumerable.Range(0, clients).Select(i => CountAsync(nodes[i % 3])));
 
-        var numbers = counted.SelectMany(static c => c).ToList();
-        numbers.Distinct().Count().ShouldBe(numbers.Count);
-        var sum = await nodes[0].TalkAsync("GET k\n");
-        int.Parse(sum, CultureInfo.InvariantCulture).ShouldBeInRange(numbers.Count, clients * each);
+        counted.SelectMany(static c => c).Order().ShouldBe(Enumerable.Range(1, clients * each));
         foreach (var node in nodes)
-            (await node.TalkAsync("GET k\n")).ShouldBe(sum);
+            (await node.TalkAsync("GET k\n")).ShouldBe($"{clients * each}\n");
 
-        // On a machine that stops a node for longer than a ballot lasts, a client may be told that it can't know.
-        async Task<List<int>> CountAsync(NodeFixture node)
+        static async Task<List<int>> CountAsync(NodeFixture node)
         {
             var answers = new List<int>();
             for (var i = 0; i < each; i++)
-            {
-                var answer = await node.TalkAsync("INCR k\n");
-                if (int.TryParse(answer, CultureInfo.InvariantCulture, out var number))
-                    answers.Add(number);
-                else
-                    answer.ShouldStartWith("ERR TIMEOUT ");
-            }
+                answers.Add(int.Parse(await node.TalkAsync("INCR k\n"), CultureInfo.InvariantCulture));
             return answers;
         }
     }
 
     [Fact]
-    public async Task Transactions_and_scripts_of_one_key_are_executed_on_what_the_other_node_has_written()
+    public async Task Transactions_and_scripts_are_executed_on_what_the_other_node_has_written()
     {
         const string settings =
             "kv.consistency { voters = 2, read = linearizable, write = linearizable, timeout = 30s }";
@@ -117,7 +106,7 @@ public sealed class ConsistencyTests : NodeSpec
         await watcher.GetStream().WriteAsync("MULTI\nSET k mine\nEXEC\nQUIT\n"u8.ToArray());
         (await NodeFixture.ReadToEndAsync(watcher)).ShouldBe("OK\nQUEUED\n(nil)\nOK\n");
         (await other.TalkAsync("EVAL \"return redis.call('INCR', 'l')\" 1 k\nEXISTS l\n"))
-            .ShouldMatch("^ERR a script at level linearizable can use only one string key.*\n0\n$");
+            .ShouldBe("1\n1\n");
     }
 
     [Fact]

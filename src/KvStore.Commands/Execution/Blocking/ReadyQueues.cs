@@ -1,6 +1,6 @@
 namespace KvStore.Commands.Execution.Blocking;
 
-/// <summary>The queues whose keys have changed since their waiters were tried, in the order of the first change.</summary>
+/// <summary>The queues whose keys have changed since their waiters were tried, oldest change first.</summary>
 internal sealed class ReadyQueues
 {
     private readonly List<KeyQueue> _inOrder = [];

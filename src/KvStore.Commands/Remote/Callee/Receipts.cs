@@ -43,7 +43,7 @@ internal sealed class Receipts(Sequencer sequencer)
     private VersionStamp _term;
     private long _bytes;
 
-    /// <summary>Every request that was committed after this number is known, unless its client has a later one.</summary>
+    /// <summary>Each client's last request is known if it was committed after this number.</summary>
     public long CompleteAfter { get; private set; }
 
     /// <summary>The receipts of the open draft.</summary>

@@ -53,7 +53,7 @@ internal sealed class Rounds
             _waiting.Add((session, NowMs));
     }
 
-    /// <summary>Answers the requests of a round that has ended, and asks for the next. Call it after every input.</summary>
+    /// <summary>Answers the requests of a round that has ended, and asks for more. Call it after each input.</summary>
     public void Settle()
     {
         if (_open is { Round.State: not RoundState.Open } ended)
@@ -73,7 +73,7 @@ internal sealed class Rounds
             _transport.RequestFlush();
     }
 
-    /// <summary>Runs a round if there is work and the last one is decided. Call it before the links are flushed.</summary>
+    /// <summary>Runs a round if there is work and the last one is decided. Call it before flushing links.</summary>
     public void Run()
     {
         if (_open is not null || !HasWork || !MayBegin())

@@ -102,7 +102,8 @@ internal sealed class PipelineSender(
         if (share.Group == _groups.Name && target != Target.Round)
         {
             // A slow read stays here: it may run in slices. A node that cannot log writes cannot apply the leader's.
-            share.IsClosed |= !(spec.MayWrite || spec.Has(CommandFlags.Fast)) || context.Server.WriteRefusal is not null;
+            share.IsClosed |= !(spec.MayWrite || spec.Has(CommandFlags.Fast))
+                || context.Server.WriteRefusal is not null;
             target = spec.MayWrite ? target : Target.Replica;
         }
 

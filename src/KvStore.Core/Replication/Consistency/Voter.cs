@@ -49,7 +49,8 @@ internal sealed class Voter(
 
     public void OnAccept(Accept question)
     {
-        if (_waiting?.Question is not { } last || (last.Term, last.Round).CompareTo((question.Term, question.Round)) < 0)
+        if (_waiting?.Question is not { } last
+            || (last.Term, last.Round).CompareTo((question.Term, question.Round)) < 0)
             _waiting = (question, context.ElapsedMs);
         else if (last.Term == question.Term && last.Round == question.Round)
             _waiting = (question, _waiting.Value.SinceMs);

@@ -46,7 +46,7 @@ public static class LogItemCodec
         new ByteFormat<LogItem, PromiseItem>(
             17, static (to, item) => to.Version(item.Term), static (ref from) => new PromiseItem(from.Version())),
         new ByteFormat<LogItem, TailItem>(
-            18, Write, static (ref from) => new TailItem(new Proposal(from.Version(), ReadMutations(ref from).Message))));
+            18, Write, static (ref from) => new(new Proposal(from.Version(), ReadMutations(ref from).Message))));
 
     /// <summary>Appends the bytes of <paramref name="item"/>.</summary>
     /// <exception cref="ArgumentException">A kind of item that has no bytes.</exception>

@@ -171,8 +171,8 @@ internal sealed class TombstoneCollector(
     private ulong ClockOfCommits(OriginMark synced, List<ReplicaReport> reports)
     {
         var origin = registrations.CommitOrigin;
-        var isEverywhere =
-            synced.Number >= tail.Committed && reports.TrueForAll(r => synced.Number >= r.Status.Applied[origin].Number);
+        var isEverywhere = synced.Number >= tail.Committed
+            && reports.TrueForAll(r => synced.Number >= r.Status.Applied[origin].Number);
         return reports.Select(static r => r.Status.Vote.Undecided).Append(tail.Undecided)
             .Where(entry => entry.Number > synced.Number)
             .Select(static entry => entry.Clock - 1)

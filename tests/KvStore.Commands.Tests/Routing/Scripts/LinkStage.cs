@@ -91,7 +91,7 @@ internal sealed class LinkStage : IDisposable
             var (kind, _) = ((FrameKind)from.Byte(), from.Number());
             frames.Add(kind switch
             {
-                FrameKind.Run => $"Run {(RequestFlags)from.Byte() & ~(RequestFlags.Resp3 | RequestFlags.Client)}",
+                FrameKind.Run => $"Run {(RequestFlags)from.Byte() & ~RequestFlags.Resp3}",
                 FrameKind.Reply => $"Reply {(RunOutcome)from.Byte()}",
                 FrameKind.Position => "Position" + string.Concat(
                     from.Vector().Concat(from.Vector()).Select(mark => $" {_names[mark.Key]}:{mark.Value.Number}")),

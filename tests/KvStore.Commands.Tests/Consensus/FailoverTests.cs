@@ -1,0 +1,179 @@
+using KvStore.Commands.Tests.Routing;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Commands.Tests.Consensus;
+
+/// <summary>Requests above level leader that are in flight when their leader fails or moves.</summary>
+public sealed class FailoverTests : RoundSpec
+{
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(TestSeed.Value, 10)];
+
+    [Theory]
+    [InlineData(nameof(LinkSegment))]
+    [InlineData(nameof(Accept))]
+    [InlineData(nameof(Accepted))]
+    [InlineData(nameof(Mutations))]
+    [InlineData("reply")]
+    public void A_request_runs_once_and_gets_its_replies_whichever_message_dies_with_the_leader(string lost)
+    {
+        Client.Lines("RPUSH q a b");
+        Nodes.Net.Loses = (_, _, message) => message.GetType().Name == lost
+            || (lost != nameof(LinkSegment) && message is LinkSegment { Address.IsFromCaller: false });
+        Client.Begin("INCR n", "LPOP q", "INCR n");
+        Nodes.Run(100);
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Heal();
+
+        Client.AwaitLines().ShouldBe("1 a 2");
+        Client.Lines("GET n", "LRANGE q 0 -1").ShouldBe("2 b");
+    }
+
+    [Fact]
+    public void A_waiter_goes_on_waiting_at_the_next_leader()
+    {
+        Client.Begin("BLPOP q 0");
+        Nodes.Run(100);
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Nodes.Run(10_000);
+
+        Connect("n2").Lines("RPUSH q a b");
+        Client.AwaitLines().ShouldBe("q a");
+    }
+
+    [Fact]
+    public void A_waiter_that_was_served_unseen_gets_that_element_from_the_next_leader()
+    {
+        var pusher = Connect("n2");
+        pusher.Lines("GET q");
+        Client.Begin("BLPOP q 0");
+        Nodes.Run(100);
+        Nodes.Net.Loses = static (_, _, message) => message is LinkSegment { Address.IsFromCaller: false };
+        pusher.Begin("RPUSH q a b");
+        Nodes.Run(100);
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Heal();
+
+        (Client.AwaitLines(), pusher.AwaitLines()).ShouldBe(("q a", "2"));
+        Client.Lines("LRANGE q 0 -1").ShouldBe("b");
+    }
+
+    [Fact]
+    public void A_waiter_whose_time_ends_during_a_failover_gets_nil_from_the_next_leader()
+    {
+        Client.Begin("BLPOP q 0.5");
+        Nodes.Run(100);
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+
+        Client.AwaitLines().ShouldBe("(nil)");
+        Client.Lines("RPUSH q a", "LLEN q").ShouldBe("1 1");
+    }
+
+    [Fact]
+    public void A_client_of_a_deposed_leader_gets_its_reply_from_the_next()
+    {
+        var own = Connect("n1");
+        ProposeOnly(own, "INCR n");
+        Nodes.Run(100);
+        Nodes["n1"].Turn(() => Nodes["n1"].Replica.Leadership.MoveTo("n2"));
+        Heal();
+
+        own.AwaitLines().ShouldBe("1");
+        Client.Lines("GET n").ShouldBe("1");
+    }
+
+    [Fact]
+    public void A_first_attempt_that_arrives_after_its_repeat_writes_nothing()
+    {
+        Client.Lines("SET k old");
+        var first = Nodes["n1"].Replica;
+        Nodes.Delays = (to, message) => to == first && message is LinkSegment { Address.IsFromCaller: true };
+        Client.Begin("SETNX k late");
+        Nodes["n1"].Turn(() => first.Leadership.MoveTo("n2"));
+        Client.AwaitLines().ShouldBe("0");
+        var other = Connect("n2");
+        other.Lines("DEL k");
+        Nodes["n2"].Turn(() => Nodes["n2"].Replica.Leadership.MoveTo("n1"));
+        other.Lines("GET k").ShouldBe("(nil)");
+
+        // The request and the end of its session would otherwise arrive together.
+        Nodes.Delays = (to, message) => to == first && message is LinkSegment { Address.IsFromCaller: true } segment
+            && segment.Address.From == Nodes["n3"].Replica.Incarnation && !Contains(segment, "late"u8);
+        Nodes.Run(100);
+
+        other.Lines("GET k").ShouldBe("(nil)");
+    }
+
+    [Fact]
+    public void A_reply_too_large_for_a_receipt_becomes_an_unknown_outcome_and_is_not_run_again()
+    {
+        Client.Lines("SETRANGE k 2000000 x");
+        Nodes.Net.Loses = static (_, _, message) => message is LinkSegment { Address.IsFromCaller: false };
+        Client.Begin("GETSET k small");
+        Nodes.Run(100);
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Heal();
+
+        Client.AwaitLines().ShouldStartWith("ERR TIMEOUT the leader failed");
+        Client.Lines("GET k").ShouldBe("small");
+    }
+
+    [Fact]
+    public void A_request_in_doubt_is_never_reported_as_not_applied()
+    {
+        ProposeOnly(Client, "INCR n");
+        Nodes.Run(100);
+        Isolate("n3");
+
+        Client.AwaitLines().ShouldStartWith("ERR TIMEOUT");
+    }
+
+    [Fact]
+    public void A_request_to_another_group_is_resolved_by_its_next_leader()
+    {
+        using var groups = new TestGroups(replicas: 3);
+        var (client, key) = (groups.Connect("g1-2"), groups.KeyOf("g2"));
+        client.Lines("CONSISTENCY linearizable", $"INCR {key}").ShouldBe("OK 1");
+        groups.Net.Loses = static (_, _, message) => message is LinkSegment { Address.IsFromCaller: false };
+        client.Begin($"INCR {key}");
+        groups.Run(100);
+        groups.Net.Crash(groups["g2-1"].Replica);
+        groups.Net.Loses = static (_, _, _) => false;
+
+        client.AwaitLines().ShouldBe("2");
+        client.Lines($"GET {key}").ShouldBe("2");
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Under_loss_duplication_and_moves_each_acknowledged_increment_counts_once(int seed)
+    {
+        var (random, net) = (new Random(seed), Nodes.Net);
+        TestClient[] clients = [Connect("n1"), Connect("n2"), Client];
+        net.Loses = (from, to, message) =>
+        {
+            if (message is LinkMessage or QuorumMessage && random.Next(4) == 0)
+                net.UnderWay.Add((from, to, message));
+            return message is LinkMessage or QuorumMessage or Mutations && random.Next(20) == 0;
+        };
+        List<string> replies = [];
+        for (var step = 0; step < 30; step++)
+        {
+            Array.ForEach(clients, static client => client.Begin("INCR n"));
+            var steps = random.Next(12);
+            Nodes.RunUntil(() => steps-- == 0);
+            var (mover, successor) = (Nodes[$"n{random.Next(1, 4)}"], $"n{random.Next(1, 4)}");
+            mover.Turn(() => mover.Replica.Leadership.MoveTo(successor));
+            replies.AddRange(clients.Select(static client => client.AwaitLines()));
+        }
+
+        Heal();
+        var counted = replies.FindAll(static reply => !reply.StartsWith("ERR", StringComparison.Ordinal));
+        var unknown = replies.Count(static reply => reply.StartsWith("ERR TIMEOUT", StringComparison.Ordinal));
+        counted.ShouldBeUnique();
+        counted.Count.ShouldBeGreaterThan(80);
+        int.Parse(Client.Lines("GET n"), provider: null).ShouldBeInRange(counted.Count, counted.Count + unknown);
+    }
+
+    private static bool Contains(LinkSegment segment, ReadOnlySpan<byte> bytes) => segment.Bytes.Span.IndexOf(bytes) >= 0;
+}
