@@ -1,4 +1,5 @@
 using KvStore.Core;
+using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Coverage;
@@ -46,7 +47,7 @@ internal sealed class RunView(
     /// <summary>Set before the last checks. It stays false only if a fork has kept the nodes from settling.</summary>
     public bool IsAtRest { get; set; }
 
-    /// <summary>Where each origin's mutations were accepted.</summary>
+    /// <summary>Where each origin's mutations were accepted; for a commit origin, its last ones.</summary>
     public Dictionary<IncarnationId, (Machine Machine, NodeProcess Process)> Origins { get; private init; } = [];
 
     public ClientHistory History => history;
@@ -90,6 +91,20 @@ internal sealed class RunView(
 
     /// <summary>Of the whole cluster's view.</summary>
     public StablePeriods Periods => field ??= new(this);
+
+    /// <summary>Of one group's view.</summary>
+    public MajorityWatch Majority => field ??= new(this);
+
+    /// <summary>
+    /// The slot map under which a new mutation was accepted. A leader may commit an entry that its predecessor has
+    /// drafted under a later map than its own, so for those the latest one counts.
+    /// </summary>
+    public SlotMap MapOf(Written written)
+    {
+        var own = Origins[written.Origin].Process.MapAt(written.Origin, written.Number);
+        return !written.IsCommitted ? own : cluster.Machines.Select(static m => m.Process?.LastReplica?.Groups.Map)
+            .Where(map => map?.Lineage == own.Lineage).Append(own).MaxBy(static map => map!.Epoch)!;
+    }
 
     public bool Includes(Machine machine) => Group is null || machine.Group == Group;
 

@@ -6,6 +6,7 @@ using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runtime;
+using Round = KvStore.Simulator.Clients.Generators.Round;
 
 namespace KvStore.Simulator.Clients;
 

@@ -1,6 +1,7 @@
 using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Plans;
+using Round = KvStore.Simulator.Clients.Generators.Round;
 
 namespace KvStore.Simulator.Clients;
 

@@ -96,8 +96,8 @@ internal sealed class NodeProcess
     /// </summary>
     public Replica? LastReplica => _store is { } store ? NodeInspection.ReplicaOf(store) : null;
 
-    /// <summary>Its own mutations of the current turn, which the ledger has not taken yet.</summary>
-    public Queue<Mutations> Unseen { get; } = new();
+    /// <summary>The mutations that it has accepted or committed, and that the ledger has not taken yet.</summary>
+    public Queue<(Mutations Message, bool IsCommitted)> Unseen { get; } = new();
 
     /// <summary>Receives all mutations that this process publishes, before any peer does.</summary>
     public Action<Mutations>? Published { get; set; }
@@ -170,7 +170,7 @@ internal sealed class NodeProcess
         return map;
     }
 
-    /// <summary>True when it has accepted writes since the last call, or has begun to number them anew.</summary>
+    /// <summary>True when it has accepted or committed writes since the last call, or has a new incarnation.</summary>
     /// <param name="incarnation">Under which incarnation id; after a change, the one before.</param>
     public bool HasAccepted(out IncarnationId incarnation)
     {
@@ -178,7 +178,7 @@ internal sealed class NodeProcess
         if (LastReplica is not { } replica
             || (replica.Status.LastNumber == _accepted.Number && replica.Incarnation == incarnation))
         {
-            return false;
+            return Unseen.Count > 0;
         }
         if (incarnation == IncarnationId.None)
             incarnation = replica.Incarnation;
@@ -257,8 +257,9 @@ internal sealed class NodeProcess
     // The scratch replica that warms up the code has the same settings.
     private void OnAccepted(Mutations message)
     {
-        if (message.Origin == LastReplica?.Incarnation)
-            Unseen.Enqueue(message);
+        var isCommitted = message.Origin == LastReplica?.Quorum.Sequencer.Origin;
+        if (isCommitted || message.Origin == LastReplica?.Incarnation)
+            Unseen.Enqueue((message, isCommitted));
     }
 
     private void OnMapChanged(Replica replica)

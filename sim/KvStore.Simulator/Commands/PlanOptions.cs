@@ -70,7 +70,7 @@ internal sealed class PlanOptions
         if (parsed.GetValue(_quorum))
             plan = PlanGenerator.WithVoters(plan);
         if (parsed.GetValue(_linearizable))
-            plan = PlanGenerator.WithBallots(plan);
+            plan = PlanGenerator.AtLinearizable(plan);
         if (parsed.GetValue(_collections))
             plan = LeaderPlan.WithCollections(plan);
         else if (parsed.GetValue(_leader))

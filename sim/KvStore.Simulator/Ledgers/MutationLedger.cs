@@ -31,12 +31,16 @@ internal sealed record Written(
 
     /// <summary>The contents of an expiry entry; the default for any other.</summary>
     public ExpiryRule Rule { get; init; }
+
+    /// <summary>True if it is of a commit origin. The ledger has it from the moment that a leader commits it.</summary>
+    public bool IsCommitted { get; init; }
 }
 
 /// <summary>Every mutation that any process ever accepted, taken down at once.</summary>
 internal sealed class MutationLedger
 {
     private readonly Dictionary<IncarnationId, List<Written>> _byOrigin = [];
+    private readonly HashSet<IncarnationId> _commitOrigins = [];
 
     /// <summary>Called for each new one.</summary>
     public Action<Written>? Accepted { get; set; }
@@ -52,14 +56,16 @@ internal sealed class MutationLedger
 
     /// <summary>Takes down what is new in a message. One that comes again adds nothing.</summary>
     /// <exception cref="InvalidOperationException">Earlier mutations of its origin are missing.</exception>
-    public void Add(Mutations message)
+    public void Add(Mutations message, bool isCommitted = false)
     {
         if (message.First > Of(message.Origin).Count + 1)
             throw new InvalidOperationException($"The ledger lacks mutation {message.First - 1} of {message.Origin}.");
         if (!_byOrigin.TryGetValue(message.Origin, out var written))
             _byOrigin.Add(message.Origin, written = []);
+        if (isCommitted)
+            _commitOrigins.Add(message.Origin);
         foreach (var entry in Read(message))
-            Add(written, entry);
+            Add(written, entry with { IsCommitted = _commitOrigins.Contains(message.Origin) });
     }
 
     /// <summary>
@@ -68,8 +74,8 @@ internal sealed class MutationLedger
     /// </summary>
     public void TakeDown(NodeProcess process)
     {
-        while (process.Unseen.TryDequeue(out var message))
-            Add(message);
+        while (process.Unseen.TryDequeue(out var unseen))
+            Add(unseen.Message, unseen.IsCommitted);
         if (process.LastReplica is { } replica && NodeInspection.PendingOf(replica) is (var records, > 0 and var count))
             Add(new Mutations(replica.Incarnation, replica.Status.LastNumber - count + 1, count, records));
     }

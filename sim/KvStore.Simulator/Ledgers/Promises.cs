@@ -23,7 +23,8 @@ internal sealed class Promises
     {
         if (written.Kind == RecordKind.Flush)
             _flushVersion = written.Version > _flushVersion ? written.Version : _flushVersion;
-        else if (!_keys.TryGetValue(written.Key, out var known) || known.Version < written.Version)
+        else if (written.Kind != RecordKind.Receipt
+            && !(_keys.GetValueOrDefault(written.Key)?.Version >= written.Version))
             _keys[written.Key] = written;
     }
 

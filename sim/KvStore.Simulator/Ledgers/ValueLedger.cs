@@ -40,7 +40,7 @@ internal sealed class ValueLedger(ClientHistory history)
     }
 
     /// <summary>
-    /// Takes down a mutation. The first of a value is its writer's: a ballot may write the same value again.
+    /// Takes down a mutation. The first of a value is its writer's: a renewal may write the same value again.
     /// </summary>
     public void Add(Written written)
     {

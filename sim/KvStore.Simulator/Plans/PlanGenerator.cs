@@ -50,14 +50,11 @@ internal sealed class PlanGenerator(long seed)
         }
     }
 
-    /// <summary>
-    /// The same at level linearizable. Half of the seeds have few keys, and ballots that are so short that coordinators
-    /// often take a key from one that is still at it.
-    /// </summary>
-    public static RunPlan WithBallots(RunPlan plan)
+    /// <summary>The same at level linearizable. Half of the seeds have few keys, so that clients contend.</summary>
+    public static RunPlan AtLinearizable(RunPlan plan)
     {
         var voters = WithVoters(plan, ConsistencyLevel.Linearizable);
-        var random = new Streams(plan.Seed).Ballots;
+        var random = new Streams(plan.Seed).Contention;
         return random.Next(2) == 0 ? voters : voters with
         {
             Workload = voters.Workload with { Keys = random.Next(1, 4) },

@@ -79,7 +79,7 @@ internal sealed record RunPlan
 
     /// <summary>True if commands may run on another node than their client's, for either reason.</summary>
     [JsonIgnore]
-    public bool Forwards => Workload.UsesLeader || Groups > 1;
+    public bool Forwards => Workload.Level >= ConsistencyLevel.Leader || Groups > 1;
 
     /// <summary>More clients, which pass data on under locks in calm runs of groups at level one.</summary>
     [JsonIgnore]

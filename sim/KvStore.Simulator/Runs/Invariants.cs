@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Simulator.Checks;
 using KvStore.Simulator.Checks.Answers;
 using KvStore.Simulator.Checks.Collections;
@@ -148,6 +149,8 @@ internal sealed class Invariants
 
     private void OnAccepted(Written written)
     {
+        if (written.Kind == RecordKind.Receipt)
+            return;
         var group = _view.Of(written);
         group.Keys.Add(written);
         _view.Periods.OnAccepted(written, _view.Origins[written.Origin].Machine.Group);
@@ -157,10 +160,10 @@ internal sealed class Invariants
             Each(i => i.OnAccepted(written));
             return;
         }
-        var (machine, process) = _view.Origins[written.Origin];
-        var map = process.MapAt(written.Origin, written.Number);
-        var isMoved = written.Kind != RecordKind.Flush
-            && !map[machine.Group].Owned.Without(map.Fenced).ContainsSlot(Covering.SlotOf(written.Key));
+        var (machine, map) = (_view.Origins[written.Origin].Machine, _view.MapOf(written));
+        // A fence waits for the entries that were drafted before it.
+        var served = map[machine.Group].Owned.Without(written.IsCommitted ? RangeSet.None : map.Fenced);
+        var isMoved = written.Kind != RecordKind.Flush && !served.ContainsSlot(Covering.SlotOf(written.Key));
         if (!isMoved)
         {
             _view.Values.Add(written);
@@ -178,7 +181,14 @@ internal sealed class Invariants
     private void TakeDown(Machine machine, IncarnationId incarnation)
     {
         _view.Origins.TryAdd(incarnation, (machine, machine.Process!));
-        _view.Ledger.TakeDown(machine.Process!);
+        TakeDown(machine, machine.Process!);
+    }
+
+    private void TakeDown(Machine machine, NodeProcess process)
+    {
+        foreach (var (message, _) in process.Unseen)
+            _view.Origins[message.Origin] = (machine, process);
+        _view.Ledger.TakeDown(process);
     }
 
     private void OnStarted(Machine machine)
@@ -187,7 +197,7 @@ internal sealed class Invariants
         process.Published = mutations =>
         {
             _view.Origins.TryAdd(mutations.Origin, (machine, process));
-            _view.Ledger.TakeDown(process);
+            TakeDown(machine, process);
             _view.Ledger.Add(mutations);
         };
         Each(machine, i => i.OnStarted(machine));

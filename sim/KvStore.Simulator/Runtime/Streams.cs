@@ -27,7 +27,7 @@ internal sealed class Streams(long seed)
     public Random Checks { get; } = Of(seed, 6);
 
     /// <summary>What the plan of a run at level linearizable has besides.</summary>
-    public Random Ballots { get; } = Of(seed, 7);
+    public Random Contention { get; } = Of(seed, 7);
 
     /// <summary>When the voters of a run above level one are changed.</summary>
     public Random Voters { get; } = Of(seed, 8);

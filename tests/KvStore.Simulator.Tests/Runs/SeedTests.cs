@@ -26,7 +26,7 @@ public sealed class SeedTests
     [Fact]
     [Trait("Category", "Slow")]
     public void Seeds_at_level_linearizable_pass() =>
-        Pass(Sweep, static seed => PlanGenerator.WithBallots(PlanGenerator.Draw(seed)), " --linearizable");
+        Pass(Sweep, static seed => PlanGenerator.AtLinearizable(PlanGenerator.Draw(seed)), " --linearizable");
 
     [Fact]
     public void Seeds_at_level_leader_pass() => Pass(Sweep, WithLeader, " --leader");

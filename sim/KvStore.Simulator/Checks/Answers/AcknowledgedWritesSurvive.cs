@@ -20,6 +20,7 @@ namespace KvStore.Simulator.Checks.Answers;
 /// <item>Under interval and never: the same until its power is cut. A kill -9 leaves what was written.</item>
 /// <item>In memory: nothing by itself, once its process is over. But a node that had applied the write, and still runs,
 /// has it.</item>
+/// <item>A committed write: every machine has it in the end, unless a majority has lost its data.</item>
 /// </list>
 /// A disk that was replaced or damaged, and a replica that gave up what it had since it had been forgotten, are held to
 /// nothing from before.
@@ -29,6 +30,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
     private readonly Dictionary<Machine, Holding> _holdings = [];
     private readonly Dictionary<IncarnationId, Account> _accounts = [];
     private readonly Dictionary<string, VersionStamp> _taken = [];
+    private readonly Promises _committed = new();
 
     public override string Name => "acknowledged writes survive";
 
@@ -127,6 +129,20 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
     {
         foreach (var machine in View.Recovered.Where(static m => !m.IsDamaged))
             Look(machine, machine.Process!.Replica!, $"{machine} lacks in the end");
+        if (_committed.Count == 0 || !View.IsAtRest)
+            return;
+        if (View.Plan.HasDisasters && View.Majority.SoundUntil < TimeSpan.MaxValue)
+        {
+            Excuse("a majority lost its data");
+            return;
+        }
+
+        Checked();
+        foreach (var machine in View.Recovered)
+        {
+            if (_committed.WhatIsMissing(machine.Process!.Replica!, IsGone) is { } missing)
+                Fail($"{machine} lacks in the end {missing}");
+        }
     }
 
     private void Promise(ClientOperation operation, string key, string value)
@@ -141,6 +157,8 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
 
     private void Promise(Written written)
     {
+        if (written.IsCommitted)
+            _accounts.TryAdd(written.Origin, new Account(_committed));
         if (!_accounts.TryGetValue(written.Origin, out var account) || account.Number >= written.Number)
             return;
         account.Number = AddAll(account.Promises, written.Origin, account.Number, written.Number);

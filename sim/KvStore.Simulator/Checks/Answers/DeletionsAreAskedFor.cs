@@ -2,8 +2,8 @@ using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Execution;
 using KvStore.Core;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
@@ -14,7 +14,7 @@ namespace KvStore.Simulator.Checks.Answers;
 /// <summary>
 /// A node deletes a key when a client has it do so, and not otherwise: above all not since the key has expired, for a
 /// deletion has a version of its own, and would win over one who has given the key more time. A node may
-/// delete one more key for each eviction that it counts.
+/// delete one more key for each eviction that it counts, and a round may confirm that a key has expired.
 /// </summary>
 internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
 {
@@ -23,6 +23,10 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
     // Of each machine, the operations that may be executed yet: those that it has not answered.
     private readonly Dictionary<int, List<ClientOperation>> _open = [];
     private readonly Dictionary<NodeProcess, long> _unasked = [];
+
+    // By key: its writes that have a deadline. By name: its last committed deletion.
+    private readonly Dictionary<string, List<Written>> _expiring = [];
+    private readonly Dictionary<string, VersionStamp> _deleted = [];
     private int _seen;
 
     public override string Name => "deletions are asked for";
@@ -46,7 +50,11 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written)
     {
-        if (written.Kind != RecordKind.Deleted || !_machines.TryGetValue(written.Origin, out var machine))
+        NoteDeadline(written);
+        if (written.Kind != RecordKind.Deleted)
+            return;
+        var machine = View.Origins.GetValueOrDefault(written.Origin).Machine?.Index ?? 0;
+        if (written.IsCommitted ? ConfirmsExpiry(written) : !_machines.TryGetValue(written.Origin, out machine))
             return;
         // The read at rest, which is no client's, may delete spent marks.
         if (GroupMember.IsMark(written))
@@ -57,12 +65,27 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
             return;
         var process = View.Cluster.Machines[machine].Process!;
         _unasked[process] = _unasked.GetValueOrDefault(process) + 1;
-        if (_unasked[process] > process.LastReplica!.Status.Counters.Evicted)
+        if (written.IsCommitted || _unasked[process] > process.LastReplica!.Status.Counters.Evicted)
             Fail($"n{machine + 1} has deleted a key, and no client has asked for it: {written}");
     }
 
-    // A read that meets a write under way commits what it has found, which may be nothing.
-    private bool CommitsReads => View.Plan.Workload.Level == ConsistencyLevel.Linearizable;
+    public override void OnMoved(Written written, SlotMap map) => NoteDeadline(written);
+
+    private void NoteDeadline(Written written)
+    {
+        if (written.ExpiresAtMs == 0)
+            return;
+        _expiring.TryAdd(Covering.KeyOf(written.Key), []);
+        _expiring[Covering.KeyOf(written.Key)].Add(written);
+    }
+
+    private bool ConfirmsExpiry(Written deletion)
+    {
+        var before = _deleted.GetValueOrDefault(deletion.Key);
+        _deleted[deletion.Key] = deletion.Version;
+        return _expiring.GetValueOrDefault(Covering.KeyOf(deletion.Key))
+            ?.Exists(written => written.Version > before && written.ExpiresAtMs <= View.LatestClockMs) == true;
+    }
 
     private bool IsAskedFor(ClientOperation operation, string deleted)
     {
@@ -80,7 +103,7 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
         {
             // Only the subcommands of XGROUP are flagged as writes.
             if (StoreCommands.Table.Find(Encoding.ASCII.GetBytes(all[_seen].Command.ToUpperInvariant())) is { } spec
-                && (spec.Flags.HasFlag(CommandFlags.Write) || all[_seen].Command == "XGROUP" || CommitsReads))
+                && (spec.Flags.HasFlag(CommandFlags.Write) || all[_seen].Command == "XGROUP"))
                 _open[all[_seen].Machine].Add(all[_seen]);
         }
     }

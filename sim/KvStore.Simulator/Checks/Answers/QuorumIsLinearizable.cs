@@ -15,20 +15,17 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
 {
     private const int RepeatedFlushes = 3;
 
-    private readonly Dictionary<RunView, MajorityWatch> _majorities =
-        view.Groups.ToDictionary(static group => group, static group => new MajorityWatch(group));
-
     public override string Name => "a quorum is linearizable";
 
     public override bool Applies => View.Plan.Workload.Level > ConsistencyLevel.Leader;
 
-    public override void OnRebuildBegun(Machine machine) => _majorities[View.Of(machine.Group)].OnRebuildBegun(machine);
+    public override void OnRebuildBegun(Machine machine) => View.Of(machine.Group).Majority.OnRebuildBegun(machine);
 
-    public override void AtCheckpoint(Machine machine) => _majorities[View.Of(machine.Group)].Look();
+    public override void AtCheckpoint(Machine machine) => View.Of(machine.Group).Majority.Look();
 
     public override void AtEnd()
     {
-        foreach (var (key, calls) in Split(View, IsConditional))
+        foreach (var (key, calls) in Split(View))
         {
             var end = EndOf(key);
             List<KeyCall> judged = [.. calls.Where(c => c.Call < end).Select(c => c.Until(end))];
@@ -44,7 +41,7 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
         // The watch errs towards excusing, and within the fault model a majority always has its data.
         if (!isForked && View.Plan.IsWithinFaultModel)
             return TimeSpan.MaxValue;
-        var end = (isForked ? View.Groups : holders.Select(View.Of)).Min(group => _majorities[group].SoundUntil);
+        var end = (isForked ? View.Groups : holders.Select(View.Of)).Min(group => group.Majority.SoundUntil);
         if (isForked && !View.IsAtRest && View.Forks.At < end)
         {
             Excuse(View.Forks.Cause);
@@ -55,12 +52,10 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
         return end;
     }
 
-    private bool IsConditional => View.Plan.Workload.Level == ConsistencyLevel.Linearizable;
-
     private static long MachineMs => MachineClock.Beginning.ToUnixTimeMilliseconds();
 
     /// <summary>The calls on each key and field.</summary>
-    public static IEnumerable<(string Key, List<KeyCall> Calls)> Split(RunView view, bool isConditional)
+    public static IEnumerable<(string Key, List<KeyCall> Calls)> Split(RunView view)
     {
         var operations = view.History.Operations;
         // A group that gains a range during a flush is flushed again.
@@ -68,8 +63,6 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
             .SelectMany(flush => Enumerable.Repeat(flush, view.Plan.Groups > 1 ? RepeatedFlushes : 1))
             .ToList();
         return operations.SelectMany(static o => IsOnHash(o.Arguments) ? KeyCall.OfFields(o) : KeyCall.Of(o))
-            .Where(c => isConditional || !c.Key.StartsWith("counter:", StringComparison.Ordinal))
-            .Select(c => isConditional ? c : WithoutCount(c))
             .GroupBy(static c => c.Key, StringComparer.Ordinal)
             .Select(group => (group.Key, Calls: group
                 .Concat(flushes.SelectMany(flush => KeyCall.OfFlush(flush, group.Key)))
@@ -79,10 +72,4 @@ internal sealed class QuorumIsLinearizable(RunView view) : Invariant(view)
 
     private static bool IsOnHash(string[] command) =>
         command is [_, var key, ..] && key.StartsWith("hash:", StringComparison.Ordinal);
-
-    // Two that delete a key at once both find it: how many were there is as of a moment, and not of the deletion.
-    private static KeyCall WithoutCount(KeyCall call) =>
-        call is { Arguments: ["DEL", var key], IsKnown: true } && call.Reply != KeyReply.Of(0)
-            ? call with { Arguments = ["FLUSHALL", key], Reply = KeyReply.Ok }
-            : call;
 }

@@ -53,7 +53,7 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
     {
         if (!_former.TryGetValue(written.Key, out var former) || written.Version > former.Version)
             return;
-        var map = View.Origins[written.Origin].Process.MapAt(written.Origin, written.Number);
+        var map = View.MapOf(written);
         if (map.Lineage == former.Map.Lineage && map.Epoch >= former.Map.Epoch)
             Fail($"{written} is older than {former.Version}, which the key had before {MapText.Of(former.Map)}");
     }

@@ -32,10 +32,10 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written)
     {
-        var (machine, process) = View.Origins[written.Origin];
+        var machine = View.Origins[written.Origin].Machine;
         Look(machine);
         if (written.Kind == RecordKind.Flush
-            && process.MapAt(written.Origin, written.Number).Move is { } move
+            && View.MapOf(written).Move is { } move
             && (move.From == machine.Group || move.To == machine.Group))
             Fail($"{machine} has raised its flush version during {move}");
     }

@@ -6,7 +6,7 @@ namespace KvStore.Simulator.Checks.Leading;
 
 /// <summary>
 /// When a client is told that its write was lost with a link, the write has run or never will. So it cannot overwrite
-/// the client's later ones. A ballot may complete a write at any time, so higher levels do not promise this.
+/// the client's later ones. Above level leader, a later leader may still commit it.
 /// </summary>
 internal sealed class GivenUpWritesNeverRun(RunView view) : Invariant(view)
 {

@@ -59,7 +59,7 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
         Excuse(View.Forks.Cause);
         var (beginningMs, earlyMs) =
             (MachineClock.Beginning.ToUnixTimeMilliseconds(), View.EarlyMs);
-        foreach (var (key, calls) in QuorumIsLinearizable.Split(View, isConditional: true))
+        foreach (var (key, calls) in QuorumIsLinearizable.Split(View))
         {
             // Each node expires a key by its own clock.
             if (!View.Plan.IsCalm && key.StartsWith(LeaderCommands.Lease, StringComparison.Ordinal))

@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Ledgers;
 using KvStore.Simulator.Linearizability;
@@ -7,8 +6,8 @@ namespace KvStore.Simulator.Checks.Leading;
 
 /// <summary>
 /// No forwarded or routed request runs twice, on one node or on two. Clients send each value once, so no value has a
-/// piece twice, and only one mutation may end with it. A command that changes a deadline may write it again, and at
-/// level linearizable every ballot may. <see cref="Collections.ElementsAreDeliveredOnce"/> checks pushes.
+/// piece twice, and only one mutation may end with it. A command that changes a deadline may write it again.
+/// <see cref="Collections.ElementsAreDeliveredOnce"/> checks pushes.
 /// </summary>
 internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
 {
@@ -40,8 +39,7 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
         Checked();
         if (writer.Command == "APPEND" && HasTwice(written.Value, number))
             Fail($"{writer} ran twice: {written}");
-        if (View.Plan.Workload.Level != ConsistencyLevel.Linearizable
-            && View.Values.MutationOf(number) is { } first
+        if (View.Values.MutationOf(number) is { } first
             && first.Version != written.Version
             && !_renewals.Any(renewal => renewal.Arguments[1] == Covering.KeyOf(written.Key)))
             Fail($"{writer} ran twice: {first} and {written}");

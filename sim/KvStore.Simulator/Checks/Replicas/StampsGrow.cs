@@ -7,7 +7,7 @@ namespace KvStore.Simulator.Checks.Replicas;
 /// <summary>
 /// What a machine stamps is above all that it stamped before, over restarts, power cuts and clocks that were set back:
 /// of two writes at one node, one after the other, the later wins everywhere. A folder remembers how far its node may
-/// have come; a node without one, or with a new disk, does not know.
+/// have come; a node without one, or with a new disk, does not know. Committed versions grow over all leaders.
 /// </summary>
 internal sealed class StampsGrow(RunView view) : Invariant(view)
 {
@@ -24,6 +24,10 @@ internal sealed class StampsGrow(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written)
     {
+        if (written is { IsCommitted: true, Number: > 1 }
+            && View.Ledger.Of(written.Origin)[(int)written.Number - 2] is var last
+            && written.Version.Clock <= last.Version.Clock)
+            Fail($"{written} is committed after {last}");
         if (!_machines.TryGetValue(written.Origin, out var machine)
             || machine.Disk is null
             || machine.IsDamaged

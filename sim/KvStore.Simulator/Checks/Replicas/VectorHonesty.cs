@@ -61,7 +61,7 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
             {
                 if (written[number] is { Kind: RecordKind.Flush } flushVersion)
                     Require(who, replica, flushVersion);
-                else
+                else if (written[number].Kind != RecordKind.Receipt)
                     NoteNewest(written[number]);
             }
         }
@@ -90,7 +90,7 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
     private void Require(string who, Replica replica, Written covered)
     {
         Checked();
-        if (!Holds(replica, covered))
+        if (covered.Kind != RecordKind.Receipt && !Holds(replica, covered))
             Fail(
                 $"{who} claims {covered.Origin:x} up to {replica.Status.Vector()[covered.Origin].Number}, and lacks {covered}; it holds {Describe(replica, covered.Key)}, its flush version is {replica.Data.FlushVersion}, collected up to {replica.Status.CollectedClock >> 16}");
     }

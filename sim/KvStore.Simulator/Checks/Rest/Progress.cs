@@ -1,5 +1,4 @@
 using KvStore.Core.Replication;
-using KvStore.Simulator.Checks.Answers;
 using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Cluster;
 

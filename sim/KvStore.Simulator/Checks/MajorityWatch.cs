@@ -2,7 +2,7 @@ using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Cluster;
 
-namespace KvStore.Simulator.Checks.Answers;
+namespace KvStore.Simulator.Checks;
 
 /// <summary>
 /// Finds until when a majority of one group's voters kept their data.
