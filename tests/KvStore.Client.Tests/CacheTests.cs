@@ -64,17 +64,14 @@ public sealed class CacheTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(KvConsistency.One, "CONSISTENCY One", "DEL cache:key")]
-    [InlineData(KvConsistency.Quorum, "CONSISTENCY Linearizable", "DEL cache:key")]
-    [InlineData(KvConsistency.All, "CONSISTENCY Linearizable", "EXISTS cache:key")]
-    public async Task Above_level_one_the_cache_writes_at_linearizable_and_at_all_waits_for_every_voter(
-        KvConsistency level, string greeting, string last)
+    [InlineData(KvConsistency.One)]
+    [InlineData(KvConsistency.Quorum)]
+    [InlineData(KvConsistency.All)]
+    public async Task The_cache_writes_with_one_command_at_the_level_of_its_client(KvConsistency level)
     {
         await using var services = ServicesAt(level);
-        await services.GetRequiredService<KvClient>().PingAsync();
         await services.GetRequiredService<IDistributedCache>().RemoveAsync("key");
-        _node.Received.SkipWhile(request => request != greeting).ShouldContain("DEL cache:key");
-        _node.Received[^1].ShouldBe(last);
+        _node.Received.Where(static request => request != "PING").ShouldBe([$"CONSISTENCY {level}", "DEL cache:key"]);
     }
 
     [Fact]
@@ -105,16 +102,6 @@ public sealed class CacheTests : IAsyncLifetime
         (await Cache.GetStringAsync("key")).ShouldBeNull();
     }
 
-    [Fact]
-    public async Task A_read_does_not_wait_for_a_level_that_the_user_may_not_choose()
-    {
-        await SetAsync(sliding: 600, absolute: null);
-        (_leftMs, _refusal) = (1, "-ERR not supported at level quorum\r\n");
-        (await Cache.GetStringAsync("key")).ShouldBe("content");
-        _node.Received.ShouldContain("CONSISTENCY linearizable");
-        _node.Received.ShouldNotContain("CONSISTENCY Linearizable");
-    }
-
     private ServiceProvider ServicesAt(KvConsistency? level) => new ServiceCollection()
         .AddKvStoreClient($"{_node.Endpoint}", options => (options.Time, options.Consistency) = (_time, level))
         .AddKvStoreCache()
@@ -138,7 +125,6 @@ public sealed class CacheTests : IAsyncLifetime
         return words[0] switch
         {
             "PEXPIRE" when _refusal is not null => _refusal,
-            "CONSISTENCY" when _refusal is not null => "-NOPERM this user has no permissions\r\n",
             "SET" => "+OK\r\n",
             "GET" => $"${_value.Length}\r\n{_value}\r\n",
             "GETV" => $"*2\r\n${_value.Length}\r\n{_value}\r\n:7\r\n",

@@ -6,13 +6,16 @@ public enum KvConsistency
     /// <summary>The one that is asked.</summary>
     One,
 
-    /// <summary>A majority of the nodes, on their disks. Commands that depend on what they find are refused.</summary>
+    /// <summary>The same as <see cref="Linearizable"/>.</summary>
     Quorum,
 
-    /// <summary>All of them, on their disks; refuses what <see cref="Quorum"/> does.</summary>
+    /// <summary>Like <see cref="Linearizable"/>, and the reply waits until every voter has the write on disk.</summary>
     All,
 
-    /// <summary>A majority, and no other node has written the key meanwhile: conditions hold on all nodes.</summary>
+    /// <summary>
+    /// A majority of the voters, on their disks. All commands of a group take effect in one order, and a failover loses
+    /// none that was acknowledged.
+    /// </summary>
     Linearizable,
 
     /// <summary>

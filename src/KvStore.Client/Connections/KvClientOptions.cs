@@ -103,12 +103,4 @@ public sealed class KvClientOptions
         (copy.Advertised, copy.DiscoversNodes) = (nodes, false);
         return copy;
     }
-
-    /// <summary>A copy with another consistency level.</summary>
-    internal KvClientOptions At(KvConsistency level)
-    {
-        var copy = (KvClientOptions)MemberwiseClone();
-        copy.Consistency = level;
-        return copy;
-    }
 }

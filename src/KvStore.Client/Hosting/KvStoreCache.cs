@@ -6,33 +6,12 @@ namespace KvStore.Client;
 
 /// <summary>A distributed cache whose entries are strings of the store.</summary>
 /// <remarks>
-/// A read renews a sliding entry with PEXPIRE, which writes no value. Levels quorum and all have no conditional writes,
-/// and a condition at linearizable holds only against writes at that level. So at those two levels every write of the
-/// cache goes through a second client, at linearizable. If the user lacks a permission, the cache falls back to SET.
+/// A read renews a sliding entry with PEXPIRE, which writes no value. If the user lacks a permission, the cache falls
+/// back to SET.
 /// </remarks>
 [SuppressMessage("Usage", "VSTHRD002", Justification = "The interface blocks. Replies need no thread of the caller.")]
-internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDistributedCache, IDisposable
+internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDistributedCache
 {
-    private readonly Lock _gate = new();
-    private KvClient? _linearizable;
-    private bool _isDisposed;
-
-    private bool IsQuorumOrAll => client.Options.Consistency is KvConsistency.Quorum or KvConsistency.All;
-
-    private KvClient Writer => IsQuorumOrAll ? Linearizable : client;
-
-    private KvClient Linearizable
-    {
-        get
-        {
-            lock (_gate)
-            {
-                ObjectDisposedException.ThrowIf(_isDisposed, this);
-                return _linearizable ??= new KvClient(client.Options.At(KvConsistency.Linearizable));
-            }
-        }
-    }
-
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
         await ReadAsync(key, token).ConfigureAwait(false) is { } entry ? entry.Content.ToArray() : null;
 
@@ -59,8 +38,7 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
         ArgumentNullException.ThrowIfNull(options);
         var now = client.Options.Time.GetUtcNow();
         var time = CacheEntry.Create(value, options, now, out var bytes).TimeToLive(now);
-        await WriteAsync(prefix + key, to => to.SetAsync(prefix + key, bytes, time, cancellation: token), token)
-            .ConfigureAwait(false);
+        await client.SetAsync(prefix + key, bytes, time, cancellation: token).ConfigureAwait(false);
     }
 
     public Task RefreshAsync(string key, CancellationToken token = default) => ReadAsync(key, token);
@@ -68,7 +46,7 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
     public async Task RemoveAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        await WriteAsync(prefix + key, to => to.DeleteAsync(prefix + key, token), token).ConfigureAwait(false);
+        await client.DeleteAsync(prefix + key, token).ConfigureAwait(false);
     }
 
     public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
@@ -85,29 +63,6 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
     public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
 
     public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
-
-    public void Dispose()
-    {
-        lock (_gate)
-            _isDisposed = true;
-        _linearizable?.Dispose();
-    }
-
-    private async Task WriteAsync(string key, Func<KvClient, Task> write, CancellationToken cancellation)
-    {
-        await write(Writer).ConfigureAwait(false);
-        if (client.Options.Consistency != KvConsistency.All)
-            return;
-        try
-        {
-            // A write at linearizable is on a majority. A read at all returns once every voter stores what it found.
-            await client.ExistsAsync(key, cancellation).ConfigureAwait(false);
-        }
-        catch (KvErrorException refusal) when (refusal.Code == "NOPERM")
-        {
-            await write(client).ConfigureAwait(false);
-        }
-    }
 
     // Both questions leave together. Most entries are read many times before they are renewed.
     private async Task<CacheEntry?> ReadAsync(string key, CancellationToken cancellation)
@@ -140,7 +95,7 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
     {
         try
         {
-            await WriteConditionallyAsync(["PEXPIRE", key, (long)time.TotalMilliseconds, "GT"], cancellation)
+            await client.ExecuteAsync(["PEXPIRE", key, (long)time.TotalMilliseconds, "GT"], cancellation)
                 .ConfigureAwait(false);
         }
         catch (KvErrorException refusal) when (refusal.Code == "NOPERM")
@@ -149,8 +104,10 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
             {
                 await RenewByVersionAsync(key, cancellation).ConfigureAwait(false);
             }
-            catch (KvErrorException second) when (second.Code == "NOPERM" && IsQuorumOrAll)
+            catch (KvErrorException second) when (
+                second.Code == "NOPERM" && client.Options.Consistency is KvConsistency.Quorum or KvConsistency.All)
             {
+                // At these levels a released cache renews with no permission but SET.
                 await client.SetAsync(key, value, time, cancellation: cancellation).ConfigureAwait(false);
             }
         }
@@ -164,30 +121,6 @@ internal sealed class KvStoreCache(KvClient client, string prefix) : IBufferDist
             return;
         var timeMs = (long)entry.TimeToLive(client.Options.Time.GetUtcNow())!.Value.TotalMilliseconds;
         KvValue[] renewal = ["SET", key, current.Value, "PX", timeMs, "IFVERSION", current.Version];
-        await WriteConditionallyAsync(renewal, cancellation).ConfigureAwait(false);
-    }
-
-    private async Task WriteConditionallyAsync(KvValue[] command, CancellationToken cancellation)
-    {
-        try
-        {
-            await Writer.ExecuteAsync(command, cancellation).ConfigureAwait(false);
-        }
-        catch (KvErrorException refusal) when (refusal.Code == "ERR" && client.Options.Consistency is null)
-        {
-            // The default level of the node or the user is quorum or all.
-            await CheckLevelPermissionAsync(cancellation).ConfigureAwait(false);
-            await Linearizable.ExecuteAsync(command, cancellation).ConfigureAwait(false);
-        }
-    }
-
-    // A client whose level is refused keeps trying, and would hold the read for its whole fail-over time.
-    private async Task CheckLevelPermissionAsync(CancellationToken cancellation)
-    {
-        if (Volatile.Read(ref _linearizable) is not null)
-            return;
-        var connection = await client.OpenConnectionAsync(cancellation: cancellation).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
-            await connection.ExecuteAsync(["CONSISTENCY", "linearizable"], cancellation).ConfigureAwait(false);
+        await client.ExecuteAsync(renewal, cancellation).ConfigureAwait(false);
     }
 }
