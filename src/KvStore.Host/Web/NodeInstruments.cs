@@ -25,6 +25,7 @@ internal sealed class NodeInstruments : IDisposable
         OfLog();
         OfReplication();
         OfLeader();
+        OfConsensus();
         OfCluster();
         OfGroups();
     }
@@ -141,6 +142,16 @@ internal sealed class NodeInstruments : IDisposable
         Counter("forwards.failed", "Requests for the leader that ended with an error.", static s => s.Leader.Failed);
         Gauge("forwards.pending", "Requests that wait for a leader or its reply.", static s => s.Leader.Pending);
         Counter("forwards.run", "Requests of other nodes that ran here.", static s => s.Leader.Run);
+    }
+
+    private void OfConsensus()
+    {
+        Gauge("consensus.committed", "Number of the last committed mutation that is applied here.", static s =>
+            s.Replication.ConsensusCommitted);
+        Counter("consensus.rounds", "Rounds that this node has committed as the leader.", static s =>
+            s.Replication.ConsensusRounds);
+        Counter("consensus.terms", "Terms that this node has asked the voters for.", static s =>
+            s.Replication.ConsensusTerms);
     }
 
     private void OfCluster()

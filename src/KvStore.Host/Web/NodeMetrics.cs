@@ -50,7 +50,7 @@ internal sealed class NodeMetrics : IDisposable
                 "command", "Command execution time, sampled.", commands?.Commands ?? []);
             WriteDurations(
                 "level",
-                "Latency of commands above consistency level one, including the read and write phases.",
+                "Latency of commands above consistency level one, including the wait for other nodes.",
                 commands?.Levels ?? []);
             return _text.ToString();
         }

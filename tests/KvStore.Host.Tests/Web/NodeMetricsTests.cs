@@ -23,6 +23,9 @@ public sealed class NodeMetricsTests
         text.ShouldContain("\nkvstore_log_sync_time_seconds_total 1.5\n");
         text.ShouldContain("\nkvstore_peer_lag{peer=\"n2\"} 4\n");
         text.ShouldContain("\nkvstore_is_leader 1\n");
+        text.ShouldContain("\nkvstore_consensus_committed 70\n");
+        text.ShouldContain("\nkvstore_consensus_rounds_total 30\n");
+        text.ShouldContain("\nkvstore_consensus_terms_total 2\n");
         text.ShouldContain("\nkvstore_forwards_failed_total 2\n");
         text.ShouldContain("\n# TYPE dotnet_gc_pause_time_seconds_total counter\n");
     }
