@@ -52,14 +52,14 @@ internal static class MutationFormats
             : throw from.Malformed("mutations without an origin, a number or a record");
     }
 
-    private static void Write(ByteWriter to, MutationsPart message)
+    public static void Write(ByteWriter to, MutationsPart message)
     {
         to.Int64(message.First);
         to.Int64(message.Last);
         Write(to, message.Part);
     }
 
-    private static MutationsPart ReadPart(ref ByteReader from)
+    public static MutationsPart ReadPart(ref ByteReader from)
     {
         var message = new MutationsPart(from.Number(), from.Number(), ReadMutations(ref from));
         return message.First > 0 && message.First <= message.Part.First && message.Part.Last <= message.Last

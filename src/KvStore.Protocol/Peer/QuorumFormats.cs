@@ -6,15 +6,20 @@ namespace KvStore.Protocol.Peer;
 /// <summary>
 /// The messages of consensus. An entry ends its message.
 /// <code>
-/// head      replica 8, registry 8, term 16
-/// Prepare   head                 Promise   head, position, has-tail 1, [term 16, mutations]
-/// Accepted  head, round 8        Accept    head, round 8, position, has-entry 1, [mutations]
-/// Outbid    head
+/// head         replica 8, registry 8, term 16
+/// Prepare      head
+/// Promise      head, position, (0 | 1, term 16, mutations | 2, name)
+/// Accept       head, round 8, position, (0 | 1, mutations | 2, name)
+/// Accepted     head, round 8
+/// Outbid       head
+/// TailRequest  head, from 8
+/// TailPart     head, part
+/// name         number 8, term 16
 /// </code>
 /// </summary>
 internal static class QuorumFormats
 {
-    private const int HeadBytes = 64;
+    private const int HeadBytes = 96;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
@@ -27,7 +32,18 @@ internal static class QuorumFormats
             (byte)'L', Write, static (ref from) => new(from.Incarnation(), from.UInt64(), from.Stamp(), from.Number())),
         new ByteFormat<PeerMessage, Outbid>(
             (byte)'#', WriteHead, static (ref from) => new(from.Incarnation(), from.UInt64(), from.Stamp())),
+        new ByteFormat<PeerMessage, TailRequest>(
+            (byte)'?', Write, static (ref from) => new(from.Incarnation(), from.UInt64(), from.Stamp(), from.Number())),
+        new ByteFormat<PeerMessage, TailPart>(
+            (byte)'!', Write, ReadPart, static m => HeadBytes + MutationFormats.SizeOf(m.Part.Part)),
     ];
+
+    private enum EntryForm : byte
+    {
+        None,
+        Included,
+        Omitted,
+    }
 
     private static int SizeOf(VersionVector position, Mutations? entry) =>
         HeadBytes
@@ -45,30 +61,70 @@ internal static class QuorumFormats
     {
         WriteHead(to, message);
         to.Vector(message.Position);
-        to.Flag(message.Tail is not null);
+        WriteForm(to, message, hasEntry: message.Tail is not null);
         if (message.Tail is not { } tail)
             return;
         to.Version(tail.Term);
         MutationFormats.Write(to, tail.Entry);
     }
 
-    private static Promise ReadPromise(ref ByteReader from) => new(
-        from.Incarnation(), from.UInt64(), from.Stamp(), from.Vector(),
-        from.Flag() ? new Proposal(from.Stamp(), MutationFormats.ReadMutations(ref from)) : null);
+    private static Promise ReadPromise(ref ByteReader from)
+    {
+        var promise = new Promise(from.Incarnation(), from.UInt64(), from.Stamp(), from.Vector(), Tail: null);
+        return ReadForm(ref from, out var omitted)
+            ? promise with { Tail = new Proposal(from.Stamp(), MutationFormats.ReadMutations(ref from)) }
+            : promise with { Omitted = omitted };
+    }
 
     private static void Write(ByteWriter to, Accept message)
     {
         WriteHead(to, message);
         to.Int64(message.Round);
         to.Vector(message.Position);
-        to.Flag(message.Entry is not null);
+        WriteForm(to, message, hasEntry: message.Entry is not null);
         if (message.Entry is { } entry)
             MutationFormats.Write(to, entry);
     }
 
-    private static Accept ReadAccept(ref ByteReader from) => new(
-        from.Incarnation(), from.UInt64(), from.Stamp(), from.Number(), from.Vector(),
-        from.Flag() ? MutationFormats.ReadMutations(ref from) : null);
+    private static Accept ReadAccept(ref ByteReader from)
+    {
+        var (replica, registry, term, round) = (from.Incarnation(), from.UInt64(), from.Stamp(), from.Number());
+        var position = from.Vector();
+        var entry = ReadForm(ref from, out var omitted) ? MutationFormats.ReadMutations(ref from) : null;
+        return new Accept(replica, registry, term, round, position, entry) { Omitted = omitted };
+    }
+
+    private static void WriteForm(ByteWriter to, QuorumMessage message, bool hasEntry)
+    {
+        to.Byte((byte)(hasEntry ? EntryForm.Included : message.Omitted is null ? EntryForm.None : EntryForm.Omitted));
+        if (hasEntry || message.Omitted is not { } name)
+            return;
+        to.Int64(name.Number);
+        to.Version(name.Term);
+    }
+
+    // True if the entry follows.
+    private static bool ReadForm(ref ByteReader from, out EntryName? omitted)
+    {
+        var form = (EntryForm)from.Byte();
+        omitted = form == EntryForm.Omitted ? new EntryName(from.Number(), from.Stamp()) : null;
+        return form <= EntryForm.Omitted ? form == EntryForm.Included : throw from.Malformed("an unknown entry");
+    }
+
+    private static void Write(ByteWriter to, TailRequest message)
+    {
+        WriteHead(to, message);
+        to.Int64(message.From);
+    }
+
+    private static void Write(ByteWriter to, TailPart message)
+    {
+        WriteHead(to, message);
+        MutationFormats.Write(to, message.Part);
+    }
+
+    private static TailPart ReadPart(ref ByteReader from) =>
+        new(from.Incarnation(), from.UInt64(), from.Stamp(), MutationFormats.ReadPart(ref from));
 
     private static void Write(ByteWriter to, Accepted message)
     {

@@ -1,4 +1,5 @@
 using KvStore.Commands.Tests.Routing;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 
@@ -86,8 +87,8 @@ public sealed class FailoverTests : RoundSpec
     public void A_first_attempt_that_arrives_after_its_repeat_writes_nothing()
     {
         Client.Lines("SET k old");
-        var first = Nodes["n1"].Replica;
-        Nodes.Delays = (to, message) => to == first && message is LinkSegment { Address.IsFromCaller: true };
+        var (first, caller) = (Nodes["n1"].Replica, Nodes["n3"].Replica.Incarnation);
+        Nodes.Delays = (to, message) => IsFromCaller(to, message);
         Client.Begin("SETNX k late");
         Nodes["n1"].Turn(() => first.Leadership.MoveTo("n2"));
         Client.AwaitLines().ShouldBe("0");
@@ -97,11 +98,14 @@ public sealed class FailoverTests : RoundSpec
         other.Lines("GET k").ShouldBe("(nil)");
 
         // The request and the end of its session would otherwise arrive together.
-        Nodes.Delays = (to, message) => to == first && message is LinkSegment { Address.IsFromCaller: true } segment
-            && segment.Address.From == Nodes["n3"].Replica.Incarnation && !Contains(segment, "late"u8);
+        Nodes.Delays = (to, message) =>
+            IsFromCaller(to, message) && ((LinkSegment)message).Bytes.Span.IndexOf("late"u8) < 0;
         Nodes.Run(100);
 
         other.Lines("GET k").ShouldBe("(nil)");
+
+        bool IsFromCaller(Replica to, PeerMessage message) =>
+            to == first && message is LinkSegment { Address.IsFromCaller: true } sent && sent.Address.From == caller;
     }
 
     [Fact]
@@ -174,6 +178,4 @@ public sealed class FailoverTests : RoundSpec
         counted.Count.ShouldBeGreaterThan(80);
         int.Parse(Client.Lines("GET n"), provider: null).ShouldBeInRange(counted.Count, counted.Count + unknown);
     }
-
-    private static bool Contains(LinkSegment segment, ReadOnlySpan<byte> bytes) => segment.Bytes.Span.IndexOf(bytes) >= 0;
 }

@@ -1,4 +1,5 @@
 using KvStore.Commands.Tests.Routing;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Tests.Consensus;
@@ -6,14 +7,15 @@ namespace KvStore.Commands.Tests.Consensus;
 /// <summary>Three voters, of which n1 leads and has a term, and a client of n3 at level linearizable.</summary>
 public abstract class RoundSpec : IDisposable
 {
-    protected RoundSpec()
+    protected RoundSpec(ReplicaSettings? settings = null)
     {
+        Nodes = TestGroups.OfDefaultGroup(settings, "n1", "n2", "n3");
         Nodes.Run(2_000);
         Client = Connect("n3");
         Client.Lines("DEL nothing").ShouldBe("0");
     }
 
-    private protected TestGroups Nodes { get; } = TestGroups.OfDefaultGroup("n1", "n2", "n3");
+    private protected TestGroups Nodes { get; }
 
     private protected TestClient Client { get; }
 

@@ -257,9 +257,10 @@ public sealed class ForwardedCommandTests : IDisposable
     {
         using var nodes = new TestNodes(new ReplicaSettings { Durable = true });
         nodes.Cluster.Syncs = replica => replica == nodes.Leader.Replica;
+        nodes.Cluster.Stalled = nodes.Follower.Replica;
         nodes.Lines(nodes.Follower, "INCR n", "WAITAOF 1 2 700").ShouldBe("1 0 1");
 
-        nodes.Cluster.Syncs = static _ => true;
+        (nodes.Cluster.Syncs, nodes.Cluster.Stalled) = (static _ => true, null);
         nodes.Lines(nodes.Follower, "WAITAOF 1 2 0").ShouldBe("1 2");
     }
 

@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
@@ -21,9 +22,15 @@ internal sealed class TestGroups : IDisposable
     /// <param name="replicas">The number of nodes in each.</param>
     /// <param name="isBalanced">False to leave all slots with the first group.</param>
     /// <param name="scripts">Creates the scripts of a node.</param>
-    public TestGroups(int groups = 2, int replicas = 2, bool isBalanced = true, Func<IScripts>? scripts = null)
+    /// <param name="settings">The settings of the replicas.</param>
+    public TestGroups(
+        int groups = 2,
+        int replicas = 2,
+        bool isBalanced = true,
+        Func<IScripts>? scripts = null,
+        ReplicaSettings? settings = null)
     {
-        Cluster = new(groups, replicas);
+        Cluster = new(groups, replicas, settings);
         if (isBalanced)
             Cluster.Rebalance();
         foreach (var replica in Net.Replicas)
@@ -45,9 +52,11 @@ internal sealed class TestGroups : IDisposable
     public TestHost this[string name] => _hosts[Cluster[name]];
 
     /// <summary>Starts a cluster that has only the default group, and so sends no heartbeats.</summary>
-    public static TestGroups OfDefaultGroup(params string[] names)
+    public static TestGroups OfDefaultGroup(params string[] names) => OfDefaultGroup(settings: null, names);
+
+    public static TestGroups OfDefaultGroup(ReplicaSettings? settings, params string[] names)
     {
-        var groups = new TestGroups(groups: 0, isBalanced: false);
+        var groups = new TestGroups(groups: 0, isBalanced: false, settings: settings);
         foreach (var name in names)
         {
             var replica = groups.Cluster.Start(name, SlotMap.DefaultGroup);

@@ -164,7 +164,7 @@ internal sealed class Rounds
         foreach (var (session, _) in _draft.Ran)
         {
             if (session == culprit)
-                session.Abandon(Errors.EntryTooLong(_replica.Administration.Settings.LongestMessageBytes));
+                session.Abandon(Errors.EntryTooLong(_sequencer.MaxEntryBytes));
             else
                 session.Abandon(error: null);
         }

@@ -24,11 +24,15 @@ internal sealed class Proposer(
     Electorate electorate,
     Leadership leadership,
     Tail tail,
+    LargeEntries large,
     Voter voter,
     MutationStream stream)
 {
     /// <summary>A question that was lost, or came to a voter that was not ready, is repeated after this.</summary>
     private const long RepeatMs = 200;
+
+    /// <summary>A question with an entry is given longer, or its copies would congest a slow network.</summary>
+    private const int RepeatBytesPerMs = 16 * 1024;
 
     private Term? _term;
     private long _lastRound;
@@ -205,7 +209,9 @@ internal sealed class Proposer(
             term.Acknowledged.Clear();
         }
 
-        (term.Registry, term.RepeatAtMs) = (electorate.Registry, context.ElapsedMs + RepeatMs);
+        var sentBytes = Open?.Entry is { } entry && !large.IsLarge(entry) ? entry.Records.Length : 0;
+        term.RepeatAtMs = context.ElapsedMs + RepeatMs + (sentBytes / RepeatBytesPerMs);
+        term.Registry = electorate.Registry;
         QuorumMessage question = Open is { } round
             ? new Accept(Self, term.Registry, term.Stamp, round.Id, round.Position, round.Entry)
             : new Prepare(Self, term.Registry, term.Stamp);
@@ -214,7 +220,7 @@ internal sealed class Proposer(
             if (term.Promises?.ContainsKey(one.ReplicaId) ?? HasAcknowledged(one))
                 continue;
             if (one.Incarnation != Self)
-                context.Outbox.SendAtOnce(one.Incarnation, question);
+                large.Send(one.Incarnation, question);
             else if (question is Accept accept)
                 voter.OnAccept(accept);
             else

@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.Consistency;
 /// fsync policy: a majority that forgets with a power cut would be none.
 /// </summary>
 internal sealed class Voter(
-    ReplicaContext context, Electorate electorate, Tail tail, Origins origins, Causality causality)
+    ReplicaContext context, Electorate electorate, Tail tail, LargeEntries large, Origins origins, Causality causality)
 {
     /// <summary>Answers that wait for the disk. Beyond this the leader must ask again.</summary>
     private const int MaxUnsynced = 1024;
@@ -141,6 +141,6 @@ internal sealed class Voter(
         if (leader == Self)
             OwnAnswers.Enqueue(answer);
         else
-            context.Outbox.SendAtOnce(leader, answer);
+            large.Send(leader, answer);
     }
 }

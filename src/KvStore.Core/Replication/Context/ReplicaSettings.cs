@@ -43,7 +43,7 @@ public sealed record ReplicaSettings
     /// <summary>
     /// The most bytes of a transaction that are logged and applied as one: half of the largest log record.
     /// </summary>
-    internal int LongestAtomicBytes { get; init; } = 256 * 1024 * 1024;
+    public int LongestAtomicBytes { get; init; } = 256 * 1024 * 1024;
 
     /// <summary>Mutations kept for backfills, in bytes over all origins; <c>kv.replication.backlog</c>.</summary>
     public long BacklogBytes { get; init; } = 16L * 1024 * 1024;

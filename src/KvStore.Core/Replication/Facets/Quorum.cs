@@ -18,6 +18,7 @@ public sealed class Quorum
     private readonly MutationStream _stream;
     private readonly Origins _origins;
     private readonly ClientSessions _sessions;
+    private readonly LargeEntries _large;
     private readonly Voter _voter;
     private readonly Proposer _proposer;
 
@@ -40,8 +41,9 @@ public sealed class Quorum
         (_context, _registrations, _peers, _stream, _origins) = (context, registrations, peers, stream, origins);
         _sessions = new(context, registrations, watermark, contents, origins);
         Electorate = new(context, lifecycle, log, tail, registrations, peers);
-        _voter = new(context, Electorate, tail, origins, leadership.Causality);
-        _proposer = new(context, clock, registrations, peers, Electorate, leadership, tail, _voter, stream);
+        _large = new(context, peers, tail);
+        _voter = new(context, Electorate, tail, _large, origins, leadership.Causality);
+        _proposer = new(context, clock, registrations, peers, Electorate, leadership, tail, _large, _voter, stream);
         Sequencer = new(context, registrations, Electorate, leadership, _proposer, tail, draft, writes, stream);
     }
 
@@ -124,6 +126,7 @@ public sealed class Quorum
     internal void Check()
     {
         Electorate.Check();
+        _large.Tick();
         _voter.Tick();
         _proposer.Tick();
         Settle();
@@ -132,7 +135,7 @@ public sealed class Quorum
     /// <summary>Takes in any peer message, after the rest of the replica has.</summary>
     internal void Receive(PeerMessage message)
     {
-        switch (message)
+        switch (message is QuorumMessage sent ? _large.Receive(sent) : null)
         {
             case Prepare question:
                 _voter.OnPrepare(question);

@@ -62,9 +62,12 @@ public sealed class Sequencer
     /// <summary>True once the draft should take no further command.</summary>
     public bool IsFull => _draft.IsOpen && _draft.SizeBytes >= _context.Settings.MessageBytes / 2;
 
-    /// <summary>How many more bytes of mutations and receipts fit into the entry; negative if too many are.</summary>
-    public int RoomBytes =>
-        _context.Settings.LongestMessageBytes - _draft.SizeBytes - EntryRecord.MaxSize(keyLength: 0, valueLength: 0);
+    /// <summary>The most bytes of an entry.</summary>
+    public int MaxEntryBytes => _context.Settings.LongestAtomicBytes;
+
+    /// <summary>The room for receipts, which must fit into one message; negative if the draft is too large.</summary>
+    public int RoomBytes => Math.Min(_context.Settings.LongestMessageBytes, MaxEntryBytes - _draft.SizeBytes)
+        - EntryRecord.MaxSize(keyLength: 0, valueLength: 0);
 
     /// <summary>True once the draft has written.</summary>
     public bool HasWritten => _draft.SizeBytes > 0;

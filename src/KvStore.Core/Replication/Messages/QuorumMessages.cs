@@ -6,7 +6,11 @@ namespace KvStore.Core.Replication.Messages;
 /// <param name="Replica">The sender.</param>
 /// <param name="Registry">The hash of the registry that it knows. A replica that knows another ignores it.</param>
 /// <param name="Term">The leader's term.</param>
-public abstract record QuorumMessage(IncarnationId Replica, ulong Registry, VersionStamp Term) : PeerMessage;
+public abstract record QuorumMessage(IncarnationId Replica, ulong Registry, VersionStamp Term) : PeerMessage
+{
+    /// <summary>The entry of an <see cref="Accept"/> or <see cref="Promise"/>, if it is too large to be sent.</summary>
+    public EntryName? Omitted { get; init; }
+}
 
 /// <summary>
 /// Asks a voter to accept nothing of a lower term. With no term, a replica that installs an epoch asks for the tail.
@@ -42,6 +46,17 @@ public sealed record Accepted(IncarnationId Replica, ulong Registry, VersionStam
 /// <summary>Tells a leader that the voter has promised a higher term, which the message names.</summary>
 public sealed record Outbid(IncarnationId Replica, ulong Registry, VersionStamp Term)
     : QuorumMessage(Replica, Registry, Term);
+
+/// <summary>Asks for the part of an omitted entry of a term that begins at number <paramref name="From"/>.</summary>
+public sealed record TailRequest(IncarnationId Replica, ulong Registry, VersionStamp Term, long From)
+    : QuorumMessage(Replica, Registry, Term);
+
+/// <summary>Answers a <see cref="TailRequest"/>, as long as that entry is the sender's tail.</summary>
+public sealed record TailPart(IncarnationId Replica, ulong Registry, VersionStamp Term, MutationsPart Part)
+    : QuorumMessage(Replica, Registry, Term);
+
+/// <summary>Identifies an entry by the number of its first mutation and the term in which it was proposed.</summary>
+public readonly record struct EntryName(long Number, VersionStamp Term);
 
 /// <summary>An entry, and the term in which it was proposed.</summary>
 public sealed record Proposal(VersionStamp Term, Mutations Entry);

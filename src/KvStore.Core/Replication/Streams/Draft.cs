@@ -34,6 +34,9 @@ internal sealed class Draft(ReplicaContext context, Contents contents)
     /// <summary>Whether <see cref="RollBack"/> would undo anything.</summary>
     public bool HasUncommitted => _savepoint is { } savepoint && savepoint.Last != _mutations.Last;
 
+    // Such a draft cannot be proposed, so its further mutations are not kept.
+    private bool IsOverfull => SizeBytes > context.Settings.LongestAtomicBytes;
+
     public void Begin(IncarnationId origin, bool hasRoom)
     {
         if (origin != Origin)
@@ -45,13 +48,15 @@ internal sealed class Draft(ReplicaContext context, Contents contents)
 
     public void Add(in EntryRecord record)
     {
+        if (IsOverfull)
+            return;
         _mutations.Add(record);
         if (_savepoint is not { } savepoint || SizeBytes <= _compactAtBytes)
             return;
 
         // Each change of a large string queues all of it. Doubling the threshold keeps the work linear.
         _mutations.DiscardOverwritten(savepoint, contents.Keyspace);
-        _compactAtBytes = Math.Max(_compactAtBytes, 2L * SizeBytes);
+        _compactAtBytes = Math.Min(Math.Max(_compactAtBytes, 2L * SizeBytes), context.Settings.LongestAtomicBytes);
     }
 
     /// <summary>Begins a transaction within the draft.</summary>
@@ -60,7 +65,7 @@ internal sealed class Draft(ReplicaContext context, Contents contents)
     /// <summary>Keeps the writes of that transaction.</summary>
     public void Release()
     {
-        if (_savepoint is { } savepoint && SizeBytes > context.Settings.LongestMessageBytes / 2)
+        if (_savepoint is { } savepoint && SizeBytes > context.Settings.LongestMessageBytes / 2 && !IsOverfull)
             _mutations.DiscardOverwritten(savepoint, contents.Keyspace);
         _savepoint = null;
     }

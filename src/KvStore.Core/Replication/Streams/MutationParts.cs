@@ -14,12 +14,13 @@ internal sealed class MutationParts(ReplicaContext context)
         whole.Records.Length <= context.Settings.LongestMessageBytes || whole.Count == 1;
 
     /// <summary>The messages that carry these mutations.</summary>
-    public IEnumerable<PeerMessage> Split(Mutations whole)
+    public IEnumerable<PeerMessage> Split(Mutations whole) =>
+        IsOneMessage(whole) ? [whole] : Cut(whole, context.Settings.LongestMessageBytes);
+
+    /// <summary>Cuts mutations into parts of at most a size, unless one record exceeds it.</summary>
+    public static List<MutationsPart> Cut(Mutations whole, int longest)
     {
-        var longest = context.Settings.LongestMessageBytes;
-        if (IsOneMessage(whole))
-            return [whole];
-        var parts = new List<PeerMessage>();
+        var parts = new List<MutationsPart>();
         var rest = whole.Records.Span;
         var (first, start) = (whole.First, 0);
         for (var number = whole.First; number <= whole.Last; number++)
@@ -51,7 +52,7 @@ internal sealed class MutationParts(ReplicaContext context)
         if (part.Last < arrival.Last)
             return null;
         _arriving.Remove(part.Origin);
-        return new Mutations(part.Origin, arrival.First, arrival.Records.Count, arrival.Records.Take());
+        return part with { First = arrival.First, Count = arrival.Records.Count, Records = arrival.Records.Take() };
     }
 
     /// <summary>Discards the parts whose next one is overdue.</summary>

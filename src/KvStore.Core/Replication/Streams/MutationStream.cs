@@ -131,7 +131,8 @@ internal sealed partial class MutationStream(
         context.Counters.Published += entry.Count - 1;
         context.Counters.MessagesPublished++;
         // A majority has it on disk, so it need not wait for this replica's log.
-        context.Outbox.PublishAtOnce(entry);
+        foreach (var part in _parts.Split(entry))
+            context.Outbox.PublishAtOnce(part);
     }
 
     /// <summary>Time has passed.</summary>

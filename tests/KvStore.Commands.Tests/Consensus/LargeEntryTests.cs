@@ -1,0 +1,74 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Commands.Tests.Consensus;
+
+/// <summary>Rounds whose writes exceed a message between nodes. Each copy of the key takes one.</summary>
+public sealed class LargeEntryTests : RoundSpec
+{
+    private static readonly string[] FourCopies = ["MULTI", "COPY a b", "COPY a c", "COPY a d", "COPY a e", "EXEC"];
+
+    public LargeEntryTests()
+        : base(new ReplicaSettings { MessageBytes = 4_000, LongestMessageBytes = 15_000, LongestAtomicBytes = 55_000 })
+    {
+        Client.Lines("SETRANGE a 9999 x");
+    }
+
+    [Fact]
+    public void A_large_entry_is_committed_in_messages_that_fit()
+    {
+        var longest = 0;
+        Nodes.Net.Loses = (_, _, message) =>
+        {
+            var entry = message as Mutations ?? (message as Accept)?.Entry ?? (message as TailPart)?.Part.Part;
+            longest = Math.Max(longest, entry?.Records.Length ?? 0);
+            return message is BackfillRequest;
+        };
+
+        Client.Lines(FourCopies).ShouldEndWith("1 1 1 1");
+        Nodes.Run(100);
+
+        longest.ShouldBeInRange(10_000, 15_000);
+        OnEachNode("EXISTS b c d e").ShouldBe(["4", "4", "4"]);
+    }
+
+    [Fact]
+    public void A_lost_part_is_requested_again()
+    {
+        var parts = 0;
+        Nodes.Net.Loses = (_, _, message) => message is TailPart && ++parts is 3 or 4;
+
+        Client.Lines(FourCopies).ShouldEndWith("1 1 1 1");
+        parts.ShouldBeGreaterThan(4);
+    }
+
+    [Fact]
+    public void A_new_leader_fetches_a_large_entry_that_only_another_voter_has()
+    {
+        var successor = Nodes["n2"].Replica.Incarnation;
+        Nodes.Net.Loses = (_, to, message) => message is Accepted || (message is Accept && to == successor);
+        var own = Connect("n1");
+        own.Begin(FourCopies);
+        Nodes.RunUntil(() => Nodes["n3"].Replica.Quorum.Sequencer.HasTail);
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Heal();
+
+        Client.Lines("EXISTS b c d e").ShouldBe("4");
+        Nodes["n2"].Replica.Leadership.IsLeading.ShouldBeTrue();
+    }
+
+    [Fact]
+    public void Writes_that_exceed_an_entry_are_refused_whole_and_the_rest_of_their_round_is_repeated()
+    {
+        var (small, large) = (Connect("n3"), Connect("n3"));
+        ProposeOnly(Client, "SET other 1");
+        small.Begin("INCR n");
+        large.Begin([.. FourCopies[..^1], "COPY a f", "COPY a g", "COPY a h", "EXEC"]);
+        Nodes.Run(100);
+        Heal();
+
+        large.AwaitLines().ShouldContain("ERR the writes exceed 55000 bytes");
+        small.AwaitLines().ShouldBe("1");
+        large.Lines("EXISTS b c d e f g h", "GET n").ShouldBe("0 1");
+    }
+}
