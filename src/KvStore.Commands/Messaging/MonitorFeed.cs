@@ -60,7 +60,7 @@ public sealed class MonitorFeed : ICommandObserver
     private void Tell(ref readonly CommandContext context)
     {
         // This node's own part of a split command, which is shown as a whole.
-        if (context.Session.Remote is { IsLocal: true })
+        if (context.Session.Remote is { IsLocal: true, IsInRounds: false })
             return;
         var now = context.Server.NowMicroseconds;
         var client = _scripts > 0 ? "lua" : context.Session.Address;

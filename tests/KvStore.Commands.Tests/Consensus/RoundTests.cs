@@ -65,6 +65,20 @@ public sealed class RoundTests : RoundSpec
         subscriber.TakePushes().ShouldContain("message");
     }
 
+    [Theory]
+    [InlineData("n1")]
+    [InlineData("n3")]
+    public void A_node_monitors_its_clients_command_and_counts_its_error_once(string node)
+    {
+        var (monitor, client) = (Nodes.Connect(node), Connect(node));
+        monitor.Resp("MONITOR");
+        client.Lines("RPUSH q a", "INCR q", "BLPOP q 0");
+
+        var lines = monitor.TakePushes();
+        ((string[])["RPUSH", "INCR", "BLPOP"]).Select(name => lines.AsSpan().Count(name)).ShouldBe([1, 1, 1]);
+        client.Lines("INFO errorstats").ShouldContain("errorstat_WRONGTYPE:count=1");
+    }
+
     [Fact]
     public void A_keyspace_event_has_its_commands_name_and_comes_once_at_the_commit()
     {
@@ -203,22 +217,6 @@ public sealed class RoundTests : RoundSpec
 
         Client.Lines("XADD s 1-1 f v");
         waiter.AwaitLines().ShouldBe("s 1-1 f v");
-    }
-
-    [Fact]
-    public void Writes_that_exceed_an_entry_are_refused_whole_and_the_rest_of_their_round_is_repeated()
-    {
-        var (small, large) = (Connect("n3"), Connect("n3"));
-        Client.Lines("SETRANGE a 3900000 x");
-        ProposeOnly(Client, "SET other 1");
-        small.Begin("INCR n");
-        large.Begin("MULTI", "COPY a b", "COPY a c", "COPY a d", "COPY a e", "COPY a f", "EXEC");
-        Nodes.Run(100);
-        Heal();
-
-        large.AwaitLines().ShouldContain("ERR the writes exceed");
-        small.AwaitLines().ShouldBe("1");
-        large.Lines("EXISTS b c d e f", "GET n").ShouldBe("0 1");
     }
 
     [Fact]

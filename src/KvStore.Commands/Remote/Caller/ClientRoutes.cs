@@ -22,7 +22,7 @@ internal sealed class ClientRoutes(
     private const int RetainedReplies = 256;
 
     // By the command's place in the batch.
-    private ReadOnlyMemory<byte>[] _replies = [];
+    private (ReadOnlyMemory<byte> Bytes, bool RanHere)[] _replies = [];
     private Dictionary<string, ForwardedWrites>? _writes;
     private int _stored;
     private int _inFlight;
@@ -74,20 +74,24 @@ internal sealed class ClientRoutes(
     public bool IsWoken => true;
 
     /// <summary>Whether another node has already answered a command of the batch.</summary>
-    public bool HasAnswered(int command) => command < _replies.Length && !_replies[command].IsEmpty;
+    public bool HasAnswered(int command) => command < _replies.Length && !_replies[command].Bytes.IsEmpty;
 
-    public void Store(int command, ReadOnlyMemory<byte> reply)
+    /// <summary>Keeps a reply until its turn.</summary>
+    /// <param name="command">The command's place in the batch.</param>
+    /// <param name="reply">The reply.</param>
+    /// <param name="ranHere">True if a round of this node ran it, which has also counted and observed it.</param>
+    public void Store(int command, ReadOnlyMemory<byte> reply, bool ranHere = false)
     {
         if (HasAnswered(command))
             throw new CorruptStateException("A command was answered twice by other nodes.");
         if (command >= _replies.Length)
             Array.Resize(ref _replies, Math.Max(2 * _replies.Length, command + 1));
-        (_replies[command], _stored, StoredBytes) = (reply, _stored + 1, StoredBytes + reply.Length);
+        (_replies[command], _stored, StoredBytes) = ((reply, ranHere), _stored + 1, StoredBytes + reply.Length);
     }
 
-    public bool TryTake(int command, out ReadOnlyMemory<byte> reply)
+    public bool TryTake(int command, out ReadOnlyMemory<byte> reply, out bool ranHere)
     {
-        reply = command < _replies.Length ? _replies[command] : default;
+        (reply, ranHere) = command < _replies.Length ? _replies[command] : default;
         if (reply.IsEmpty)
             return false;
         (_replies[command], StoredBytes) = (default, StoredBytes - reply.Length);

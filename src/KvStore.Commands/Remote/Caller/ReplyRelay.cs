@@ -63,8 +63,8 @@ internal sealed class ReplyRelay(
         foreach (var handle in client.Asked)
             StoreReplies(batch, handle);
         client.ClearAsked();
-        if (client.TryTake(batch.Next - 1, out var reply))
-            return Relay(reply, client, ref context);
+        if (client.TryTake(batch.Next - 1, out var reply, out var ranHere))
+            return Relay(reply, ranHere, client, ref context);
         return first is null or { IsBarrier: true, Outcome: RunOutcome.Ran }
             || (session.Waiting is BlockedClient waiter && blocked.EndOf(waiter) != WaitEnd.None)
             ? null
@@ -79,13 +79,15 @@ internal sealed class ReplyRelay(
         else if (handle is { Target: Target.Round, Replies.Count: > 0, Client.IsInBlockingCommand: false })
             statistics.CountAtLevel(handle.Level, handle.SentAt, handle.Replies.Count);
 
+        var ranHere = handle.IsInOwnRound && handle.Outcome != RunOutcome.Failed;
+
         // After a lost link, a read before a write fails too: if it were sent again, it could see that write. After an
         // overdue request, each later command for the leader would wait as long again.
         for (var i = 0; i < items.Count; i++)
         {
             var at = items[i];
             if (i < replies.Count || handle.Outcome == RunOutcome.Failed)
-                client.Store(at, replies[Math.Min(i, replies.Count - 1)]);
+                client.Store(at, replies[Math.Min(i, replies.Count - 1)], ranHere);
             else if (handle.Outcome == RunOutcome.Lost && i < handle.Unrepeatable)
                 client.Store(at, UnknownOutcome(handle));
             else if (handle.Outcome == RunOutcome.Overdue && at >= batch.Next && NeedsLeader(batch, at, handle))
@@ -108,7 +110,7 @@ internal sealed class ReplyRelay(
             statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, Math.Max(handle.Replies.Count, 1));
     }
 
-    private Verdict Relay(ReadOnlyMemory<byte> reply, ClientRoutes client, ref CommandContext context)
+    private Verdict Relay(ReadOnlyMemory<byte> reply, bool ranHere, ClientRoutes client, ref CommandContext context)
     {
         var (spec, session) = (context.Spec, context.Session);
         session.Bounces = default;
@@ -117,7 +119,7 @@ internal sealed class ReplyRelay(
         if (IsSlotMoving(reply))
             return Verdict.Refuse(Errors.SlotMoving, spec.Role);
         if (spec.Role == TransactionRole.Executes)
-            RelayTransaction(reply, client.IsLastInGroup, ref context);
+            RelayTransaction(reply, client.IsLastInGroup, ranHere, ref context);
         else
             context.Reply.Relay(reply.Span);
         if (spec.Has(CommandFlags.Watches) && !RespValues.IsError(reply))
@@ -132,7 +134,9 @@ internal sealed class ReplyRelay(
             (session.Watch ??= new Watch()).IsBroken = true;
         }
 
-        if (!spec.Has(CommandFlags.Blocking))
+        if (ranHere)
+            context.Reply.ForgetError();
+        else if (!spec.Has(CommandFlags.Blocking))
             executor.NoteRelayed(spec, context.Arguments, session, context.Reply);
         if (context.Reply.HasError)
             statistics.CountError(context.Reply);
@@ -140,7 +144,7 @@ internal sealed class ReplyRelay(
     }
 
     // Also runs the commands that concern this node.
-    private void RelayTransaction(ReadOnlyMemory<byte> replies, bool isPeer, ref CommandContext context)
+    private void RelayTransaction(ReadOnlyMemory<byte> replies, bool isPeer, bool ranHere, ref CommandContext context)
     {
         var (session, reply, transaction) = (context.Session, context.Reply, context.Session.Transaction!);
         context.Connections.Discard(session);
@@ -170,7 +174,8 @@ internal sealed class ReplyRelay(
             }
 
             executor.RelayNested(remote.Span, ref context);
-            executor.NoteRelayed(spec, arguments, session, reply);
+            if (!ranHere)
+                executor.NoteRelayed(spec, arguments, session, reply);
         }
 
         context.Select(session.Database);

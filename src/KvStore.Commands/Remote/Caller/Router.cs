@@ -154,16 +154,16 @@ internal sealed class Router(
         else
             writer.Add(spec, context.Arguments);
         writer.End();
-        context.Suspend(spec.Has(CommandFlags.Blocking) ? Block(client, in context) : client);
+        context.Suspend(spec.Has(CommandFlags.Blocking) ? Block(handle, in context) : client);
         return Verdict.Wait;
     }
 
-    private BlockedClient Block(ClientRoutes client, ref readonly CommandContext context)
+    private BlockedClient Block(SessionHandle handle, ref readonly CommandContext context)
     {
         // Monitors see it when it arrives, since it may never be served.
-        if (context.Session.Waiting is not BlockedClient)
+        if (context.Session.Waiting is not BlockedClient && !handle.IsInOwnRound)
             context.Executor.NoteRelayed(context.Spec, context.Arguments, context.Session, context.Reply);
-        return blocked.WaitElsewhere(context.Session, () => client.Cancel(Cancellation.Withdrawn));
+        return blocked.WaitElsewhere(context.Session, () => handle.Client.Cancel(Cancellation.Withdrawn));
     }
 
     // Another barrier fetches the writes that are missing before those that came out of order.

@@ -97,4 +97,7 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
 
     /// <summary>The replies, one for each command that ran.</summary>
     public List<ReadOnlyMemory<byte>> Replies { get; } = [];
+
+    /// <summary>True if its requests run in this node's own rounds.</summary>
+    public bool IsInOwnRound => Target == Target.Round && Link.Link.IsLocal;
 }
