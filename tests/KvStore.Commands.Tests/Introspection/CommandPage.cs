@@ -129,9 +129,6 @@ internal static class CommandPage
             + "concurrently, the later version wins everywhere.",
             "At `leader`, their default, they run on the elected leader, as do transactions and scripts that write. "
             + "They are then atomic across a healthy cluster. At `linearizable` they are atomic despite failures.",
-            "At `quorum` and `all`, SET refuses the options that read the old value, such as NX.",
-            "At `linearizable`, a transaction (EXEC) or script may use only one key, which must be a string, and the "
-            + "expiry of a hash cannot be changed.",
             "Above `leader`, EXPIRE and PERSIST write a string again. Otherwise they write only the expiry.");
     }
 

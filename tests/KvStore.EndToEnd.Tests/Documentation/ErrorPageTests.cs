@@ -14,8 +14,8 @@ public sealed partial class ErrorPageTests
         ("CLUSTERDOWN", "No node of the key's group is serving. The command did not run.", NotApplied + ", later"),
         ("CROSSSLOT", "The keys are on several groups, and those of the command, transaction or script are not in "
             + "one slot. See [hash tags](../guide/sharding.md#hash-tags).", Permanent),
-        ("ERR", "Any other error: bad syntax or arguments, an unknown command, an exceeded limit, a command that the "
-            + "consistency level does not support, or a failed script.",
+        ("ERR", "Any other error: bad syntax or arguments, an unknown command, an exceeded limit, "
+            + "or a failed script.",
             "Not in general; see [below](#errors-after-a-write)"),
         ("EXECABORT", "EXEC discarded the transaction, because one of its commands or EXEC itself was refused. None "
             + "of its writes was applied. The message gives any reason that arose at EXEC.", "Yes, from MULTI on"),
@@ -35,17 +35,16 @@ public sealed partial class ErrorPageTests
             NotApplied + ", later or on another node"),
         ("NOPERM", "The user may not use this command, key or channel.", Permanent),
         ("NOPROTO", "HELLO asked for a protocol version other than 2 or 3.", Permanent),
-        ("NOQUORUM", "Too few voters answered within `kv.consistency.timeout`, or at level `linearizable` other nodes "
-            + "kept the key busy for that long. The command did not run.", NotApplied + ", later or on another node"),
+        ("NOQUORUM", "Above level `leader`, no leader had enough voters within `kv.consistency.timeout`. "
+            + "The command did not run.", NotApplied + ", later or on another node"),
         ("NOSCRIPT", "This node has no script with that SHA-1.", NotApplied + ", with EVAL or after SCRIPT LOAD"),
         ("NOTBUSY", "SCRIPT KILL or FUNCTION KILL found no running script.", "Yes, but the reply is always the same"),
         ("OOM", "The data has reached `kv.limits.memory`, and the command could make it grow.",
             NotApplied + ", once memory is free"),
         ("SESSIONLOST", "SESSION: a write that the token covers was lost with the node that accepted it.",
             "Yes, but the write is gone: continue without the token"),
-        ("TIMEOUT", "At level `leader`: the leader failed or did not answer, so the command may or may not have run; "
-            + "the connection stays open. At higher levels: the command ran, but too few voters acknowledged it in "
-            + "time; a write may or may not survive, and the connection closes. "
+        ("TIMEOUT", "At level `leader`: the leader failed or did not answer, so the command may or may not have run. "
+            + "At higher levels: too few voters were reachable to learn whether the write was committed. "
             + "With groups: the node that ran the command was lost, or a split write was applied in part. "
             + "From SESSION: this node has not yet received all that the token covers.",
             "**Only reads, SESSION and idempotent writes**"),
