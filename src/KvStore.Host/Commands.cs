@@ -62,13 +62,19 @@ internal static class Commands
             Description = "The first node's web port; the others count up. 0 picks free ports.",
             DefaultValueFactory = static _ => 8080,
         };
+        var consistency = new Option<string?>("--consistency")
+        {
+            Description = "The default level of all commands (kv.consistency.level): one, leader, quorum, all or "
+                + "linearizable.",
+            HelpName = "LEVEL",
+        };
         var set = SetOption();
         var verbose = new Option<bool>("--verbose") { Description = "Also prints the nodes' logs to the console." };
         var command = new Command(
             "local",
             "Starts a cluster of node processes on this machine, and stops them all on Ctrl-C.")
         {
-            nodes, groups, gateway, remoting, web, set, verbose,
+            nodes, groups, gateway, remoting, web, consistency, set, verbose,
         };
         command.SetAction((parsed, cancellation) => LocalCluster.RunAsync(
             new LocalArguments(
@@ -76,7 +82,12 @@ internal static class Commands
                 parsed.GetValue(gateway),
                 parsed.GetValue(remoting),
                 parsed.GetValue(set) ?? [],
-                parsed.GetValue(verbose)) { WebPort = parsed.GetValue(web), Groups = parsed.GetValue(groups) }));
+                parsed.GetValue(verbose))
+            {
+                WebPort = parsed.GetValue(web),
+                Groups = parsed.GetValue(groups),
+                Consistency = parsed.GetValue(consistency),
+            }));
         return command;
     }
 

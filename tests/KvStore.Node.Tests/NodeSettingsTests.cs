@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Node.Tests;
@@ -21,6 +22,7 @@ public sealed class NodeSettingsTests
     [InlineData("kv.limits.value = 16m", "maximum-frame-size")]
     [InlineData("kv.limits.subscriber = 1k", "kv.limits.subscriber")]
     [InlineData("kv.consistency.write = two", "kv.consistency.write is 'two'; it may be one, leader, quorum, all")]
+    [InlineData("kv.consistency.level = safe", "kv.consistency.level is 'safe'; it may be one, leader, quorum, all")]
     [InlineData("kv.consistency.voters = 0", "kv.consistency.voters")]
     [InlineData("kv.notify-keyspace-events = KEq", "kv.notify-keyspace-events: Invalid event class character")]
     [InlineData("kv.gateway.host = 0.0.0.0", "kv.protected-mode = off")]
@@ -42,6 +44,15 @@ public sealed class NodeSettingsTests
     [InlineData("kv.gateway.host = 127.0.0.2")]
     public void Others_are_listened_to_where_not_anybody_gets_in_or_that_is_wanted(string setting) =>
         NodeSettings.From(NodeFixture.Configuration(setting)).Gateway.ShouldNotBeNull();
+
+    [Theory]
+    [InlineData("level = linearizable", ConsistencyLevel.Linearizable, ConsistencyLevel.Linearizable)]
+    [InlineData("level = linearizable, read = one, write = all", ConsistencyLevel.Linearizable, ConsistencyLevel.All)]
+    [InlineData("read = quorum", ConsistencyLevel.Quorum, ConsistencyLevel.One)]
+    public void Reads_and_writes_default_to_the_higher_of_their_own_level_and_the_common_one(
+        string settings, ConsistencyLevel read, ConsistencyLevel write) =>
+        NodeSettings.From(NodeFixture.Configuration($"kv.consistency {{ {settings} }}")).Gateway!.Levels
+            .ShouldBe(new(read, write, ConsistencyLevel.Leader));
 
     [Fact]
     public void Memory_may_be_limited_to_more_than_an_int_can_tell_and_the_store_may_be_a_cache()

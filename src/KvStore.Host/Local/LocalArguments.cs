@@ -20,6 +20,17 @@ internal sealed record LocalArguments(
     /// <summary>The number of groups.</summary>
     public int Groups { get; init; } = 1;
 
+    /// <summary>The name of the default consistency level; null leaves it to the settings.</summary>
+    public string? Consistency { get; init; }
+
+    /// <summary>The settings that the flags stand for, then <see cref="Set"/>, which overrides them.</summary>
+    public IReadOnlyList<string> Overrides =>
+    [
+        .. Groups > 1 ? ["kv.rebalance.auto=on"] : Array.Empty<string>(),
+        .. Consistency is { } level ? [$"kv.consistency.level={level}"] : Array.Empty<string>(),
+        .. Set,
+    ];
+
     /// <summary>Why these counts make no cluster; null if they do.</summary>
     public string? Refusal =>
         Nodes is < 1 or > MaxNodes ? $"{Nodes} nodes; use 1 to {MaxNodes}."

@@ -23,7 +23,7 @@ internal static class LocalCluster
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => Stop(signal, stop));
         try
         {
-            var set = arguments.Groups > 1 ? ["kv.rebalance.auto=on", .. arguments.Set] : arguments.Set;
+            var set = arguments.Overrides;
             var folder = LocalFolder.Choose(
                 ref set, Environment.GetEnvironmentVariables(), Environment.CurrentDirectory, out var note);
             var groups = new LocalGroups(arguments, SettingsOf(set));

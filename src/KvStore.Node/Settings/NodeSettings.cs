@@ -178,8 +178,8 @@ public sealed record NodeSettings
             Milliseconds(config, "kv.limits.subscriber-soft-time", 1000) / 1000),
         InputBytes = InputLimit(config, limits),
         Levels = new ConsistencyLevels(
-            Level(config, "kv.consistency.read"),
-            Level(config, "kv.consistency.write"),
+            DefaultLevel(config, "kv.consistency.read"),
+            DefaultLevel(config, "kv.consistency.write"),
             Level(config, "kv.consistency.conditional")),
     };
 
@@ -224,6 +224,11 @@ public sealed record NodeSettings
             : throw new NodeSettingsException(
                 $"kv.limits.memory is {limit}; it must be 0 (no limit) or at least {LeastMemoryBytes}.");
     }
+
+    // The higher one applies, so that a "read = one" left in a file does not defeat kv.consistency.level.
+    private static ConsistencyLevel DefaultLevel(Config config, string path) =>
+        ((ConsistencyLevel[])[Level(config, "kv.consistency.level"), Level(config, path)])
+            .MaxBy(static level => (level == ConsistencyLevel.All, level));
 
     private static ConsistencyLevel Level(Config config, string path) =>
         LevelNames.Find(Text(config, path)) ?? throw new NodeSettingsException(

@@ -24,8 +24,6 @@ public sealed partial class SettingPageTests
         ["kv.limits.reply"] = "The maximum size of one reply.",
         ["kv.limits.subscriber-soft-time"] = "How long a subscriber may stay above `subscriber-soft`.",
         ["kv.log.fsync-interval"] = "The time between two syncs of the log with `fsync = interval`.",
-        ["kv.consistency.read"] = "The default consistency level of reads.",
-        ["kv.consistency.write"] = "The default consistency level of writes.",
         ["kv.cluster.secret-file"] = "A file that contains only the cluster secret.",
         ["akka.remote.dot-netty.tcp.port"] = "The port on which the other nodes reach this one.",
     };
