@@ -17,7 +17,8 @@ import time
 from network import Network, is_permitted
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
-HOST = os.path.join(ROOT, "src/KvStore.Host/bin/Release/net10.0/KvStore.Host")
+NODE_FOLDER = os.environ.get("KV_NODE_FOLDER", os.path.join(ROOT, "src/KvStore.Host/bin/Release/net10.0"))
+HOST = os.path.join(NODE_FOLDER, "KvStore.Host")
 CHECK = ["dotnet", os.path.join(ROOT, "sim/KvStore.Simulator/bin/Release/net10.0/kv-sim.dll"), "check"]
 
 # Sets the clock of one process, and not the machine's.
@@ -32,19 +33,20 @@ START_SECONDS = 60
 
 
 class Node:
-    def __init__(self, network, number, nodes, work):
+    def __init__(self, network, number, nodes, work, more=(), fakes_time=True):
+        self.number = number
         self.name = f"n{number}"
         seeds = [word for i in range(1, nodes + 1) for word in ("--seed", f"{network.address(i)}:4053")]
         settings = (f'kv.data-folder="{work}"', f'akka.remote.dot-netty.tcp.hostname="{network.address(number)}"',
                     'kv.gateway.host="0.0.0.0"', "kv.protected-mode=off", "kv.web.enabled=off",
-                    f"kv.consistency.voters={nodes}", "akka.cluster.split-brain-resolver.stable-after=8s")
+                    f"kv.consistency.voters={nodes}", "akka.cluster.split-brain-resolver.stable-after=8s", *more)
         self.command = ["ip", "netns", "exec", network.names[number], HOST, "node", "--name", self.name, *seeds,
                         *(word for setting in settings for word in ("--set", setting))]
         self.log = os.path.join(work, self.name + ".log")
         self.clock = os.path.join(work, self.name + ".clock")
         self.process = None
         self.environment = dict(os.environ)
-        if FAKETIME:
+        if FAKETIME and fakes_time:
             self.environment |= {"LD_PRELOAD": FAKETIME[0], "FAKETIME_TIMESTAMP_FILE": self.clock,
                                  "FAKETIME_CACHE_DURATION": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
             # Otherwise libfaketime ends every timed wait on the monotonic clock at once, and the node's threads spin.

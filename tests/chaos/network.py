@@ -54,12 +54,15 @@ class Network:
 
     def cut(self, some, others):
         """Loses all that goes between two groups; no host is told."""
-        for one in some:
-            for other in others:
-                for rule in (f"from {self.address(one)} to {self.address(other)}",
-                             f"from {self.address(other)} to {self.address(one)}"):
-                    ip(f"-n {self.router} rule add {rule} priority 10 blackhole")
-                    self.rules.append(rule)
+        self.cut_one_way(some, others)
+        self.cut_one_way(others, some)
+
+    def cut_one_way(self, senders, receivers):
+        for sender in senders:
+            for receiver in receivers:
+                rule = f"from {self.address(sender)} to {self.address(receiver)}"
+                ip(f"-n {self.router} rule add {rule} priority 10 blackhole")
+                self.rules.append(rule)
 
     def heal(self):
         while self.rules:

@@ -23,6 +23,7 @@ if (role === "work") {
       await queue.add("run", { job });
       record("acknowledged", job);
       left--;
+      if (process.env.JOB_INTERVAL_MS) await pause(Number(process.env.JOB_INTERVAL_MS));
     } catch (error) {
       log(error);
       record("failed", job);

@@ -1,8 +1,10 @@
 """Records jobs in files of the current folder, so that the count does not depend on the store under test."""
+import os
 import sys
 import time
 
 RETRY_PAUSE_SECONDS = 0.2
+JOB_INTERVAL_SECONDS = int(os.environ.get("JOB_INTERVAL_MS", 0)) / 1000
 
 
 def record(file, job):
@@ -26,3 +28,4 @@ def produce(enqueue, prefix, count):
         else:
             record("acknowledged", job)
             count -= 1
+            time.sleep(JOB_INTERVAL_SECONDS)
