@@ -131,6 +131,20 @@ public sealed class ConsistencyTests : NodeSpec
     }
 
     [Fact]
+    public async Task A_session_goes_on_when_tombstones_are_collected_beyond_the_last_committed_entry()
+    {
+        await using var one = await StartNodeAsync("kv.consistency.voters = 2\nkv.node.name = n1");
+        await using var other = await StartNodeAsync("kv.consistency.voters = 2\nkv.node.name = n2", join: one);
+        await AwaitReplyAsync(one, "CONSISTENCY linearizable\nSET k committed\n", "OK\nOK\n");
+        (await one.TalkAsync("SET gone 1\nDEL gone\n")).ShouldBe("OK\n1\n");
+        await AwaitReplyContainingAsync(one, "INFO replication\n", "tombstones_collected:1");
+
+        var token = (await one.TalkAsync("SESSION\n")).Trim();
+
+        (await other.TalkAsync($"SESSION {token}\nGET k\n")).ShouldBe("OK\ncommitted\n");
+    }
+
+    [Fact]
     public async Task A_node_alone_is_no_majority_of_three_and_says_so()
     {
         await using var node = await StartNodeAsync("kv.consistency { voters = 3, timeout = 1s }");

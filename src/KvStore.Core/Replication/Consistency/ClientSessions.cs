@@ -23,7 +23,9 @@ internal sealed class ClientSessions(
             var beyond = Math.Max(progress.SeenBeyond, progress.Beyond.Count > 0 ? progress.Beyond[^1].Clock : 0);
             if (flush.Incarnation == origin && flush.Clock > progress.Clock)
                 beyond = Math.Max(beyond, flush.Clock);
-            if (progress.Applied > watermark.Collected[origin].Number || beyond > 0)
+            // The watermark does not stand for the commit origin, whose clock stops between entries.
+            var implied = origin == registrations.CommitOrigin ? 0 : watermark.Collected[origin].Number;
+            if (progress.Applied > implied || beyond > 0)
                 seen.Add(new SeenOrigin(origin, progress.Applied, beyond));
         }
         return new SessionToken(registrations.Registry.Generation, watermark.Clock, seen);
@@ -54,11 +56,12 @@ internal sealed class ClientSessions(
         return standing;
     }
 
-    /// <summary>The clock up to which this replica has heard of every origin that there is, or was.</summary>
+    /// <summary>The clock up to which this replica has heard of every replica that there is, or was.</summary>
     private ulong HeardUpTo()
     {
         var mine = origins.Vector();
-        var least = mine.Min(static origin => origin.Value.Clock);
+        var least = mine.Where(origin => origin.Key != registrations.CommitOrigin)
+            .Min(static origin => origin.Value.Clock);
         foreach (var replica in registrations.Registry.Current)
             least = Math.Min(least, mine[replica.Incarnation].Clock);
         return least;
