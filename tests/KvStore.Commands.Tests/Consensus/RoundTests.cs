@@ -152,6 +152,20 @@ public sealed class RoundTests : RoundSpec
     }
 
     [Fact]
+    public void A_write_at_level_all_is_answered_once_every_voter_shows_it()
+    {
+        var (everywhere, slow) = (Connect("n1", "all"), Nodes["n2"].Replica.Incarnation);
+        Nodes.Net.Loses = (_, to, message) => to == slow && message is Mutations or DigestReply;
+        everywhere.Begin("INCR n");
+        Nodes.Run(500);
+        everywhere.IsWaiting.ShouldBeTrue();
+
+        Heal();
+        everywhere.AwaitLines().ShouldBe("1");
+        Connect("n2", "one").Lines("GET n").ShouldBe("1");
+    }
+
+    [Fact]
     public void Level_all_waits_for_every_voter_and_holds_no_other_request_back()
     {
         var (everywhere, slow) = (Connect("n1", "all"), Nodes["n2"].Replica.Incarnation);

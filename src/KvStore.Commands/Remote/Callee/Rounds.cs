@@ -187,6 +187,8 @@ internal sealed class Rounds
         else if (outcome is { } end && NeedsAll(session))
         {
             _awaitingAll.Add((session, end, round, NowMs));
+            // The voters have only stored the entry. The next round shows that they have applied it.
+            _asksAll |= round.Entry is not null;
         }
         else if (outcome is { } last)
         {

@@ -123,6 +123,9 @@ internal sealed class Electorate(
     /// <summary>Whether this replica may answer one that knows a registry.</summary>
     public bool MayVote(ulong registry) => registry != 0 && registry == Registry && IsVoting;
 
+    /// <summary>Whether a running voter has installed the current epoch.</summary>
+    public bool HasInstalled(RegisteredReplica voter) => StateOf(voter)?.Epoch == Epoch;
+
     /// <summary>The voter whose present process has this id; null where none has.</summary>
     public RegisteredReplica? Find(IncarnationId replica)
     {

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.AntiEntropy;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Membership;
@@ -75,16 +76,17 @@ internal sealed class Proposer(
             StartedMs = context.ElapsedMs,
             Commit = commit,
         };
-
-        // Even a leader without a vote stores the entry, which keeps tombstones from being collected above it.
-        if (entry is not null && !electorate.IsVoting)
-            tail.Accept(new Proposal(_term!.Stamp, entry));
         Ask();
+
+        // Even a leader that cannot vote stores the entry, which keeps tombstones from being collected above it.
+        if (entry is not null)
+            tail.Accept(new Proposal(_term!.Stamp, entry));
         return round;
     }
 
-    /// <summary>Whether every voter has acknowledged a round of the current term, or a later one.</summary>
-    public bool IsEverywhere(Round round) => _term?.CountAcknowledging(round) >= electorate.Size;
+    /// <summary>Whether every voter has applied a round. For an entry, only a later round shows that.</summary>
+    public bool IsEverywhere(Round round) =>
+        _term?.CountAcknowledging(round.Entry is null ? round.Id : round.Id + 1) >= electorate.Size;
 
     /// <summary>Whether a voter has acknowledged the last round of the current term.</summary>
     public bool HasAcknowledged(RegisteredReplica one) =>
@@ -153,7 +155,7 @@ internal sealed class Proposer(
     {
         if (Open is { } round)
         {
-            if (term.CountAcknowledging(round) < Majority)
+            if (term.CountAcknowledging(round.Id) < Majority)
                 return false;
             Commit(round);
             term.IsEstablished |= !_isRecovering;
@@ -165,17 +167,33 @@ internal sealed class Proposer(
         Mutations? recovered = null;
         if (term.Promises is { } promises)
         {
-            var reached = promises.Values.Where(promise => leadership.Causality.Covers(promise.Position)).ToList();
+            var reached = promises.Values.Where(IsReached).ToList();
             if (reached.Count < Majority)
                 return false;
             recovered = reached.Select(static promise => promise.Tail)
                 .Where(proposal => proposal?.Entry.First == tail.Committed + 1)
                 .MaxBy(static proposal => proposal!.Term)?.Entry;
             term.Promises = null;
+            // A sync session brings no receipts, so this clock may be behind the last one.
+            context.Clock.Observe(tail.CommittedClock);
         }
 
         _isRecovering = recovered is not null;
         Propose(recovered ?? EmptyEntry());
+        return true;
+    }
+
+    private bool IsReached(Promise promise) =>
+        leadership.Causality.Covers(promise.Position) && (tail.Committed > 0 || !MayHaveUnnumbered(promise.Replica));
+
+    // In folders of log format 4 and below, a value that a quorum has read may be stored without its number. Only a sync
+    // session brings it.
+    private bool MayHaveUnnumbered(IncarnationId replica)
+    {
+        if (peers.Find(replica) is not { GatheredUnder: 0 } peer
+            || registrations.ReportOf(peer.ReplicaId)?.Status.Open.Any() != true)
+            return false;
+        peer.ScheduleSync(SyncSessionReason.Returned);
         return true;
     }
 

@@ -31,11 +31,11 @@ internal sealed class Term(VersionStamp stamp, ulong epoch)
     public long RepeatAtMs { get; set; }
 
     /// <summary>How many voters have acknowledged a round or a later one.</summary>
-    public int CountAcknowledging(Round round)
+    public int CountAcknowledging(long round)
     {
         var count = 0;
         foreach (var last in Acknowledged.Values)
-            count += last >= round.Id ? 1 : 0;
+            count += last >= round ? 1 : 0;
         return count;
     }
 }

@@ -7,6 +7,7 @@ using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Replication.Streams;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Facets;
 
@@ -102,12 +103,14 @@ internal sealed class ReplicaRecovery(
             case VoterItem voter:
                 electorate.Restore(voter.Epoch);
                 break;
-            case PromiseItem promise:
+            case PromiseItem promise when contents.IsPossible(promise.Term.Clock):
                 tail.Restore(promise.Term);
                 break;
-            case TailItem { Proposal: var (term, entry) }:
+            case TailItem { Proposal: var (term, entry) } when IsPossible(term, entry):
                 // The records point into the reader's buffer.
                 tail.Restore(new Proposal(term, entry with { Records = entry.Records.ToArray() }));
+                break;
+            case PromiseItem or TailItem:
                 break;
             case LoadingItem loading:
                 lifecycle.LoadFrom(new LoadSource(loading.Collected, loading.Clock));
@@ -125,6 +128,14 @@ internal sealed class ReplicaRecovery(
             default:
                 throw new ArgumentException($"A replica does not know {item?.GetType().Name ?? "null"}.", nameof(item));
         }
+    }
+
+    private bool IsPossible(VersionStamp term, Mutations entry)
+    {
+        var clock = term.Clock;
+        for (var records = entry.Records.Span; !records.IsEmpty;)
+            clock = Math.Max(clock, EntryRecord.Read(ref records, entry.Origin).Version.Clock);
+        return contents.IsPossible(clock);
     }
 
     private void Restore(EntriesItem entries)

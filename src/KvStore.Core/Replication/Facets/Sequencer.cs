@@ -116,7 +116,7 @@ public sealed class Sequencer
     /// <summary>Undoes the draft's writes, and forgets them.</summary>
     public void Discard() => _draft.End(Committed + 1);
 
-    /// <summary>Whether every voter has a committed round of the current term on disk.</summary>
+    /// <summary>Whether every voter has applied a committed round. One with an entry needs a later round.</summary>
     public bool IsEverywhere(Round round) => _proposer.IsEverywhere(round);
 
     /// <summary>Whether the <see cref="Undecided"/> entry writes a storage key or one of its members.</summary>
@@ -150,7 +150,8 @@ public sealed class Sequencer
     public string DescribeVoters(ConsistencyLevel level)
     {
         var names = _electorate.Voters
-            .Where(voter => IsAlive(voter) && (_proposer.Open is null || _proposer.HasAcknowledged(voter)))
+            .Where(voter => IsAlive(voter)
+                && (_proposer.Open is null ? _electorate.HasInstalled(voter) : _proposer.HasAcknowledged(voter)))
             .Select(static voter => voter.Name).Order(StringComparer.Ordinal).DefaultIfEmpty("none");
         var pending = _electorate.Pending is { } reason ? $"; {reason}" : "";
         return $"{Needed(level)} of {_electorate.Size} voters, got: {string.Join(", ", names)}{pending}";

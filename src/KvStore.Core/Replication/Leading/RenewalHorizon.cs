@@ -12,8 +12,8 @@ namespace KvStore.Core.Replication.Leading;
 internal sealed class RenewalHorizon(
     ReplicaContext context, Registrations registrations, Peers peers, Origins origins, Tail tail, Election election)
 {
-    private List<(Peer Peer, long Number)> _awaited = [];
-    private long _awaitedCommit;
+    private List<(Peer Peer, long Number, long Commit)> _awaited = [];
+    private long _ownTail;
     private long _candidateMs;
     private long _settledMs;
 
@@ -25,19 +25,20 @@ internal sealed class RenewalHorizon(
         if (2 * (live.Count + 1) < registrations.Registry.Current.Count() || !TrySettle(live))
             return _settledMs;
         _candidateMs = live.Aggregate(context.NowMs, static (least, peer) => Math.Min(least, peer.ClockMs));
-        _awaited = live.ConvertAll(static peer => (peer, peer.Vector[peer.Replica].Number));
-        _awaitedCommit = live
-            .Select(peer => Math.Max(peer.Vector[registrations.CommitOrigin].Number, peer.Vote.Undecided.Number))
-            .Append(tail.Undecided.Number)
-            .Max();
+        _awaited = live.ConvertAll(peer => (
+            peer,
+            peer.Vector[peer.Replica].Number,
+            Math.Max(peer.Vector[registrations.CommitOrigin].Number, peer.Vote.Undecided.Number)));
+        _ownTail = tail.Undecided.Number;
         TrySettle(live);
         return _settledMs;
     }
 
     private bool TrySettle(List<Peer> live)
     {
-        if (tail.Committed < _awaitedCommit || _awaited.Exists(awaited =>
-            live.Contains(awaited.Peer) && origins.AppliedOf(awaited.Peer.Replica) < awaited.Number))
+        // A tail that only a dead peer has is not decided until the next command above level leader.
+        if (tail.Committed < _ownTail || _awaited.Exists(awaited => live.Contains(awaited.Peer)
+            && (origins.AppliedOf(awaited.Peer.Replica) < awaited.Number || tail.Committed < awaited.Commit)))
             return false;
         _settledMs = _candidateMs;
         return true;

@@ -20,6 +20,9 @@ internal sealed class Tail(ReplicaContext context, LogQueue log, Registrations r
     /// <summary>The number of the last committed mutation that is applied here without a gap.</summary>
     public long Committed => origins.AppliedOf(registrations.CommitOrigin);
 
+    /// <summary>The clock of that mutation.</summary>
+    public ulong CommittedClock => origins.Find(registrations.CommitOrigin)?.Clock ?? 0;
+
     /// <summary>The undecided entry; null for none.</summary>
     public Proposal? Proposal
     {
