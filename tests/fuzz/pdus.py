@@ -20,7 +20,7 @@ JSON, CLUSTER, SELECTION, PUBSUB, MISC, SYSTEM_MESSAGE, PEER = 1, 5, 6, 9, 16, 2
 NO_SEQUENCE = (1 << 64) - 1
 # The version and the manifests of PeerCodec. With another version, a node reads no further than the first byte.
 PEER_VERSION = 10
-PEER_KINDS = "MAWREQPHLSUODGTCNIpnu"
+PEER_KINDS = "MAWREQPHL#?!SUODGTCNIpnu"
 NUMBERS = (0, 1, 2, 3, 127, 128, (1 << 31) - 1, 1 << 31, (1 << 63) - 1, (1 << 64) - 1)
 
 Identity = collections.namedtuple("Identity", "port uid")
@@ -117,7 +117,7 @@ class Messages:
         """See MutationFormats.cs and EntryRecord.cs."""
         key = b"kept:%d" % self.random.randrange(50)
         record = struct.pack("<BQB", 0, self.clock + self.random.randrange(1000), len(key)) + key + b"\x06forged"
-        head = struct.pack("<BQqii", PEER_VERSION, self.origin, self.random.randrange(1, 1000), 0, 1)
+        head = struct.pack("<BQQqii", PEER_VERSION, self.origin, 0, self.random.randrange(1, 1000), 0, 1)
         return self.random.choice(ACTORS[:3:2]), payload(PEER, "M", head + record)
 
     def for_store(self):

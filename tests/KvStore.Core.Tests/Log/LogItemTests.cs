@@ -30,6 +30,8 @@ public sealed class LogItemTests
         new RegistryItem(default),
         new UsersItem(new byte[] { 1, 2, 3 }),
         new ExpiredItem(1_234, 99),
+        new PromiseItem(new VersionStamp(8, new(9))),
+        new TailItem(new Proposal(new VersionStamp(8, new(9)), ((MutationsItem)TestLog.Mutation(7)).Message)),
     ];
 
     [Theory]
@@ -49,7 +51,8 @@ public sealed class LogItemTests
     public void The_bytes_of_items_are_what_they_were()
     {
         LogItem[] items = [.. Items().Cast<object[]>().Select(static row => (LogItem)row[0])];
-        Convert.ToHexString(SHA256.HashData(Encode(items)))[..16].ShouldBe("7B3EA429F4E0C541");
+        Convert.ToHexString(SHA256.HashData(Encode(items[..^2])))[..16].ShouldBe("7B3EA429F4E0C541");
+        Convert.ToHexString(SHA256.HashData(Encode(items[^2..])))[..16].ShouldBe("2DB443E28B3DC63C", "since format 5");
     }
 
     [Theory]
@@ -69,7 +72,7 @@ public sealed class LogItemTests
         {
             var bytes = new byte[random.Next(1, 60)];
             random.NextBytes(bytes);
-            bytes[0] = (byte)random.Next(11);
+            bytes[0] = (byte)random.Next(19);
             try
             {
                 _ = LogItemCodec.ReadAll(bytes).ToList();

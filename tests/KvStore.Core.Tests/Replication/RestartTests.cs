@@ -213,7 +213,11 @@ public sealed class RestartTests
         replica.Persistence.Restore(new ClockReservationItem(ulong.MaxValue));
         replica.Persistence.Restore(new FlushVersionItem(new(ulong.MaxValue, new(3))));
         replica.Persistence.Restore(new MutationsItem(new Mutations(new(3), 1, 1, bytes.AsMemory(0, length))));
-        replica.Status.Counters.ImpossibleClocks.ShouldBe(registry.Entries.Count + 3);
+        replica.Persistence.Restore(new PromiseItem(new(ulong.MaxValue, new(3))));
+        var tail = new Mutations(replica.Quorum.Sequencer.Origin, 1, 1, bytes.AsMemory(0, length));
+        replica.Persistence.Restore(new TailItem(new Proposal(new(1, new(3)), tail)));
+        replica.Status.Counters.ImpossibleClocks.ShouldBe(registry.Entries.Count + 5);
+        new Consistency.QuorumClient(cluster).Set(replica, "key:2", "after").ShouldBe("OK");
         cluster.Turn(replica, static r => ReplicaCluster.Set(r, "key:1", "after"));
         cluster.Run(2_000);
         cluster.CheckIdentical();

@@ -9,14 +9,14 @@ using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
+using KvStore.Core.Tests.Replication.Consistency;
 
 namespace KvStore.Core.Tests.Replication;
 
 /// <content>What happens at one node: to its process, clock, disk and memory, and what its operator asks.</content>
 internal sealed partial class ScriptStage
 {
-    private readonly Dictionary<Replica, (Contention Contention, QuorumRound Round)> _wanted = [];
-    private readonly Dictionary<Replica, QuorumRound> _held = [];
+    private readonly Dictionary<Replica, Round> _rounds = [];
 
     private void At(Replica replica, string[] words, StringBuilder output)
     {
@@ -70,17 +70,14 @@ internal sealed partial class ScriptStage
                 var (rebuilds, lost) = (replica.Status.Counters.Rebuilds, replica.Status.Counters.Lost);
                 output.Append($"{rebuilds}, since {replica.Administration.RebuildReason}; lost {lost}\n");
                 break;
-            case ["asks", "for", "k"]:
-                AskForKey(replica);
-                break;
-            case ["appends", var text]:
-                Append(replica, text, output);
+            case ["proposes", .. var command]:
+                Propose(replica, command, output);
                 break;
             case ["rebalances"]:
                 Rebalance(replica);
                 break;
-            case ["answers"]:
-                Answer(replica, output);
+            case ["round"]:
+                output.Append($"the round is {_rounds[replica].State}\n");
                 break;
             default:
                 _cluster.Turn(replica, r => Execute(r, words, output));
@@ -88,45 +85,13 @@ internal sealed partial class ScriptStage
         }
     }
 
-    // Level linearizable, step by step, on the one key k: a node asks for it, appends to it when a majority has
-    // promised it, and answers when a majority holds that.
-    private void AskForKey(Replica replica)
+    private void Propose(Replica leader, string[] command, StringBuilder output)
     {
-        var contention = _wanted.TryGetValue(replica, out var earlier) ? earlier.Contention
-            : new Contention { AsksForPromise = true };
-        var round = replica.Quorum.JoinBallot(contention)!;
-        round.Add("k"u8.ToArray());
-        round.Raise(ConsistencyLevel.Linearizable);
-        _wanted[replica] = (contention, round);
-        _cluster.Turn(replica, static _ => { });
-    }
-
-    private void Append(Replica replica, string text, StringBuilder output) => _cluster.Turn(replica, r =>
-    {
-        var (contention, round) = _wanted[replica];
-        if (!round.IsOver(ConsistencyLevel.Linearizable))
-        {
-            output.Append("waits for the voters\n");
-        }
-        else if (r.Quorum.Admit(round, 1, 1))
-        {
-            var value = ReplicaCluster.Get(r, "k") + text;
-            ReplicaCluster.Set(r, "k", value);
-            output.Append($"{value}\n");
-            _held[replica] = r.Quorum.JoinBallotHold(round, 1, 1)!;
-            _wanted.Remove(replica);
-        }
+        var client = new QuorumClient(_cluster);
+        if (client.IsPrepared(leader))
+            _rounds[leader] = client.Propose(leader, r => Client(r, command, output));
         else
-        {
-            output.Append($"asks again: {round.DescribeRefusal()}\n");
-            r.Quorum.GiveUp(round, contention);
-        }
-    });
-
-    private void Answer(Replica replica, StringBuilder output)
-    {
-        var hold = _held[replica];
-        output.Append($"{hold.Failure ?? (hold.IsOver(ConsistencyLevel.Quorum) ? "OK" : "waits for the voters")}\n");
+            output.Append("waits for a term\n");
     }
 
     /// <summary>As a gateway does: it asks first whether a write may be executed.</summary>

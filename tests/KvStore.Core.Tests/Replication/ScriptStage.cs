@@ -168,7 +168,7 @@ internal sealed partial class ScriptStage : IDisposable
             replica.Data.Scan(0, 10_000, ref pairs);
             output.Append($" {{{string.Join(", ", pairs.Found.Order(StringComparer.Ordinal))}}}");
         }
-        output.Append('\n');
+        output.Append(replica.Quorum.Sequencer.HasTail ? " and a tail\n" : "\n");
     }
 
     /// <summary>An entry that came by no stream: nothing but a comparison finds it.</summary>
@@ -204,11 +204,10 @@ internal sealed partial class ScriptStage : IDisposable
         TransferRequest m =>
             $"asks for {m.Slots.Count} slots of partition {m.Last}{(m.Cursor < 64 ? "" : ", next chunk")}",
         RepairInvite => "holds what you lack",
-        QuorumRead { Ballot.IsNone: false } => "asks for a promise",
-        QuorumReport m => m.Promises.Any(static p => p.IsGiven) ? "promises" : "refuses",
-        QuorumHold { Round: 0 } => "ends its ballot, under which it has written nothing",
-        QuorumHold { Ballot: > 0 } m => $"ends its ballot, and wants its mutations held up to {m.Number}",
-        QuorumHeld m => m.Refused.Count > 0 ? "does not hold it" : "holds it",
+        Prepare => "asks for a promise",
+        Promise m => m.Tail is { } tail ? $"promises, and has the tail {Describe(tail.Entry)}" : "promises",
+        Accept m => m.Entry is { } entry ? $"asks to store {Describe(entry)}" : "asks to confirm its term",
+        Accepted => "accepts",
         TransferChunk { Step: TransferStep.List } m => $"a list of {m.Count} entries",
         TransferChunk m => $"{m.Count} entries, part {m.Part}{(m.More || m.Next != 0 ? "" : ", the last")}",
         _ => message.GetType().Name,
@@ -225,6 +224,8 @@ internal sealed partial class ScriptStage : IDisposable
     /// <summary>n1; and n1', n1'' when it goes on as another.</summary>
     private string Name(IncarnationId id)
     {
+        if (_named.Exists(r => r.Quorum.Sequencer.Origin == id))
+            return "commits";
         foreach (var replica in _named.Where(r => !_ids.Contains((r.Incarnation, r))))
             _ids.Add((replica.Incarnation, replica));
         var owner = _ids.First(i => i.Id == id).Replica;

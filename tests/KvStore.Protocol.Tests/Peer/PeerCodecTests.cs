@@ -21,7 +21,11 @@ public sealed class PeerCodecTests
         new ReplicaStatus(new(7), "akka.tcp://kv@127.0.0.1:4053#-17", "nöde", Ready: true, 12, Vector)
         {
             Complete = true, ReplicaId = new(9), Synced = Vector, Collected = Vector, CollectedClock = 11, Registry = 13, NowMs = 15, Gateway = "127.0.0.1:6100", StartedMs = 17, Open = [new(19), new(21)],
-            Limits = Limits, Vote = new VoteState(23, IsDamaged: true), HasTombstones = true,
+            Limits = Limits,
+            Vote = new VoteState(23, IsDamaged: true)
+            {
+                Promised = new(24, new(25)), Undecided = new(26, new(27, new(28)), 29),
+            },
         },
         new ReplicaStatus(new(7), "", "", Ready: false, 0, VersionVector.Empty),
         new BackfillRequest(new(1), new(2), 3),
@@ -74,17 +78,18 @@ public sealed class PeerCodecTests
             Records(3)) { Collected = Vector, CollectedClock = 9, Registry = 77, Suspects = [5] },
         new TransferRefused(new(1), 2),
         new UsersUpdate(new(1), UserRegistry.Empty.With("älice", "on ~a*", 5).With("bob", "", 6)),
-        new QuorumRead(new(1), 2, 3, 2, Records(2)),
-        new QuorumReport(new(1), 3, 4, [new VersionStamp(5, new(6)), default], HasMore: true, 1, Records(1)),
-        new QuorumRead(new(1), 2, 3, 2, Records(2)) { Ballot = new Ballot(8, 9) },
-        new QuorumReport(new(1), 3, 4, [new VersionStamp(5, new(6))], HasMore: false, 0, default)
-        {
-            Promises = [new KeyPromise(IsGiven: true, 7)],
-        },
-        new QuorumHold(new(1), 2, 3, 4, 2, Records(2)),
-        new QuorumHold(new(1), 2, 3, 4, 2, Records(2)) { Ballot = 8 },
-        new QuorumHeld(new(1), 3),
-        new QuorumHeld(new(1), 3) { Refused = [0, 2] },
+        new Prepare(new(1), 2, new(3, new(4))),
+        new Promise(new(1), 2, new(3, new(4)), Vector, Tail: null),
+        new Promise(new(1), 2, new(3, new(4)), Vector, new Proposal(new(5, new(6)), new(new(7), 8, 2, Records(2)))),
+        new Accept(new(1), 2, new(3, new(4)), 5, Vector, Entry: null),
+        new Accept(new(1), 2, new(3, new(4)), 5, Vector, new Mutations(new(7), 8, 2, Records(2))),
+        new Accepted(new(1), 2, new(3, new(4)), 5),
+        new Accept(new(1), 2, new(3, new(4)), 5, Vector, Entry: null) { Omitted = new(6, new(3, new(4))) },
+        new Promise(new(1), 2, new(3, new(4)), Vector, Tail: null) { Omitted = new(5, new(6, new(7))) },
+        new TailRequest(new(1), 2, new(3, new(4)), 5),
+        new TailPart(new(1), 2, new(3, new(4)), new MutationsPart(5, 9, new Mutations(new(7), 6, 2, Records(2)))),
+        new Outbid(new(1), 2, new(3, new(4))),
+        new Mutations(new(7), 100, 2, Records(2)) { Sender = new(8) },
         new RegistryUpdate(
             new(1),
             ReplicaRegistry.Begin(5)
@@ -157,7 +162,7 @@ public sealed class PeerCodecTests
     /// <summary>If this fails, the bytes of a message have changed: raise <see cref="PeerCodec.Version"/>.</summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("837635C68952481F", "version 10");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("C79ED6B3B023F888", "version 10");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(
@@ -174,7 +179,7 @@ public sealed class PeerCodecTests
         for (var cut = 0; cut < bytes.Length; cut++)
             Should.Throw<FormatException>(() => PeerCodec.Decode(bytes[..cut], manifest));
         Should.Throw<FormatException>(() => PeerCodec.Decode([.. bytes, 0], manifest));
-        Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, "?"));
+        Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, " "));
         foreach (var version in (byte[])[PeerCodec.Version - 1, PeerCodec.Version + 1])
         {
             bytes[0] = version;
@@ -207,6 +212,8 @@ public sealed class PeerCodecTests
             new RegistryUpdate(new(1), ReplicaRegistry.Begin(5).With(registered)),
             new Mutations(new(7), 1, 1, buffer.AsMemory(0, length)),
             new ReplicaStatus(new(7), "", "", Ready: true, 0, VersionVector.Empty) { CollectedClock = ulong.MaxValue },
+            new Prepare(new(1), 2, never),
+            new Accept(new(1), 2, default, 3, Vector, new Mutations(new(7), 1, 1, buffer.AsMemory(0, length))),
             new DigestReply(new(1), 2, DigestRequest.Root, never, VersionVector.Empty, Digests(64)),
         ];
         foreach (var message in messages)

@@ -5,69 +5,90 @@ using KvStore.Core.TestKit;
 
 namespace KvStore.Core.Tests.Replication.Consistency;
 
-/// <summary>Executes commands above level one as a node does: ask, execute, have it held, answer.</summary>
+/// <summary>Runs commands above level leader as a node does: each in a round of the leader that it follows.</summary>
 internal sealed class QuorumClient(ReplicaCluster cluster, ConsistencyLevel level = ConsistencyLevel.Quorum)
 {
-    /// <summary>Longer than both rounds may take.</summary>
-    private const int MaxTicks = 200;
-
     /// <summary>Sets a key; "OK", or the error.</summary>
-    public string Set(Replica replica, string key, string value) =>
-        Execute(replica, key, hasWritten: true, () =>
-        {
-            ReplicaCluster.Set(replica, key, value);
-            return "OK";
-        });
+    public string Set(Replica replica, string key, string value) => Execute(replica, r =>
+    {
+        ReplicaCluster.Set(r, key, value);
+        return "OK";
+    });
 
     /// <summary>The value of a key; "(nil)", or the error.</summary>
-    public string Get(Replica replica, string key) =>
-        Execute(replica, key, hasWritten: false, () => ReplicaCluster.Get(replica, key) ?? "(nil)");
+    public string Get(Replica replica, string key) => Execute(replica, r => ReplicaCluster.Get(r, key) ?? "(nil)");
 
-    /// <summary>Deletes a key: whether it was there, or the error.</summary>
-    public string Delete(Replica replica, string key) =>
-        Execute(
-            replica, key, hasWritten: true, () => replica.Data.Delete(Encoding.UTF8.GetBytes(key)) ? "1" : "0");
-
-    /// <summary>Asks the voters for what they hold.</summary>
-    public QuorumRound Ask(Replica replica, string key, params byte[][] fields)
+    /// <summary>Appends to a key; its new value, or the error.</summary>
+    public string Append(Replica replica, string key, string text) => Execute(replica, r =>
     {
-        var round = replica.Quorum.JoinRead();
-        round.Add(Encoding.UTF8.GetBytes(key));
-        foreach (var field in fields)
-            round.Add(field);
-        round.Raise(level);
-        cluster.Turn(replica, static _ => { });
+        var value = ReplicaCluster.Get(r, key) + text;
+        ReplicaCluster.Set(r, key, value);
+        return value;
+    });
+
+    /// <summary>Deletes a key; whether it existed, or the error.</summary>
+    public string Delete(Replica replica, string key) =>
+        Execute(replica, r => r.Data.Delete(Encoding.UTF8.GetBytes(key)) ? "1" : "0");
+
+    /// <summary>Runs any command; its reply, or the error.</summary>
+    public string Execute(Replica replica, Func<Replica, string> command)
+    {
+        var dueMs = cluster.NowMs + replica.Administration.Settings.QuorumTimeoutMs;
+        while (WaitFor(() => IsPrepared(LeaderOf(replica)), dueMs))
+        {
+            var (leader, reply) = (LeaderOf(replica), "");
+            var round = Propose(leader, r => reply = command(r));
+            WaitFor(() => round.State != RoundState.Open, dueMs);
+            if (round.State == RoundState.Committed)
+                return reply;
+            // Without receipts, only a read can be repeated.
+            if (round.Entry is not null)
+                return $"TIMEOUT {leader.Quorum.Sequencer.DescribeVoters(level)}";
+        }
+
+        return $"NOQUORUM {LeaderOf(replica).Quorum.Sequencer.DescribeVoters(level)}";
+    }
+
+    /// <summary>Begins a round on a leader that has a term. Its messages are in flight afterwards.</summary>
+    public Round Propose(Replica leader, Action<Replica> command)
+    {
+        Round round = null!;
+        cluster.Turn(leader, r =>
+        {
+            var sequencer = r.Quorum.Sequencer;
+            sequencer.TryPrepare().ShouldBeTrue();
+            sequencer.BeginDraft(mayWrite: true);
+            command(r);
+            sequencer.ConfirmExpiries();
+            var receipts = sequencer.HasWritten ? ReadOnlyMemory<byte>.Empty : default(ReadOnlyMemory<byte>?);
+            round = sequencer.Propose(receipts, static (entry, apply) => apply(entry));
+        });
         return round;
     }
 
-    /// <summary>Waits for the voters.</summary>
-    public void Await(QuorumRound round)
+    /// <summary>Whether a leader may begin a round. If it has no term, it asks for one.</summary>
+    public bool IsPrepared(Replica leader)
     {
-        for (var ticks = 0; !round.IsOver(level); ticks++)
-        {
-            ticks.ShouldBeLessThan(MaxTicks);
-            cluster.DeliverAll();
-            if (!round.IsOver(level))
-                cluster.Tick();
-        }
+        var isPrepared = false;
+        cluster.Turn(leader, r => isPrepared = r.Quorum.Sequencer.TryPrepare());
+        return isPrepared && leader.Quorum.Sequencer.HearsVoters(level);
     }
 
-    private string Execute(Replica replica, string key, bool hasWritten, Func<string> command)
+    private Replica LeaderOf(Replica replica) =>
+        cluster.Replicas.FirstOrDefault(r => r.Incarnation == replica.Leadership.Followed) ?? replica;
+
+    private bool WaitFor(Func<bool> condition, long dueMs)
     {
-        var read = Ask(replica, key);
-        Await(read);
-        if (read.Failure is not null)
-            return read.Failure;
-        var answer = "";
-        QuorumRound? hold = null;
-        cluster.Turn(replica, r =>
+        while (!condition())
         {
-            answer = command();
-            hold = r.Quorum.JoinHold(read, 1, 1, level, hasWritten);
-        });
-        if (hold is null)
-            return answer;
-        Await(hold);
-        return hold.Failure ?? answer;
+            if (cluster.UnderWay.Count > 0)
+                cluster.DeliverAll();
+            else if (cluster.NowMs < dueMs)
+                cluster.Tick();
+            else
+                return false;
+        }
+
+        return true;
     }
 }

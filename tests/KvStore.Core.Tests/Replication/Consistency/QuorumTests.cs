@@ -1,4 +1,3 @@
-using System.Text;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
@@ -12,37 +11,39 @@ public sealed class QuorumTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void What_one_node_has_acknowledged_another_reads_though_nothing_was_published(bool isDurable)
+    public void Each_node_builds_on_what_the_others_have_acknowledged_though_nothing_was_published(bool isDurable)
     {
         using var cluster = Formed(3, isDurable);
         var client = new QuorumClient(cluster);
         cluster.Loses = (_, to, message) => message is Mutations && to == cluster.Replicas[2].Incarnation;
-        client.Set(cluster.Replicas[0], "k", "1").ShouldBe("OK");
-        ReplicaCluster.Get(cluster.Replicas[2], "k").ShouldBeNull();
-        client.Get(cluster.Replicas[2], "k").ShouldBe("1");
+        for (var i = 1; i <= 6; i++)
+            client.Append(cluster.Replicas[i % 3], "k", "x").ShouldBe(new string('x', i));
+        client.Get(cluster.Replicas[2], "k").ShouldBe("xxxxxx");
     }
 
     [Fact]
-    public void A_later_write_wins_though_the_clock_of_its_node_is_behind()
+    public void A_later_write_wins_though_the_clock_of_its_leader_is_behind()
     {
         using var cluster = Formed(3);
         var client = new QuorumClient(cluster);
-        cluster.AheadMs[cluster.Replicas[0]] = 30_000;
-        cluster.Loses = (_, to, message) => message is Mutations && to == cluster.Replicas[2].Incarnation;
-        client.Set(cluster.Replicas[0], "k", "earlier").ShouldBe("OK");
+        var first = cluster.Replicas[0];
+        cluster.AheadMs[first] = 30_000;
+        cluster.Run(2_000);
+        client.Set(first, "k", "earlier").ShouldBe("OK");
+        cluster.Loses = (from, to, _) => from == first.Incarnation || to == first.Incarnation;
+        cluster.Run(3_000);
         client.Set(cluster.Replicas[2], "k", "later").ShouldBe("OK");
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(5_000);
         cluster.CheckIdentical();
-        ReplicaCluster.Get(cluster.Replicas[0], "k").ShouldBe("later");
+        ReplicaCluster.Get(first, "k").ShouldBe("later");
     }
 
     [Fact]
     public void A_string_takes_the_place_of_the_hash_that_the_voters_have_whatever_their_clocks()
     {
         using var cluster = Formed(3);
-        var (ahead, setter) = (cluster.Replicas[0], cluster.Replicas[2]);
-        // It knows of the hash, so the voters send it no field: only their clocks tell of the newer one.
+        var (ahead, setter) = (cluster.Replicas[2], cluster.Replicas[0]);
         cluster.Turn(setter, static r => r.Data.Set(new StorageKey(0, "k"u8, KeyType.Hash, "g"u8).ToArray(), "v"u8));
         cluster.DeliverAll();
         cluster.AheadMs[ahead] = 30_000;
@@ -60,7 +61,7 @@ public sealed class QuorumTests
     public void A_hash_is_deleted_for_all_by_a_node_that_has_nothing_of_it()
     {
         using var cluster = Formed(3);
-        var (writer, deleter) = (cluster.Replicas[0], cluster.Replicas[2]);
+        var (writer, deleter) = (cluster.Replicas[2], cluster.Replicas[0]);
         cluster.AheadMs[writer] = 30_000;
         cluster.Loses = (_, to, message) => message is Mutations && to == deleter.Incarnation;
         cluster.Turn(writer, static r => r.Data.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), "v"u8));
@@ -72,44 +73,25 @@ public sealed class QuorumTests
         writer.Data.CountMembers("k"u8).Live.ShouldBe(0);
     }
 
-    [Fact]
-    public void A_node_that_may_delete_the_string_under_a_hash_knows_another_field_of_it()
-    {
-        using var cluster = Formed(3);
-        var (deleter, writer) = (cluster.Replicas[0], cluster.Replicas[1]);
-        cluster.Loses = static (_, _, message) => message is Mutations;
-        ReplicaCluster.Set(deleter, "k", "string");
-        cluster.AheadMs[writer] = 1_000;
-        cluster.Turn(writer, static r => r.Data.Set(Field("f1"), "v"u8));
-        cluster.Loses = static (_, _, _) => false;
-        cluster.Run(5_000);
-        cluster.Loses = (_, to, message) => message is Mutations && to == deleter.Incarnation;
-        cluster.Turn(writer, static r => r.Data.Set(Field("f2"), "v"u8));
-        cluster.DeliverAll();
-        deleter.Data.CountMembers("k"u8).Live.ShouldBe(1);
-        var client = new QuorumClient(cluster);
-        client.Await(client.Ask(deleter, "k", Field("f1")));
-        deleter.Data.CountMembers("k"u8).Live.ShouldBe(2);
-
-        static byte[] Field(string name) =>
-            new StorageKey(0, "k"u8, KeyType.Hash, Encoding.UTF8.GetBytes(name)).ToArray();
-    }
-
-    [Fact]
-    public void What_was_read_once_is_read_again_though_its_writer_is_gone()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void What_was_read_once_is_read_again_though_its_writer_is_gone(bool flushes)
     {
         using var cluster = Formed(5);
         var client = new QuorumClient(cluster);
-        var (writer, reader) = (cluster.Replicas[0], cluster.Replicas[1]);
+        var (writer, reader) = (cluster.Replicas[1], cluster.Replicas[0]);
         client.Set(writer, "k", "old").ShouldBe("OK");
-        // At level one, and one other node alone has it.
-        cluster.Loses = (_, to, message) => message is Mutations or ReplicaStatus && to != reader.Incarnation;
-        cluster.Turn(writer, static r => ReplicaCluster.Set(r, "k", "new"));
+        cluster.Run(1_000);
+        // At level one, and only the leader gets it.
+        cluster.Loses = (from, to, _) => from == writer.Incarnation && to != reader.Incarnation;
+        cluster.Turn(writer, flushes ? static r => r.Data.FlushAll() : static r => ReplicaCluster.Set(r, "k", "new"));
         cluster.DeliverAll();
-        client.Get(reader, "k").ShouldBe("new");
+        var expected = flushes ? "(nil)" : "new";
+        client.Get(reader, "k").ShouldBe(expected);
         cluster.Kill(writer);
         cluster.Kill(reader);
-        client.Get(cluster.Replicas[0], "k").ShouldBe("new");
+        client.Get(cluster.Replicas[0], "k").ShouldBe(expected);
     }
 
     [Fact]
@@ -121,13 +103,12 @@ public sealed class QuorumTests
         cluster.Loses = (from, to, _) => from == alone.Incarnation || to == alone.Incarnation;
         foreach (var other in cluster.Replicas.Skip(1).ToList())
             cluster.Turn(alone, r => r.MemberUnreachable(other.Member));
-        client.Set(alone, "k", "1").ShouldBe(
-            "NOQUORUM needed replies from 2 of 3 voters, got: n1; not applied");
+        client.Set(alone, "k", "1").ShouldBe("NOQUORUM 2 of 3 voters, got: n1");
         ReplicaCluster.Get(alone, "k").ShouldBeNull();
         client.Set(cluster.Replicas[1], "k", "2").ShouldBe("OK");
         new QuorumClient(cluster, ConsistencyLevel.All)
             .Get(cluster.Replicas[1], "k")
-            .ShouldStartWith("NOQUORUM needed replies from 3 of 3");
+            .ShouldStartWith("NOQUORUM 3 of 3");
     }
 
     [Fact]
@@ -135,62 +116,22 @@ public sealed class QuorumTests
     {
         using var cluster = Formed(3);
         var client = new QuorumClient(cluster);
-        cluster.Loses = static (_, _, message) => message is QuorumHold;
-        client.Set(cluster.Replicas[0], "k", "1").ShouldBe(
-            "TIMEOUT needed acknowledgements from 2 of 3 voters, got: n1; it may or may not have been applied");
+        client.Get(cluster.Replicas[0], "k").ShouldBe("(nil)");
+        cluster.Loses = static (_, _, message) => message is Accept;
+        client.Set(cluster.Replicas[0], "k", "1").ShouldBe("TIMEOUT 2 of 3 voters, got: n1");
     }
 
     [Fact]
-    public void What_a_majority_has_on_disk_is_read_without_a_second_round()
+    public void A_read_of_what_the_voters_have_on_disk_writes_no_log()
     {
         using var cluster = Formed(3);
         var client = new QuorumClient(cluster);
         client.Set(cluster.Replicas[0], "k", "1").ShouldBe("OK");
         cluster.Run(1_000);
-        var holds = 0;
-        cluster.Loses = (_, _, message) => message is QuorumHold && ++holds < 0;
+        var items = 0;
+        cluster.Logged = (_, _) => items++;
         client.Get(cluster.Replicas[1], "k").ShouldBe("1");
-        holds.ShouldBe(0);
-    }
-
-    [Fact]
-    public void A_deletion_and_a_flush_are_read_as_any_write()
-    {
-        using var cluster = Formed(3);
-        var client = new QuorumClient(cluster);
-        client.Set(cluster.Replicas[0], "k", "1").ShouldBe("OK");
-        client.Set(cluster.Replicas[0], "l", "1").ShouldBe("OK");
-        cluster.Run(1_000);
-        cluster.Loses = (_, to, message) => message is Mutations && to == cluster.Replicas[2].Incarnation;
-        client.Delete(cluster.Replicas[0], "k").ShouldBe("1");
-        client.Get(cluster.Replicas[2], "k").ShouldBe("(nil)");
-        cluster.Turn(cluster.Replicas[0], static r => r.Data.FlushAll());
-        cluster.DeliverAll();
-        client.Get(cluster.Replicas[2], "l").ShouldBe("(nil)");
-    }
-
-    [Fact]
-    public void A_write_is_acknowledged_when_it_has_come_and_not_when_it_was_sent()
-    {
-        using var cluster = Formed(3);
-        // A session brings it at last.
-        cluster.Loses = static (_, _, message) => message is Mutations;
-        new QuorumClient(cluster).Set(cluster.Replicas[0], "k", "1").ShouldBe("OK");
-        cluster.Replicas.Count(static r => ReplicaCluster.Get(r, "k") == "1").ShouldBeGreaterThanOrEqualTo(2);
-    }
-
-    [Fact]
-    public void What_a_power_cut_would_take_from_the_voters_is_synced_before_it_is_shown()
-    {
-        using var cluster = Formed(3);
-        var holds = 0;
-        cluster.Loses = (_, _, message) => message is QuorumHold && ++holds < 0;
-        cluster.Syncs = static _ => false;
-        cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "k", "new"));
-        cluster.DeliverAll();
-        cluster.Syncs = static _ => true;
-        new QuorumClient(cluster).Get(cluster.Replicas[1], "k").ShouldBe("new");
-        holds.ShouldBeGreaterThan(0);
+        items.ShouldBe(0);
     }
 
     [Theory]
@@ -213,7 +154,7 @@ public sealed class QuorumTests
         cluster.Run(30_000);
         another.Ready.ShouldBeTrue();
         client.Get(behind, "k").ShouldStartWith(
-            hearsAll ? "NOQUORUM needed replies from 2 of 3" : "NOQUORUM needed replies from 2 of 2");
+            hearsAll ? "NOQUORUM 2 of 3" : "NOQUORUM 2 of 2");
 
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
@@ -224,31 +165,19 @@ public sealed class QuorumTests
     [Fact]
     public void The_answer_of_a_voter_that_has_lost_its_data_since_does_not_count()
     {
-        using var cluster = new ReplicaCluster(5, new ReplicaSettings { Durable = true, QuorumTimeoutMs = 15_000 });
-        cluster.Run(10_000);
-        var client = new QuorumClient(cluster);
-        var (writer, emptied, late) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
-        var read = client.Ask(writer, "k");
-        client.Await(read);
-        var asked = emptied.Incarnation;
-        cluster.Loses = (_, to, message) => message is QuorumHold && to != asked;
-        QuorumRound hold = null!;
-        cluster.Turn(writer, r =>
-        {
-            ReplicaCluster.Set(r, "k", "1");
-            hold = r.Quorum.JoinHold(read, 1, 1, ConsistencyLevel.Quorum, hasWritten: true)!;
-        });
-        cluster.Run(500);
+        using var stage = ConsensusStage.WithTerm(5);
+        var asked = stage.N2.Incarnation;
+        stage.Cluster.Loses = (_, to, message) => message is Accept && to != asked;
+        var round = stage.Propose(stage.N1, "v");
 
-        cluster.Kill(emptied);
-        cluster.Start("n2");
-        cluster.Turn(writer, static r => r.Administration.Forget("n2").ShouldBeNull());
-        cluster.Run(500);
-        asked = late.Incarnation;
-        client.Await(hold);
+        stage.Cluster.Kill(stage.N2);
+        stage.Cluster.Start("n2");
+        stage.Cluster.Turn(stage.N1, static r => r.Administration.Forget("n2").ShouldBeNull());
+        asked = stage.N3.Incarnation;
+        stage.Cluster.Run(10_000);
 
-        hold.Failure.ShouldNotBeNull()
-            .ShouldStartWith("TIMEOUT needed acknowledgements from 3 of 5 voters, got: n1, n3;");
+        round.State.ShouldBe(RoundState.InDoubt);
+        stage.Values().ShouldAllBe(static value => value == null);
     }
 
     [Fact]
@@ -287,40 +216,6 @@ public sealed class QuorumTests
         cluster.Loses = static (_, _, _) => false;
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting);
-    }
-
-    [Fact]
-    public void What_is_read_often_goes_to_the_voters_once_and_too_much_at_once_is_refused()
-    {
-        using var cluster = new ReplicaCluster(
-            3, new ReplicaSettings { Durable = true, LongestMessageBytes = 10_000 });
-        cluster.Run(3_000);
-        var (writer, reader) = (cluster.Replicas[0], cluster.Replicas[1]);
-        // One other replica alone has them.
-        cluster.Loses = (_, to, message) => message is Mutations && to != reader.Incarnation;
-        cluster.Turn(writer, static r => ReplicaCluster.Set(r, "k", new string('x', 6_000)));
-        cluster.Turn(writer, static r => ReplicaCluster.Set(r, "l", new string('y', 6_000)));
-        cluster.DeliverAll();
-        cluster.Loses = (from, to, _) => from == writer.Incarnation || to == writer.Incarnation;
-        Hold("k", "k", "k").ShouldBeNull();
-        Hold("k", "l").ShouldNotBeNull().ShouldStartWith("ERR read repair of 12002 bytes exceeds the message size");
-
-        string? Hold(params string[] keys)
-        {
-            var client = new QuorumClient(cluster);
-            var read = reader.Quorum.JoinRead();
-            foreach (var key in keys)
-                read.Add(Encoding.UTF8.GetBytes(key));
-            read.Raise(ConsistencyLevel.Quorum);
-            cluster.Turn(reader, static _ => { });
-            client.Await(read);
-            QuorumRound? hold = null;
-            cluster.Turn(
-                reader,
-                r => hold = r.Quorum.JoinHold(read, 1, keys.Length, ConsistencyLevel.Quorum, hasWritten: false));
-            client.Await(hold!);
-            return hold!.Failure;
-        }
     }
 
     private static ReplicaCluster Formed(int nodes, bool isDurable = true)

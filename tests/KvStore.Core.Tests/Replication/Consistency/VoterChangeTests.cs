@@ -27,7 +27,7 @@ public sealed class VoterChangeTests
 
         foreach (var survivor in cluster.Replicas)
             client.Get(survivor, "k").ShouldBe("1");
-        new BallotClient(cluster).Increment(cluster.Replicas[^1]).ShouldBe("2");
+        client.Append(cluster.Replicas[^1], "k", "2").ShouldBe("12");
         cluster.Run(3_000);
         writer.Quorum.PendingVoters.ShouldBeNull();
     }
@@ -44,9 +44,10 @@ public sealed class VoterChangeTests
         cluster.Run(1_000);
         var (alone, other) = (cluster.Replicas[cutOff], cluster.Replicas[(cutOff + 1) % 3]);
         Split(cluster, alone);
+        cluster.Run(2_000);
 
         new QuorumClient(cluster).Set(other, "k", "1").ShouldBe("OK");
-        new QuorumClient(cluster).Set(alone, "k", "2").ShouldStartWith("NOQUORUM needed replies from 2 of 3");
+        new QuorumClient(cluster).Set(alone, "k", "2").ShouldStartWith("NOQUORUM 2 of 3");
     }
 
     [Theory]
@@ -80,16 +81,9 @@ public sealed class VoterChangeTests
 
         const string pending = "the voters are changing, and n1, n2 must sync with a majority of the old and new "
             + "voters before voting (not reachable: n3, n4)";
-        new QuorumClient(cluster).Set(first, "k", "1").ShouldBe(
-            $"NOQUORUM needed replies from 2 of 3 voters, got: none; {pending}; not applied");
+        new QuorumClient(cluster).Set(first, "k", "1").ShouldBe($"NOQUORUM 2 of 3 voters, got: none; {pending}");
         new QuorumClient(cluster).Set(third, "k", "2").ShouldStartWith("NOQUORUM");
         first.Quorum.PendingVoters.ShouldBe(pending);
-        var ballots = new BallotClient(cluster);
-        var contention = new Contention { AsksForPromise = true };
-        var round = ballots.Ask(first, contention)!;
-        ballots.Await(round);
-        cluster.Turn(first, r => r.Quorum.GiveUp(round, contention));
-        round.DescribeRefusal().ShouldEndWith(pending);
     }
 
     [Fact]
@@ -151,37 +145,62 @@ public sealed class VoterChangeTests
     }
 
     [Fact]
-    public void New_voters_promise_nothing_below_an_old_ballot_when_those_that_promised_it_are_gone()
+    public void A_change_of_voters_ends_the_term_and_the_next_one_decides_its_entry()
     {
-        using var cluster = new ReplicaCluster(5, ThreeVoters with { TakesVote = false });
-        cluster.Run(10_000);
-        var nodes = cluster.Replicas;
-        var late = nodes[3];
-        foreach (var name in (string[])["n2", "n3"])
-        {
-            Change(cluster, nodes[0], name, null);
-            cluster.Run(5_000);
-        }
-        var client = new BallotClient(cluster);
-        cluster.AheadMs[late] = 50_000;
-        cluster.Loses = (from, to, message) => from == late.Incarnation
-            && (message is ReplicaStatus || to == nodes[2].Incarnation);
-        var round = client.Ask(late, new Contention { AsksForPromise = true })!;
-        client.Await(round);
-        Split(cluster, late);
-        cluster.AheadMs[late] = -60_000;
-        client.Finish(late, round, static r => BallotClient.AppendHere(r, "late")).ShouldStartWith("TIMEOUT");
+        using var stage = ConsensusStage.WithTerm(4);
+        var term = stage.N1.Quorum.Sequencer.Term;
+        stage.Cluster.Loses = static (_, _, message) => message is Accept;
+        var round = stage.Propose(stage.N1, "v");
+        stage.ChangeVoters(stage.N1, null, "n4");
+        round.State.ShouldBe(RoundState.InDoubt);
 
-        Change(cluster, nodes[0], "n5", "n2");
-        cluster.Run(2_000);
-        cluster.Kill(nodes[0]);
-        cluster.Kill(nodes[1]);
-        Restart(cluster, nodes[2]);
-        var node = Restart(cluster, nodes[4]);
-        client.Append(node, "other").ShouldBe("other");
-        cluster.Loses = static (_, _, _) => false;
-        cluster.Run(5_000);
-        client.Get(node).ShouldBe("other");
+        stage.Heal();
+        stage.N1.Quorum.Sequencer.Term.ShouldBeGreaterThan(term);
+        stage.Values().ShouldBe(["v", "v", "v", "v"]);
+    }
+
+    [Fact]
+    public void New_voters_commit_an_acknowledged_entry_that_only_removed_and_dead_voters_had_stored()
+    {
+        using var stage = WithSpare();
+        stage.Client.Get(stage.N1, "k").ShouldBe("(nil)");
+        stage.Isolate(stage.N3, static (_, message) => message is Mutations);
+        stage.Propose(stage.N1, "v").State.ShouldBe(RoundState.Committed);
+        stage.Cluster.Crash(stage.N1);
+
+        // No term begins while n2 lives.
+        stage.Cluster.Loses = static (_, _, message) => message is Prepare { Term.Clock: > 0 };
+        stage.ChangeVoters(stage.N3, "n4", "n2", runMs: 10_000);
+        stage.Cluster.Kill(stage.N2);
+        stage.Heal();
+        stage.Client.Get(stage.N3, "k").ShouldBe("v");
+    }
+
+    [Fact]
+    public void The_terms_of_new_voters_are_above_one_that_only_removed_and_dead_voters_had_promised()
+    {
+        using var stage = WithSpare();
+        stage.Cluster.AheadMs[stage.N1] = 50_000;
+        stage.Cluster.Run(2_000);
+        stage.Isolate(stage.N3, static (_, message) => message is Accept);
+        stage.Client.IsPrepared(stage.N1);
+        var old = stage.Cluster.DeliverSeen().OfType<Promise>().Single().Term;
+        stage.Cluster.Crash(stage.N1);
+
+        stage.Heal(runMs: 0);
+        stage.ChangeVoters(stage.N3, "n4", "n2", runMs: 10_000);
+        stage.Cluster.Kill(stage.N2);
+        stage.Client.Set(stage.N3, "k", "v").ShouldBe("OK");
+        stage.N3.Quorum.Sequencer.Term.ShouldBeGreaterThan(old);
+    }
+
+    /// <summary>Four nodes, of which n4 has never voted.</summary>
+    private static ConsensusStage WithSpare()
+    {
+        var stage = new ConsensusStage(4, ThreeVoters with { TakesVote = false });
+        stage.ChangeVoters(stage.N1, "n2", null);
+        stage.ChangeVoters(stage.N1, "n3", null);
+        return stage;
     }
 
     private static ReplicaCluster Formed(int nodes)

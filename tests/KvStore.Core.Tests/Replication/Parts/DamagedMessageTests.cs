@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
@@ -67,10 +66,10 @@ public sealed class DamagedMessageTests
             case 1:
                 r.Administration.Repair();
                 break;
-            case < 6:
-                var round = r.Quorum.JoinRead();
-                round.Add(key);
-                round.Raise(ConsistencyLevel.Quorum);
+            case < 6 when r.Quorum.Sequencer.TryPrepare():
+                r.Quorum.Sequencer.BeginDraft(mayWrite: true);
+                r.Data.Set(key, "committed"u8);
+                r.Quorum.Sequencer.Propose(ReadOnlyMemory<byte>.Empty, static (entry, apply) => apply(entry));
                 break;
             case < 10:
                 r.Data.Delete(key);

@@ -13,6 +13,7 @@ public sealed class EntryRecordTests
     [InlineData(RecordKind.Deleted, Origin, 9UL, 0L, 1, 0)]
     [InlineData(RecordKind.Expired, 5UL, 0UL, 99L, 0, 8)]
     [InlineData(RecordKind.Flush, Origin, 0UL, 0L, 0, 0)]
+    [InlineData(RecordKind.Receipt, Origin, 0UL, 0L, 0, 29)]
     public void A_record_reads_back_as_it_was_written(
         RecordKind kind, ulong start, ulong replacedClock, long expiry, int keyLength, int valueLength)
     {
