@@ -63,14 +63,37 @@ public sealed class UpgradeTests : IAsyncLifetime
         await expected.ShouldMatchKeysAsync(node.GatewayPort);
     }
 
-    private static async Task<(string Folder, ExpectedContents Expected)> UnpackAsync(string release)
+    /// <summary>The first node lacks an acknowledged write, and the node that acknowledged it stays down.</summary>
+    [Theory]
+    [InlineData("307deecd-majority", "n1", "n3")]
+    [InlineData("format5", "n3", "n2")]
+    public async Task The_first_linearizable_read_sees_the_writes_that_only_a_majority_has_stored(
+        string release, string first, string second)
     {
-        var fixture = Path.Combine(AppContext.BaseDirectory, "Upgrade", "Fixtures", release);
+        var data = Path.Combine(await ExtractAsync(release), "data");
+        foreach (var name in (string[])[first, second])
+            await StartAsync(name, data);
+        await _nodes[0].WaitUntilReadyAsync(members: 2);
+
+        var replies = await _nodes[0].AskAllAsync(
+            ["CONSISTENCY linearizable", "GET register", "EXISTS deleted", "HGET hash field", "INCR counter"]);
+
+        replies.ShouldBe(["OK", "new", "0", "new", "4"]);
+    }
+
+    private static string FixtureOf(string release) =>
+        Path.Combine(AppContext.BaseDirectory, "Upgrade", "Fixtures", release);
+
+    private static async Task<(string Folder, ExpectedContents Expected)> UnpackAsync(string release) =>
+        (await ExtractAsync(release), ExpectedContents.Read(Path.Combine(FixtureOf(release), "expected.json")));
+
+    private static async Task<string> ExtractAsync(string release)
+    {
         var folder = DataFolders.Next();
         await using var archive = new GZipStream(
-            File.OpenRead(Path.Combine(fixture, "fixture.tar.gz")), CompressionMode.Decompress);
+            File.OpenRead(Path.Combine(FixtureOf(release), "fixture.tar.gz")), CompressionMode.Decompress);
         await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
-        return (folder, ExpectedContents.Read(Path.Combine(fixture, "expected.json")));
+        return folder;
     }
 
     private async Task StartAllAsync(string data)
@@ -79,15 +102,18 @@ public sealed class UpgradeTests : IAsyncLifetime
         for (var i = 0; i < count; i++)
         {
             string[] group = count > GroupSize ? ["--group", $"g{(i / GroupSize) + 1}"] : [];
-            _nodes.Add(await NodeUnderTest.StartAsync(
-                $"n{i + 1}",
-                seeds: [.. _nodes.Take(1).Select(static first => first.Remoting)],
-                dataFolder: data,
-                more: ["--set", $"kv.consistency.voters={GroupSize}", .. group]));
+            await StartAsync($"n{i + 1}", data, group);
         }
         foreach (var node in _nodes)
             await node.WaitUntilReadyAsync(count);
     }
+
+    private async Task StartAsync(string name, string data, params string[] more) =>
+        _nodes.Add(await NodeUnderTest.StartAsync(
+            name,
+            seeds: [.. _nodes.Take(1).Select(static first => first.Remoting)],
+            dataFolder: data,
+            more: ["--set", $"kv.consistency.voters={GroupSize}", .. more]));
 
     private async Task ShouldAllMatchAsync(ExpectedContents expected)
     {
