@@ -1,4 +1,6 @@
+using KvStore.Host.Lifetime;
 using KvStore.Host.Local;
+using KvStore.Node;
 
 namespace KvStore.Host.Tests;
 
@@ -12,4 +14,9 @@ public sealed class LocalArgumentsTests
         (arguments with { Groups = 2, Consistency = "linearizable" }).Overrides
             .ShouldBe(["kv.rebalance.auto=on", "kv.consistency.level=linearizable", "kv.durability=off"]);
     }
+
+    [Fact]
+    public void A_wrong_setting_is_explained_although_the_process_is_not_a_node() =>
+        ExitReason.Explain(new NodeSettingsException("wrong"), arguments: null)
+            .ShouldBe(("wrong", ExitCodes.Configuration));
 }

@@ -43,6 +43,8 @@ internal static class ExitReason
                 case NodeSettingsException or ConfigurationException when arguments is not null:
                     return (HostConfiguration.Locate(cause.Message, arguments, Environment.GetEnvironmentVariables()),
                         ExitCodes.Configuration);
+                case NodeSettingsException:
+                    return (cause.Message, ExitCodes.Configuration);
                 case DataFolderException:
                     return (cause.Message, ExitCodes.Data);
                 case FileNotFoundException or DirectoryNotFoundException or UnauthorizedAccessException:
