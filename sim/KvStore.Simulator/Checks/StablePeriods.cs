@@ -1,17 +1,18 @@
 using KvStore.Core;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
+using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Checks;
 
 /// <summary>
 /// Finds the periods in which level leader must behave as one node, whatever else fails. A period ends when another
 /// node leads, when a leader loses its process or its data, and at a fork. Without faults the whole run is one period,
-/// because a handover must lose nothing.
+/// because a handover must lose nothing. So it is above level leader, within the fault model.
 /// </summary>
 internal sealed class StablePeriods(RunView view)
 {
-    private readonly List<StablePeriod> _all = view.Plan.IsCalm ? [new(TimeSpan.Zero, IsFirst: true)] : [];
+    private readonly List<StablePeriod> _all = IsOnePeriod(view.Plan) ? [new(TimeSpan.Zero, IsFirst: true)] : [];
 
     // The greatest clock that each group has stamped.
     private readonly Dictionary<string, ulong> _clocks = [];
@@ -28,7 +29,7 @@ internal sealed class StablePeriods(RunView view)
     /// <summary>Called after every event, since a second leader may last for only a few.</summary>
     public void Look()
     {
-        if (view.Plan is not { IsCalm: false, Workload.UsesLeader: true })
+        if (IsOnePeriod(view.Plan) || !view.Plan.Workload.UsesLeader)
             return;
         if (HaveLeadersChanged())
         {
@@ -40,6 +41,8 @@ internal sealed class StablePeriods(RunView view)
         else if (Current is null && _leaders.Count > 0 && _leaders.TrueForAll(static leader => leader.Prevails))
             _all.Add(new(view.Now, IsFirst: _clocks.Count == 0));
     }
+
+    private static bool IsOnePeriod(RunPlan plan) => plan.IsCalm || (plan.Workload.IsStrong && !plan.HasDisasters);
 
     private bool HaveLeadersChanged()
     {

@@ -23,7 +23,8 @@ internal sealed class ClientHistory(EventQueue queue, Trace trace)
     public long NextConnection() => ++_connections;
 
     /// <summary>A client sends a command.</summary>
-    public ClientOperation Call(int client, Machine machine, string[] arguments)
+    public ClientOperation Call(
+        int client, Machine machine, string[] arguments, int? transaction = null, bool isWeak = false)
     {
         var operation = new ClientOperation(
             _operations.Count,
@@ -31,7 +32,12 @@ internal sealed class ClientHistory(EventQueue queue, Trace trace)
             machine.Index,
             arguments,
             queue.Now,
-            machine.Clock.NowMs) { Incarnation = machine.Process!.Incarnation };
+            machine.Clock.NowMs)
+        {
+            Incarnation = machine.Process!.Incarnation,
+            Transaction = transaction ?? _operations.Count,
+            IsWeak = isWeak,
+        };
         _operations.Add(operation);
         trace.Note(TraceKind.Call, operation.Id, client, machine.Index);
         foreach (var argument in arguments)

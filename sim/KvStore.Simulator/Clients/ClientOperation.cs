@@ -20,6 +20,12 @@ internal sealed class ClientOperation(
     /// <summary>The incarnation id of the process that it was sent to.</summary>
     public IncarnationId Incarnation { get; init; }
 
+    /// <summary>The id of the first operation of its transaction or script; its own if it is in none.</summary>
+    public int Transaction { get; init; }
+
+    /// <summary>True if it runs at a lower level than the run's other clients.</summary>
+    public bool IsWeak { get; init; }
+
     /// <summary>The command and its arguments.</summary>
     public string[] Arguments => arguments;
 

@@ -27,8 +27,7 @@ internal static class ScriptedCommand
             ]
             : operation.Arguments;
 
-    /// <summary>Whether a command is about one key, and nothing else.</summary>
-    public static bool HasOneKey(string[] command) =>
+    private static bool HasOneKey(string[] command) =>
         Find(command[0]) is { Members.Positions.First: 0 } spec && spec.Keys.Count(command.Length) == 1;
 
     private static bool IsForScripts(string name) =>

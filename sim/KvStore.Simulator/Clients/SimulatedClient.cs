@@ -1,12 +1,10 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Client;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runtime;
-using Round = KvStore.Simulator.Clients.Generators.Round;
 
 namespace KvStore.Simulator.Clients;
 
@@ -60,10 +58,11 @@ internal sealed class SimulatedClient(
             return;
         }
         var round = _next
-            ?? (plan.UsesLeader ? workload.DrawRound(number, _machine!.Clock.NowMs, plan.TakesLocks) : DrawRound());
+            ?? (plan.UsesLeader ? workload.DrawRound(number, _machine!.Clock.NowMs, plan) : DrawRound());
         _next = round.Next;
+        int? transaction = round.Kind == RoundKind.Pipeline ? null : history.Operations.Count;
         foreach (var command in round.Commands)
-            _waiting.Enqueue(history.Call(number, _machine!, command));
+            _waiting.Enqueue(history.Call(number, _machine!, command, transaction, plan.IsWeak));
         _transaction = round.Kind == RoundKind.Pipeline
             ? null
             : new TransactionReplies(_waiting.Count, isScript: round.Kind == RoundKind.Script);
@@ -75,12 +74,8 @@ internal sealed class SimulatedClient(
     private Round DrawRound()
     {
         var count = random.Next(8) == 0 ? random.Next(2, 6) : 1;
-        // At quorum neither transactions nor scripts are offered, and at linearizable those of one key.
-        if (count == InTransaction && plan.Level == ConsistencyLevel.Linearizable)
-            return new(RoundKind.Transaction, workload.DrawTransaction(number, _machine!.Clock.NowMs));
         var commands = count == InTransaction ? workload.InOneSlot(() => Draw(count).ToList()) : [.. Draw(count)];
         var isTransaction = count == InTransaction
-            && plan.Level == ConsistencyLevel.One
             && commands.TrueForAll(TransactionReplies.MayHold);
         return new(isTransaction ? RoundKind.Transaction : RoundKind.Pipeline, commands);
     }
@@ -107,13 +102,9 @@ internal sealed class SimulatedClient(
         return output.WrittenMemory;
     }
 
-    private string[] Sent(ClientOperation operation) => plan.Level switch
-    {
-        ConsistencyLevel.One when plan.Tags == 0 => ScriptedCommand.Of(operation),
-        ConsistencyLevel.One => ScriptedCommand.OfOneKey(operation),
-        ConsistencyLevel.Linearizable when _transaction is null => ScriptedCommand.OfOneKey(operation),
-        _ => operation.Arguments,
-    };
+    private string[] Sent(ClientOperation operation) => plan.UsesLeader ? operation.Arguments
+        : plan.Tags == 0 ? ScriptedCommand.Of(operation)
+        : ScriptedCommand.OfOneKey(operation);
 
     private IEnumerable<string[]> Draw(int count)
     {

@@ -1,7 +1,5 @@
-using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Plans;
-using Round = KvStore.Simulator.Clients.Generators.Round;
 
 namespace KvStore.Simulator.Clients;
 
@@ -19,30 +17,23 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
 
     private LockCommands Locks => field ??= new(_ingredients);
 
-    /// <summary>The next round of a client at level leader.</summary>
-    public Round DrawRound(int client, long nowMs, bool takesLocks = false)
+    private MultiKeyCommands MultiKey => field ??= new(_ingredients);
+
+    /// <summary>The next round of a client at level leader or above.</summary>
+    public Round DrawRound(int client, long nowMs, WorkloadPlan own)
     {
         (_ingredients.Client, _ingredients.NowMs) = (client, nowMs);
-        if (takesLocks)
+        if (own.TakesLocks)
             return Locks.DrawRound();
+        if (plan.HasWeakClients && random.Next(own.IsWeak ? 2 : 8) == 0)
+            return _ingredients.InOneSlot(Collections.DrawOnMixed);
+        if (own.IsWeak)
+            return new(RoundKind.Pipeline, [DrawRead()]);
+        if (plan.HasMultiKeyHistories && random.Next(4) == 0)
+            return _ingredients.InOneSlot(MultiKey.DrawRound);
         return plan.Collections
             ? _ingredients.InOneSlot(Collections.DrawRound)
             : Leader.DrawRound(() => Draw(client, nowMs));
-    }
-
-    /// <summary>
-    /// What a client sends as one transaction at level linearizable: a few commands that are all about one key.
-    /// </summary>
-    public List<string[]> DrawTransaction(int client, long nowMs)
-    {
-        var drawn = new List<string[]>();
-        for (var tries = 0; drawn.Count == 0 || (drawn.Count < 3 && tries < 50); tries++)
-        {
-            var next = Draw(client, nowMs);
-            if (ScriptedCommand.HasOneKey(next) && (drawn.Count == 0 || next[1] == drawn[0][1]))
-                drawn.Add(next);
-        }
-        return drawn;
     }
 
     /// <summary>Draws commands whose keys may stand in one transaction.</summary>
@@ -58,13 +49,9 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
         if (plan.FlushRarity > 0 && !_ingredients.IsInOneSlot && random.Next(plan.FlushRarity * 2) == 0)
             return [random.Next(4) == 0 ? "FLUSHDB" : "FLUSHALL"];
         if (plan.Fields && random.Next(4) > 0)
-            return FieldCommands.Draw(_ingredients, withConditions: plan.Level != ConsistencyLevel.Quorum);
+            return FieldCommands.Draw(_ingredients);
         if (plan.UsesLeader)
-            return Leader.Draw();
-        if (plan.Level == ConsistencyLevel.Linearizable)
-            return ConditionalCommands.Draw(_ingredients);
-        if (plan.Level != ConsistencyLevel.One)
-            return VoterCommands.Draw(_ingredients);
+            return plan.IsStrong && random.Next(2) == 0 ? ConditionalCommands.Draw(_ingredients) : Leader.Draw();
         return random.Next(1_000) switch
         {
             < 300 => ["GET", _ingredients.Key()],
@@ -79,4 +66,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             _ => ServerCommands.Draw(_ingredients),
         };
     }
+
+    private string[] DrawRead() => plan.HasMultiKeyHistories && random.Next(3) == 0 ? MultiKey.DrawRead()
+        : plan.Collections ? Collections.DrawRead()
+        : ["GET", _ingredients.AnyKey()];
 }

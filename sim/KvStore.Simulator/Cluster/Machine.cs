@@ -48,6 +48,9 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
     /// </summary>
     public VersionVector ReportedEarlier { get; set; } = VersionVector.Empty;
 
+    /// <summary>When its last death or isolation as the leader ends; null if there was none.</summary>
+    public TimeSpan? FailedUntil { get; set; }
+
     /// <summary>How many bits of the disk have changed by themselves.</summary>
     public int RottenBits { get; set; }
 

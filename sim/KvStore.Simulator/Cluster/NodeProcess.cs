@@ -35,6 +35,7 @@ internal sealed class NodeProcess
     private long _orphanedWaiters;
     private bool _isRecovered;
     private bool _isComplete;
+    private bool _hasCommitted;
     private (IncarnationId Incarnation, long Number) _accepted;
 
     /// <summary>Starts it.</summary>
@@ -175,10 +176,11 @@ internal sealed class NodeProcess
     public bool HasAccepted(out IncarnationId incarnation)
     {
         incarnation = _accepted.Incarnation;
+        (var hasCommitted, _hasCommitted) = (_hasCommitted, false);
         if (LastReplica is not { } replica
             || (replica.Status.LastNumber == _accepted.Number && replica.Incarnation == incarnation))
         {
-            return Unseen.Count > 0;
+            return hasCommitted;
         }
         if (incarnation == IncarnationId.None)
             incarnation = replica.Incarnation;
@@ -258,6 +260,7 @@ internal sealed class NodeProcess
     private void OnAccepted(Mutations message)
     {
         var isCommitted = message.Origin == LastReplica?.Quorum.Sequencer.Origin;
+        _hasCommitted |= isCommitted;
         if (isCommitted || message.Origin == LastReplica?.Incarnation)
             Unseen.Enqueue((message, isCommitted));
     }

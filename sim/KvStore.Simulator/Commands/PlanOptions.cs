@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Commands;
@@ -14,9 +15,9 @@ internal sealed class PlanOptions
     private readonly Option<int?> _think =
         new("--think-ms") { Description = "What a client waits between operations, on average.", HelpName = "MS" };
     private readonly Option<bool> _quorum =
-        new("--quorum") { Description = "Clients of all nodes at level quorum, whatever the seed draws." };
+        new("--quorum") { Description = "As --linearizable, at level quorum or all." };
     private readonly Option<bool> _linearizable =
-        new("--linearizable") { Description = "As --quorum, at level linearizable, with conditional commands." };
+        new("--linearizable") { Description = "As --leader or --collections, at level linearizable." };
     private readonly Option<bool> _leader =
         new("--leader") { Description = "Clients of all nodes at level leader, with transactions and scripts." };
     private readonly Option<bool> _collections =
@@ -67,14 +68,14 @@ internal sealed class PlanOptions
             plan = plan with { Workload = plan.Workload with { Clients = clients } };
         if (parsed.GetValue(_think) is { } think)
             plan = plan with { Workload = plan.Workload with { Think = TimeSpan.FromMilliseconds(think) } };
-        if (parsed.GetValue(_quorum))
-            plan = PlanGenerator.WithVoters(plan);
-        if (parsed.GetValue(_linearizable))
-            plan = PlanGenerator.AtLinearizable(plan);
+        var level = parsed.GetValue(_linearizable) ? ConsistencyLevel.Linearizable : ConsistencyLevel.Quorum;
+        var isStrong = parsed.GetValue(_quorum) || parsed.GetValue(_linearizable);
         if (parsed.GetValue(_collections))
             plan = LeaderPlan.WithCollections(plan);
-        else if (parsed.GetValue(_leader))
+        else if (parsed.GetValue(_leader) || isStrong)
             plan = LeaderPlan.Of(plan);
+        if (isStrong)
+            plan = ConsensusPlan.Of(plan, level);
         if (parsed.GetValue(_calm))
             plan = CalmPlan.Of(plan);
         return parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;

@@ -22,7 +22,11 @@ internal sealed partial class FaultInjector
             return false;
         if (trace.IsRead)
             trace.Say("FAULT", $"the leader is {leader}");
-        return IsWithinModel(fault with { Kind = kind }, leader) && Inject(fault with { Kind = kind }, leader, leader);
+        if (!IsWithinModel(fault with { Kind = kind }, leader))
+            return false;
+        if (fault.Kind == FaultKind.FailOver)
+            leader.FailedUntil = queue.Now + fault.Duration;
+        return Inject(fault with { Kind = kind }, leader, leader);
     }
 
     private bool FailOver(Fault fault) =>

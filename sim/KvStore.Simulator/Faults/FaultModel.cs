@@ -1,6 +1,5 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Membership;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Plans;
@@ -26,8 +25,6 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
     public bool AllowsFaults => !LimitsGroups || plan.Replica.WaitsForMajority || _hasFormed;
 
     private bool LimitsGroups => plan.IsWithinFaultModel && plan.Groups > 1;
-
-    private bool UsesQuorums => plan.Workload.Level > ConsistencyLevel.Leader;
 
     private bool MayStartEmpty => plan.GroupSize > 1 && (!LimitsGroups || plan.Replica.WaitsForMajority);
 
@@ -120,6 +117,6 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
     private bool KeepsQuorum(Replica peer, HashSet<ReplicaId> kept)
     {
         var voters = peer.Status.Registry.Current.Where(static e => e.Votes).Select(static e => e.ReplicaId).ToList();
-        return !UsesQuorums || 2 * voters.Count(kept.Contains) > Math.Max(voters.Count, plan.GroupSize);
+        return !plan.Workload.IsStrong || 2 * voters.Count(kept.Contains) > Math.Max(voters.Count, plan.GroupSize);
     }
 }

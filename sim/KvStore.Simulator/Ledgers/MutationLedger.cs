@@ -24,6 +24,8 @@ internal sealed record Written(
     long ExpiresAtMs,
     string Value)
 {
+    private const int ShownLength = 60;
+
     /// <summary>
     /// The hash of the value's bytes, by which an expired entry still says what it was; 0 where there is no value.
     /// </summary>
@@ -34,6 +36,11 @@ internal sealed record Written(
 
     /// <summary>True if it is of a commit origin. The ledger has it from the moment that a leader commits it.</summary>
     public bool IsCommitted { get; init; }
+
+    /// <inheritdoc/>
+    public override string ToString() =>
+        $"{Origin.Value:x}#{Number} {Kind} {Key} {Version}{(ExpiresAtMs == 0 ? "" : $" until {ExpiresAtMs}")} "
+        + $"[{(Value.Length > ShownLength ? $"…{Value[^ShownLength..]}" : Value)}]";
 }
 
 /// <summary>Every mutation that any process ever accepted, taken down at once.</summary>
@@ -42,13 +49,16 @@ internal sealed class MutationLedger
     private readonly Dictionary<IncarnationId, List<Written>> _byOrigin = [];
     private readonly HashSet<IncarnationId> _commitOrigins = [];
 
+    // The commit origins that have used a number twice, with the versions from there on.
+    private readonly Dictionary<IncarnationId, HashSet<VersionStamp>> _forked = [];
+
     /// <summary>Called for each new one.</summary>
     public Action<Written>? Accepted { get; set; }
 
     /// <summary>Called when a number comes again and is something else; with what it was, and what it is.</summary>
     public Action<Written, Written>? Contradicted { get; set; }
 
-    /// <summary>What an origin has numbered, from 1 on.</summary>
+    /// <summary>What an origin has numbered, from 1 on; for a commit origin, up to a number that it used twice.</summary>
     public IReadOnlyList<Written> Of(IncarnationId origin) => _byOrigin.GetValueOrDefault(origin) ?? [];
 
     /// <summary>All origins that have accepted anything.</summary>
@@ -58,7 +68,7 @@ internal sealed class MutationLedger
     /// <exception cref="InvalidOperationException">Earlier mutations of its origin are missing.</exception>
     public void Add(Mutations message, bool isCommitted = false)
     {
-        if (message.First > Of(message.Origin).Count + 1)
+        if (message.First > Of(message.Origin).Count + 1 && !_forked.ContainsKey(message.Origin))
             throw new InvalidOperationException($"The ledger lacks mutation {message.First - 1} of {message.Origin}.");
         if (!_byOrigin.TryGetValue(message.Origin, out var written))
             _byOrigin.Add(message.Origin, written = []);
@@ -82,7 +92,12 @@ internal sealed class MutationLedger
 
     private void Add(List<Written> written, Written entry)
     {
-        if (entry.Number > written.Count)
+        if (entry.Number > written.Count && _forked.TryGetValue(entry.Origin, out var versions))
+        {
+            if (versions.Add(entry.Version))
+                Accepted?.Invoke(entry);
+        }
+        else if (entry.Number > written.Count)
         {
             written.Add(entry);
             Accepted?.Invoke(entry);
@@ -90,7 +105,19 @@ internal sealed class MutationLedger
         else if (written[(int)entry.Number - 1] is var known && known != entry)
         {
             Contradicted?.Invoke(known, entry);
+            if (entry.IsCommitted)
+                Fork(written, entry);
         }
+    }
+
+    // After a majority has lost its data, the run goes on with both entries.
+    private void Fork(List<Written> written, Written entry)
+    {
+        var agreed = (int)entry.Number - 1;
+        _forked.TryAdd(entry.Origin, []);
+        _forked[entry.Origin].UnionWith(written.Skip(agreed).Select(static other => other.Version));
+        written.RemoveRange(agreed, written.Count - agreed);
+        Add(written, entry);
     }
 
     private static List<Written> Read(Mutations message)

@@ -14,10 +14,6 @@ internal static class CalmPlan
     public static RunPlan Of(RunPlan plan)
     {
         var defaults = new ReplicaSettings();
-        // Clients wait for both rounds, so that they see the node's own error.
-        var patience = plan.Workload.Level == ConsistencyLevel.One
-            ? plan.Workload.Patience
-            : TimeSpan.FromMilliseconds(3 * defaults.QuorumTimeoutMs);
         var calm = plan with
         {
             IsCalm = true,
@@ -26,7 +22,7 @@ internal static class CalmPlan
             Schedule = [],
             Skews = [.. plan.Skews.Select(static _ => TimeSpan.Zero)],
             Replica = plan.Replica with { QuorumTimeoutMs = defaults.QuorumTimeoutMs },
-            Workload = plan.Workload with { Patience = patience },
+
         };
         return !plan.Workload.UsesLeader ? calm : calm with
         {
@@ -34,8 +30,12 @@ internal static class CalmPlan
             Links = plan.Links with { Loss = 0 },
             // A new node misses the first publications. With a tiny backlog it can catch up too slowly for its clients.
             Replica = calm.Replica with { BacklogBytes = CalmBacklogBytes, BackfillBytes = defaults.BackfillBytes },
-            Schedule = [.. LeaderPlan.Maintenance(plan)],
+            Schedule = [.. LeaderPlan.Maintenance(plan).Where(f => f.Kind == FaultKind.MoveLeader || MayRestart(plan))],
             Workload = plan.Workload with { HasDefaultLevels = false, Patience = LeaderPlan.LongPatience },
         };
     }
+
+    // The other voters must suffice meanwhile. A voter in memory would lose its data, which is a fault.
+    private static bool MayRestart(RunPlan plan) => !plan.Workload.IsStrong
+        || plan is { GroupSize: > 2, Durability: not null, Workload.Level: not ConsistencyLevel.All };
 }

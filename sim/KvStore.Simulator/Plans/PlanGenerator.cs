@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Disk;
@@ -22,44 +21,6 @@ internal sealed class PlanGenerator(long seed)
     /// <summary>The plan of a seed.</summary>
     public static RunPlan Draw(long seed) =>
         ClockPlan.Of(HazardPlan.Of(WithMishaps(new PlanGenerator(seed).Draw())));
-
-    /// <summary>The same plan with clients of all nodes that ask for a level above one.</summary>
-    public static RunPlan WithVoters(RunPlan plan, ConsistencyLevel level = ConsistencyLevel.Quorum) => plan with
-    {
-        // What a node evicts would look as if a client had deleted it.
-        Replica = plan.Replica with
-        {
-            LeastVoters = plan.GroupSize,
-            QuorumTimeoutMs = (long)plan.Workload.Patience.TotalMilliseconds / 2,
-            Eviction = EvictionPolicy.NoEviction,
-        },
-        Workload = plan.Workload with { OneNode = false, Level = level, Fields = plan.Seed % 4 == 0 },
-        Schedule = [.. plan.Schedule.Concat(ChangesOfVoters(plan)).OrderBy(static fault => fault.At)],
-    };
-
-    // For a third of the seeds, since most changes take the quorum away for a moment.
-    private static IEnumerable<Fault> ChangesOfVoters(RunPlan plan)
-    {
-        var random = new Streams(plan.Seed).Voters;
-        if (random.Next(3) != 0)
-            yield break;
-        for (var at = random.Next(5_000, 15_000); at < plan.Faulty.TotalMilliseconds; at += random.Next(500, 12_000))
-        {
-            var (time, machine, other) = (TimeSpan.FromMilliseconds(at), random.Next(64), random.Next(64));
-            yield return new Fault(time, FaultKind.ChangeVoters, machine, other, Duration: TimeSpan.Zero, Value: 0);
-        }
-    }
-
-    /// <summary>The same at level linearizable. Half of the seeds have few keys, so that clients contend.</summary>
-    public static RunPlan AtLinearizable(RunPlan plan)
-    {
-        var voters = WithVoters(plan, ConsistencyLevel.Linearizable);
-        var random = new Streams(plan.Seed).Contention;
-        return random.Next(2) == 0 ? voters : voters with
-        {
-            Workload = voters.Workload with { Keys = random.Next(1, 4) },
-        };
-    }
 
     // These faults are sequences of several steps, which single faults would rarely line up for.
     private static RunPlan WithMishaps(RunPlan plan)

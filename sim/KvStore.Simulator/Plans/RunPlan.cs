@@ -65,7 +65,7 @@ internal sealed record RunPlan
     /// <summary>True if faults that would exceed the fault model are left out.</summary>
     [JsonIgnore]
     public bool IsWithinFaultModel =>
-        !IsCalm && !HasDisasters && (Groups > 1 || Workload.Level > ConsistencyLevel.Leader);
+        !IsCalm && !HasDisasters && (Groups > 1 || Workload.IsStrong);
 
     /// <summary>The groups at the beginning, and the one that may join.</summary>
     [JsonIgnore]
@@ -79,7 +79,7 @@ internal sealed record RunPlan
 
     /// <summary>True if commands may run on another node than their client's, for either reason.</summary>
     [JsonIgnore]
-    public bool Forwards => Workload.Level >= ConsistencyLevel.Leader || Groups > 1;
+    public bool Forwards => Workload.UsesLeader || Groups > 1;
 
     /// <summary>More clients, which pass data on under locks in calm runs of groups at level one.</summary>
     [JsonIgnore]
@@ -94,6 +94,14 @@ internal sealed record RunPlan
                 TakesLocks = true,
             }
             : null;
+
+    /// <summary>Every client, by its number. The weak ones are at the default levels and at level leader.</summary>
+    [JsonIgnore]
+    public IEnumerable<WorkloadPlan> Clients => Enumerable.Repeat(Workload, Workload.Clients)
+        .Concat(LockClients is { } locking ? Enumerable.Repeat(locking, locking.Clients) : [])
+        .Concat(Workload.HasWeakClients ? [Weak with { HasDefaultLevels = true }, Weak] : []);
+
+    private WorkloadPlan Weak => Workload with { Level = ConsistencyLevel.Leader, IsWeak = true };
 }
 
 /// <summary>What clients do in a run.</summary>
@@ -134,6 +142,13 @@ internal sealed record WorkloadPlan
     [JsonIgnore]
     public bool TakesLocks { get; init; }
 
+    /// <summary>True if two more clients read the same keys at the lower levels, and write some of them.</summary>
+    public bool HasWeakClients { get; init; }
+
+    /// <summary>True for those two.</summary>
+    [JsonIgnore]
+    public bool IsWeak { get; init; }
+
     /// <summary>The number of hash tags that keys are spread over; 0 if keys have none.</summary>
     public int Tags { get; init; }
 
@@ -142,7 +157,15 @@ internal sealed record WorkloadPlan
 
     /// <summary>True if commands may run on another node than their client's.</summary>
     [JsonIgnore]
-    public bool UsesLeader => Level == ConsistencyLevel.Leader;
+    public bool UsesLeader => Level >= ConsistencyLevel.Leader;
+
+    /// <summary>True if commands run by consensus.</summary>
+    [JsonIgnore]
+    public bool IsStrong => Level > ConsistencyLevel.Leader;
+
+    /// <summary>True if clients also use a bank and lists that only grow, which a flush would empty.</summary>
+    [JsonIgnore]
+    public bool HasMultiKeyHistories => IsStrong && FlushRarity == 0;
 
     /// <summary>The levels of a client's connection.</summary>
     [JsonIgnore]

@@ -4,6 +4,7 @@ using KvStore.Core.Slots;
 using KvStore.Simulator.Checks;
 using KvStore.Simulator.Checks.Answers;
 using KvStore.Simulator.Checks.Collections;
+using KvStore.Simulator.Checks.Consensus;
 using KvStore.Simulator.Checks.Groups;
 using KvStore.Simulator.Checks.Leading;
 using KvStore.Simulator.Checks.Replicas;
@@ -119,7 +120,11 @@ internal sealed class Invariants
         new CalmClustersAnswer(view),
         new NothingOutOfThinAir(view),
         new OneNodeIsLinearizable(view),
+        new EntriesAreDecidedOnce(view),
         new QuorumIsLinearizable(view),
+        new TransactionsAreSerializable(view),
+        new BankKeepsItsTotal(view),
+        new OnlyCommittedIsSeen(view),
         new LeaderIsLinearizable(view),
         new WatchedKeysAreUnchanged(view),
         new RequestsRunOnce(view),

@@ -42,10 +42,8 @@ internal sealed class Simulation
         _history = new ClientHistory(_queue, _trace);
         _faults = new FaultInjector(plan, _cluster, _queue, _trace, Coverage);
         var workload = new Workload(plan.Workload, streams.Clients);
-        for (var i = 0; i < plan.Workload.Clients; i++)
-            _clients.Add(new SimulatedClient(i, plan.Workload, workload, _cluster, _queue, streams.Clients, _history));
-        for (var i = 0; i < plan.LockClients?.Clients; i++)
-            _clients.Add(new(_clients.Count, plan.LockClients, workload, _cluster, _queue, streams.Clients, _history));
+        foreach (var (number, client) in plan.Clients.Index())
+            _clients.Add(new SimulatedClient(number, client, workload, _cluster, _queue, streams.Clients, _history));
         _view = new RunView(plan, _cluster, _history, _queue, streams.Checks, Coverage);
         _invariants = new Invariants(_view, options.Invariant);
         if (options.Output is { } output)

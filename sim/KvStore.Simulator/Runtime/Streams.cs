@@ -26,8 +26,8 @@ internal sealed class Streams(long seed)
     /// </summary>
     public Random Checks { get; } = Of(seed, 6);
 
-    /// <summary>What the plan of a run at level linearizable has besides.</summary>
-    public Random Contention { get; } = Of(seed, 7);
+    /// <summary>The choices of a plan above level leader.</summary>
+    public Random Consensus { get; } = Of(seed, 7);
 
     /// <summary>When the voters of a run above level one are changed.</summary>
     public Random Voters { get; } = Of(seed, 8);

@@ -31,14 +31,24 @@ public sealed class MutationLedgerTests
     }
 
     [Fact]
+    public void A_commit_origin_that_uses_a_number_twice_keeps_both_mutations_and_numbers_neither()
+    {
+        foreach (var (number, value) in ((long, string)[])[(1, "a"), (2, "b"), (2, "c"), (3, "d"), (2, "b")])
+            _ledger.Add(Message(number, value, clock: value[0]), isCommitted: true);
+
+        _accepted.Select(static written => written.Value).ShouldBe(["a", "b", "c", "d"]);
+        _ledger.Of(Ledgers.Origin).ShouldHaveSingleItem().Value.ShouldBe("a");
+    }
+
+    [Fact]
     public void A_missed_mutation_ends_the_run() =>
         Should.Throw<InvalidOperationException>(() => _ledger.Add(Message(2, "b"))).Message.ShouldContain("mutation 1");
 
-    private static Mutations Message(long number, string value)
+    private static Mutations Message(long number, string value, ulong? clock = null)
     {
         var bytes = System.Text.Encoding.UTF8.GetBytes(value);
-        var buffer = new byte[200];
-        var length = new EntryRecord(RecordKind.Value, Ledgers.Version((ulong)number), default, 0, "k"u8, bytes)
+        var (buffer, version) = (new byte[200], Ledgers.Version(clock ?? (ulong)number));
+        var length = new EntryRecord(RecordKind.Value, version, default, 0, "k"u8, bytes)
             .Write(buffer, Ledgers.Origin);
         return new Mutations(Ledgers.Origin, number, 1, buffer.AsMemory(0, length));
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Commands;
 using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runs;
@@ -17,16 +18,22 @@ public sealed class SeedTests
     [Fact]
     public void Seeds_at_level_one_pass() => Pass(Sweep);
 
-    /// <summary>As many clients of all nodes that ask for a quorum: what they see has to be linearizable.</summary>
     [Fact]
     public void Seeds_at_quorum_pass() =>
-        Pass(Sweep, static seed => PlanGenerator.WithVoters(PlanGenerator.Draw(seed)), " --quorum");
+        Pass(Sweep, static seed => ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Quorum), " --quorum");
 
-    /// <summary>The same at level linearizable, where what clients write depends on what they find.</summary>
     [Fact]
     [Trait("Category", "Slow")]
-    public void Seeds_at_level_linearizable_pass() =>
-        Pass(Sweep, static seed => PlanGenerator.AtLinearizable(PlanGenerator.Draw(seed)), " --linearizable");
+    public void Seeds_at_level_linearizable_pass() => Pass(
+        Sweep, static seed => ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Linearizable), " --linearizable");
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Seeds_at_level_linearizable_with_collections_pass() => Pass(
+        Sweep,
+        static seed => ConsensusPlan.Of(
+            LeaderPlan.WithCollections(PlanGenerator.Draw(seed)), ConsistencyLevel.Linearizable),
+        " --collections --linearizable");
 
     [Fact]
     public void Seeds_at_level_leader_pass() => Pass(Sweep, WithLeader, " --leader");
@@ -45,7 +52,7 @@ public sealed class SeedTests
     public void Every_kind_of_fault_is_drawn()
     {
         var drawn = Enumerable.Range(1, 200)
-            .SelectMany(static seed => PlanGenerator.WithVoters(WithLeader(seed)).Schedule
+            .SelectMany(static seed => ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Quorum).Schedule
                 .Concat(CalmPlan.Of(WithLeader(seed)).Schedule)
                 .Concat(WithGroups(seed, static plan => plan).Schedule))
             .Select(static fault => fault.Kind)

@@ -157,7 +157,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
 
     private void Promise(Written written)
     {
-        if (written.IsCommitted)
+        if (written.IsCommitted && View.Includes(View.Origins[written.Origin].Machine))
             _accounts.TryAdd(written.Origin, new Account(_committed));
         if (!_accounts.TryGetValue(written.Origin, out var account) || account.Number >= written.Number)
             return;
@@ -167,7 +167,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
     private long AddAll(Promises promises, IncarnationId origin, long from, long to)
     {
         var all = View.Ledger.Of(origin);
-        for (var number = from; number < to; number++)
+        for (var number = from; number < Math.Min(to, all.Count); number++)
             promises.Add(all[(int)number]);
         return to;
     }

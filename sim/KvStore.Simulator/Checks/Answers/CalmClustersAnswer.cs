@@ -2,23 +2,33 @@ using KvStore.Core.Replication.Consistency;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Plans;
 
 namespace KvStore.Simulator.Checks.Answers;
 
 /// <summary>
 /// Once a cluster without faults has formed, no command fails because of the cluster, however clients contend for keys.
-/// Errors that the command itself causes, such as WRONGTYPE, are allowed.
+/// Errors that the command itself causes, such as WRONGTYPE, are allowed. Above level leader, the same holds at the
+/// other nodes if the leader's death or isolation is the only fault.
 /// </summary>
 internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
 {
     private static readonly string[] Failures =
         ["TIMEOUT", "NOQUORUM", "NOLEADER", "LOADING", "MISCONF", "SESSIONLOST", "CLUSTERDOWN", "TRYAGAIN", "MOVED"];
 
+    /// <summary>A node that was cut off may have been downed, and is back within this time.</summary>
+    private static readonly TimeSpan Rejoining = TimeSpan.FromSeconds(10);
+
     private TimeSpan _formedAt = TimeSpan.MaxValue;
 
     public override string Name => "no failure without a fault";
 
-    public override bool Applies => View.Plan.IsCalm;
+    public override bool Applies => View.Plan.IsCalm || HidesFailovers;
+
+    // The other voters must be a majority, and level all needs the leader too.
+    private bool HidesFailovers =>
+        View.Plan is { Groups: 1, Nodes: > 2, Workload: { IsStrong: true, Level: not ConsistencyLevel.All } }
+        && LeaderPlan.HasFailoversOnly(View.Plan);
 
     public override void AtCheckpoint(Machine machine)
     {
@@ -28,7 +38,7 @@ internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
 
     public override void OnReturned(ClientOperation operation)
     {
-        if (operation.Call < _formedAt)
+        if (operation.Call < _formedAt || (!View.Plan.IsCalm && (operation.IsWeak || WasAtFailedNode(operation))))
             return;
         // A node that is being restarted refuses what was already on its way.
         if (View.Cluster.Machines[operation.Machine].Process!.IsStopping
@@ -46,12 +56,15 @@ internal sealed class CalmClustersAnswer(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        if (_formedAt > View.Plan.Faulty)
+        if (View.Plan.IsCalm && _formedAt > View.Plan.Faulty)
             Fail("the cluster did not form while its clients ran");
     }
 
+    private bool WasAtFailedNode(ClientOperation operation) =>
+        operation.Call < View.Cluster.Machines[operation.Machine].FailedUntil + Rejoining;
+
     private bool HasFormed() =>
-        View.Plan.Workload.UsesLeader || View.Cluster.Running.Count(
+        View.Plan.Workload.Level == ConsistencyLevel.Leader || View.Cluster.Running.Count(
             m => m.Process!.Replica is { Quorum.IsVoting: true } replica
                 && replica.Status.Registry.Current.Count(static e => e.Votes) == View.Plan.GroupSize)
             == View.Plan.Nodes;

@@ -73,8 +73,8 @@ internal static class LostElements
     private static bool IsBlockingPop(ClientOperation operation) =>
         operation.Command is ['B', ..] and not "BLMOVE" && ElementCalls.Sources(operation).Count > 0;
 
-    private static bool MayBeOrphaned(RunView view, ClientOperation operation) =>
-        view.Cluster.WaitersOrphanedAt.Exists(at => operation.Call <= at && !(operation.Return < at));
+    private static bool MayBeOrphaned(RunView view, ClientOperation operation) => !view.Plan.Workload.IsStrong
+        && view.Cluster.WaitersOrphanedAt.Exists(at => operation.Call <= at && !(operation.Return < at));
 
     // A group that was removed has passed on what all its nodes had.
     private static bool IsKept(RunView group, Written written) =>

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Simulator.Clients;
@@ -11,7 +12,8 @@ namespace KvStore.Simulator.Checks.Leading;
 /// <summary>
 /// A node that is cut off from all others answers within three seconds, unless it is paused or its disk stalls. If
 /// the leader's failure is the only fault, every node does. With groups, each command for another group may take six
-/// seconds more, and a move, which holds commands, ends the promise.
+/// seconds more, and a move, which holds commands, ends the promise. Above level leader, a node without a majority
+/// also waits for the consistency timeout.
 /// </summary>
 internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
 {
@@ -51,11 +53,19 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
             return;
         var waited = View.Now - operation.Call;
         Checked();
-        if (waited > Limit && waited > Limit + (RoutedLimit * CountRouted(operation)))
+        if (waited > Limit && waited > Limit + WaitForVoters(operation) + (RoutedLimit * CountRouted(operation)))
             Fail($"a command waited for {waited.TotalMilliseconds:0} ms: {operation}");
         if (waited > Limit / 3)
             View.Coverage.Hit("check commands that waited for a failover");
     }
+
+    // Without enough voters, each command of a pipeline may wait for them in turn.
+    private TimeSpan WaitForVoters(ClientOperation operation) =>
+        View.Plan.Workload.IsStrong && !operation.IsWeak
+            && (!_hasFailoversOnly || View.Plan.GroupSize < 3 || View.Plan.Workload.Level == ConsistencyLevel.All
+                || operation.Call < View.Cluster.Machines[operation.Machine].FailedUntil)
+            ? TimeSpan.FromMilliseconds(View.Plan.Replica.QuorumTimeoutMs) * SentWith(operation).Count()
+            : TimeSpan.Zero;
 
     // The commands of a round are answered together. A flush has no key, and goes to every group.
     private int CountRouted(ClientOperation operation)
@@ -63,9 +73,12 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
         if (View.Plan.Groups == 1)
             return 0;
         var served = View.Cluster.Machines[operation.Machine].Process!.LastReplica?.Groups.Served ?? RangeSet.None;
-        return View.History.Operations.Where(o => o.Client == operation.Client && o.Call == operation.Call)
+        return SentWith(operation)
             .Count(o => !KeysOf(o).Any() || KeysOf(o).Any(key => !served.ContainsSlot(Covering.SlotOf(key))));
     }
+
+    private IEnumerable<ClientOperation> SentWith(ClientOperation operation) =>
+        View.History.Operations.Where(o => o.Client == operation.Client && o.Call == operation.Call);
 
     private static IEnumerable<string> KeysOf(ClientOperation operation) => operation.Arguments.Where(
         static word => word.Contains('{', StringComparison.Ordinal)

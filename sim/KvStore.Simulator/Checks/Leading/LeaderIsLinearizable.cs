@@ -1,4 +1,4 @@
-using KvStore.Simulator.Checks.Answers;
+using KvStore.Simulator.Checks.Consensus;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Ledgers;
@@ -17,7 +17,7 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 
     public override string Name => "the leader is linearizable";
 
-    public override bool Applies => View.Plan.Workload is { UsesLeader: true, HasDefaultLevels: false }
+    public override bool Applies => View.Plan.Workload is { UsesLeader: true, IsStrong: false, HasDefaultLevels: false }
         && (View.Plan.IsCalm || !View.Plan.Workload.Collections);
 
     // A history shows a missed write only if a client uses that key in time, so each handover is also checked directly.

@@ -25,7 +25,7 @@ internal sealed class StampsGrow(RunView view) : Invariant(view)
     public override void OnAccepted(Written written)
     {
         if (written is { IsCommitted: true, Number: > 1 }
-            && View.Ledger.Of(written.Origin)[(int)written.Number - 2] is var last
+            && View.Ledger.Of(written.Origin).ElementAtOrDefault((int)written.Number - 2) is { } last
             && written.Version.Clock <= last.Version.Clock)
             Fail($"{written} is committed after {last}");
         if (!_machines.TryGetValue(written.Origin, out var machine)

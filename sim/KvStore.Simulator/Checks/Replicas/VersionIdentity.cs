@@ -29,8 +29,11 @@ internal sealed class VersionIdentity(RunView view) : Invariant(view)
             Fail($"{written} has the version of {known}");
     }
 
-    public override void OnContradicted(Written known, Written published) =>
-        Fail($"{known} was published as {published}");
+    public override void OnContradicted(Written known, Written published)
+    {
+        if (!known.IsCommitted)
+            Fail($"{known} was published as {published}");
+    }
 
     public override void AtCheckpoint(Machine machine) =>
         _cursors[machine.Process!] = Look(

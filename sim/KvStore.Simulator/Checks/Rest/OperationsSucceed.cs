@@ -22,6 +22,9 @@ internal sealed class OperationsSucceed(RunView view) : Invariant(view)
 
     private static readonly ConsistencyLevels AtLeader = new(ConsistencyLevel.Leader, ConsistencyLevel.Leader);
 
+    private static readonly ConsistencyLevels AtLinearizable =
+        new(ConsistencyLevel.Linearizable, ConsistencyLevel.Linearizable);
+
     /// <summary>A number that no other client has, and values that none writes.</summary>
     private const int Client = 99;
 
@@ -71,7 +74,9 @@ internal sealed class OperationsSucceed(RunView view) : Invariant(view)
         var waiting = new Queue<ClientOperation>(
             commands.Select(command => View.History.Call(Client, machine, command)));
         var probe = new Probe();
-        var levels = View.Plan.Workload.UsesLeader ? AtLeader : default;
+        var levels = View.Plan is { Workload.IsStrong: true, HasDisasters: false } ? AtLinearizable
+            : View.Plan.Workload.UsesLeader ? AtLeader
+            : default;
         var connection = new Connection(
             View.Queue, machine.Process!, View.History.NextConnection(), machine.Clock.NowMs, () => Delay, levels)
         {

@@ -52,6 +52,14 @@ internal sealed class CollectionCommands(WorkloadPlan plan, Ingredients from)
         return new((RoundKind)from.Below(3), [Draw(), Draw(), Draw()]);
     }
 
+    /// <summary>Commands on the <see cref="Mixed"/> keys, which clients of all levels write.</summary>
+    public Round DrawOnMixed() => from.Below(4) == 0
+        ? new((RoundKind)from.Below(3), [OnMixed(MixedKey()), OnMixed(MixedKey()), ["GET", MixedKey()]])
+        : new(RoundKind.Pipeline, [OnMixed(MixedKey())]);
+
+    /// <summary>A read of unique elements.</summary>
+    public string[] DrawRead() => from.Below(2) == 0 ? ["LRANGE", Queue(), "-3", "-1"] : ["SMEMBERS", Key("pool")];
+
     private string[] Draw() => from.Below(100) switch
     {
         < 20 => [Pick("LPUSH", "RPUSH"), Queue(), from.Value()],
@@ -65,7 +73,7 @@ internal sealed class CollectionCommands(WorkloadPlan plan, Ingredients from)
         < 56 => ["ZADD", Key("ranked"), Number(10), from.Value()],
         < 60 => [Pick("ZPOPMIN", "ZPOPMAX"), Key("ranked")],
         < 76 => OnStream(),
-        _ => OnMixed(Key(Mixed + Number(Math.Min(plan.Keys, 8)))),
+        _ => OnMixed(MixedKey()),
     };
 
     // Nobody blocks on queue:2, so no abandoned wait can account for an element that it loses.
@@ -120,6 +128,8 @@ internal sealed class CollectionCommands(WorkloadPlan plan, Ingredients from)
         ["GROUP", Group, Consumer(), "COUNT", "2", "STREAMS", Key("stream:" + Number(2)), ">"];
 
     private string Key(string name) => from.Tagged(name);
+
+    private string MixedKey() => Key(Mixed + Number(Math.Min(plan.Keys, 8)));
 
     private string Consumer() => "c" + Ingredients.Text(from.Client);
 

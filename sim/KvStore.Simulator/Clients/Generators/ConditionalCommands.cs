@@ -1,9 +1,6 @@
 namespace KvStore.Simulator.Clients.Generators;
 
-/// <summary>
-/// The commands that are offered at level linearizable, those above all whose answer and effect depend on what they
-/// find.
-/// </summary>
+/// <summary>Draws more commands on strings for the levels above leader, where any key may expire.</summary>
 internal static class ConditionalCommands
 {
     // So that one of a few is what the key has, now and then.

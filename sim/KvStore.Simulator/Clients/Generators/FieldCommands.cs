@@ -1,12 +1,12 @@
 namespace KvStore.Simulator.Clients.Generators;
 
-/// <summary>The commands on fields that are offered above level one, and those that meet the hash as a whole.</summary>
+/// <summary>Draws commands on fields, and on the hash as a whole, that the model of a single key can judge.</summary>
 internal static class FieldCommands
 {
     // So few that the last one of a hash is often deleted. The first is counted with.
     public static readonly string[] Fields = ["n", "f", "g"];
 
-    public static string[] Draw(Ingredients of, bool withConditions) => of.Below(withConditions ? 24 : 14) switch
+    public static string[] Draw(Ingredients of) => of.Below(24) switch
     {
         < 6 => ["HGET", of.HashKey(), Fields[of.Below(3)]],
         < 9 => ["HSET", of.HashKey(), Fields[1 + of.Below(2)], of.Value()],
