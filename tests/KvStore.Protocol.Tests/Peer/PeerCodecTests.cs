@@ -21,7 +21,7 @@ public sealed class PeerCodecTests
         new ReplicaStatus(new(7), "akka.tcp://kv@127.0.0.1:4053#-17", "nöde", Ready: true, 12, Vector)
         {
             Complete = true, ReplicaId = new(9), Synced = Vector, Collected = Vector, CollectedClock = 11, Registry = 13, NowMs = 15, Gateway = "127.0.0.1:6100", StartedMs = 17, Open = [new(19), new(21)],
-            Limits = Limits,
+            Limits = Limits, HasTombstones = true,
             Vote = new VoteState(23, IsDamaged: true)
             {
                 Promised = new(24, new(25)), Undecided = new(26, new(27, new(28)), 29),
