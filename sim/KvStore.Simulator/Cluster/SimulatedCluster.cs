@@ -2,6 +2,7 @@ using System.Globalization;
 using KvStore.Actors.Remoting;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
+using KvStore.Engine.Seam;
 using KvStore.Node;
 using KvStore.Node.Disk;
 using KvStore.Node.Replication;
@@ -151,7 +152,14 @@ internal sealed class SimulatedCluster
         if (!machine.IsRunning)
             return;
         Note(TraceKind.End, machine, 0, "is killed");
+        var stopped = new PeerStopped(machine.Process!.Membership.SelfAddress);
         End(machine);
+        // Most peers find its port closed. The others must notice its silence.
+        foreach (var peer in _machines.Where(m => m.IsRunning && (m.Index + _queue.Now.Milliseconds) % 4 > 0))
+        {
+            if (Network.CutSince(machine.Name, peer.Name) is null)
+                peer.Process!.Store.Tell(stopped, ActorRefs.NoSender);
+        }
         machine.Disk?.Kill();
     }
 

@@ -1,3 +1,4 @@
+using KvStore.Engine.Seam;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Plans;
 
@@ -51,6 +52,8 @@ internal sealed partial class FaultInjector
         var members = process.Membership.State.Members;
         if (members.FirstOrDefault(m => m.Address.Host == other.Name && m.Status == MemberStatus.Up) is not { } member)
             return false;
+        if (fault.Value % 2 == 0)
+            Tell(process, new PeerStopped(member.Address));
         switch (fault.Value % 3)
         {
             case 0:

@@ -1,10 +1,8 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Statistics;
-using KvStore.Commands.Views.Types;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Storage;
@@ -71,7 +69,7 @@ internal sealed class Admission(
             return Verdict.Run;
         return level > ConsistencyLevel.Leader ? new Verdict(VerdictKind.ToRound)
             : !views.Replica.Leadership.IsLeading ? new Verdict(VerdictKind.ToLeader)
-            : _sequencer.Undecided is not null && WaitsForRound(spec, ref context) ? Verdict.Wait
+            : WaitsForRound(spec, ref context) ? Verdict.Wait
             : Verdict.Run;
     }
 
@@ -196,13 +194,15 @@ internal sealed class Admission(
     // The keyspace does not show the undecided entry, which would then overwrite this command or be overwritten.
     private bool WaitsForRound(CommandSpec spec, ref CommandContext context)
     {
-        if (!spec.MayWrite || context.Session.Waiting is not (null or RoundWait or KeyLockWait))
+        var isRecovering = _sequencer.IsRecovering();
+        if (!(isRecovering || (spec.MayWrite && _sequencer.Undecided is not null))
+            || context.Session.Waiting is not (null or RoundWait or KeyLockWait))
             return false;
-        var waits = spec.ExecutesOthers || !spec.HasKeys;
+        var waits = isRecovering || spec.ExecutesOthers || !spec.HasKeys;
         foreach (var i in spec.KeysIn(context.Arguments))
             waits |= _sequencer.IsWriting(new StorageKey(context.Session.Database, context[i]).ToArray());
         if (waits)
-            context.Suspend(new RoundWait(_sequencer, _sequencer.Undecided!));
+            context.Suspend(new RoundWait(_sequencer, isRecovering ? null : _sequencer.Undecided));
         return waits;
     }
 
@@ -291,9 +291,10 @@ internal sealed class Admission(
             : Errors.OnlyForSubscribers(spec);
     }
 
-    private sealed record RoundWait(Sequencer Sequencer, Round Round) : ISuspension
+    /// <summary>Waits for a round, or without one for the recovery of a new leader.</summary>
+    private sealed record RoundWait(Sequencer Sequencer, Round? Round) : ISuspension
     {
-        public bool IsOver => Sequencer.Undecided != Round;
+        public bool IsOver => Round is null ? !Sequencer.IsRecovering() : Sequencer.Undecided != Round;
 
         public bool IsBlocked => false;
     }

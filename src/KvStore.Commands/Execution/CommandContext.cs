@@ -10,7 +10,6 @@ using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;

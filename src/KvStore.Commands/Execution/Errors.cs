@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Commands.Values;
-using KvStore.Core.Replication.Consistency;
 
 namespace KvStore.Commands.Execution;
 

@@ -1,5 +1,4 @@
 using KvStore.Commands.Sessions;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
 

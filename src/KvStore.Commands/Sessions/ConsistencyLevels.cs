@@ -19,6 +19,10 @@ public readonly record struct ConsistencyLevels(
 
     /// <summary>The level of a transaction or a script, which may do anything.</summary>
     internal ConsistencyLevel Strongest => Read > OfConditionals ? Read : OfConditionals;
+
+    /// <summary>The level that includes both. Level all is the strongest, although it is not the last.</summary>
+    public static ConsistencyLevel Stronger(ConsistencyLevel one, ConsistencyLevel other) =>
+        other != ConsistencyLevel.All && (one == ConsistencyLevel.All || one > other) ? one : other;
 }
 
 /// <summary>The levels that a client has asked for; null where it leaves one to its user, or to the node.</summary>

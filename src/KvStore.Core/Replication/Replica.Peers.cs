@@ -72,6 +72,14 @@ public sealed partial class Replica
     /// <summary>The cluster cannot reach a member; it may come back.</summary>
     public void MemberUnreachable(string member) => _peers.MemberUnreachable(member);
 
+    /// <summary>A member's port refuses connections. It counts as dead until it is heard again.</summary>
+    public void MemberStopped(string member)
+    {
+        _peers.MemberStopped(member);
+        Groups.MemberStopped(member);
+        _context.NeedsTick = true;
+    }
+
     /// <summary>
     /// The cluster removed this process and has admitted it again as another member. Data, incarnation and readiness
     /// stay. <see cref="MemberUp"/> with the new name follows.
@@ -96,13 +104,13 @@ public sealed partial class Replica
 
     private void OnStatus(ReplicaStatus status)
     {
-        var isFirst = _peers.Find(status.Replica) is null;
+        var wasHeard = _peers.Find(status.Replica) is { } peer && _peers.IsHeard(peer);
         if (!_statuses.Receive(status))
             return;
         if (!Ready)
             _bootstrap.Load();
-        // The peer has dropped any status that came before it saw this member.
-        if (isFirst)
+        // The peer has dropped any status that came before it saw this member, or that called it unheard.
+        if (!wasHeard)
             _status.Send();
         _backfills.RequestAll();
     }

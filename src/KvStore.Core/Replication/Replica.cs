@@ -106,10 +106,9 @@ public sealed partial class Replica : IDisposable
             _context, _lifecycle, log, durability, registrations, _peers, watermark, _contents, _origins, _tail,
             _stream, _collector);
         var donor = new SyncDonor(_context, _lifecycle, registrations, _peers, watermark, _contents, _origins, _stream);
-        var suspects = new SuspectRepair(_context, _lifecycle, watermark, _contents, _stream);
         _receiver = new(
-            _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins,
-            _stream, suspects, rebuild);
+            _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, _stream,
+            new SuspectRepair(_context, _lifecycle, watermark, _contents, _stream), rebuild);
         _scheduler = new(_context, _lifecycle, registrations, _peers, _contents, _receiver);
         _syncs = new(donor, _receiver, _scheduler);
         _users = new(_context, _lifecycle, log, _peers);

@@ -49,6 +49,7 @@ internal sealed class RejoiningRuntime : INodeRuntime
         _config = ConfigurationFactory.ParseString(MemberSettings).WithFallback(config);
         _log = Akka.Event.Logging.GetLogger(local, "membership");
         _endpoint = hasOwnTransport ? PeerTransport.Open(config, local) : null;
+        _endpoint?.OnStopped = peer => _store?.Tell(new PeerStopped(peer), ActorRefs.NoSender);
         _outside = new OutsideLine(_endpoint, JoinInstead);
     }
 

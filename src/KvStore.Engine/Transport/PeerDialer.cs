@@ -14,6 +14,9 @@ internal sealed class PeerDialer(Address self, TransportContext context)
     /// <summary>Outside messages in flight. A node sends eight probes a round, and one move to each member.</summary>
     private const int MaxOutsideCalls = 256;
 
+    /// <summary>A dying process may still accept the first probe, and its last messages may arrive after it.</summary>
+    private static readonly int[] ProbeDelaysMs = [0, 50, 150];
+
     private readonly Lock _gate = new();
     private readonly Dictionary<Address, (bool WasConnected, string? LastFailure)> _history = [];
     private int _outsideCalls;
@@ -65,6 +68,26 @@ internal sealed class PeerDialer(Address self, TransportContext context)
         finally
         {
             Interlocked.Decrement(ref _outsideCalls);
+        }
+    }
+
+    /// <summary>Calls a peer a few times, until it answers, and reports each connection that its host refuses.</summary>
+    public async Task ProbeAsync(Address peer, Action<Address> onRefused, CancellationToken cancellation)
+    {
+        foreach (var delayMs in ProbeDelaysMs)
+        {
+            try
+            {
+                await Task.Delay(delayMs, cancellation);
+                var hello = new Hello(Channel.Outside, new PeerIdentity(self, Uid: 0), peer);
+                await using var connection = await CallAsync(hello, cancellation);
+                return;
+            }
+            catch (Exception error) when (IsCallFailure(error))
+            {
+                if (error is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+                    onRefused(peer);
+            }
         }
     }
 

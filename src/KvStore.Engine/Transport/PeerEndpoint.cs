@@ -51,6 +51,9 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     /// <summary>Receives the sender and the content of each outside message.</summary>
     public Action<Address, byte[]>? OnOutside { get; set; }
 
+    /// <summary>Receives the address of a peer whose port refuses connections after its association has ended.</summary>
+    public Action<Address>? OnStopped { get; set; }
+
     /// <summary>Gives the endpoint to the next actor system, even if the previous one has not detached.</summary>
     /// <returns>Where that system registers for inbound associations. It names the system in other calls.</returns>
     public TaskCompletionSource<IAssociationEventListener> Attach()
@@ -187,6 +190,8 @@ internal sealed class PeerEndpoint : Setup, IDisposable
         await using (control)
         await using (data)
             await Task.WhenAll(association.RunDataAsync(data), RunAsync(association, akka));
+        if (OnStopped is { } report && akka == Volatile.Read(ref _akka))
+            await _dialer.ProbeAsync(association.RemoteAddress.WithProtocol(Address.Protocol), report, _closing.Token);
     }
 
     private async Task RunAsync(PeerAssociation association, TaskCompletionSource<IAssociationEventListener> akka)

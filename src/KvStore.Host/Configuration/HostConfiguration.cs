@@ -105,7 +105,7 @@ internal static partial class HostConfiguration
             "kv.anti-entropy.interval",
             "kv.anti-entropy.pause",
             "kv.clock.max-drift", "kv.clock.step-delay",
-            "kv.consistency.timeout",
+            "kv.consistency.timeout", "kv.consistency.leader-timeout",
             "akka.cluster.split-brain-resolver.stable-after",
         ];
         string[] texts = [

@@ -123,6 +123,7 @@ public sealed record NodeSettings
                 TakesVote = config.ReadSwitch("kv.consistency.votes"),
                 WaitsForMajority = config.ReadSwitch("kv.cluster.wait-for-majority"),
                 QuorumTimeoutMs = Milliseconds(config, "kv.consistency.timeout", 1_000),
+                LeaderTimeoutMs = Milliseconds(config, "kv.consistency.leader-timeout", 1_500, 10_000),
                 Name = Text(config, "kv.node.name"),
                 MemoryLimitBytes = MemoryLimit(config),
                 Eviction = ReadEviction(config),
@@ -227,8 +228,7 @@ public sealed record NodeSettings
 
     // The higher one applies, so that a "read = one" left in a file does not defeat kv.consistency.level.
     private static ConsistencyLevel DefaultLevel(Config config, string path) =>
-        ((ConsistencyLevel[])[Level(config, "kv.consistency.level"), Level(config, path)])
-            .MaxBy(static level => (level == ConsistencyLevel.All, level));
+        ConsistencyLevels.Stronger(Level(config, "kv.consistency.level"), Level(config, path));
 
     private static ConsistencyLevel Level(Config config, string path) =>
         LevelNames.Find(Text(config, path)) ?? throw new NodeSettingsException(
@@ -244,8 +244,8 @@ public sealed record NodeSettings
         InRange(path, config.ReadNumber(path), min, max);
 
     // An hour is longer than any of them makes sense.
-    private static int Milliseconds(Config config, string path, int min) =>
-        InRange(path, (long)config.ReadDuration(path).TotalMilliseconds, min, 3_600_000);
+    private static int Milliseconds(Config config, string path, int min, int max = 3_600_000) =>
+        InRange(path, (long)config.ReadDuration(path).TotalMilliseconds, min, max);
 
     private static int InRange(string path, long value, int min, int max) =>
         value >= min && value <= max

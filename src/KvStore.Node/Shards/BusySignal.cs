@@ -11,7 +11,7 @@ internal sealed class BusySignal(PeerDirectory peers, TimeProvider time, TimeSpa
 {
     private const long NoTurn = long.MinValue;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private ITimer? _timer;
 

@@ -99,6 +99,13 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
         Report(member);
     }
 
+    /// <summary>Tells the replica that the port at an address refuses connections.</summary>
+    public void OnStopped(Address address)
+    {
+        foreach (var member in _members.Keys.Where(member => member.Address.Equals(address)))
+            replica.MemberStopped(Key(member));
+    }
+
     /// <summary>A status or a heartbeat says which store its sender is.</summary>
     public void Learn(PeerMessage message, IActorRef sender)
     {

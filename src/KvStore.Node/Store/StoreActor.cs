@@ -92,6 +92,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                 _cluster.Record(change);
                 _shard.Peers.Apply(change);
                 break;
+            case PeerStopped stopped:
+                _shard.Peers.OnStopped(stopped.Address);
+                break;
             case ClusterMembership membership:
                 _shard.Peers.Clear();
                 _cluster.Link.SwitchTo(membership);

@@ -8,8 +8,8 @@ namespace KvStore.Protocol.Peer;
 /// <code>
 /// head         replica 8, registry 8, term 16
 /// Prepare      head
-/// Promise      head, position, (0 | 1, term 16, mutations | 2, name)
-/// Accept       head, round 8, position, (0 | 1, mutations | 2, name)
+/// Promise      head, position, beyond, (0 | 1, term 16, mutations | 2, name)
+/// Accept       head, round 8, position, beyond, (0 | 1, mutations | 2, name)
 /// Accepted     head, round 8
 /// Outbid       head
 /// TailRequest  head, from 8
@@ -26,8 +26,8 @@ internal static class QuorumFormats
         new ByteFormat<PeerMessage, Prepare>(
             (byte)'Q', WriteHead, static (ref from) => new(from.Incarnation(), from.UInt64(), from.Stamp())),
         new ByteFormat<PeerMessage, Promise>(
-            (byte)'P', Write, ReadPromise, static m => SizeOf(m.Position, m.Tail?.Entry)),
-        new ByteFormat<PeerMessage, Accept>((byte)'H', Write, ReadAccept, static m => SizeOf(m.Position, m.Entry)),
+            (byte)'P', Write, ReadPromise, static m => SizeOf(m, m.Position, m.Tail?.Entry)),
+        new ByteFormat<PeerMessage, Accept>((byte)'H', Write, ReadAccept, static m => SizeOf(m, m.Position, m.Entry)),
         new ByteFormat<PeerMessage, Accepted>(
             (byte)'L', Write, static (ref from) => new(from.Incarnation(), from.UInt64(), from.Stamp(), from.Number())),
         new ByteFormat<PeerMessage, Outbid>(
@@ -45,9 +45,9 @@ internal static class QuorumFormats
         Omitted,
     }
 
-    private static int SizeOf(VersionVector position, Mutations? entry) =>
+    private static int SizeOf(QuorumMessage message, VersionVector position, Mutations? entry) =>
         HeadBytes
-        + (position.Count * ReplicationFields.VectorEntryBytes)
+        + ((position.Count + message.Beyond.Count) * ReplicationFields.VectorEntryBytes)
         + (entry is null ? 0 : MutationFormats.SizeOf(entry));
 
     private static void WriteHead(ByteWriter to, QuorumMessage message)
@@ -61,6 +61,7 @@ internal static class QuorumFormats
     {
         WriteHead(to, message);
         to.Vector(message.Position);
+        to.Vector(message.Beyond);
         WriteForm(to, message, hasEntry: message.Tail is not null);
         if (message.Tail is not { } tail)
             return;
@@ -70,7 +71,10 @@ internal static class QuorumFormats
 
     private static Promise ReadPromise(ref ByteReader from)
     {
-        var promise = new Promise(from.Incarnation(), from.UInt64(), from.Stamp(), from.Vector(), Tail: null);
+        var promise = new Promise(from.Incarnation(), from.UInt64(), from.Stamp(), from.Vector(), Tail: null)
+        {
+            Beyond = from.Vector(),
+        };
         return ReadForm(ref from, out var omitted)
             ? promise with { Tail = new Proposal(from.Stamp(), MutationFormats.ReadMutations(ref from)) }
             : promise with { Omitted = omitted };
@@ -81,6 +85,7 @@ internal static class QuorumFormats
         WriteHead(to, message);
         to.Int64(message.Round);
         to.Vector(message.Position);
+        to.Vector(message.Beyond);
         WriteForm(to, message, hasEntry: message.Entry is not null);
         if (message.Entry is { } entry)
             MutationFormats.Write(to, entry);
@@ -89,9 +94,9 @@ internal static class QuorumFormats
     private static Accept ReadAccept(ref ByteReader from)
     {
         var (replica, registry, term, round) = (from.Incarnation(), from.UInt64(), from.Stamp(), from.Number());
-        var position = from.Vector();
+        var (position, beyond) = (from.Vector(), from.Vector());
         var entry = ReadForm(ref from, out var omitted) ? MutationFormats.ReadMutations(ref from) : null;
-        return new Accept(replica, registry, term, round, position, entry) { Omitted = omitted };
+        return new Accept(replica, registry, term, round, position, entry) { Omitted = omitted, Beyond = beyond };
     }
 
     private static void WriteForm(ByteWriter to, QuorumMessage message, bool hasEntry)

@@ -28,7 +28,7 @@ internal static class StatusFormats
             + ((status.Member.Length + status.Name.Length + status.Gateway.Length) * Utf8BytesOfChar)
             + ((status.Applied.Count + status.Synced.Count + status.Collected.Count)
                 * ReplicationFields.VectorEntryBytes)
-            + (status.Open.Count * sizeof(ulong));
+            + ((status.Open.Count + status.Unheard.Count) * sizeof(ulong));
 
     private static void Write(ByteWriter to, ReplicaStatus status)
     {
@@ -59,6 +59,7 @@ internal static class StatusFormats
         to.Int64(status.Leader.Term);
         to.Flag(status.Leader.IsActive);
         to.Flag(status.Leader.IsEligible);
+        to.Incarnations(status.Unheard);
         to.Int64(status.MapEpoch);
     }
 
@@ -82,6 +83,7 @@ internal static class StatusFormats
             Vote = ReadVote(ref from),
             Limits = ReadLimits(ref from),
             Leader = new LeaderView(from.Number(), from.Incarnation(), from.Number(), from.Flag(), from.Flag()),
+            Unheard = from.Incarnations(),
             MapEpoch = from.Number(),
         };
 

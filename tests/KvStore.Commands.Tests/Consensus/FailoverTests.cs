@@ -1,7 +1,6 @@
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.TestKit;
 
 namespace KvStore.Commands.Tests.Consensus;
 
@@ -28,6 +27,21 @@ public sealed class FailoverTests : RoundSpec
 
         Client.AwaitLines().ShouldBe("1 a 2");
         Client.Lines("GET n", "LRANGE q 0 -1").ShouldBe("2 b");
+    }
+
+    [Fact]
+    public void Level_leader_sees_an_acknowledged_write_that_the_next_leader_has_only_as_a_tail()
+    {
+        var weak = Connect("n2", "leader");
+        Nodes.Net.Loses = static (_, _, message) => message is Mutations or Promise;
+        Connect("n1").Lines("SET n 5").ShouldBe("OK");
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Nodes.RunUntil(() => Nodes["n2"].Replica.Leadership.IsLeading);
+        weak.Begin("INCR n");
+        Nodes.Run(100);
+        Heal();
+
+        weak.AwaitLines().ShouldBe("6");
     }
 
     [Fact]

@@ -40,6 +40,33 @@ public sealed class AssociationTests
     }
 
     [Fact]
+    public async Task A_peer_whose_port_closes_is_reported_as_stopped()
+    {
+        var stopped = new TaskCompletionSource<Address>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var a = await TestNode.StartAsync();
+        await using var b = await TestNode.StartAsync();
+        a.Endpoint.OnStopped = peer => stopped.TrySetResult(peer);
+        a.Send(b, "before");
+        await b.ReceiveAsync();
+
+        b.Endpoint.Dispose();
+
+        (await stopped.Task.WaitAsync(TestNode.Patience)).ShouldBe(b.Address);
+    }
+
+    [Fact]
+    public async Task A_probe_of_a_running_peer_reports_nothing()
+    {
+        await using var a = new TestNode();
+        await using var b = new TestNode();
+        var stopped = new List<Address>();
+
+        await new PeerDialer(a.Address, a.Endpoint.Context).ProbeAsync(b.Address, stopped.Add, CancellationToken.None);
+
+        stopped.ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task A_message_of_8_MB_arrives_and_its_buffer_is_released()
     {
         await using var a = await TestNode.StartAsync();

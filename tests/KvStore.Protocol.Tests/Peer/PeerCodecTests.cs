@@ -21,7 +21,7 @@ public sealed class PeerCodecTests
         new ReplicaStatus(new(7), "akka.tcp://kv@127.0.0.1:4053#-17", "nöde", Ready: true, 12, Vector)
         {
             Complete = true, ReplicaId = new(9), Synced = Vector, Collected = Vector, CollectedClock = 11, Registry = 13, NowMs = 15, Gateway = "127.0.0.1:6100", StartedMs = 17, Open = [new(19), new(21)],
-            Limits = Limits, HasTombstones = true,
+            Limits = Limits, HasTombstones = true, Unheard = [new(30)],
             Vote = new VoteState(23, IsDamaged: true)
             {
                 Promised = new(24, new(25)), Undecided = new(26, new(27, new(28)), 29),
@@ -79,9 +79,9 @@ public sealed class PeerCodecTests
         new TransferRefused(new(1), 2),
         new UsersUpdate(new(1), UserRegistry.Empty.With("älice", "on ~a*", 5).With("bob", "", 6)),
         new Prepare(new(1), 2, new(3, new(4))),
-        new Promise(new(1), 2, new(3, new(4)), Vector, Tail: null),
+        new Promise(new(1), 2, new(3, new(4)), Vector, Tail: null) { Beyond = Vector },
         new Promise(new(1), 2, new(3, new(4)), Vector, new Proposal(new(5, new(6)), new(new(7), 8, 2, Records(2)))),
-        new Accept(new(1), 2, new(3, new(4)), 5, Vector, Entry: null),
+        new Accept(new(1), 2, new(3, new(4)), 5, Vector, Entry: null) { Beyond = Vector },
         new Accept(new(1), 2, new(3, new(4)), 5, Vector, new Mutations(new(7), 8, 2, Records(2))),
         new Accepted(new(1), 2, new(3, new(4)), 5),
         new Accept(new(1), 2, new(3, new(4)), 5, Vector, Entry: null) { Omitted = new(6, new(3, new(4))) },
@@ -162,7 +162,7 @@ public sealed class PeerCodecTests
     /// <summary>If this fails, the bytes of a message have changed: raise <see cref="PeerCodec.Version"/>.</summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("C79ED6B3B023F888", "version 10");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("C79ED6B3B023F888", "version 11");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(

@@ -1,7 +1,6 @@
 using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
-using KvStore.Simulator.Linearizability.Models;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Checks.Consensus;

@@ -165,12 +165,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         to.Int64(handle.Client.Number);
     }
 
-    // Level all is the strongest in a round.
-    private void RaiseLevel(ConsistencyLevel level)
-    {
-        if (_handle.Level != ConsistencyLevel.All && level > ConsistencyLevel.Quorum)
-            _handle.Level = level;
-    }
+    private void RaiseLevel(ConsistencyLevel level) => _handle.Level = ConsistencyLevels.Stronger(_handle.Level, level);
 
     private static bool IsForLeader(SessionHandle handle) => handle.Target is Target.Leader or Target.Round;
 

@@ -10,7 +10,7 @@ namespace KvStore.Commands.Remote.Links;
 /// <param name="nowMs">This node's monotonic clock.</param>
 internal sealed class Lease(bool isCaller, Func<long> nowMs)
 {
-    /// <summary>Three heartbeats, and less than the time after which a silent node counts as dead.</summary>
+    /// <summary>Three heartbeats.</summary>
     public const long LengthMs = 1_500;
 
     /// <summary>A caller answers a heartbeat at once, which is about this much newer than its last echo.</summary>

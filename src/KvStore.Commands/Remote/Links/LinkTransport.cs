@@ -123,7 +123,7 @@ internal sealed class LinkTransport(Replica replica)
         return true;
     }
 
-    /// <summary>Whether a node of any group has been heard within the last two seconds.</summary>
+    /// <summary>Whether a node of any group has been heard within the leader timeout.</summary>
     public bool IsAlive(IncarnationId node) => replica.Leadership.IsAlive(node) || replica.Groups.IsAlive(node);
 
     public bool IsLost(Link link) =>

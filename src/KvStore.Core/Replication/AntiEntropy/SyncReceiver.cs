@@ -55,6 +55,7 @@ internal sealed partial class SyncReceiver(
         _session = new SyncSession(donor.Replica, ++_sessions, reason, isWhole, registrations.Registry.Hash)
         {
             DonorVote = donor.Vote,
+            DonorBeyond = donor.WantedBeyond,
         };
         context.Counters.SyncSessionsStarted++;
         if (!isWhole)
@@ -169,7 +170,7 @@ internal sealed partial class SyncReceiver(
         if (session.IsPartial)
             donor.RetryMs = context.ElapsedMs + SuspectRepair.RetryMs;
         else
-            donor.GatheredUnder = session.Registry;
+            (donor.GatheredUnder, donor.GatheredBeyond) = (session.Registry, session.DonorBeyond);
         if (!lifecycle.IsComplete)
             registrations.Donor = donor.ReplicaId;
         if (donor is { Repair: { } repair, DueSync: not SyncSessionReason.Requested })

@@ -48,6 +48,9 @@ internal sealed class SyncSession(IncarnationId donor, ulong id, SyncSessionReas
     /// <summary>Where the donor stood as a voter before the session began.</summary>
     public VoteState DonorVote { get; init; }
 
+    /// <summary>The donor's <see cref="Peer.WantedBeyond"/> before the session began.</summary>
+    public VersionVector DonorBeyond { get; init; } = VersionVector.Empty;
+
     /// <summary>No replica waits for it: it may take its time, and leaves the time to clients.</summary>
     public bool IsBackground => Reason < SyncSessionReason.Gap && !DelaysGap;
 

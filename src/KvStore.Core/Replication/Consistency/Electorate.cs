@@ -7,7 +7,6 @@ using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Consistency;
 

@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.AntiEntropy;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Membership;
@@ -26,6 +25,7 @@ internal sealed class Proposer(
     Leadership leadership,
     Tail tail,
     LargeEntries large,
+    OutOfOrderWrites outOfOrder,
     Voter voter,
     MutationStream stream)
 {
@@ -73,6 +73,7 @@ internal sealed class Proposer(
         stream.PublishPending();
         var round = Open = new Round(++_lastRound, leadership.Causality.Position(), entry)
         {
+            Beyond = outOfOrder.Held(),
             StartedMs = context.ElapsedMs,
             Commit = commit,
         };
@@ -136,7 +137,11 @@ internal sealed class Proposer(
         if (_term is { } term && (term.Promises is not null || Open is not null))
         {
             foreach (var promise in term.Promises?.Values ?? Enumerable.Empty<Promise>())
+            {
                 leadership.Causality.Fetch(promise.Position);
+                outOfOrder.Fetch(promise.Replica, promise.Beyond);
+            }
+
             if (context.ElapsedMs >= term.RepeatAtMs || term.Registry != electorate.Registry)
                 Ask();
         }
@@ -148,7 +153,8 @@ internal sealed class Proposer(
         }
     }
 
-    private bool IsTailLeft() => tail.Proposal is not null
+    /// <summary>Whether this replica or a live peer stores an entry that is not applied here.</summary>
+    public bool IsTailLeft() => tail.Proposal is not null
         || peers.All.Any(peer => peer.Vote.Undecided.Number > tail.Committed && leadership.IsAlive(peer.Replica));
 
     private bool Step(Term term)
@@ -184,18 +190,7 @@ internal sealed class Proposer(
     }
 
     private bool IsReached(Promise promise) =>
-        leadership.Causality.Covers(promise.Position) && (tail.Committed > 0 || !MayHaveUnnumbered(promise.Replica));
-
-    // In folders of log format 4 and below, a value that a quorum has read may be stored without its number. Only a sync
-    // session brings it.
-    private bool MayHaveUnnumbered(IncarnationId replica)
-    {
-        if (peers.Find(replica) is not { GatheredUnder: 0 } peer
-            || registrations.ReportOf(peer.ReplicaId)?.Status.Open.Any() != true)
-            return false;
-        peer.ScheduleSync(SyncSessionReason.Returned);
-        return true;
-    }
+        leadership.Causality.Covers(promise.Position) && outOfOrder.Covers(promise.Replica, promise.Beyond);
 
     private Mutations EmptyEntry()
     {
@@ -232,6 +227,9 @@ internal sealed class Proposer(
         term.Registry = electorate.Registry;
         QuorumMessage question = Open is { } round
             ? new Accept(Self, term.Registry, term.Stamp, round.Id, round.Position, round.Entry)
+            {
+                Beyond = round.Beyond,
+            }
             : new Prepare(Self, term.Registry, term.Stamp);
         foreach (var one in electorate.Voters)
         {

@@ -31,6 +31,9 @@ public sealed class Round
     /// <summary>What its commands may have read.</summary>
     internal VersionVector Position { get; }
 
+    /// <summary>The writes out of order that they may have read too.</summary>
+    internal VersionVector Beyond { get; init; } = VersionVector.Empty;
+
     /// <summary>When it was first sent, on the replica's monotonic clock.</summary>
     internal long StartedMs { get; init; }
 

@@ -10,7 +10,13 @@ namespace KvStore.Core.Replication.Consistency;
 /// fsync policy: a majority that forgets with a power cut would be none.
 /// </summary>
 internal sealed class Voter(
-    ReplicaContext context, Electorate electorate, Tail tail, LargeEntries large, Origins origins, Causality causality)
+    ReplicaContext context,
+    Electorate electorate,
+    Tail tail,
+    LargeEntries large,
+    Origins origins,
+    Causality causality,
+    OutOfOrderWrites outOfOrder)
 {
     /// <summary>Answers that wait for the disk. Beyond this the leader must ask again.</summary>
     private const int MaxUnsynced = 1024;
@@ -63,14 +69,14 @@ internal sealed class Voter(
         if (_waiting?.Question is not { } question)
             return;
         var mayAnswer = MayAnswer(question);
-        if (mayAnswer && !causality.Covers(question.Position))
+        if (mayAnswer && !HasAllOf(question))
             return;
         _waiting = null;
         if (!mayAnswer)
             return;
 
         var answer = new Accepted(Self, question.Registry, question.Term, question.Round);
-        if (question.Entry is null && IsSynced(question.Position))
+        if (question is { Entry: null, Beyond.Count: 0 } && IsSynced(question.Position))
         {
             Send(question.Replica, answer);
         }
@@ -85,8 +91,10 @@ internal sealed class Voter(
     /// <summary>Fetches the mutations that are overdue.</summary>
     public void Tick()
     {
-        if (_waiting is var (question, sinceMs) && context.ElapsedMs - sinceMs >= context.Settings.OverdueMs)
-            causality.Fetch(question.Position);
+        if (_waiting is not var (question, sinceMs) || context.ElapsedMs - sinceMs < context.Settings.OverdueMs)
+            return;
+        causality.Fetch(question.Position);
+        outOfOrder.Fetch(question.Replica, question.Beyond);
     }
 
     public void SyncStarting() => _syncing = _unsynced.Count;
@@ -112,8 +120,14 @@ internal sealed class Voter(
         return false;
     }
 
+    private bool HasAllOf(Accept question) =>
+        causality.Covers(question.Position) && outOfOrder.Covers(question.Replica, question.Beyond);
+
     private Promise PromiseFor(Prepare question) =>
-        new(Self, question.Registry, question.Term, causality.Position(), tail.Proposal);
+        new(Self, question.Registry, question.Term, causality.Position(), tail.Proposal)
+        {
+            Beyond = outOfOrder.Held(),
+        };
 
     private bool IsSynced(VersionVector position)
     {

@@ -1,5 +1,4 @@
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Context;
 

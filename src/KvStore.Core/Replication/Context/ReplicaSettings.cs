@@ -67,11 +67,14 @@ public sealed record ReplicaSettings
     /// </summary>
     public long StatusIntervalMs { get; init; } = 500;
 
-    /// <summary>A leader that is silent for this long is replaced. It spans several lost or late statuses.</summary>
-    public long LeaderTimeoutMs => 4 * StatusIntervalMs;
+    /// <summary>
+    /// A leader that is silent for this long is replaced. It spans at least three statuses;
+    /// <c>kv.consistency.leader-timeout</c>.
+    /// </summary>
+    public long LeaderTimeoutMs { get; init; } = 1_500;
 
     /// <summary>The bound on each wait of a forwarded command. It outlasts a failover.</summary>
-    public long ForwardTimeoutMs => 10 * StatusIntervalMs;
+    public long ForwardTimeoutMs => Math.Max(5_000, 3 * LeaderTimeoutMs);
 
     /// <summary>Mutations that a forwarded command has awaited for this long are fetched as if lost.</summary>
     public long OverdueMs { get; init; } = 100;

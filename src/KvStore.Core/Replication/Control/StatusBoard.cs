@@ -97,6 +97,7 @@ internal sealed class StatusBoard(
             Gateway = Gateway,
             Limits = context.Settings.Limits,
             Leader = context.Leader,
+            Unheard = [.. peers.All.Where(peer => !peers.IsHeard(peer)).Select(static peer => peer.Replica)],
             MapEpoch = context.MapEpoch,
         };
     }

@@ -143,7 +143,7 @@ public sealed class Groups
     /// <summary>The last heartbeat of another node; null if there is none.</summary>
     public NodeHeartbeat? Find(IncarnationId node) => _directory.Find(node);
 
-    /// <summary>Whether a node of any group has been heard within the last two seconds.</summary>
+    /// <summary>Whether a node of any group has been heard within the leader timeout.</summary>
     public bool IsAlive(IncarnationId node) =>
         _directory.IsAlive(node) || (!IsActive && _peers.Find(node) is { } peer && _peers.IsWitness(peer));
 
@@ -192,6 +192,8 @@ public sealed class Groups
         // The heartbeat names a missing replica, which lifts a fence.
         _heartbeats.Hasten();
     }
+
+    internal void MemberStopped(string member) => _directory.MemberStopped(member);
 
     internal void LoseVotes() => _store.LoseVotes();
 

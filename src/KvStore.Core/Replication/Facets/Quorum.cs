@@ -42,8 +42,10 @@ public sealed class Quorum
         _sessions = new(context, registrations, watermark, contents, origins);
         Electorate = new(context, lifecycle, log, tail, registrations, peers);
         _large = new(context, peers, tail);
-        _voter = new(context, Electorate, tail, _large, origins, leadership.Causality);
-        _proposer = new(context, clock, registrations, peers, Electorate, leadership, tail, _large, _voter, stream);
+        var outOfOrder = new OutOfOrderWrites(context, registrations, peers, watermark, origins);
+        _voter = new(context, Electorate, tail, _large, origins, leadership.Causality, outOfOrder);
+        _proposer = new(
+            context, clock, registrations, peers, Electorate, leadership, tail, _large, outOfOrder, _voter, stream);
         Sequencer = new(context, registrations, Electorate, leadership, _proposer, tail, draft, writes, stream);
     }
 

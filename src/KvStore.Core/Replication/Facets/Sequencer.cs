@@ -28,6 +28,9 @@ public sealed class Sequencer
     // The keys of the open round, listed when a command first asks; no keys for one that flushes.
     private (Round? Round, HashSet<byte[]>? Keys) _written;
 
+    // How long the current leadership waits for a lost leader's entry; 0 if it need not.
+    private (long Leadership, long UntilMs) _recovery;
+
     internal Sequencer(
         ReplicaContext context,
         Registrations registrations,
@@ -74,6 +77,21 @@ public sealed class Sequencer
 
     /// <summary>Whether enough voters for a level are alive, so that a round is worth starting.</summary>
     public bool HearsVoters(ConsistencyLevel level) => _electorate.Voters.Count(IsAlive) >= Needed(level);
+
+    /// <summary>
+    /// Whether this leader is about to commit an entry that the last one may have acknowledged. It stops waiting for a
+    /// majority after the leader timeout.
+    /// </summary>
+    public bool IsRecovering()
+    {
+        if (_recovery.Leadership != _leadership.Changes)
+            _recovery = (_leadership.Changes, _context.ElapsedMs + _context.Settings.LeaderTimeoutMs);
+        if (_context.ElapsedMs >= _recovery.UntilMs)
+            return false;
+        if (Term != VersionStamp.None || !_proposer.IsTailLeft() || !HearsVoters(ConsistencyLevel.Quorum))
+            _recovery.UntilMs = 0;
+        return _recovery.UntilMs > 0;
+    }
 
     /// <summary>Whether a round may begin now. If not, this asks for what is missing.</summary>
     public bool TryPrepare()

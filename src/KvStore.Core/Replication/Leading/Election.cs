@@ -67,9 +67,9 @@ internal sealed class Election(
 
     private IEnumerable<Peer> Live => peers.All.Where(IsAlive);
 
-    /// <summary>Whether a peer serves the same database and has been heard from recently.</summary>
+    /// <summary>Whether a peer serves the same database, and it and this replica hear each other.</summary>
     public bool IsAlive(Peer? peer) =>
-        peer is { Ready: true } && RunningMs - peer.AliveAtMs < TimeoutMs && !peers.HasDivergentHistory(peer);
+        peer is { Ready: true, HasStopped: false } && !IsSilent(peer) && !peers.HasDivergentHistory(peer);
 
     public void Tick()
     {
@@ -88,7 +88,8 @@ internal sealed class Election(
     {
         if (peers.Find(status.Replica) is not { } peer)
             return;
-        peer.AliveAtMs = RunningMs;
+        if (!status.Unheard.Contains(Self))
+            peer.AliveAtMs = RunningMs;
         if (status.Leader.Sequence >= peer.Leader.Sequence)
             peer.Leader = status.Leader;
         if (IsClaiming && !View.IsActive && status.Leader.Leader == Self && status.Leader.Term == View.Term)
@@ -166,7 +167,8 @@ internal sealed class Election(
     {
         var waitedMs = RunningMs - _sinceMs;
         var hasHeardAll = Live.All(peer => _targets.ContainsKey(peer.Replica))
-            && peers.Members.All(m => !MayBeAlive(m.Value) || peers.All.Any(peer => peer.Member == m.Key));
+            && peers.Members.All(m => !MayBeAlive(m.Value) || peers.All.Any(peer => peer.Member == m.Key))
+            && !MayBeCutOff();
         var missing = _targets.Where(t => IsAlive(peers.Find(t.Key)) && !causality.Covers(t.Value)).ToList();
         foreach (var (_, target) in missing)
             causality.Fetch(target);
@@ -180,6 +182,12 @@ internal sealed class Election(
             && (missing.Count == 0 || waitedMs >= context.Settings.SilenceMs))
             Report(View with { IsActive = true });
     }
+
+    private bool IsSilent(Peer peer) => RunningMs - peer.AliveAtMs >= TimeoutMs;
+
+    // A firewall or a proxy can refuse connections too, so only a majority acts on that before the timeout.
+    private bool MayBeCutOff() =>
+        peers.All.Any(peer => peer.HasStopped && !IsSilent(peer)) && 2 * (Live.Count() + 1) <= peers.All.Count + 1;
 
     // A member that has never been heard counts as dead after the same silence as a peer.
     private bool MayBeAlive(OtherMember member) =>

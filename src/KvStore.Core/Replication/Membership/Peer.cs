@@ -24,8 +24,11 @@ internal sealed class Peer(IncarnationId replica, string member)
 
     public long HeardMs { get; set; }
 
-    /// <summary>When its last status came, on the election's clock.</summary>
+    /// <summary>When it last showed that it runs and hears this replica, on the election's clock.</summary>
     public long AliveAtMs { get; set; }
+
+    /// <summary>True if its port has refused a connection since its last status.</summary>
+    public bool HasStopped { get; set; }
 
     /// <summary>Its view of the leadership.</summary>
     public LeaderView Leader { get; set; }
@@ -50,6 +53,12 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// here.
     /// </summary>
     public ulong GatheredUnder { get; set; }
+
+    /// <summary>The writes that it holds out of order, and that a round waits for here.</summary>
+    public VersionVector WantedBeyond { get; set; } = VersionVector.Empty;
+
+    /// <summary>Those that were wanted when the last completed session with it began.</summary>
+    public VersionVector GatheredBeyond { get; set; } = VersionVector.Empty;
 
     /// <summary>Not before: a session with it has just failed.</summary>
     public long RetryMs { get; set; }
@@ -111,7 +120,7 @@ internal sealed class Peer(IncarnationId replica, string member)
         (Member, Name, Gateway) = (status.Member, status.Name, status.Gateway);
         (Ready, Complete, Entries) = (status.Ready, status.Complete, status.Entries);
         (Vector, ReplicaId, Generation, Limits) = (status.Applied, status.ReplicaId, status.Generation, status.Limits);
-        (Synced, Vote) = (status.Synced, status.Vote);
+        (Synced, Vote, HasStopped) = (status.Synced, status.Vote, false);
         MapEpoch = Math.Max(MapEpoch, status.MapEpoch);
     }
 }

@@ -29,6 +29,10 @@ internal sealed class Peers(ReplicaContext context, Registrations registrations)
 
     public bool IsReachable(Peer peer) => _members.TryGetValue(peer.Member, out var member) && member.Reachable;
 
+    /// <summary>Whether a peer's statuses arrive. The failure detector takes seconds longer to notice a change.</summary>
+    public bool IsHeard(Peer peer) =>
+        !peer.HasStopped && context.ElapsedMs - peer.HeardMs < context.Settings.LeaderTimeoutMs;
+
     /// <summary>Whether what a peer says is as of now.</summary>
     public bool IsWitness(Peer peer) =>
         IsReachable(peer) && context.ElapsedMs - peer.HeardMs < WitnessIntervals * context.Settings.StatusIntervalMs;
@@ -79,6 +83,13 @@ internal sealed class Peers(ReplicaContext context, Registrations registrations)
     {
         if (_members.ContainsKey(member))
             _members[member] = new OtherMember(Reachable: false, context.ElapsedMs);
+    }
+
+    /// <summary>A member's port refuses connections.</summary>
+    public void MemberStopped(string member)
+    {
+        foreach (var peer in _peers.Values.Where(p => p.Member == member))
+            peer.HasStopped = true;
     }
 
     /// <summary>

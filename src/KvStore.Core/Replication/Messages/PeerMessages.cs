@@ -118,6 +118,9 @@ public sealed record ReplicaStatus(
     /// <summary>Its view of the leadership.</summary>
     public LeaderView Leader { get; init; }
 
+    /// <summary>The peers that it does not hear. They count it as dead, as if the network were cut both ways.</summary>
+    public IReadOnlyCollection<IncarnationId> Unheard { get; init; } = [];
+
     /// <summary>The epoch of the slot map that it has on disk.</summary>
     public long MapEpoch { get; init; }
 }

@@ -10,6 +10,9 @@ public abstract record QuorumMessage(IncarnationId Replica, ulong Registry, Vers
 {
     /// <summary>The entry of an <see cref="Accept"/> or <see cref="Promise"/>, if it is too large to be sent.</summary>
     public EntryName? Omitted { get; init; }
+
+    /// <summary>The writes that the sender of one of these holds out of order, beyond its position.</summary>
+    public VersionVector Beyond { get; init; } = VersionVector.Empty;
 }
 
 /// <summary>

@@ -93,6 +93,13 @@ internal sealed class NodeDirectory(ReplicaContext context, Peers peers)
             _heartbeats[node] = (heartbeat, RunningMs);
     }
 
+    /// <summary>Counts a member's node as dead until its next sign of life.</summary>
+    public void MemberStopped(string member)
+    {
+        if (Others.FirstOrDefault(heartbeat => heartbeat.Member == member) is { } last)
+            _heartbeats[last.Replica] = (last, RunningMs - context.Settings.LeaderTimeoutMs);
+    }
+
     private void RemoveHeartbeatsOf(string member)
     {
         foreach (var heartbeat in Others.Where(heartbeat => heartbeat.Member == member).ToList())

@@ -80,7 +80,7 @@ internal sealed class Backfills(
             return;
         if (!_underWay.TryGetValue(origin, out var backfill))
             _underWay.Add(origin, backfill = new Backfill());
-        if (backfill.UntilMs > context.ElapsedMs)
+        if (backfill.UntilMs > context.ElapsedMs && !HasBetterDonor(origin, progress, backfill))
             return;
         var donor = ChooseDonor(origin, progress, backfill.Attempts++);
         if (donor == IncarnationId.None)
@@ -92,33 +92,29 @@ internal sealed class Backfills(
         context.Outbox.SendAtOnce(donor, new BackfillRequest(context.Identity.Incarnation, origin, backfill.From));
     }
 
-    /// <summary>The origin first; where it is gone or does not answer, those that hold more, in turn.</summary>
+    // A new leader and its commands wait for these mutations, so a request does not wait for a donor that has failed.
+    private bool HasBetterDonor(IncarnationId origin, OriginProgress progress, Backfill backfill) =>
+        peers.Find(backfill.Donor) is { } donor && !peers.IsHeard(donor) && Holders(origin, progress).Any(peers.IsHeard);
+
+    /// <summary>The holders that are most likely to answer, in turn.</summary>
     private IncarnationId ChooseDonor(IncarnationId origin, OriginProgress progress, int attempts)
     {
-        var candidates = new List<IncarnationId>();
-        if (peers.Find(origin) is { } self && peers.IsReachable(self))
-            candidates.Add(origin);
-        else if (origin == registrations.CommitOrigin && peers.Find(context.Leader.Leader) is { } leader)
-            candidates.Add(leader.Replica);
-        foreach (var peer in peers.All)
-        {
-            if (peer.Replica != origin
-                && peer.Ready
-                && peers.IsReachable(peer)
-                && peer.Vector[origin].Number > progress.Applied)
-                candidates.Add(peer.Replica);
-        }
-        if (candidates.Count == 0)
-            candidates.AddRange(ReturningDonors(origin, progress));
-        return candidates.Count == 0 ? IncarnationId.None : candidates[attempts % candidates.Count];
+        // The failure detector is seconds late, but it also knows of a peer that does not hear this replica.
+        var best = Holders(origin, progress)
+            .GroupBy(peer => (IsHeard: peers.IsHeard(peer), IsReachable: peers.IsReachable(peer)))
+            .Where(static rank => rank.Key.IsHeard || rank.Key.IsReachable)
+            .MaxBy(static rank => rank.Key);
+        return best?.ElementAt(attempts % best.Count()).Replica ?? IncarnationId.None;
     }
 
-    // After a partition, commands go to the leader as soon as it is heard, and wait for these mutations. The failure
-    // detector takes seconds longer. These peers come last, because they may not hear this replica.
-    private IEnumerable<IncarnationId> ReturningDonors(IncarnationId origin, OriginProgress progress) => peers.All
-        .Where(peer => !peers.IsReachable(peer) && context.ElapsedMs - peer.HeardMs < context.Settings.LeaderTimeoutMs)
-        .Where(peer => peer.Replica == origin || (peer.Ready && peer.Vector[origin].Number > progress.Applied))
-        .Select(static peer => peer.Replica);
+    /// <summary>The origin first, or the leader for committed entries, and then the peers that hold more.</summary>
+    private IEnumerable<Peer> Holders(IncarnationId origin, OriginProgress progress)
+    {
+        var source = peers.Find(origin == registrations.CommitOrigin ? context.Leader.Leader : origin);
+        var others = peers.All.Where(
+            peer => peer != source && peer.Ready && peer.Vector[origin].Number > progress.Applied);
+        return source is null ? others : others.Prepend(source);
+    }
 
     private sealed class Backfill
     {

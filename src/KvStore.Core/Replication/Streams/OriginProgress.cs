@@ -48,11 +48,19 @@ public sealed class OriginProgress
     /// </summary>
     public ulong SeenBeyond => _seen > Clock ? _seen : 0;
 
+    /// <summary>How often something has arrived out of order, and the highest clock of it.</summary>
+    public OriginMark BeyondMark { get; private set; }
+
     /// <summary>The ranges beyond the first gap, and the clock of the last of each.</summary>
     public IReadOnlyList<(long First, long Last, ulong Clock)> Beyond => _beyond;
 
     /// <summary>Takes note of an entry of the origin that came without its number.</summary>
-    public void Saw(ulong clock) => _seen = Math.Max(_seen, clock);
+    public void Saw(ulong clock)
+    {
+        _seen = Math.Max(_seen, clock);
+        if (clock > Clock)
+            NoteBeyond(clock);
+    }
 
     /// <summary>Claims that all there is of the origin is held.</summary>
     public void Close() => IsClosed = true;
@@ -94,6 +102,7 @@ public sealed class OriginProgress
         if (first > Applied + 1)
         {
             Insert(first, last, clock);
+            NoteBeyond(clock);
             return;
         }
         CoverUpTo(new OriginMark(last, clock));
@@ -134,6 +143,8 @@ public sealed class OriginProgress
         CoverUpTo(new OriginMark(number, Clock));
         return true;
     }
+
+    private void NoteBeyond(ulong clock) => BeyondMark = new(BeyondMark.Number + 1, Math.Max(BeyondMark.Clock, clock));
 
     private void Advance(OriginMark mark)
     {

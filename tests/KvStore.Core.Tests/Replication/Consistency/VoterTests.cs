@@ -75,6 +75,26 @@ public sealed class VoterTests
     }
 
     [Fact]
+    public void A_read_of_a_write_beyond_a_gap_waits_until_a_majority_has_that_write()
+    {
+        using var stage = WithTerm();
+        stage.Cluster.Loses = static (_, _, message) => Replicates(message);
+        stage.Cluster.Turn(stage.N3, static r => ReplicaCluster.Set(r, "lost", "v"));
+        stage.Cluster.DeliverAll();
+        stage.Isolate(stage.N2);
+        stage.Cluster.Turn(stage.N3, static r => ReplicaCluster.Set(r, "k", "v"));
+        var second = stage.Cluster.UnderWay.Single(static sent => sent.Message is Mutations).Message;
+        stage.Cluster.Crash(stage.N3);
+        stage.Cluster.UnderWay.Clear();
+        stage.Cluster.Turn(stage.N1, r => r.Receive(second));
+        stage.Heal(runMs: 0);
+
+        stage.Client.Get(stage.N1, "k").ShouldBe("v");
+
+        stage.Values().ShouldBe(["v", "v"]);
+    }
+
+    [Fact]
     public void A_read_waits_until_what_it_has_seen_is_on_disk()
     {
         using var stage = WithTerm();
