@@ -6,14 +6,15 @@ using KvStore.Bench.Servers;
 namespace KvStore.Bench.Loads;
 
 /// <summary>
-/// Puts, or linearizable ranges of one key, over gRPC: 50 connections, each with one request at a time.
+/// Puts, or linearizable ranges of one key, over gRPC. Each connection has one request at a time.
 /// </summary>
 internal sealed record EtcdLoad(string Command) : ILoad
 {
-    private const int Clients = 50;
     private const int Keys = 100_000;
 
     public int Requests { get; init; } = 20_000;
+
+    public int Clients { get; init; } = 50;
 
     public string Name => $"{Command.ToUpperInvariant()} P=1";
 

@@ -59,6 +59,7 @@ internal static class Throughput
         new("levels", "Three nodes at each level beside etcd, all synced before each reply", CompareLevelsAsync),
         new("pipelined-levels", "The same levels with 16 requests under way", static bench => bench.CompareAsync(
             "pipelined-levels", Levels, new RedisLoad("set") { Pipeline = 16 })),
+        Consensus.Part,
         new("leader", "INCR on three nodes: through the leader, a follower, and at linearizable", CompareRolesAsync),
     ];
 

@@ -58,7 +58,7 @@ internal sealed class MutationLedger
     /// <summary>Called when a number comes again and is something else; with what it was, and what it is.</summary>
     public Action<Written, Written>? Contradicted { get; set; }
 
-    /// <summary>What an origin has numbered, from 1 on; for a commit origin, up to a number that it used twice.</summary>
+    /// <summary>The mutations of an origin from 1 on; for a commit origin, up to a number that it used twice.</summary>
     public IReadOnlyList<Written> Of(IncarnationId origin) => _byOrigin.GetValueOrDefault(origin) ?? [];
 
     /// <summary>All origins that have accepted anything.</summary>

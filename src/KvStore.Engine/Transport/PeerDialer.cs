@@ -71,7 +71,7 @@ internal sealed class PeerDialer(Address self, TransportContext context)
         }
     }
 
-    /// <summary>Calls a peer a few times, until it answers, and reports each connection that its host refuses.</summary>
+    /// <summary>Calls a peer a few times, until it answers, and reports each refused connection.</summary>
     public async Task ProbeAsync(Address peer, Action<Address> onRefused, CancellationToken cancellation)
     {
         foreach (var delayMs in ProbeDelaysMs)

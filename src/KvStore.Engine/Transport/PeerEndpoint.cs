@@ -51,7 +51,7 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     /// <summary>Receives the sender and the content of each outside message.</summary>
     public Action<Address, byte[]>? OnOutside { get; set; }
 
-    /// <summary>Receives the address of a peer whose port refuses connections after its association has ended.</summary>
+    /// <summary>Receives the address of a peer whose association has ended and whose port is closed.</summary>
     public Action<Address>? OnStopped { get; set; }
 
     /// <summary>Gives the endpoint to the next actor system, even if the previous one has not detached.</summary>

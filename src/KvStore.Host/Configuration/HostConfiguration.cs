@@ -114,9 +114,7 @@ internal static partial class HostConfiguration
             "kv.web.host",
             "kv.data-folder",
             "kv.log.fsync",
-            "kv.consistency.level",
-            "kv.consistency.read",
-            "kv.consistency.write",
+            "kv.consistency.level", "kv.consistency.read", "kv.consistency.write",
             "akka.remote.dot-netty.tcp.hostname",
             "akka.loglevel",
         ];

@@ -30,7 +30,8 @@ internal sealed class ListAppendChecker
             }
         }
 
-        foreach (var reads in _reads.Select(static read => read.Read).GroupBy(static read => read.Key))
+        foreach (var reads in _reads.Select(static read => read.Read)
+            .GroupBy(static read => read.Key, StringComparer.Ordinal))
             _longest[reads.Key] = reads.MaxBy(static read => read.Elements.Count)!.Elements;
     }
 
@@ -48,9 +49,9 @@ internal sealed class ListAppendChecker
             var reader = $"{_history[place.Transaction].Name} read [{string.Join(' ', elements)}] from {key}";
             if (elements.FirstOrDefault(element => !_appends.ContainsKey((key, element))) is { } unknown)
                 return $"{reader}, but {unknown} was refused or never appended";
-            if (elements.Distinct().Count() < elements.Count)
+            if (elements.Distinct(StringComparer.Ordinal).Count() < elements.Count)
                 return $"{reader}, which has an element twice";
-            if (!elements.SequenceEqual(_longest[key].Take(elements.Count)))
+            if (!elements.SequenceEqual(_longest[key].Take(elements.Count), StringComparer.Ordinal))
                 return $"{reader}, which is no prefix of [{string.Join(' ', _longest[key])}]";
         }
 
@@ -86,7 +87,7 @@ internal sealed class ListAppendChecker
         var committed = seen.Select(static place => place.Transaction).ToHashSet();
         return _appends.Where(append => !seen.Contains(append.Value))
             .Where(a => _history[a.Value.Transaction].Return is not null || committed.Contains(a.Value.Transaction))
-            .ToLookup(static append => append.Key.Key, static append => append.Value);
+            .ToLookup(static append => append.Key.Key, static append => append.Value, StringComparer.Ordinal);
     }
 
     private void Precede(Place first, IEnumerable<Place> later, string why)

@@ -29,7 +29,7 @@ internal sealed class Peers(ReplicaContext context, Registrations registrations)
 
     public bool IsReachable(Peer peer) => _members.TryGetValue(peer.Member, out var member) && member.Reachable;
 
-    /// <summary>Whether a peer's statuses arrive. The failure detector takes seconds longer to notice a change.</summary>
+    /// <summary>Whether a peer's statuses arrive. The failure detector notices a change seconds later.</summary>
     public bool IsHeard(Peer peer) =>
         !peer.HasStopped && context.ElapsedMs - peer.HeardMs < context.Settings.LeaderTimeoutMs;
 

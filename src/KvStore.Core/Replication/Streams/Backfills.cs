@@ -94,7 +94,9 @@ internal sealed class Backfills(
 
     // A new leader and its commands wait for these mutations, so a request does not wait for a donor that has failed.
     private bool HasBetterDonor(IncarnationId origin, OriginProgress progress, Backfill backfill) =>
-        peers.Find(backfill.Donor) is { } donor && !peers.IsHeard(donor) && Holders(origin, progress).Any(peers.IsHeard);
+        peers.Find(backfill.Donor) is { } donor
+        && !peers.IsHeard(donor)
+        && Holders(origin, progress).Any(peers.IsHeard);
 
     /// <summary>The holders that are most likely to answer, in turn.</summary>
     private IncarnationId ChooseDonor(IncarnationId origin, OriginProgress progress, int attempts)

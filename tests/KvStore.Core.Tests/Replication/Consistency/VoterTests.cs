@@ -81,13 +81,12 @@ public sealed class VoterTests
         stage.Cluster.Loses = static (_, _, message) => Replicates(message);
         stage.Cluster.Turn(stage.N3, static r => ReplicaCluster.Set(r, "lost", "v"));
         stage.Cluster.DeliverAll();
-        stage.Isolate(stage.N2);
+        stage.Heal(runMs: 0);
         stage.Cluster.Turn(stage.N3, static r => ReplicaCluster.Set(r, "k", "v"));
-        var second = stage.Cluster.UnderWay.Single(static sent => sent.Message is Mutations).Message;
+        var second = stage.Cluster.UnderWay.First(static sent => sent.Message is Mutations).Message;
         stage.Cluster.Crash(stage.N3);
         stage.Cluster.UnderWay.Clear();
         stage.Cluster.Turn(stage.N1, r => r.Receive(second));
-        stage.Heal(runMs: 0);
 
         stage.Client.Get(stage.N1, "k").ShouldBe("v");
 

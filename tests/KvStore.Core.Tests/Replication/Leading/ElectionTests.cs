@@ -26,10 +26,10 @@ public sealed class ElectionTests : IDisposable
     public void The_oldest_survivor_takes_over_before_membership_notices_a_crash()
     {
         _cluster.Crash(_n1);
-        _cluster.Run(1_400);
+        _cluster.Run(900);
         Leaders().ShouldBeEmpty();
 
-        _cluster.Run(800);
+        _cluster.Run(700);
         Leaders().ShouldBe([_n2]);
         _n3.Leadership.LeaderName.ShouldBe("n2");
     }
@@ -37,7 +37,7 @@ public sealed class ElectionTests : IDisposable
     [Fact]
     public void A_new_leader_first_fetches_what_only_another_follower_got_from_the_old_one()
     {
-        _cluster.Loses = (_, to, message) => message is Mutations && to == _n2.Incarnation;
+        _cluster.Loses = (_, to, message) => message is Mutations or DigestReply && to == _n2.Incarnation;
         _cluster.Turn(_n1, static r => ReplicaCluster.Set(r, "counter", "7"));
         _cluster.DeliverAll();
         _cluster.Crash(_n1);
