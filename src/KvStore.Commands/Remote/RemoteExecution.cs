@@ -76,6 +76,9 @@ public sealed class RemoteExecution
     /// <summary>True if <see cref="Flush"/> has something to send.</summary>
     public bool NeedsFlush => _transport.NeedsFlush;
 
+    /// <summary>True if the clients of the last round may be about to send requests that could share the next.</summary>
+    public bool ExpectsRequests => _rounds.ExpectsRequests;
+
     internal Router Router { get; }
 
     internal ReplyRelay Replies { get; }
@@ -114,10 +117,12 @@ public sealed class RemoteExecution
     /// <summary>Sends the requests and replies of this round, and proposes the commands that wait for one.</summary>
     public void Flush()
     {
+        // First, so that the requests of this node's own clients join the round.
+        FlushLinks();
+        _incoming.Settle();
         _rounds.Run();
-        _transport.Flush();
-        while (_transport.Loopback.TryDequeue(out var message))
-            Receive(message);
+        if (_transport.NeedsFlush)
+            FlushLinks();
     }
 
     /// <summary>Repeats lost segments, ends lost links, and retries the commands that wait.</summary>
@@ -134,5 +139,12 @@ public sealed class RemoteExecution
         _scatterer.Tick();
         _tracking.Tick();
         _retries.WakeAll();
+    }
+
+    private void FlushLinks()
+    {
+        _transport.Flush();
+        while (_transport.Loopback.TryDequeue(out var message))
+            Receive(message);
     }
 }

@@ -12,7 +12,8 @@ namespace KvStore.Node.Log;
 /// <remarks>
 /// Progress is counted in items. A batch waits for all items appended when it ran, plus one if changes are still
 /// waiting for a flush; one is enough because a flush's items are written together. It waits until they are written,
-/// or synced under <see cref="FsyncPolicy.Always"/>.
+/// or synced under <see cref="FsyncPolicy.Always"/>. No reply waits for the sync of a committed entry, which a majority
+/// has on disk already.
 /// </remarks>
 internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Replica replica, TimeProvider time)
 {
@@ -25,6 +26,9 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     /// </summary>
     private static readonly TimeSpan CollectionInterval = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long <see cref="FsyncPolicy.Always"/> lets committed entries wait for another sync.</summary>
+    private static readonly TimeSpan CommitInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly List<LogItem> _itemsBeforeOpen = [];
 
     // Item counts: covered by the sync in flight, reported by SyncDone, and reported by SyncClaimed.
@@ -34,6 +38,9 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
 
     // The item count at the last item that changed what clients read.
     private long _dataItems;
+
+    // The item count at the last item that is not part of consensus.
+    private long _uncommittedItems;
 
     // The replica waits until a clock reservation or a registry is synced, whatever the policy.
     private bool _isSyncAwaited;
@@ -56,7 +63,8 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     /// <remarks>Replies during recovery promise nothing, so they do not wait.</remarks>
     public long Answerable => Writer is not { } writer ? long.MaxValue
         : replica.Persistence.HasUnreservedVersions ? -1
-        : SyncsAlways ? writer.ItemsSynced : writer.ItemsWritten;
+        : SyncsAlways && writer.ItemsSynced < _uncommittedItems ? writer.ItemsSynced
+        : writer.ItemsWritten;
 
     /// <inheritdoc cref="IStoreLog.Refusal"/>
     public string? Refusal => Writer?.BlockedBy is { } error
@@ -170,6 +178,8 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         writer.Append(item);
         if (item is MutationsItem or EntriesItem or FlushVersionItem or RebuildItem)
             _dataItems = writer.ItemsAppended;
+        if (item is not TailItem && (item as MutationsItem)?.Message.Origin != replica.Quorum.Sequencer.Origin)
+            _uncommittedItems = writer.ItemsAppended;
     }
 
     private bool WantsSync(LogWriter writer)
@@ -178,7 +188,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
             return false;
         return _isSyncAwaited || replica.Quorum.AwaitsSync || replica.Groups.AwaitsSync || settings.Fsync switch
         {
-            FsyncPolicy.Always => true,
+            FsyncPolicy.Always => _claimed < _uncommittedItems || time.GetElapsedTime(_lastSyncAt) >= CommitInterval,
             FsyncPolicy.Interval => time.GetElapsedTime(_lastSyncAt) >= settings.FsyncInterval,
             // Only the claim of the last sync is missing. Under Never, no write may cause a sync.
             _ when _synced == writer.ItemsWritten => time.GetElapsedTime(_lastSyncAt) >= settings.FsyncInterval,

@@ -7,6 +7,7 @@ using KvStore.Commands.Messaging;
 using KvStore.Commands.Remote;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
+using KvStore.Loop;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
 using KvStore.Node.Shards;
@@ -24,6 +25,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
 
     private readonly ReplyGate _gate = shard.Gate;
     private readonly Reminder _nextSlice = new(store, NextSlice.Instance);
+    private readonly Reminder _linkFlush = new(store, FlushLinks.Instance);
     private readonly BlockedClients _blocked = commands.Blocked;
     private readonly RemovalRunner _removals = commands.Slices;
     private readonly ClientTracking _tracking = commands.Tracking;
@@ -41,7 +43,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     public void Start(ITimerScheduler timers)
     {
         (_timers, _blocked.Woken) = (timers, _gate.Wake);
-        Remote.Connect(shard.Peers.Send, new Reminder(store, FlushLinks.Instance).TellAtEndOfRound);
+        Remote.Connect(shard.Peers.Send, QueueLinkFlush);
         shard.Departure.HasCallers = () => Remote.HasCallers;
     }
 
@@ -166,6 +168,14 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);
         if (_removals.HasWork || (status == BatchStatus.Suspended && batch.Session.Waiting is SlicedReply))
             QueueSlice();
+    }
+
+    private void QueueLinkFlush()
+    {
+        _linkFlush.TellAtEndOfRound();
+        // A round of consensus costs every voter a wake-up and a sync, however few commands share it.
+        if (Remote.ExpectsRequests)
+            PollLoop.Current?.ExtendRound();
     }
 
     private void QueueSlice()

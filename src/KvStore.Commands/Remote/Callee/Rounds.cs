@@ -29,6 +29,7 @@ internal sealed class Rounds
     private readonly List<(RemoteSession Session, RunOutcome Outcome, Round Round, long SinceMs)> _awaitingAll = [];
     private (Round Round, List<(RemoteSession Session, RunOutcome? Outcome)> Ran, long SinceMs)? _open;
     private bool _asksAll;
+    private bool _hasAnswered;
 
     public Rounds(
         Replica replica, LinkTransport transport, RoundEffects effects, WaiterRunner waiters, BatchExecutor execute)
@@ -38,6 +39,9 @@ internal sealed class Rounds
         _receipts = new(_sequencer);
         _draft = new(_sequencer, _receipts, execute);
     }
+
+    /// <summary>True if the last round had several requests, whose clients may be about to send their next.</summary>
+    public bool ExpectsRequests { get => field && _open is null; private set; }
 
     private long NowMs => _replica.Groups.RunningMs;
 
@@ -58,7 +62,7 @@ internal sealed class Rounds
     {
         if (_open is { Round.State: not RoundState.Open } ended)
         {
-            _open = null;
+            (_open, _hasAnswered, ExpectsRequests) = (null, ended.Ran.Count > 0, ended.Ran.Count + _waiting.Count > 1);
             foreach (var (session, outcome) in ended.Ran)
                 Answer(session, outcome, ended.Round);
         }
@@ -76,7 +80,10 @@ internal sealed class Rounds
     /// <summary>Runs a round if there is work and the last one is decided. Call it before flushing links.</summary>
     public void Run()
     {
-        if (_open is not null || !HasWork || !MayBegin())
+        // The replies leave first, so that their clients can join this round.
+        var hasAnswered = _hasAnswered;
+        _hasAnswered = false;
+        if (hasAnswered || _open is not null || !HasWork || !MayBegin())
             return;
         var hearsAll = _sequencer.HearsVoters(ConsistencyLevel.All);
         _effects.Clear();
