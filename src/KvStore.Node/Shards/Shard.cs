@@ -47,7 +47,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     /// <summary>True while writes must wait for a clock reservation. A blocked log refuses them instead.</summary>
     public bool AwaitsClockReservation => replica.Ready && !replica.Persistence.MayStamp && !log.IsBlocked;
 
-    // Only when a client or a coordinator waits for the disk anyway. A thread that is not a loop may be the one that
+    // Only when a client or a leader waits for the disk anyway. A thread that is not a loop may be the one that
     // receives heartbeats.
     private bool MayWaitForDisk =>
         PollLoop.Current is not null && (Gate.Count(HoldReason.Sync) > 0 || replica.Quorum.AwaitsSync);

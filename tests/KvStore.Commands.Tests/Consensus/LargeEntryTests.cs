@@ -71,4 +71,16 @@ public sealed class LargeEntryTests : RoundSpec
         small.AwaitLines().ShouldBe("1");
         large.Lines("EXISTS b c d e f g h", "GET n").ShouldBe("0 1");
     }
+
+    [Fact]
+    public void A_waiter_keeps_nothing_of_a_round_that_was_too_large()
+    {
+        var waiter = Connect("n2").Begin("BLPOP q 0");
+        Nodes.Run(100);
+
+        Client.Lines("RPUSH q undone", "SETRANGE b 60000 x").ShouldContain("ERR the writes exceed");
+
+        Connect("n3").Lines("RPUSH q kept");
+        waiter.AwaitLines().ShouldBe("q kept");
+    }
 }

@@ -39,6 +39,49 @@ public sealed class RoundTests : RoundSpec
         Nodes.Net.CheckIdentical();
     }
 
+    [Theory]
+    [InlineData("n1", "SCAN", 1)]
+    [InlineData("n3", "SCAN", 1)]
+    [InlineData("n1", "SSCAN s", 0)]
+    [InlineData("n3", "SSCAN s", 0)]
+    public void A_scan_of_many_pages_returns_everything_and_ends(string node, string scan, int others)
+    {
+        var names = Enumerable.Range(0, 1_200).Select(static i => $"k{i}").ToList();
+        Client.Lines($"SADD s {string.Join(' ', names)}", $"MSET {string.Join(" v ", names)} v");
+        var (client, cursor, found) = (Connect(node), "0", new List<string>());
+
+        for (var pages = 0; pages == 0 || cursor != "0"; pages++)
+        {
+            pages.ShouldBeLessThan(300);
+            var words = client.Lines($"{scan} {cursor} COUNT 10").Split(' ');
+            cursor = words[0];
+            found.AddRange(words[1..]);
+        }
+
+        found.Distinct().Count().ShouldBe(names.Count + others);
+    }
+
+    [Fact]
+    public void A_walk_that_would_take_several_slices_runs_whole()
+    {
+        foreach (var keys in Enumerable.Range(0, 20_000).Chunk(1_000))
+            Client.Lines($"MSET {string.Join(" v ", keys)} v");
+
+        Client.Lines("KEYS 19999").ShouldBe("19999");
+    }
+
+    [Fact]
+    public void A_scan_in_a_transaction_sees_its_earlier_writes_only() =>
+        Client.Lines("MULTI", "SET a 1", "SCAN 0", "DEL a", "EXEC").ShouldEndWith("OK 0 a 1");
+
+    [Fact]
+    public void A_client_that_has_popped_is_a_worker_that_a_stopping_node_waits_for()
+    {
+        Client.Lines("RPUSH q a", "BLPOP q 0");
+
+        Client.Session.IsWorker.ShouldBeTrue();
+    }
+
     [Fact]
     public void No_node_shows_a_transaction_before_a_majority_has_it()
     {

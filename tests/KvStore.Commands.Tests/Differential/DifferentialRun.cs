@@ -1,3 +1,5 @@
+using KvStore.Commands.Tests.Routing;
+
 namespace KvStore.Commands.Tests.Differential;
 
 /// <summary>One seeded sequence of commands, sent to Redis and to a store. Fails at the first difference.</summary>
@@ -10,6 +12,9 @@ internal sealed class DifferentialRun(RedisProcess redis, Type generator, int se
     private readonly Random _random = new(seed);
     private readonly List<string[]> _sent = [];
     private EventComparison? _events;
+
+    /// <summary>Takes the commands in place of a single store.</summary>
+    public TestClient? Client { get; init; }
 
     public void Run(int steps, bool comparesEvents)
     {
@@ -93,7 +98,8 @@ internal sealed class DifferentialRun(RedisProcess redis, Type generator, int se
 
     private RespValue Call(params string[] arguments)
     {
-        using var replies = new StringReader(_store.Resp(arguments));
+        using var replies = new StringReader(
+            Client?.BeginRaw(TestStore.Encode(arguments)).AwaitRaw() ?? _store.Resp(arguments));
         if (replies.Peek() < 0)
             Fail("The store did not reply.");
         var reply = RespValue.Read(replies);

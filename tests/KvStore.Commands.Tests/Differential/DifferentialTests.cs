@@ -1,3 +1,5 @@
+using KvStore.Commands.Tests.Routing;
+
 namespace KvStore.Commands.Tests.Differential;
 
 /// <summary>
@@ -28,6 +30,23 @@ public sealed class DifferentialTests
     [Trait("Category", "Slow")]
     public Task Random_commands_publish_the_keyspace_events_of_Redis(string generator) =>
         RunAsync(generator, seeds: 10, comparesEvents: true);
+
+    [ProgramsTheory(RedisProcess.Program)]
+    [MemberData(nameof(GeneratorNames))]
+    public async Task Random_commands_get_the_replies_of_Redis_through_a_follower_at_linearizable(string generator)
+    {
+        using var redis = await RedisProcess.StartAsync();
+        using var nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
+        // The generators expect the time of today.
+        nodes.Net.NowMs = TestStore.StartMs;
+        nodes.Run(10_000);
+        var client = nodes.Connect("n3");
+        client.Lines("CONSISTENCY linearizable").ShouldBe("OK");
+
+        using var run = new DifferentialRun(redis, Generators[generator], TestSeed.Value, "3") { Client = client };
+        run.Run(StepsPerRun, comparesEvents: false);
+        nodes.Net.CheckIdentical();
+    }
 
     private static async Task RunAsync(string generator, int seeds, bool comparesEvents = false)
     {

@@ -39,10 +39,12 @@ internal sealed class TestClient
     /// <summary>Sends lines of text without waiting for the replies.</summary>
     public TestClient Begin(params string[] commands) => Send(string.Join('\n', commands) + "\n");
 
-    public string AwaitLines()
+    public string AwaitLines() => OnOneLine(AwaitRaw());
+
+    public string AwaitRaw()
     {
         _groups.RunUntil(() => !IsWaiting);
-        var replies = OnOneLine(_output.ToString());
+        var replies = _output.ToString();
         _output.Clear();
         return replies;
     }

@@ -16,11 +16,11 @@ internal struct TurnSlice
     private long _began;
     private int _steps;
 
-    /// <summary>Begins a slice. One within another command does not end: that one can't wait.</summary>
+    /// <summary>Begins a slice. One within another command or a draft does not end: those can't wait.</summary>
     public TurnSlice(ref readonly CommandContext context)
     {
         _time = context.Time;
-        _isEndless = context.IsNested;
+        _isEndless = context.IsNested || !context.MayRunInSlices;
     }
 
     /// <summary>Begins a slice of a removal.</summary>

@@ -34,7 +34,7 @@ internal static class WalkCommands
         var mark = context.Reply.BeginDeferred();
         var (groups, self) = (context.Replica.Groups, context.Replica.Incarnation);
         // The next page of a round may run on another leader.
-        var isTagged = groups.IsActive || context.Replica.Data.IsDrafting;
+        var isTagged = groups.IsActive || context.Replica.Data.IsDrafting || CursorTag.IsFrom(cursor, self);
         cursor = isTagged ? CursorTag.Remove(cursor, self, start: (ulong)CursorTag.RangeOf(cursor)) : cursor;
         var covered = context.IsClusterClient ? groups.Owned : RangeSet.All;
         var stops = covered.Without(groups.Served);

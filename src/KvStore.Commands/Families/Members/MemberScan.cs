@@ -48,7 +48,8 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
     public void Write(ReplyWriter reply, MemberValueWriter? writeValue, int minCount = 1)
     {
         var wanted = Math.Max(_options.Count, members.Count <= SinglePageMembers ? SinglePageMembers : minCount);
-        var isTagged = replica.Groups.IsActive || replica.Data.IsDrafting;
+        var isTagged = replica.Groups.IsActive || replica.Data.IsDrafting
+            || CursorTag.IsFrom(cursor, replica.Incarnation);
         var page = members.Page(
             isTagged ? CursorTag.Remove(cursor, replica.Incarnation, start: 0) : cursor, wanted, out var next);
         var meter = default(ReplyMeter);

@@ -175,6 +175,9 @@ internal sealed class Rounds
             else
                 session.Abandon(error: null);
         }
+
+        while (_served.TryDequeue(out var served))
+            served.Abandon(error: null);
     }
 
     private void Commit(Mutations entry, Action<Mutations> apply)

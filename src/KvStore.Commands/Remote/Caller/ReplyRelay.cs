@@ -157,11 +157,12 @@ internal sealed class ReplyRelay(
         replies = RespValues.ElementsOf(replies);
         reply.Array(transaction.Count);
         var hasTrackingChanged = false;
+        var scansHere = isPeer && session.Levels.Read <= ConsistencyLevel.Leader;
         foreach (ref readonly var command in transaction.Commands)
         {
             var (spec, arguments) = ((CommandSpec)command.Command, transaction.ArgumentsOf(command));
             reply.SwitchTo(session.Format);
-            var remote = RequestFormat.RunsRemotely(spec, isPeer) ? RespValues.Take(ref replies) : default;
+            var remote = RequestFormat.RunsRemotely(spec, scansHere) ? RespValues.Take(ref replies) : default;
             hasTrackingChanged |= spec.Name is "client|tracking" or "client|caching";
             if (hasTrackingChanged)
                 reads.Invalidate(session, spec, arguments);

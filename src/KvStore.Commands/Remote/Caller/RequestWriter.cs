@@ -76,9 +76,10 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     {
         RequestFormat.WriteCommand(transport.Frame, Exec);
         RaiseLevel(_handle.Client.Session.Levels.Strongest);
+        var scansHere = _handle.Link.IsPeer && _handle.Client.Session.Levels.Read <= ConsistencyLevel.Leader;
         foreach (ref readonly var command in transaction.Commands)
         {
-            if (command.Command is not CommandSpec spec || !RequestFormat.RunsRemotely(spec, _handle.Link.IsPeer))
+            if (command.Command is not CommandSpec spec || !RequestFormat.RunsRemotely(spec, scansHere))
                 continue;
             Write(spec, transaction.ArgumentsOf(command));
 

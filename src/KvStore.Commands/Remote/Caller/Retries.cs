@@ -60,7 +60,9 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         // A client that is blocked anyway outlasts a slow election.
         var isPatient = context.Session.Waiting is BlockedClient { IsBlocked: true } client
             && client.DeadlineMs > replica.ElapsedMs;
-        return missingMs >= replica.Administration.Settings.ForwardTimeoutMs && !isPatient
+        var settings = replica.Administration.Settings;
+        var limitMs = target == Target.Round ? settings.QuorumTimeoutMs : settings.ForwardTimeoutMs;
+        return missingMs >= limitMs && !isPatient
             ? Refuse(NoLeader(target), ref context)
             : Wait(ref context);
     }

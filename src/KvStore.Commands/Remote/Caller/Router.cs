@@ -133,8 +133,8 @@ internal sealed class Router(
             return Verdict.Wait;
         }
 
-        var handle = targets.SessionFor(placement.CursorOf(spec, context.Arguments), group, client)
-            ?? targets.SessionAt(group, target, client);
+        var cursor = target == Target.Round ? 0 : placement.CursorOf(spec, context.Arguments);
+        var handle = targets.SessionFor(cursor, group, client) ?? targets.SessionAt(group, target, client);
         if (handle is null)
             return retries.AwaitNode(group, target, ref context);
 

@@ -57,9 +57,9 @@ internal static class RequestFormat
 
     /// <summary>Whether a command in a transaction runs on the callee. The rest concern the client's node.</summary>
     /// <param name="spec">The command.</param>
-    /// <param name="isPeer">True if the callee is in the same group. A SCAN cursor then stays with the client.</param>
-    public static bool RunsRemotely(CommandSpec spec, bool isPeer) =>
-        (spec.Has(CommandFlags.Write | CommandFlags.ReadOnly) && !(isPeer && spec.Name == "scan"))
+    /// <param name="scansHere">True if the client's next SCAN runs on its own node, which must make the cursor.</param>
+    public static bool RunsRemotely(CommandSpec spec, bool scansHere) =>
+        (spec.Has(CommandFlags.Write | CommandFlags.ReadOnly) && !(scansHere && spec.Name == "scan"))
         || spec.Group == "scripting"
         || spec.Name is "publish" or "spublish" or "select";
 

@@ -2,6 +2,7 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Core.Replication.Streams;
 
@@ -107,6 +108,8 @@ internal sealed class Rebuild(
         watermark.ForgetCollected();
         durability.Forget();
         registrations.Vote = default;
+        foreach (var peer in peers.All)
+            peer.GatheredBeyond = VersionVector.Empty;
     }
 
     public void Clear()

@@ -1,0 +1,59 @@
+using KvStore.EndToEnd.Tests.Processes;
+using Xunit.Abstractions;
+
+namespace KvStore.EndToEnd.Tests.Libraries;
+
+/// <summary>Hangfire on the second and third node at level linearizable, while the first leads and fails.</summary>
+[Trait("Category", "Slow")]
+public sealed class LinearizableHangfireTests(ITestOutputHelper output)
+{
+    private const int JobsPerFault = 120;
+
+    // The timeout is long, because a busy machine must not look like a lost majority.
+    private static readonly string[] Settings =
+    [
+        "--set", "kv.consistency.level=linearizable",
+        "--set", "kv.consistency.voters=3",
+        "--set", "kv.consistency.timeout=60s",
+    ];
+
+    [Fact]
+    public async Task Each_job_runs_once_and_no_call_fails_when_the_leader_is_killed_or_paused()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(3, Settings);
+        await using var load = await HangfireLoad.StartAsync(
+            cluster.Nodes.Skip(1).Select(static node => $"127.0.0.1:{node.GatewayPort}"));
+        var faults = 2 * Races.UpTo(20);
+        for (var fault = 0; fault < faults; fault++)
+            await FailLeaderAsync(cluster, load, kills: fault % 2 == 0);
+        await load.UntilIdleAsync();
+
+        output.WriteLine($"{load.Accepted} jobs through {faults} faults");
+        load.Accepted.ShouldBe(faults * JobsPerFault);
+        load.Refusals.ShouldBeEmpty();
+        load.Lost.ShouldBeEmpty();
+        load.Repeated.ShouldBeEmpty();
+    }
+
+    private static async Task FailLeaderAsync(ClusterUnderTest cluster, HangfireLoad load, bool kills)
+    {
+        var victim = cluster.Nodes[0];
+        await Eventually.AreTrueAsync(
+            async () => await victim.TalkAsync($"CONSISTENCY all\nDEL nothing\nKVCLUSTER LEADER {victim.Name}\n") ==
+                "OK\n0\nOK\n" && await cluster.UntilOneLeaderAsync() == victim,
+            () => $"{victim.Name} does not vote and lead:\n{victim.Output}");
+        var enqueued = load.EnqueueAsync(JobsPerFault);
+        await load.UntilMoreHaveRunAsync(JobsPerFault / 10);
+        if (kills)
+            await victim.KillAsync();
+        else
+            victim.Pause();
+        await enqueued;
+        await load.UntilIdleAsync();
+        if (kills)
+            await cluster.RestartAsync(victim, emptied: false, Settings);
+        else
+            victim.Resume();
+        await cluster.WaitUntilReadyAsync();
+    }
+}
