@@ -51,7 +51,7 @@ public sealed class LinearizableHangfireTests(ITestOutputHelper output)
         await enqueued;
         await load.UntilIdleAsync();
         if (kills)
-            await cluster.RestartAsync(victim, emptied: false, Settings);
+            await cluster.RestartAsync(victim);
         else
             victim.Resume();
         await cluster.WaitUntilReadyAsync();
