@@ -98,6 +98,18 @@ public sealed class FailoverTests : RoundSpec
     }
 
     [Fact]
+    public void A_leader_whose_round_was_overtaken_does_not_send_its_replies()
+    {
+        var own = Connect("n1");
+        Isolate("n1");
+        own.Begin("INCR n");
+        Connect("n2").Lines("INCR n").ShouldBe("1");
+        Heal();
+
+        own.AwaitLines().ShouldBe("2");
+    }
+
+    [Fact]
     public void A_first_attempt_that_arrives_after_its_repeat_writes_nothing()
     {
         Client.Lines("SET k old");
@@ -144,6 +156,17 @@ public sealed class FailoverTests : RoundSpec
         Isolate("n3");
 
         Client.AwaitLines().ShouldStartWith("ERR TIMEOUT");
+    }
+
+    [Fact]
+    public void A_request_whose_group_has_no_further_leader_ends_in_doubt()
+    {
+        using var groups = new TestGroups(replicas: 1);
+        var (client, key) = (groups.Connect("g1-1"), groups.KeyOf("g2"));
+        client.Lines("CONSISTENCY linearizable", $"INCR {key}").ShouldBe("OK 1");
+        groups.Net.Crash(groups["g2-1"].Replica);
+
+        client.Lines($"INCR {key}").ShouldStartWith("ERR TIMEOUT");
     }
 
     [Fact]
