@@ -10,7 +10,8 @@ internal sealed partial class FaultInjector
     // What an operator checks before stopping the next node.
     private bool IsHealthy => cluster.Machines.All(
         m => m is { IsRunning: true, Process: { IsStopping: false, Replica: { Ready: true } replica } }
-            && replica.Status.Peers.Count(static peer => peer.Ready) == GroupOf(m).Count - 1);
+            && replica.Status.Peers.Count(static peer => peer.Ready) == GroupOf(m).Count - 1
+            && (replica.Quorum.IsVoting || m.Disk is not null || !plan.Workload.IsStrong));
 
     private List<Machine> GroupOf(Machine machine) => [.. cluster.Machines.Where(m => m.Group == machine.Group)];
 

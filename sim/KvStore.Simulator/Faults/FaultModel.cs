@@ -81,7 +81,7 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
     private static bool IsIntact(Machine machine, Replica replica) =>
         replica is { Ready: true, Groups.AwaitsSync: false, Quorum.Electorate.IsDamaged: false }
         && !machine.AcceptsDamage
-        && !machine.Process!.IsLeaving
+        && machine.Process is { IsLeaving: false, IsStopping: false }
         && machine.Disk?.Damage.Any() != true;
 
     // A node that has lost its data and founded a database of its own serves, but has none of its group's data.

@@ -76,7 +76,7 @@ public sealed class RemoteExecution
     /// <summary>True if <see cref="Flush"/> has something to send.</summary>
     public bool NeedsFlush => _transport.NeedsFlush;
 
-    /// <summary>True if the clients of the last round may be about to send requests that could share the next.</summary>
+    /// <summary>True if the clients of the last round may be about to send requests for the next.</summary>
     public bool ExpectsRequests => _rounds.ExpectsRequests;
 
     internal Router Router { get; }
