@@ -187,7 +187,7 @@ internal sealed class Election(
 
     // A firewall or a proxy can refuse connections too, so only a majority acts on that before the timeout.
     private bool MayBeCutOff() =>
-        peers.All.Any(peer => peer.HasStopped && !IsSilent(peer)) && 2 * (Live.Count() + 1) <= peers.All.Count + 1;
+        peers.All.Count(peer => peer.HasStopped && !IsSilent(peer)) > Live.Count();
 
     // A member that has never been heard counts as dead after the same silence as a peer.
     private bool MayBeAlive(OtherMember member) =>

@@ -28,6 +28,18 @@ public sealed class FailureDetectionTests : IDisposable
     }
 
     [Fact]
+    public void A_member_that_has_long_been_silent_does_not_delay_that()
+    {
+        _cluster.Crash(Start());
+        _cluster.Run(2_000);
+        _cluster.Crash(_n1);
+        ReportStopped(_n1, _n2, _n3);
+        _cluster.Run(100);
+
+        Leaders().ShouldBe([_n2]);
+    }
+
+    [Fact]
     public void Its_successor_fetches_missing_writes_from_a_peer_without_waiting_for_it()
     {
         _cluster.Loses = (from, to, message) =>
