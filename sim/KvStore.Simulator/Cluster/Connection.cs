@@ -114,7 +114,7 @@ internal sealed class Connection : ClientBatch
         Release();
     }
 
-    // As a real connection does, once its client has left and its batch is back.
+    // As a real connection does, once either side has ended it and its batch is back.
     private void Release()
     {
         if (_isBroken && !_isExecuting && Session.IsRemembered)
@@ -152,6 +152,7 @@ internal sealed class Connection : ClientBatch
         if (_isBroken)
             return;
         _isBroken = true;
+        Release();
         Broken?.Invoke();
     }
 }
