@@ -88,6 +88,20 @@ public sealed class FailureTests : RoutingSpec
         Groups.Net.NowMs.ShouldBe(nowMs);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_unknown_outcome_of_one_part_of_a_write_is_not_hidden_by_another_without_a_quorum(bool isFirst)
+    {
+        Client.Lines("CONSISTENCY linearizable", $"SET {Far} 0").ShouldBe("OK OK");
+        // The second group has a term and proposes its part. The first gets no term.
+        Groups.Net.Loses = static (_, _, message) => message is Accepted or Promise;
+        Client.Lines(isFirst ? $"MSET {Far} 1 {Near} 1" : $"MSET {Near} 1 {Far} 1").ShouldStartWith("ERR TIMEOUT");
+
+        Groups.Net.Loses = static (_, _, _) => false;
+        Client.Lines($"GET {Far}", $"GET {Near}").ShouldBe("1 (nil)");
+    }
+
     [Fact]
     public void A_split_write_that_one_group_refuses_says_that_it_was_applied_in_part()
     {

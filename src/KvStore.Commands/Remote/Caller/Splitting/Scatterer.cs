@@ -60,8 +60,8 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
                     gather.HasRun = true;
                 }
                 // An unknown outcome must not hide behind an error which says that nothing was applied.
-                else if (gather.Error.IsEmpty || handle.Outcome != RunOutcome.Ran
-                    || reply.Span.StartsWith("-TIMEOUT"u8))
+                else if (gather.Error.IsEmpty || IsUnknown(reply)
+                    || (handle.Outcome != RunOutcome.Ran && !IsUnknown(gather.Error)))
                 {
                     gather.Error = reply;
                 }
@@ -73,6 +73,8 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         }
         return bounced;
     }
+
+    private static bool IsUnknown(ReadOnlyMemory<byte> error) => error.Span.StartsWith("-TIMEOUT"u8);
 
     private static Verdict Fail(Gather gather, ref CommandContext context)
     {
