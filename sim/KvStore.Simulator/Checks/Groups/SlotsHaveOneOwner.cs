@@ -11,6 +11,7 @@ namespace KvStore.Simulator.Checks.Groups;
 internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
 {
     private readonly Dictionary<(ulong Lineage, long Epoch), string> _maps = [];
+    private readonly HashSet<(ulong Lineage, long Attempt)> _imports = [];
 
     public override string Name => "slots have one owner";
 
@@ -34,9 +35,14 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
     {
         var machine = View.Origins[written.Origin].Machine;
         Look(machine);
-        if (written.Kind == RecordKind.Flush
-            && View.MapOf(written).Move is { } move
-            && (move.From == machine.Group || move.To == machine.Group))
+        if (written.Kind != RecordKind.Flush
+            || View.MapOf(written) is not { Move: { } move } map
+            || (move.From != machine.Group && move.To != machine.Group))
+            return;
+        // An entry that was drafted before the move may be committed during it. The barriers must wait for that.
+        if (!written.IsCommitted
+            || move.Phase == MovePhase.Committed
+            || (move.To == machine.Group && _imports.Contains((map.Lineage, move.Attempt))))
             Fail($"{machine} has raised its flush version during {move}");
     }
 
@@ -50,6 +56,8 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
                 : move.DroppedBy == machine.Group && written.Kind == RecordKind.Deleted);
         if (!isOfMove)
             Fail($"{machine} of {machine.Group} does not serve {written.Key} by {MapText.Of(map)}: {written}");
+        if (map.Move is { DroppedBy: null } import)
+            _imports.Add((map.Lineage, import.Attempt));
         View.Coverage.Hit("check mutations of moves");
     }
 

@@ -97,6 +97,25 @@ public sealed class UndecidedEntryTests
         cluster.Of("g2").Select(r => ReplicaCluster.Get(r, key)).ShouldBe(["new", "new", "new"]);
     }
 
+    [Fact]
+    public void No_key_is_imported_while_a_flush_of_the_receiver_is_undecided()
+    {
+        using var cluster = new GroupCluster(groups: 2);
+        var (client, key) = (new QuorumClient(cluster.Net), GroupCluster.MovingKey());
+        client.Set(cluster["g1-1"], key, "v").ShouldBe("OK");
+        client.Get(cluster["g2-1"], key).ShouldBe("(nil)");
+        cluster.Net.Loses = static (_, _, message) => message is Accept;
+        var round = client.Propose(cluster["g2-1"], static r => r.Data.FlushAll());
+        cluster.Plan();
+        cluster.Net.Run(5_000);
+        cluster.Map.Move.ShouldNotBeNull().Phase.ShouldBe(MovePhase.Copying);
+        cluster.Of("g2").ShouldAllBe(r => ReplicaCluster.Get(r, key) == null);
+
+        cluster.Net.Loses = static (_, _, _) => false;
+        cluster.RunUntil(() => round.State == RoundState.Committed && cluster.IsAtRest);
+        cluster.Of("g2").Select(r => ReplicaCluster.Get(r, key)).ShouldBe(["v", "v", "v"]);
+    }
+
     private static void DeleteAnotherKey(ConsensusStage stage)
     {
         stage.Cluster.Run(100);
