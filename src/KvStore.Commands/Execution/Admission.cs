@@ -47,7 +47,7 @@ internal sealed class Admission(
         if (session.Transaction is { } transaction && spec.Role == TransactionRole.Queued)
             return DecideOnQueueing(spec, context.Arguments, session, transaction, in state);
         // This node's memory and disk do not matter to a command that another group runs.
-        var isRouted = (_groups.IsActive || session.Remote is not null || spec.Has(CommandFlags.NamesNode))
+        var isRouted = (_groups.IsActive || session.Remote is not null || spec.Has(CommandFlags.Routed))
             && IsRouted(spec, context.Arguments, session);
         if ((isRouted ? state.ClosedTo(spec) : RefusalByNode(spec, in state)) is { } refusal)
             return Verdict.Refuse(refusal);

@@ -84,6 +84,6 @@ public enum CommandFlags
     /// <summary>Reads this node's own replica, at any consistency level and whichever group owns the key.</summary>
     OwnReplica = 1 << 25,
 
-    /// <summary>KVCLUSTER ON. Runs on the node that its third argument names.</summary>
-    NamesNode = 1 << 26,
+    /// <summary>May need other nodes at any level, even in a cluster without groups.</summary>
+    Routed = 1 << 26,
 }

@@ -4,9 +4,9 @@ using KvStore.Core.Slots;
 namespace KvStore.Commands.Sessions;
 
 /// <summary>
-/// The cursors of scans in a cluster with groups. Only the process that made one understands the position, so a tag
-/// names that process. Any other begins the range or the collection again. A cursor stays below 2^53, for clients that
-/// parse it as a double.
+/// The cursors of scans. Only the process that made one understands the position, so a tag names that process, and the
+/// next page is sent there. Any other begins the range or the collection again. A cursor stays below 2^53, for clients
+/// that parse it as a double.
 /// <code>
 /// SCAN   tag 17 bits, position 30 bits, range 6 bits
 /// HSCAN  tag 17 bits, position 36 bits

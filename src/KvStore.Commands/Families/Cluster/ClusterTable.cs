@@ -168,7 +168,7 @@ internal static class ClusterTable
             Summary = "Return recent membership events, or those after a given event number",
             Since = "0.1.0",
         },
-        new(Group, "kvcluster|on", -4, ForOperators | NoMulti | NamesNode, NoKey, OnNodeCommand.On)
+        new(Group, "kvcluster|on", -4, ForOperators | NoMulti | Routed, NoKey, OnNodeCommand.On)
         {
             Syntax = "node command [arg [arg ...]]",
             Summary = "Run a command that is about one node on the named node, and return its reply",

@@ -135,7 +135,7 @@ internal static class HashTable
             Since = "6.2.0",
             Complexity = "O(M log N) for M fields of a hash of N.",
         },
-        new(Group, "hscan", -3, ReadOnly, OneKey, HashWalkCommands.Scan)
+        new(Group, "hscan", -3, ReadOnly | Routed, OneKey, HashWalkCommands.Scan)
         {
             Difference = "COUNT is treated as at least 512.",
             Syntax = "key cursor [MATCH pattern] [COUNT count]",

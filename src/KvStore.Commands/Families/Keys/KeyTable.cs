@@ -54,7 +54,7 @@ internal static class KeyTable
             Complexity = "O(N) with N being the number of keys in the database",
             Difference = "Does not block other clients; keys set or deleted during the scan may be in the reply.",
         },
-        new(Group, "scan", -2, ReadOnly, NoKey, WalkCommands.Scan)
+        new(Group, "scan", -2, ReadOnly | Routed, NoKey, WalkCommands.Scan)
         {
             Syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
             Summary = "Incrementally iterate the keys space",

@@ -33,16 +33,13 @@ internal static class WalkCommands
             return;
         var mark = context.Reply.BeginDeferred();
         var (groups, self) = (context.Replica.Groups, context.Replica.Incarnation);
-        // The next page of a round may run on another leader.
-        var isTagged = groups.IsActive || context.Replica.Data.IsDrafting || CursorTag.IsFrom(cursor, self);
-        cursor = isTagged ? CursorTag.Remove(cursor, self, start: (ulong)CursorTag.RangeOf(cursor)) : cursor;
+        cursor = CursorTag.Remove(cursor, self, start: (ulong)CursorTag.RangeOf(cursor));
         var covered = context.IsClusterClient ? groups.Owned : RangeSet.All;
         var stops = covered.Without(groups.Served);
         var walked = Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops);
         if (walked is not var (next, count))
             return;
-        var isWithinRange = isTagged && next >= RangeSet.Ranges;
-        context.Reply.EndDeferredScan(mark, isWithinRange ? CursorTag.Add(next, self) : next, count);
+        context.Reply.EndDeferredScan(mark, next >= RangeSet.Ranges ? CursorTag.Add(next, self) : next, count);
     }
 
     /// <summary>Takes the first key after a random cursor. That is a long walk if nearly all have expired.</summary>

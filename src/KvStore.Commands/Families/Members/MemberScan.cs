@@ -48,10 +48,7 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
     public void Write(ReplyWriter reply, MemberValueWriter? writeValue, int minCount = 1)
     {
         var wanted = Math.Max(_options.Count, members.Count <= SinglePageMembers ? SinglePageMembers : minCount);
-        var isTagged = replica.Groups.IsActive || replica.Data.IsDrafting
-            || CursorTag.IsFrom(cursor, replica.Incarnation);
-        var page = members.Page(
-            isTagged ? CursorTag.Remove(cursor, replica.Incarnation, start: 0) : cursor, wanted, out var next);
+        var page = members.Page(CursorTag.Remove(cursor, replica.Incarnation, start: 0), wanted, out var next);
         var meter = default(ReplyMeter);
         int mark, matches;
         do
@@ -67,7 +64,7 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
             }
         }
         while (meter.Restart(reply));
-        if (next != 0 && isTagged)
+        if (next != 0)
             next = CursorTag.Add(next, replica.Incarnation);
         reply.EndDeferredScan(mark, next, writeValue is null ? matches : 2 * matches);
     }

@@ -79,7 +79,7 @@ internal static class SetTable
             Summary = "Return random members of a set",
             Complexity = "O(M log N) for M members of a set of N.",
         },
-        new(Group, "sscan", -3, ReadOnly, OneKey, SetCommands.Scan)
+        new(Group, "sscan", -3, ReadOnly | Routed, OneKey, SetCommands.Scan)
         {
             Difference = "A set of up to 512 members is one page.",
             Syntax = "key cursor [MATCH pattern] [COUNT count]",

@@ -97,7 +97,7 @@ internal static partial class SortedSetTable
             Since = "6.2.0",
             Complexity = PerMember,
         },
-        new(Group, "zscan", -3, ReadOnly, OneKey, WalkCommands.Scan)
+        new(Group, "zscan", -3, ReadOnly | Routed, OneKey, WalkCommands.Scan)
         {
             Syntax = "key cursor [MATCH pattern] [COUNT count]",
             Summary = "Iterate over the members of a sorted set and their scores",

@@ -119,7 +119,7 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
             }
 
             spec = spec.Subcommands.Count > 0 && arguments.Count > 1 ? spec.FindSubcommand(arguments[1]) : spec;
-            if (spec is null || !spec.Accepts(arguments.Count) || !RequestFormat.RunsRemotely(spec, scansHere: false))
+            if (spec is null || !spec.Accepts(arguments.Count) || !RequestFormat.RunsRemotely(spec))
                 throw from.Malformed("a command that this node does not run for others");
             transaction.Add(spec, arguments, spec.MaxWrittenBytes(arguments));
         }

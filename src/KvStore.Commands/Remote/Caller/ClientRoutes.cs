@@ -44,9 +44,6 @@ internal sealed class ClientRoutes(
     /// <summary>The number of its last request.</summary>
     public long Requests { get; set; }
 
-    /// <summary>True if that request went to a node of this group.</summary>
-    public bool IsLastInGroup { get; private set; }
-
     /// <summary>The size of the replies that wait for their turn.</summary>
     public long StoredBytes { get; private set; }
 
@@ -141,7 +138,6 @@ internal sealed class ClientRoutes(
         if (handle.Outcome is null || handle.IsClosed)
             throw new CorruptStateException("A request was sent to a remote session that is busy or closed.");
         (handle.Outcome, handle.Unrepeatable, handle.IsBarrier, handle.IsWithdrawn) = (null, 0, isBarrier, false);
-        IsLastInGroup = handle.Link.IsPeer;
         handle.Items.Clear();
         Asked.Add(handle);
         _inFlight++;

@@ -119,7 +119,7 @@ internal sealed class ReplyRelay(
         if (IsSlotMoving(reply))
             return Verdict.Refuse(Errors.SlotMoving, spec.Role);
         if (spec.Role == TransactionRole.Executes)
-            RelayTransaction(reply, client.IsLastInGroup, ranHere, ref context);
+            RelayTransaction(reply, ranHere, ref context);
         else
             context.Reply.Relay(reply.Span);
         if (spec.Has(CommandFlags.Watches) && !RespValues.IsError(reply))
@@ -144,7 +144,7 @@ internal sealed class ReplyRelay(
     }
 
     // Also runs the commands that concern this node.
-    private void RelayTransaction(ReadOnlyMemory<byte> replies, bool isPeer, bool ranHere, ref CommandContext context)
+    private void RelayTransaction(ReadOnlyMemory<byte> replies, bool ranHere, ref CommandContext context)
     {
         var (session, reply, transaction) = (context.Session, context.Reply, context.Session.Transaction!);
         context.Connections.Discard(session);
@@ -157,12 +157,11 @@ internal sealed class ReplyRelay(
         replies = RespValues.ElementsOf(replies);
         reply.Array(transaction.Count);
         var hasTrackingChanged = false;
-        var scansHere = isPeer && session.Levels.Read <= ConsistencyLevel.Leader;
         foreach (ref readonly var command in transaction.Commands)
         {
             var (spec, arguments) = ((CommandSpec)command.Command, transaction.ArgumentsOf(command));
             reply.SwitchTo(session.Format);
-            var remote = RequestFormat.RunsRemotely(spec, scansHere) ? RespValues.Take(ref replies) : default;
+            var remote = RequestFormat.RunsRemotely(spec) ? RespValues.Take(ref replies) : default;
             hasTrackingChanged |= spec.Name is "client|tracking" or "client|caching";
             if (hasTrackingChanged)
                 reads.Invalidate(session, spec, arguments);

@@ -76,10 +76,9 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     {
         RequestFormat.WriteCommand(transport.Frame, Exec);
         RaiseLevel(_handle.Client.Session.Levels.Strongest);
-        var scansHere = _handle.Link.IsPeer && _handle.Client.Session.Levels.Read <= ConsistencyLevel.Leader;
         foreach (ref readonly var command in transaction.Commands)
         {
-            if (command.Command is not CommandSpec spec || !RequestFormat.RunsRemotely(spec, scansHere))
+            if (command.Command is not CommandSpec spec || !RequestFormat.RunsRemotely(spec))
                 continue;
             Write(spec, transaction.ArgumentsOf(command));
 

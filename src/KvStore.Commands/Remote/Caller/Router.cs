@@ -48,7 +48,7 @@ internal sealed class Router(
     {
         if (context.Session.Remote is not null)
             return HandBack(ref context, needsLeader: kind != VerdictKind.ToGroups);
-        if (context.Spec.Has(CommandFlags.NamesNode))
+        if (placement.ReachOf(context.Spec) == Reach.Node)
             return nodeCalls.Start(ref context);
 
         // The callee must have a script that this pipeline has loaded before it gets the EVALSHA.

@@ -56,10 +56,8 @@ internal static class RequestFormat
     public const int RoundOffset = 1;
 
     /// <summary>Whether a command in a transaction runs on the callee. The rest concern the client's node.</summary>
-    /// <param name="spec">The command.</param>
-    /// <param name="scansHere">True if the client's next SCAN runs on its own node, which must make the cursor.</param>
-    public static bool RunsRemotely(CommandSpec spec, bool scansHere) =>
-        (spec.Has(CommandFlags.Write | CommandFlags.ReadOnly) && !(scansHere && spec.Name == "scan"))
+    public static bool RunsRemotely(CommandSpec spec) =>
+        spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
         || spec.Group == "scripting"
         || spec.Name is "publish" or "spublish" or "select";
 

@@ -145,7 +145,8 @@ public sealed class Groups
 
     /// <summary>Whether a node of any group has been heard within the leader timeout.</summary>
     public bool IsAlive(IncarnationId node) =>
-        _directory.IsAlive(node) || (!IsActive && _peers.Find(node) is { } peer && _peers.IsWitness(peer));
+        _directory.IsAlive(node)
+        || (!IsActive && _peers.Find(node) is { } peer && _peers.IsReachable(peer) && _peers.IsHeard(peer));
 
     /// <summary>
     /// The cluster has a member that belongs to another group. <see cref="Replica.MemberRemoved"/> ends it.
