@@ -41,6 +41,7 @@ internal sealed class NodeActor(
         SubscribeToCluster();
         var clients = new ClientRegistry
         {
+            IdBase = ClientRegistry.IdBaseOf(identity.Incarnation),
             MaxClients = settings.Gateway?.MaxClients ?? 0,
             IdleTimeout = settings.Gateway?.IdleTimeout ?? TimeSpan.Zero,
             MaxInputBytes = settings.Gateway?.InputBytes ?? long.MaxValue,

@@ -52,6 +52,9 @@ internal enum Reach : byte
 
     /// <summary>KVCLUSTER ON, which names its node.</summary>
     Node,
+
+    /// <summary>It is about connections, of which every node has some.</summary>
+    AllNodes,
 }
 
 /// <summary>
@@ -102,7 +105,7 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
         // The command covers all that the group owns, so not while a fence hides ranges that the sender sees as moved.
         if (reach == Reach.Database && !session.ExpectedRanges.IsEmpty)
             return session.ExpectedRanges == _groups.Served && _groups.Served == _groups.Owned;
-        if (reach is Reach.None or Reach.Node || !_groups.IsRouting)
+        if (reach is Reach.None or Reach.Node or Reach.AllNodes || !_groups.IsRouting)
             return true;
         var scope = Of(spec, arguments, session);
         // A client of Redis Cluster sends these to every group itself.
@@ -123,6 +126,7 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
             && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, replica.Incarnation),
         Reach.Wait => session.Routes is { HasWritten: true },
         Reach.Session => true,
+        Reach.AllNodes => !IsClusterClient(session),
         Reach.Node => !Names(arguments, replica.Administration.Settings.Name, replica.Incarnation),
         _ => false,
     };
@@ -192,6 +196,7 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
         "exec" => Reach.Transaction,
         "eval" or "eval_ro" or "evalsha" or "evalsha_ro" => Reach.Script,
         "kvcluster|on" => Reach.Node,
+        "client|list" or "client|kill" or "client|unblock" => Reach.AllNodes,
         "kvdata|import" => Reach.Import,
         _ => spec.HasKeys && !spec.Has(CommandFlags.PubSub | CommandFlags.OwnReplica) ? Reach.Keys : Reach.None,
     };

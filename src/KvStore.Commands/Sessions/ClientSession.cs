@@ -212,6 +212,9 @@ public sealed class ClientSession
     /// <summary>True once a replica has handed back a DEL of the current batch, because it needs the leader.</summary>
     internal bool DeletesOnLeader { get; set; }
 
+    /// <summary>The other nodes' replies to the command that is about to run here.</summary>
+    internal IReadOnlyList<ReadOnlyMemory<byte>> Gathered { get; set; } = [];
+
     /// <summary>The read barriers that the current batch has repeated.</summary>
     internal int ExtraBarriers { get; set; }
 

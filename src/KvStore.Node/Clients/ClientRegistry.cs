@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using KvStore.Commands.Sessions;
+using KvStore.Core;
 
 namespace KvStore.Node.Clients;
 
@@ -63,6 +64,9 @@ public sealed class ClientRegistry
     /// <summary>How much all connections together may hold of requests that are not complete.</summary>
     public long MaxInputBytes { get; init; } = long.MaxValue;
 
+    /// <summary>Ids count up from this.</summary>
+    internal long IdBase { get; init; }
+
     /// <summary>How much they hold.</summary>
     public long InputBytes => Volatile.Read(ref _inputBytes);
 
@@ -75,10 +79,13 @@ public sealed class ClientRegistry
     /// <summary>The sessions, in no order.</summary>
     public IReadOnlyCollection<ClientSession> Sessions => (IReadOnlyCollection<ClientSession>)_sessions.Values;
 
+    /// <summary>Gives each process its own range of ids, one of a million. They stay below 2^53, for doubles.</summary>
+    internal static long IdBaseOf(IncarnationId process) => (long)(process.Value % (1 << 20)) << 32;
+
     /// <summary>Counts a connection in; false when there are <see cref="MaxClients"/> already.</summary>
     public bool TryEnter(out long id)
     {
-        id = Interlocked.Increment(ref _received);
+        id = IdBase + Interlocked.Increment(ref _received);
         if (Interlocked.Increment(ref _open) <= MaxClients)
             return true;
         Interlocked.Decrement(ref _open);

@@ -108,6 +108,7 @@ internal static class ClientCommands
     /// <summary><c>CLIENT UNBLOCK id [TIMEOUT | ERROR]</c>: ends the wait of another connection.</summary>
     public static void Unblock(ref CommandContext context)
     {
+        var elsewhere = OtherNodes.TakeCount(context.Session);
         if (context.Count > 4)
             context.Reply.Error(Errors.WrongArguments(in context));
         else if (context.Count == 4 && !context.Is(3, "TIMEOUT"u8) && !context.Is(3, "ERROR"u8))
@@ -116,7 +117,7 @@ internal static class ClientCommands
         {
             var waiting = context.Server.Clients.FirstOrDefault(c => c.Id == id)?.Waiting;
             var withError = context.Count == 4 && context.Is(3, "ERROR"u8);
-            context.Reply.Integer(waiting?.TryEnd(withError) == true ? 1 : 0);
+            context.Reply.Integer(waiting?.TryEnd(withError) == true ? 1 : elsewhere);
         }
     }
 
@@ -130,6 +131,7 @@ internal static class ClientCommands
     /// <summary><c>CLIENT LIST [TYPE type | ID id …]</c>.</summary>
     public static void List(ref CommandContext context)
     {
+        var elsewhere = OtherNodes.TakeLines(context.Session);
         ClientType? type = null;
         List<ClientSession>? named = null;
         if (context.Count == 4 && context.Is(2, "TYPE"u8))
@@ -156,7 +158,7 @@ internal static class ClientCommands
             if (type is null || ClientTypes.Of(session) == type)
                 Describe(session, ref context, text);
         }
-        context.Reply.Verbatim(Encoding.Latin1.GetBytes(text.ToString()));
+        context.Reply.Verbatim(Encoding.Latin1.GetBytes(text.Append(elsewhere).ToString()));
     }
 
     // In the order in which they are asked for, as often as they are.

@@ -12,12 +12,12 @@ internal static class ClientKillCommand
     /// </summary>
     public static void Kill(ref CommandContext context)
     {
+        var killed = OtherNodes.TakeCount(context.Session);
         var isOldForm = context.Count == 3;
         // With the old form a client may kill itself.
         var filter = isOldForm ? new Filter { Address = context.Text(2), SkipsSelf = false } : new Filter();
         if (!isOldForm && !TryRead(ref context, filter))
             return;
-        var killed = 0;
         foreach (var client in context.Server.Clients)
         {
             if (!filter.Matches(client, context.Session))

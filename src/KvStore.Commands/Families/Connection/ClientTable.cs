@@ -67,7 +67,7 @@ internal static class ClientTable
 
     private static CommandSpec[] OfAllConnections() =>
     [
-        new(Group, "client|list", -2, OnOthers, NoKey, ClientCommands.List)
+        new(Group, "client|list", -2, OnOthers | Routed, NoKey, ClientCommands.List)
         {
             Syntax = "[TYPE <NORMAL | MASTER | REPLICA | PUBSUB>] [ID client-id [client-id ...]]",
             Summary = "Return information about client connections",
@@ -75,7 +75,7 @@ internal static class ClientTable
             Complexity = Each,
             Difference = NotMeasured,
         },
-        new(Group, "client|kill", -3, OnOthers, NoKey, ClientKillCommand.Kill)
+        new(Group, "client|kill", -3, OnOthers | Routed, NoKey, ClientKillCommand.Kill)
         {
             Syntax = "<ip:port | [ID client-id] [TYPE <NORMAL | MASTER | REPLICA | PUBSUB>] [USER username] "
                 + "[ADDR ip:port] [LADDR ip:port] [SKIPME <YES | NO>]>",
@@ -96,7 +96,7 @@ internal static class ClientTable
             Since = "6.2.0",
             Complexity = "O(N) Where N is the number of paused clients",
         },
-        new(Group, "client|unblock", -3, OnOthers, NoKey, ClientCommands.Unblock)
+        new(Group, "client|unblock", -3, OnOthers | Routed, NoKey, ClientCommands.Unblock)
         {
             Syntax = "client-id [TIMEOUT | ERROR]",
             Summary = "Unblock a client blocked in a blocking command from a different connection",

@@ -1,18 +1,20 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Remote.Links;
 using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Remote.Caller;
 
 /// <summary>
-/// Sends KVCLUSTER ON to another node. Each call has a remote session of its own, and is never sent again.
+/// Sends a command to the node that it names, or to all. Each call has a remote session of its own, and is never sent
+/// again.
 /// </summary>
 internal sealed class NodeCalls(Groups groups, Targets targets, OutgoingLinks links, RequestWriter writer)
 {
     /// <summary>A node can keep its link alive and still hold a reply, for example while its disk hangs.</summary>
     private const long MaxWaitMs = 5_000;
 
-    // At most one for each connection.
+    // At most one for each connection and node.
     private readonly List<(SessionHandle Handle, long UntilMs)> _calls = [];
 
     public Verdict Start(ref CommandContext context)
@@ -29,16 +31,29 @@ internal sealed class NodeCalls(Groups groups, Targets targets, OutgoingLinks li
                 ? $"ERR no node is named '{NameIn(in context)}'"
                 : $"ERR node '{NameIn(in context)}' is unreachable");
         }
-        var client = targets.RoutesOf(context.Session);
-        var handle = new SessionHandle(client, Target.Named);
-        links.To(callee.Replica, callee.Group).Attach(handle);
-        client.Ask(handle);
-        writer.Begin(handle, in context);
-        writer.Add(context.Spec, context.Arguments);
-        writer.End();
-        _calls.Add((handle, groups.RunningMs + MaxWaitMs));
-        context.Suspend(client);
+        Call(callee, ref context);
         return Verdict.Wait;
+    }
+
+    /// <summary>Asks all other live nodes, before the command runs here.</summary>
+    public Verdict StartOnAll(ref CommandContext context)
+    {
+        var self = context.Replica.Incarnation;
+        List<NodeHeartbeat> others = context.Server.Loading
+            ? []
+            : [.. groups.Nodes.Where(node => node.Replica != self && groups.IsAlive(node.Replica))];
+        foreach (var node in others)
+            Call(node, ref context);
+        return others.Count > 0 ? Verdict.Wait : Verdict.Run;
+    }
+
+    /// <summary>Lets the command run with the other nodes' replies. A node that failed contributes none.</summary>
+    public static Verdict FinishOnAll(ClientRoutes client)
+    {
+        client.Session.Gathered = [.. client.Asked.SelectMany(static handle => handle.Replies)];
+        client.Asked.ForEach(static handle => handle.Link.Close(handle));
+        client.ClearAsked();
+        return Verdict.Run;
     }
 
     /// <summary>Answers a call that has ended.</summary>
@@ -70,6 +85,19 @@ internal sealed class NodeCalls(Groups groups, Targets targets, OutgoingLinks li
                 handle.Link.Close(handle);
         }
         _calls.RemoveAll(static call => call.Handle.Outcome is not null);
+    }
+
+    private void Call(NodeHeartbeat callee, ref CommandContext context)
+    {
+        var client = targets.RoutesOf(context.Session);
+        var handle = new SessionHandle(client, Target.Named);
+        links.To(callee.Replica, callee.Group).Attach(handle);
+        client.Ask(handle);
+        writer.Begin(handle, in context);
+        writer.Add(context.Spec, context.Arguments);
+        writer.End();
+        _calls.Add((handle, groups.RunningMs + MaxWaitMs));
+        context.Suspend(client);
     }
 
     private static string NameIn(ref readonly CommandContext context)

@@ -55,8 +55,12 @@ internal sealed class ReplyRelay(
             session.Waiting = null;
         if (client.Gather is not null)
             return scatterer.Continue(client, ref context);
-        if (client.Asked is [{ Target: Target.Named } called])
-            return NodeCalls.Finish(called, ref context);
+        if (client.Asked is [{ Target: Target.Named } called, ..])
+        {
+            return context.Placement.ReachOf(context.Spec) == Reach.AllNodes
+                ? NodeCalls.FinishOnAll(client)
+                : NodeCalls.Finish(called, ref context);
+        }
 
         // The first request is that of the current command.
         var first = client.Asked.Count > 0 ? client.Asked[0] : null;

@@ -50,6 +50,8 @@ internal sealed class Router(
             return HandBack(ref context, needsLeader: kind != VerdictKind.ToGroups);
         if (placement.ReachOf(context.Spec) == Reach.Node)
             return nodeCalls.Start(ref context);
+        if (placement.ReachOf(context.Spec) == Reach.AllNodes)
+            return nodeCalls.StartOnAll(ref context);
 
         // The callee must have a script that this pipeline has loaded before it gets the EVALSHA.
         if (context.Session.Announcement is { IsOver: false } announcement)

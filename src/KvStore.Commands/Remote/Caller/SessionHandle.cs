@@ -19,7 +19,7 @@ internal enum Target : byte
     /// <summary>The node that made the cursor of a scan, which another connection may have begun.</summary>
     Cursor,
 
-    /// <summary>The node that KVCLUSTER ON names. Its session ends with that command.</summary>
+    /// <summary>One node that a command asks about itself. Its session ends with that command.</summary>
     Named,
 }
 
