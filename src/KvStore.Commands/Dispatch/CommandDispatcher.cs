@@ -62,7 +62,8 @@ public sealed class CommandDispatcher(CommandParts parts)
         if (batch.Next == 0 && session.Waiting is null)
         {
             session.UpdateLevels();
-            (session.IsCaughtUp, session.ExtraBarriers, session.DeletesOnLeader) = (false, 0, false);
+            (session.IsCaughtUp, session.ExtraBarriers) = (false, 0);
+            (session.DeletesOnLeader, session.DeletesHere) = (false, false);
         }
         _executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
         var context = _executor.ContextFor(session, batch.Reply);

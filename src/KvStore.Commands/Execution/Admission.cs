@@ -73,12 +73,17 @@ internal sealed class Admission(
             : Verdict.Run;
     }
 
-    /// <summary>The level of a command on this node's data: that of DEL depends on the types of its keys.</summary>
+    /// <summary>The level of a command on this node's data: that of a delete depends on what it finds.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ConsistencyLevel LevelOf(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        spec.DeletesKeys && MustDeleteOnLeader(arguments, session)
+        spec.IsDelete && DeletesOnLeader(spec, arguments, session, isOptional: !session.DeletesHere)
             ? ConsistencyLevel.Leader
             : CommandLevels.Of(spec, arguments, session);
+
+    /// <summary>Whether a command can run on this node's data when there is no leader.</summary>
+    public bool MayRunWithoutLeader(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        CommandLevels.Of(spec, arguments, session) == ConsistencyLevel.One
+        && !(spec.IsDelete && DeletesOnLeader(spec, arguments, session, isOptional: false));
 
     /// <summary>Whether a later command of a pipeline passes the checks that only its client's node makes.</summary>
     public bool MaySendAhead(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
@@ -221,15 +226,19 @@ internal sealed class Admission(
     }
 
     // A key that is absent here stays local, or every cache invalidation that misses would need the leader. The client
-    // cannot have seen such a key through this node, so the DEL counts as coming before its creation.
-    private bool MustDeleteOnLeader(RequestArguments arguments, ClientSession session)
+    // cannot have seen such a key through this node, so the DEL counts as coming before its creation. The types that
+    // the leader orders always need it. For the others it is optional, and makes the reply exact.
+    private bool DeletesOnLeader(CommandSpec spec, RequestArguments arguments, ClientSession session, bool isOptional)
     {
-        if (session.Levels.OfOrderedWrites != ConsistencyLevel.Leader || views.Replica.Leadership.IsLeading)
+        var leadership = views.Replica.Leadership;
+        if (session.Levels.OfOrderedWrites != ConsistencyLevel.Leader || leadership.IsLeading)
             return false;
-        for (var i = 1; i < arguments.Count; i++)
+        foreach (var i in spec.KeysIn(arguments))
         {
-            if (views.Databases[session.Database].TypeOf(arguments[i]) is var type and not KeyType.Hash
-                && type.IsCollection())
+            var type = views.Databases[session.Database].TypeOf(arguments[i]);
+            if (type is KeyType.String or KeyType.Hash
+                ? isOptional && leadership.Followed is not null
+                : type.IsCollection())
                 return true;
         }
         return false;

@@ -132,8 +132,8 @@ public sealed class CommandSpec : CommandShape
     /// <summary>For a write that depends on what it finds only with some options: whether it has one of them.</summary>
     internal Func<RequestArguments, bool>? IsConditional { get; init; }
 
-    /// <summary>True when it deletes its keys, of whatever type they are.</summary>
-    internal bool DeletesKeys { get; init; }
+    /// <summary>True for a blind delete. Its reply counts what it has found, so it prefers the leader.</summary>
+    internal bool IsDelete { get; init; }
 
     /// <inheritdoc/>
     public override bool MayWrite => Writes || ExecutesOthers;

@@ -212,6 +212,9 @@ public sealed class ClientSession
     /// <summary>True once a replica has handed back a DEL of the current batch, because it needs the leader.</summary>
     internal bool DeletesOnLeader { get; set; }
 
+    /// <summary>True once the leader has failed a delete of the current batch that can do without it.</summary>
+    internal bool DeletesHere { get; set; }
+
     /// <summary>The other nodes' replies to the command that is about to run here.</summary>
     internal IReadOnlyList<ReadOnlyMemory<byte>> Gathered { get; set; } = [];
 

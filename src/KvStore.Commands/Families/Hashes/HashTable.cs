@@ -66,6 +66,7 @@ internal static class HashTable
         },
         new(Group, "hdel", -3, Write | Fast | Blind, OneKey, HashCommands.Delete)
         {
+            IsDelete = true,
             Members = AllFields,
             Syntax = "key field [field ...]",
             Summary = "Delete one or more hash fields",

@@ -16,14 +16,14 @@ internal static class KeyTable
     [
         new(Group, "del", -2, Write | Blind, AllKeys, KeyCommands.Delete)
         {
-            DeletesKeys = true,
+            IsDelete = true,
             Syntax = "key [key ...]",
             Summary = "Delete a key",
             Complexity = "O(N) where N is the number of keys that will be removed.",
         },
         new(Group, "unlink", -2, Write | Fast | Blind, AllKeys, KeyCommands.Delete)
         {
-            DeletesKeys = true,
+            IsDelete = true,
             Syntax = "key [key ...]",
             Summary = "Delete a key; here the same as DEL",
             Since = "4.0.0",

@@ -138,6 +138,7 @@ internal sealed class ClientRoutes(
         if (handle.Outcome is null || handle.IsClosed)
             throw new CorruptStateException("A request was sent to a remote session that is busy or closed.");
         (handle.Outcome, handle.Unrepeatable, handle.IsBarrier, handle.IsWithdrawn) = (null, 0, isBarrier, false);
+        handle.IsOptional = false;
         handle.Items.Clear();
         Asked.Add(handle);
         _inFlight++;

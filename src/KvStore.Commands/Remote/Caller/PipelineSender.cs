@@ -142,8 +142,15 @@ internal sealed class PipelineSender(
         for (var i = 0; i < count; i++)
             handle.Items.Add(share.Items[i]);
         writer.Begin(handle, in context);
+        handle.IsOptional = handle is { Target: Target.Leader, Link.IsPeer: true };
         foreach (var at in handle.Items)
-            writer.Add(SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]));
+        {
+            var (spec, session) = (SpecOf(batch, at)!, context.Session);
+            var arguments = batch.ArgumentsOf(in batch[at]);
+            writer.Add(spec, arguments);
+            handle.IsOptional = handle.IsOptional && admission.MayRunWithoutLeader(spec, arguments, session);
+        }
+
         writer.End();
     }
 
@@ -164,7 +171,7 @@ internal sealed class PipelineSender(
     private static bool LoadsScript(CommandSpec spec) => spec.ExecutesOthers && spec.Name is "eval" or "eval_ro";
 
     private static bool HandsOver(CommandSpec spec) =>
-        spec.Has(CommandFlags.Leader) || spec.DeletesKeys || spec.ExecutesOthers;
+        spec.Has(CommandFlags.Leader) || spec.IsDelete || spec.ExecutesOthers;
 
     /// <summary>The commands of a pipeline for one group.</summary>
     private sealed class Share

@@ -70,6 +70,7 @@ internal sealed class ReplyRelay(
         if (client.TryTake(batch.Next - 1, out var reply, out var ranHere))
             return Relay(reply, ranHere, client, ref context);
         return first is null or { IsBarrier: true, Outcome: RunOutcome.Ran }
+            || HasFailedOptional(first)
             || (session.Waiting is BlockedClient waiter && blocked.EndOf(waiter) != WaitEnd.None)
             ? null
             : retries.AfterBounce(first, ref context);
@@ -82,6 +83,13 @@ internal sealed class ReplyRelay(
             NoteLeaderCall(handle);
         else if (handle is { Target: Target.Round, Replies.Count: > 0, Client.IsInBlockingCommand: false })
             statistics.CountAtLevel(handle.Level, handle.SentAt, handle.Replies.Count);
+
+        // They are blind writes and reads, so running them again in order leaves the same data.
+        if (HasFailedOptional(handle))
+        {
+            client.Session.DeletesHere = true;
+            return;
+        }
 
         var ranHere = handle.IsInOwnRound && handle.Outcome != RunOutcome.Failed;
 
@@ -99,12 +107,15 @@ internal sealed class ReplyRelay(
         }
     }
 
+    private static bool HasFailedOptional(SessionHandle handle) =>
+        handle is { IsOptional: true, Outcome: RunOutcome.Lost or RunOutcome.Overdue or RunOutcome.Unreached };
+
     private bool NeedsLeader(CommandBatch batch, int at, SessionHandle handle) => Target.Replica != targets.Of(
         handle.Link.Group, PipelineSender.SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]), handle.Client.Session);
 
     private void NoteLeaderCall(SessionHandle handle)
     {
-        forwards.Failed += handle is { Outcome: RunOutcome.Lost, Unrepeatable: > 0 } ? 1 : 0;
+        forwards.Failed += handle is { Outcome: RunOutcome.Lost, Unrepeatable: > 0, IsOptional: false } ? 1 : 0;
         if (handle.Replies.Count == 0 && handle is not { IsBarrier: true, Outcome: RunOutcome.Ran })
             return;
 

@@ -85,7 +85,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         if (count > MaxRetries)
             return Refuse(needsLeader ? NoLeader(handle.Target) : Errors.SlotMoving, ref context);
 
-        session.DeletesOnLeader |= needsLeader && context.Spec.DeletesKeys;
+        session.DeletesOnLeader |= needsLeader && context.Spec.IsDelete;
         var epoch = handle.Outcome >= RunOutcome.Lost ? _groups.Map.Epoch : handle.Epoch;
         if (epoch > _groups.Map.Epoch)
             _groups.FetchMap(node);

@@ -77,6 +77,9 @@ internal sealed class Router(
             return Verdict.Refuse(refusal, spec.Role);
         if (kind == VerdictKind.ToRound)
             return Send(batch, own, Target.Round, ref context);
+        if (spec.IsDelete && !targets.HasLeader(own, Target.Leader)
+            && admission.MayRunWithoutLeader(spec, context.Arguments, session))
+            return Verdict.Run;
         var runsThere = transaction is null
             ? spec.MayWrite || spec.Has(CommandFlags.Watches) || ReadsExpiredKey(in context)
             : transaction.MayWrite || session.Watch is { RemoteNumber: > 0 };

@@ -59,6 +59,9 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>True if it has no commands, and only fetches the leader's position.</summary>
     public bool IsBarrier { get; set; }
 
+    /// <summary>True if its commands only prefer the leader, and run here if that fails.</summary>
+    public bool IsOptional { get; set; }
+
     /// <summary>The ranges of its part of a command.</summary>
     public RangeSet Ranges { get; set; }
 

@@ -19,7 +19,7 @@ internal sealed class Targets(
 
     /// <summary>The level of a command in a group. Only a replica knows whether a DEL needs the leader.</summary>
     public ConsistencyLevel LevelIn(string group, CommandSpec spec, RequestArguments args, ClientSession session) =>
-        spec.DeletesKeys && session.DeletesOnLeader && session.Levels.Write == ConsistencyLevel.One
+        spec.IsDelete && session.DeletesOnLeader && session.Levels.Write == ConsistencyLevel.One
             ? ConsistencyLevel.Leader
         : group == replica.Groups.Name ? admission.LevelOf(spec, args, session)
         : CommandLevels.Of(spec, args, session);
