@@ -13,6 +13,7 @@ using KvStore.Commands.Families.Keys;
 using KvStore.Commands.Families.Lists;
 using KvStore.Commands.Families.PubSub;
 using KvStore.Commands.Families.Scripts;
+using KvStore.Commands.Families.Sentinel;
 using KvStore.Commands.Families.Server;
 using KvStore.Commands.Families.Sets;
 using KvStore.Commands.Families.Shards;
@@ -58,6 +59,7 @@ public static class StoreCommands
             .. UserTable.Commands,
             .. FunctionTable.Commands,
             .. ClusterTable.Commands,
+            .. SentinelTable.Commands,
             .. ShardTable.Commands,
             .. AdministrationTable.Commands,
         ],

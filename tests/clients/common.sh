@@ -74,7 +74,7 @@ reserve_ports() {
 # start_cluster [NODES ARGUMENT...]: by default three nodes with default settings. Sets the arrays `ports` and `pids`.
 start_cluster() {
   local nodes=${1:-3}
-  reserve_ports $((3 * nodes))
+  reserve_ports "${RESERVED_PORTS:-$((3 * nodes))}"
   src/KvStore.Host/bin/Release/net10.0/KvStore.Host local "$nodes" --gateway-port "$first" \
     --remoting-port $((first + nodes)) --web-port $((first + 2 * nodes)) --set kv.data-folder="$work/data" "${@:2}" \
     > "$work/local" 2>&1 &

@@ -20,7 +20,7 @@ JSON, CLUSTER, SELECTION, PUBSUB, MISC, SYSTEM_MESSAGE, PEER = 1, 5, 6, 9, 16, 2
 NO_SEQUENCE = (1 << 64) - 1
 # The version and the manifests of PeerCodec. With another version, a node reads no further than the first byte.
 PEER_VERSION = 11
-PEER_KINDS = "MAWREQPHL#?!SUODGTCNIpnu"
+PEER_KINDS = "MAWREQPHL#?!SUODGTCNIpnur"
 NUMBERS = (0, 1, 2, 3, 127, 128, (1 << 31) - 1, 1 << 31, (1 << 63) - 1, (1 << 64) - 1)
 
 Identity = collections.namedtuple("Identity", "port uid")

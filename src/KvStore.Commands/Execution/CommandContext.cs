@@ -130,6 +130,13 @@ public ref struct CommandContext
     /// <summary>What CONFIG reads and changes.</summary>
     public readonly SettingTable Settings => _parts.Settings;
 
+    /// <summary>What the node is to this connection, in Redis's words.</summary>
+    internal readonly string Mode =>
+        Session.SentinelOffset > 0 ? "sentinel" : Server.IsClusterMode ? "cluster" : "standalone";
+
+    /// <summary>Null while changes stay on this node. One that loads may yet take over the cluster's.</summary>
+    internal readonly SharedSettings? SharedSettings => Server.Loading ? null : _parts.SharedSettings;
+
     /// <summary>
     /// Since when the command executes, as a timestamp of the executor's clock, where it is timed. One that was
     /// suspended may set it back to when it began, so that the time in between counts as its own.

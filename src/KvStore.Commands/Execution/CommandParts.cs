@@ -66,6 +66,9 @@ public sealed class CommandParts
     /// <summary>Writes the slices of large removals.</summary>
     public RemovalRunner Slices { get; }
 
+    /// <summary>Null until <see cref="ShareSettings"/>: CONFIG SET then changes only this node.</summary>
+    internal SharedSettings? SharedSettings { get; private set; }
+
     internal CommandTable Table { get; }
 
     internal CommandViews Views { get; }
@@ -95,4 +98,7 @@ public sealed class CommandParts
     internal CheckedStreams CheckedStreams { get; }
 
     internal ScriptCaller ScriptCaller { get; }
+
+    /// <summary>Has CONFIG SET apply to the cluster. Call it once every setting can be read.</summary>
+    public SharedSettings ShareSettings() => SharedSettings = new(Settings, Views.Replica.Administration);
 }

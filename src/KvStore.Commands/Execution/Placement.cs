@@ -123,7 +123,8 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
     {
         Reach.Cursor when IsClusterClient(session) => false,
         Reach.Cursor or Reach.MemberCursor => CursorOf(spec, arguments) is var cursor
-            && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, replica.Incarnation),
+            && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, replica.Incarnation)
+            && _groups.Nodes.Any(node => CursorTag.IsFrom(cursor, node.Replica)),
         Reach.Wait => session.Routes is { HasWritten: true },
         Reach.Session => true,
         Reach.AllNodes => !IsClusterClient(session),

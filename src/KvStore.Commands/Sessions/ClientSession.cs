@@ -206,6 +206,9 @@ public sealed class ClientSession
     /// <summary>Set by <c>KVCLUSTER FORWARD</c>: cluster mode does not apply to its commands. RESET keeps it.</summary>
     public bool WantsForwarding { get; set; }
 
+    /// <summary>For a client of the Sentinel port, how far that is above the gateway's; otherwise 0.</summary>
+    public int SentinelOffset { get; set; }
+
     /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
     internal bool IsCaughtUp { get; set; }
 

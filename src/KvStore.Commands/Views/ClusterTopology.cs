@@ -25,6 +25,9 @@ internal sealed record TopologyShard(RangeSet Ranges, IReadOnlyList<TopologyNode
 /// <summary>Presents groups as Redis Cluster's shards, in which the leader is the master.</summary>
 internal static class ClusterTopology
 {
+    /// <summary>The name by which Sentinel clients ask for a group's master. Most use it by default.</summary>
+    public const string MasterName = "mymaster";
+
     /// <summary>The groups that have a node with a gateway. A dead group that owns slots keeps its last node.</summary>
     public static List<TopologyShard> Shards(Groups groups) =>
     [

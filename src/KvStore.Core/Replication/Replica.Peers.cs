@@ -48,6 +48,9 @@ public sealed partial class Replica
             case UsersUpdate update:
                 _users.OnUpdate(update);
                 break;
+            case KeysRead read:
+                _reads.Receive(read);
+                break;
             case QuorumMessage or LeaderMove or StillBusy or GroupMessage or LinkMessage:
                 break;
             default:

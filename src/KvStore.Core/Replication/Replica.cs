@@ -47,6 +47,7 @@ public sealed partial class Replica : IDisposable
     private readonly Peers _peers;
     private readonly ClockGuard _guard;
     private readonly Contents _contents;
+    private readonly RecentReads _reads;
     private readonly Origins _origins;
     private readonly Tail _tail;
     private readonly Backfills _backfills;
@@ -91,6 +92,7 @@ public sealed partial class Replica : IDisposable
         _guard = new(_context, _lifecycle, registrations, _peers);
         var watermark = new Watermark(_context);
         _contents = new(_context, log, watermark);
+        _reads = new(_context, _peers, _contents.Keyspace);
         _origins = new(_context, _lifecycle, durability, registrations);
         var conflicts = new ConflictDetector(_context, _lifecycle, _contents.Keyspace, _contents.Displaced);
         _tail = new(_context, log, registrations, _origins);
@@ -105,11 +107,11 @@ public sealed partial class Replica : IDisposable
         var rebuild = new Rebuild(
             _context, _lifecycle, log, durability, registrations, _peers, watermark, _contents, _origins, _tail,
             _stream, _collector);
-        var donor = new SyncDonor(_context, _lifecycle, registrations, _peers, watermark, _contents, _origins, _stream);
         _receiver = new(
             _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, _stream,
             new SuspectRepair(_context, _lifecycle, watermark, _contents, _stream), rebuild);
         _scheduler = new(_context, _lifecycle, registrations, _peers, _contents, _receiver);
+        var donor = new SyncDonor(_context, _lifecycle, registrations, _peers, watermark, _contents, _origins, _stream);
         _syncs = new(donor, _receiver, _scheduler);
         _users = new(_context, _lifecycle, log, _peers);
         _status = new(
@@ -131,9 +133,8 @@ public sealed partial class Replica : IDisposable
         Quorum = new(
             _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents, _origins, _stream, writes,
             _tail, draft, Leadership);
-        var maps = new MapStore(_context, log, _contents);
+        var (maps, voters) = (new MapStore(_context, log, _contents), Quorum.Electorate);
         Groups = new(_lifecycle, registrations, _peers, _users, _status, MovePartsOf(registrations, writes, maps));
-        var voters = Quorum.Electorate;
         var recovery = new ReplicaRecovery(
             _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, rebuild, voters,
             _tail, maps);
@@ -252,6 +253,7 @@ public sealed partial class Replica : IDisposable
         _scheduler.CheckSuspects();
         _contents.Reclaim();
         _contents.Scrub();
+        _reads.Tick();
         Leadership.Update();
         _status.SendIfLeaderChanged();
         Groups.Tick();

@@ -45,6 +45,18 @@ public sealed unsafe partial class Keyspace
     /// <summary>Those of them that are in tombstones.</summary>
     public long TombstoneBytes => Sum(static p => p.TombstoneBytes);
 
+    /// <summary>Called with a key that is read, at most once in each unit of access time.</summary>
+    internal Action<ReadOnlySpan<byte>>? FirstUse { get; set; }
+
+    /// <summary>Notes that a key was read on another replica.</summary>
+    internal void Touch(ReadOnlySpan<byte> key)
+    {
+        var partition = PartitionOf(Slot.Of(key));
+        var record = partition.FindAny(key, StorageKey.Hash(key, _seed));
+        if (record != null)
+            partition.Touch(record, _accessTime);
+    }
+
     /// <summary>Sets the time for accesses and for renewals that arrive late, in Unix milliseconds.</summary>
     public void Advance(long nowMs) => (_nowMs, _accessTime) = (nowMs, (uint)(nowMs >> AccessUnitShift));
 
@@ -63,7 +75,8 @@ public sealed unsafe partial class Keyspace
         entry = default;
         if (record == null)
             return false;
-        partition.Touch(record, _accessTime);
+        if (partition.Touch(record, _accessTime))
+            FirstUse?.Invoke(key);
         if (record->Form == RecordForm.Plain)
         {
             entry = Record.View(record, _incarnationIds);

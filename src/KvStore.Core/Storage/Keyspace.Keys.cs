@@ -125,7 +125,8 @@ public sealed unsafe partial class Keyspace
         mayHaveExpired = set != null && members.MayHaveExpired(set, nowMs);
         if (set == null)
             return default;
-        partition.Touch(record, _accessTime);
+        if (partition.Touch(record, _accessTime))
+            FirstUse?.Invoke(key);
         return new MemberList(set, members.ExpiresAtMs(set));
     }
 

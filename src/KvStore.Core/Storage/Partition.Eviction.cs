@@ -50,14 +50,17 @@ internal sealed unsafe partial class Partition
     }
 
     /// <summary>
-    /// Notes that a client used a record, and with a member its collection, which is evicted as a whole.
+    /// Notes that a client used a record, and with a member its collection, which is evicted as a whole. False if that
+    /// was known for this time.
     /// </summary>
-    public void Touch(Record* record, uint accessTime)
+    public bool Touch(Record* record, uint accessTime)
     {
         var key = KeyOf(record);
         // A line of memory that is not written to need not be written back.
-        if (key->LastAccess != accessTime)
-            key->LastAccess = accessTime;
+        if (key->LastAccess == accessTime)
+            return false;
+        key->LastAccess = accessTime;
+        return true;
     }
 
     /// <summary>

@@ -87,7 +87,7 @@ internal static partial class HostConfiguration
         ];
         string[] numbers =
             [
-                "kv.gateway.port",
+                "kv.gateway.port", "kv.gateway.sentinel-offset",
                 "kv.gateway.max-clients", "kv.gateway.loops",
                 "kv.web.port",
                 "kv.conflicts.keep",

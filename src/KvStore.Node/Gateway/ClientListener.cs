@@ -26,6 +26,7 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
     private readonly List<Socket> _sockets = [];
     private readonly CancellationTokenSource _unbound = new();
     private volatile bool _isDisposed;
+    private int? _sentinelPort;
 
     /// <summary>Binds the ports, and begins to accept.</summary>
     /// <exception cref="IOException">A port is taken, or the interface is not there.</exception>
@@ -36,7 +37,14 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
             error => log.Warning("cannot load the renewed certificate; keeping the old one: {0}", error.Message);
         var main = Listen(_settings.Port);
         var encrypted = tls?.Port is { } port ? Listen(port) : null;
-        _ = ListenAsync(main, encrypted, HoldLoops(), _unbound.Token);
+        _sentinelPort = _settings.SentinelOffset > 0
+            ? ((IPEndPoint)main.LocalEndPoint!).Port + _settings.SentinelOffset
+            : null;
+        if (_sentinelPort > IPEndPoint.MaxPort)
+            throw new IOException($"kv.gateway.sentinel-offset gives the port {_sentinelPort}, which is too high.");
+        if (_sentinelPort is { } sentinel)
+            Listen(sentinel);
+        _ = ListenAsync(encrypted, HoldLoops(), _unbound.Token);
         return new GatewayBound((IPEndPoint)main.LocalEndPoint!, (IPEndPoint?)encrypted?.LocalEndPoint);
     }
 
@@ -58,7 +66,10 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
                 ? GatewayEncryption.CommonName(shown)
                 : null;
             gateway.Tell(
-                new ClientConnected(id, transport, remote, local, name, IsInProcess: network is null),
+                new ClientConnected(id, transport, remote, local, name, IsInProcess: network is null)
+                {
+                    IsToSentinel = local is IPEndPoint { Port: var port } && port == _sentinelPort,
+                },
                 ActorRefs.NoSender);
             return;
         }
@@ -137,11 +148,10 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
         return loops;
     }
 
-    private async Task ListenAsync(Socket main, Socket? encrypted, PollLoop[] loops, CancellationToken unbound)
+    private async Task ListenAsync(Socket? encrypted, PollLoop[] loops, CancellationToken unbound)
     {
-        await Task.WhenAll(
-            AcceptAsync(main, encrypted is null ? _settings.Tls : null, loops, unbound),
-            encrypted is null ? Task.CompletedTask : AcceptAsync(encrypted, _settings.Tls, loops, unbound));
+        await Task.WhenAll(_sockets.Select(socket => AcceptAsync(
+            socket, encrypted is null || socket == encrypted ? _settings.Tls : null, loops, unbound)));
         Array.ForEach(loops, static loop => loop.Release());
     }
 

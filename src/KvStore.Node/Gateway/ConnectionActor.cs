@@ -47,6 +47,7 @@ internal sealed class ConnectionActor : ActorBase
             Pushes = _pushes,
             DefaultLevels = gateway.Settings.Levels,
             WantsForwarding = client.IsInProcess,
+            SentinelOffset = client.IsToSentinel ? gateway.Settings.SentinelOffset : 0,
             IsSocketClosed = _transport.IsClosedByClient,
         };
         _batch = new ConnectionBatch(session, Self, gateway);

@@ -22,7 +22,11 @@ internal sealed record GatewayBound(IPEndPoint EndPoint, IPEndPoint? Encrypted) 
 /// <param name="IsInProcess">True for a caller in this process, to which cluster mode does not apply.</param>
 internal sealed record ClientConnected(
     long Id, IClientTransport Transport, EndPoint? Remote, EndPoint? Local, string? CertificateName, bool IsInProcess)
-    : INoSerializationVerificationNeeded;
+    : INoSerializationVerificationNeeded
+{
+    /// <summary>True if it came to the port on which the node answers as Redis Sentinel.</summary>
+    public bool IsToSentinel { get; init; }
+}
 
 /// <summary>A connection has closed because its client spoke HTTP. If this is lost, so is a warning.</summary>
 internal sealed record SpokeHttp(string Address) : INoSerializationVerificationNeeded;

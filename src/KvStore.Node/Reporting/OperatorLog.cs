@@ -69,6 +69,11 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     public void Administered(string address, string user, string command) =>
         log.Info("client {0} ran {1}", $"{address} (user '{Printable(user)}')", Printable(command, command.Length));
 
+    public void Overridden(string setting, string value) => log.Info(
+        "{0} is '{1}' for the whole cluster, set by CONFIG SET; 'CONFIG UNSET {0}' restores each node's own value",
+        setting,
+        value);
+
     public void SubscriberCutOff(string address, long bytes) => log.Warning(
         "disconnected subscriber {0}: {1} bytes of pending messages exceed kv.limits.subscriber",
         address,

@@ -3,6 +3,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Users;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Settings;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.PubSub;
@@ -25,7 +26,9 @@ internal sealed class NodeServices : IDisposable
     private readonly LinkDriver _links;
     private readonly LuaScripts _scripts;
     private readonly KeyspaceNotifier _notifier;
+    private readonly SharedSettings _settings;
     private readonly StatusReporter _reporter;
+    private readonly MasterSwitch _switch;
 
     public NodeServices(NodeEnvironment node, Shard shard, ClusterServices cluster, OperatorLog log, IActorRef store)
     {
@@ -46,6 +49,9 @@ internal sealed class NodeServices : IDisposable
         shard.Gate.Failed = Commands.Statistics.CountLateError;
         _notifier = new(Commands, Messages.Subscriptions, _replica, keyEvents) { Events = settings.KeyspaceEvents };
         _notifier.OtherGroups = Messages.OtherGroups;
+        _settings = Commands.ShareSettings();
+        _settings.Overridden = setting => log.Overridden(setting.Name, setting.Value);
+        _switch = new(_replica, Messages.Subscriptions);
         _ = new MonitorFeed(Commands.Executor, Messages.Subscriptions);
         _reporter = new(settings, Commands.Statistics, views, _replica, node.Clients, cluster.Events, cluster.Healing);
         JitWarmUp.RunOnce(settings, _info, views);
@@ -86,6 +92,7 @@ internal sealed class NodeServices : IDisposable
     {
         _notifier.Tick();
         Messages.Tick();
+        _switch.Tick();
         _links.Refresh();
         Commands.Statistics.SampleRate(_cluster.ElapsedMs);
         _info.ObserveMemory();
@@ -95,7 +102,7 @@ internal sealed class NodeServices : IDisposable
     /// <summary>Applies those settings that can change while the node runs.</summary>
     public void Apply(NodeSettings settings)
     {
-        RuntimeSettings.Apply(settings, _node.Clients, _replica, _notifier);
+        _settings.Reload(() => RuntimeSettings.Apply(settings, _node.Clients, _replica, _notifier));
         Commands.Tracking.MaxKeys = settings.TrackedKeys;
     }
 

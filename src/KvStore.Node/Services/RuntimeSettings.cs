@@ -26,12 +26,12 @@ internal static class RuntimeSettings
         .. OfGateway(settings, endpoints, clients),
         .. OfLog(settings.Durability, isDurable: settings.Replica.Durable),
         NotificationSetting.Of(() => notifier().Events, events => notifier().Events = events)
-            .In("kv.notify-keyspace-events", Quoted),
+            .In("kv.notify-keyspace-events", Quoted).Shared(),
         Setting.Memory(
             "maxmemory",
             () => replica.Administration.Settings.MemoryLimitBytes,
             bytes => replica.Administration.ChangeMemoryLimit(bytes, replica.Administration.Settings.Eviction))
-            .In("kv.limits.memory", ValidAtStart),
+            .In("kv.limits.memory", ValidAtStart).Shared(),
         Setting.Choice(
             "maxmemory-policy",
             [Evicts, "noeviction"],
@@ -39,7 +39,7 @@ internal static class RuntimeSettings
             policy => replica.Administration.ChangeMemoryLimit(
                 replica.Administration.Settings.MemoryLimitBytes,
                 policy == Evicts ? EvictionPolicy.AllKeysLru : EvictionPolicy.NoEviction))
-            .In("kv.limits.eviction", Quoted),
+            .In("kv.limits.eviction", Quoted).Shared(),
     ];
 
     /// <summary>Takes over what can change while the node runs from settings that were read again.</summary>

@@ -40,6 +40,9 @@ public sealed record GatewaySettings
     /// <summary>Whether the node presents itself as a node of Redis Cluster, and answers MOVED.</summary>
     public bool IsClusterMode { get; init; }
 
+    /// <summary>How far above the gateway's port Sentinel clients are served; 0 for not at all.</summary>
+    public int SentinelOffset { get; init; }
+
     /// <summary>TLS for clients; null without.</summary>
     public GatewayTls? Tls { get; init; }
 

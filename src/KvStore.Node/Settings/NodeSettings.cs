@@ -158,6 +158,7 @@ public sealed record NodeSettings
                     $"kv.gateway.advertised-host is '{host}'; it must be a host name or an IP address, without a port."),
         AdvertisedPort = Number(config, "kv.gateway.advertised-port", 0, 65535),
         IsClusterMode = config.ReadSwitch("kv.gateway.cluster-mode"),
+        SentinelOffset = Number(config, "kv.gateway.sentinel-offset", 0, ushort.MaxValue),
         Tls = GatewayTls.Read(config),
         MaxClients = Number(config, "kv.gateway.max-clients", 1, MostClients),
         IdleTimeout = config.ReadDuration("kv.gateway.idle-timeout"),

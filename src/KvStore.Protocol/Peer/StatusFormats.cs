@@ -20,6 +20,8 @@ internal static class StatusFormats
             Write,
             static (ref from) => new(from.Incarnation(), UserRegistry.Decode(from.Rest())),
             static m => sizeof(ulong) + m.Registry.Bytes.Length),
+        new ByteFormat<PeerMessage, KeysRead>(
+            (byte)'r', Write, ReadKeys, static m => m.Keys.Sum(static key => sizeof(int) + key.Length) + sizeof(int)),
         new ByteFormat<PeerMessage, GenerationClaim>((byte)'g', Write, ReadClaim, static _ => FixedBytes),
     ];
 
@@ -86,6 +88,21 @@ internal static class StatusFormats
             Unheard = from.Incarnations(),
             MapEpoch = from.Number(),
         };
+
+    private static void Write(ByteWriter to, KeysRead read)
+    {
+        to.Int32(read.Keys.Count);
+        foreach (var key in read.Keys)
+            to.Block(key);
+    }
+
+    private static KeysRead ReadKeys(ref ByteReader from)
+    {
+        var keys = new byte[from.Count(sizeof(int))][];
+        foreach (ref var key in keys.AsSpan())
+            key = from.Block().ToArray();
+        return new KeysRead(keys);
+    }
 
     private static void Write(ByteWriter to, WriteLimits limits)
     {

@@ -24,8 +24,8 @@ public sealed class CollectionLevelTests : IDisposable
     [Theory]
     [InlineData("SADD k m", "DEL missing k", 1)]
     [InlineData("RPUSH k a", "UNLINK k", 1)]
-    [InlineData("HSET k f v", "DEL missing k", 0)]
-    public void Only_the_deletion_of_a_type_that_the_leader_orders_is_forwarded(
+    [InlineData("HSET k f v", "DEL missing k", 1)]
+    public void A_deletion_that_finds_a_key_is_forwarded(
         string write, string delete, int requests)
     {
         _nodes.Lines(_nodes.Leader, write);

@@ -55,8 +55,8 @@ public sealed class ForwardedCommandTests : IDisposable
     [Fact]
     public void Plain_reads_and_blind_writes_stay_local()
     {
-        _nodes.Lines(Follower, "SET k v", "HSET h f v", "GET k", "DEL k", "MULTI", "HLEN h", "EXEC")
-            .ShouldBe("OK 1 v 1 OK QUEUED 1");
+        _nodes.Lines(Follower, "SET k v", "HSET h f v", "GET k", "DEL absent", "MULTI", "HLEN h", "EXEC")
+            .ShouldBe("OK 1 v 0 OK QUEUED 1");
         Requests.ShouldBe(0);
     }
 

@@ -19,16 +19,13 @@ public sealed class UnlikeLimitsTests : NodeSpec
     }
 
     [Fact]
-    public async Task A_limit_that_is_changed_while_the_nodes_run_has_to_be_changed_on_all_of_them()
+    public async Task A_limit_that_is_changed_while_the_nodes_run_applies_to_all_of_them()
     {
         await using var first = await StartNodeAsync("kv.node.name = first");
         await using var later = await StartNodeAsync("kv.node.name = later", join: first);
         await AwaitReplyAsync(later, "SET k v\n", "OK\n");
-        (await later.TalkAsync("CONFIG SET maxmemory 100mb\n")).ShouldBe("OK\n");
-        const string why = "ERR MISCONF kv.limits.memory is 104857600 on this node but 0 on 'first'. "
-            + "Set the same value on all nodes to resume writes.\n";
-        await AwaitReplyAsync(later, "SET k v\n", why);
-        (await first.TalkAsync("SET k v\nCONFIG SET maxmemory 100mb\n")).ShouldBe("OK\nOK\n");
-        await AwaitReplyAsync(later, "SET k v\n", "OK\n");
+        (await later.TalkAsync("CONFIG SET maxmemory 100mb\nSET k v\n")).ShouldBe("OK\nOK\n");
+        await AwaitReplyAsync(first, "CONFIG GET maxmemory\n", await later.TalkAsync("CONFIG GET maxmemory\n"));
+        (await first.TalkAsync("SET k v\n")).ShouldBe("OK\n");
     }
 }

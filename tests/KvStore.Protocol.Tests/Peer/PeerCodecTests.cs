@@ -115,6 +115,7 @@ public sealed class PeerCodecTests
         new AcknowledgeRequest(new(7), new(8), 9),
         new MutationsPart(3, 9, new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new StillBusy(new(1)),
+        new KeysRead([[1, 2], []]),
         new ReplicaStatus(new(7), "", "", Ready: true, 0, Vector) { Leader = new(1, new(2), 3, true, false) },
         new LeaderMove(new(9)),
     ];
@@ -162,7 +163,7 @@ public sealed class PeerCodecTests
     /// <summary>If this fails, the bytes of a message have changed: raise <see cref="PeerCodec.Version"/>.</summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("ECA39F0CE88E502E", "version 11");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("ADA52304B035450D", "version 11");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(

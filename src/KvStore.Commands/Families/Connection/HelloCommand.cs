@@ -68,7 +68,7 @@ internal static class HelloCommand
         reply.Field("version", ServerCommands.RedisVersion);
         reply.Field("proto", context.Session.RespVersion);
         reply.Field("id", context.Session.Id);
-        reply.Field("mode", context.Server.IsClusterMode ? "cluster" : "standalone");
+        reply.Field("mode", context.Mode);
         reply.Field("role", context.MasterForClient is null ? "master" : "replica");
         reply.Bulk("modules"u8);
         reply.Array(0);

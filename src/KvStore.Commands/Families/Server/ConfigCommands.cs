@@ -55,11 +55,35 @@ internal static class ConfigCommands
             Refuse(ref context, refused.Name, why);
             return;
         }
+        if (context.SharedSettings?.Publish(changes.Select(static c => c.Setting)) is { } refusal)
+        {
+            context.Reply.Error(refusal);
+            return;
+        }
         // As in Redis, a lower limit starts evicting without waiting for the next write.
         if (changes.Exists(static c => c.Setting.Name == "maxmemory")
             && context.Admission.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null })
             context.Keyspace.MakeRoom();
         context.Reply.Ok();
+    }
+
+    /// <summary><c>CONFIG UNSET setting [setting …]</c>: each node returns to its own value.</summary>
+    public static void Unset(ref CommandContext context)
+    {
+        var settings = new List<Setting>();
+        for (var i = 2; i < context.Count; i++)
+        {
+            if (context.Settings.Find(context.Text(i)) is not { SharedName: not null } setting)
+            {
+                context.Reply.Error($"ERR '{context.Text(i)}' is not a setting of the whole cluster");
+                return;
+            }
+            settings.Add(setting);
+        }
+        if (context.SharedSettings?.Unset(settings) is { } refusal)
+            context.Reply.Error(refusal);
+        else
+            context.Reply.Ok();
     }
 
     public static void ResetStat(ref CommandContext context)

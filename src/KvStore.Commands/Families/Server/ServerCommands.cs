@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Families.Server;
 
@@ -20,6 +21,14 @@ internal static class ServerCommands
     // Every node takes writes, so only cluster clients are told of replicas.
     public static void Role(ref CommandContext context)
     {
+        if (context.Session.SentinelOffset > 0)
+        {
+            context.Reply.Array(2);
+            context.Reply.Bulk("sentinel"u8);
+            context.Reply.Array(1);
+            context.Reply.Bulk(ClusterTopology.MasterName);
+            return;
+        }
         if (context.MasterForClient is { } master)
         {
             context.Reply.Array(5);

@@ -15,7 +15,7 @@ internal static class ServerSections
         var uptimeSeconds = Math.Max(server.NowMicroseconds - (server.StartedAtMs * 1000), 0) / 1_000_000;
         info.Field("redis_version", ServerCommands.RedisVersion);
         info.Field("kvstore_version", server.Version);
-        info.Field("redis_mode", server.IsClusterMode ? "cluster" : "standalone");
+        info.Field("redis_mode", context.Mode);
         info.Field("os", RuntimeInformation.OSDescription);
         info.Field("arch_bits", 64);
         info.Field("process_id", server.ProcessId);

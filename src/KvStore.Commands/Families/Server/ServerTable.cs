@@ -125,12 +125,18 @@ internal static class ServerTable
         new(Group, "config|set", -4, Admin | NoScript | Always, NoKey, ConfigCommands.Set)
         {
             Syntax = "setting value [setting value ...]",
-            Summary = "Change settings until the node restarts",
+            Summary = "Change settings",
             Since = "2.0.0",
             Complexity = "O(N) where N is the number of settings",
-            Difference = "Changes runtime settings until the node restarts "
+            Difference = "Changes the database's settings on all nodes, and others on this node until it restarts "
                 + "([operations](../operations/running.md#changing-settings)); "
                 + "other settings accept only their current value.",
+        },
+        new(Group, "config|unset", -3, Admin | NoScript | Stale | Extension, NoKey, ConfigCommands.Unset)
+        {
+            Syntax = "setting [setting ...]",
+            Summary = "Undo CONFIG SET of settings of the whole cluster, so that each node uses its own value",
+            Since = "0.2.0",
         },
         new(Group, "config|resetstat", 2, Admin | NoScript | Always, NoKey, ConfigCommands.ResetStat)
         {

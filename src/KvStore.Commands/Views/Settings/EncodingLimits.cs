@@ -26,7 +26,10 @@ internal sealed class EncodingLimits
 
     public long SparseHyperLogLogBytes { get; private set; } = 3000;
 
-    public IEnumerable<Setting> Settings =>
+    public IEnumerable<Setting> Settings => Unshared.Select(
+        static setting => setting.Shared(setting.Name.Replace("ziplist", "listpack", StringComparison.Ordinal)));
+
+    private IEnumerable<Setting> Unshared =>
     [
         // Redis 7.0 renamed ziplist to listpack, and accepts both.
         .. OfPacking("listpack"),

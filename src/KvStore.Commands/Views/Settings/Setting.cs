@@ -33,6 +33,9 @@ public sealed class Setting
     /// <summary>Redis's name, in lower case.</summary>
     public string Name { get; }
 
+    /// <summary>The name under which the cluster keeps its value; null for a setting of one node.</summary>
+    public string? SharedName { get; private set; }
+
     /// <summary>The value.</summary>
     public string Value => _read();
 
@@ -87,6 +90,14 @@ public sealed class Setting
     public Setting In(string path, Func<string, string>? text = null)
     {
         (_path, _text) = (path, text ?? (static value => value));
+        return this;
+    }
+
+    /// <summary>Makes it a setting of the whole cluster.</summary>
+    /// <param name="name">The name that all of its aliases share; null for its own.</param>
+    public Setting Shared(string? name = null)
+    {
+        SharedName = name ?? Name;
         return this;
     }
 

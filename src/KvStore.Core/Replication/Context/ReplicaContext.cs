@@ -17,6 +17,9 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
     /// <summary>Secret from clients: it keeps chosen keys from colliding.</summary>
     public ulong HashSeed { get; } = hashSeed;
 
+    /// <summary>The hash of the users and settings that this replica knows.</summary>
+    public ulong UsersHash { get; set; } = UserRegistry.Empty.Hash;
+
     /// <summary>What versions are stamped with.</summary>
     public HybridClock Clock { get; } = new();
 

@@ -13,10 +13,17 @@ namespace KvStore.Core.Replication.Control;
 /// </summary>
 internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycle, LogQueue log, Peers peers)
 {
-    public UserRegistry Registry { get; private set; } = UserRegistry.Empty;
+    public UserRegistry Registry
+    {
+        get;
+        private set => (field, context.UsersHash) = (value, value.Hash);
+    } = UserRegistry.Empty;
 
     /// <summary>Is called when they have changed.</summary>
     public Action? Changed { get; set; }
+
+    /// <summary>Is called likewise, for the settings that the registry carries.</summary>
+    public Action? SettingsChanged { get; set; }
 
     /// <summary>Sends a change to all groups. Set once there is a slot map; heartbeats then repair losses.</summary>
     public Action? Announce { get; set; }
@@ -80,6 +87,7 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
     {
         Registry = registry;
         Changed?.Invoke();
+        SettingsChanged?.Invoke();
     }
 
     private void Set(UserRegistry registry)
@@ -90,5 +98,6 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
         // In this turn: a client that is told so waits for it as for a write.
         log.PersistNow(new UsersItem(registry.Bytes));
         Changed?.Invoke();
+        SettingsChanged?.Invoke();
     }
 }

@@ -66,6 +66,13 @@ public sealed class Administration
         set => _users.Changed = value;
     }
 
+    /// <summary>Called when a result of <see cref="FindSetting"/> may have changed.</summary>
+    public Action? SettingsChanged
+    {
+        get => _users.SettingsChanged;
+        set => _users.SettingsChanged = value;
+    }
+
     /// <summary>The latest requested repair for each peer, ordered by name.</summary>
     public IReadOnlyList<RepairView> Repairs => _scheduler.Repairs;
 
@@ -77,6 +84,13 @@ public sealed class Administration
 
     /// <summary>Why this replica last discarded its data; null if it never has.</summary>
     public string? RebuildReason => _registrar.RebuildReason;
+
+    /// <summary>The value that a setting was given for the whole cluster; null for none.</summary>
+    public string? FindSetting(string name) => _users.Registry.FindSetting(name);
+
+    /// <summary>Gives settings their values for the whole cluster, or none. Returns null, or an error.</summary>
+    public string? PutSettings(IEnumerable<(string Name, string? Value)> changes) =>
+        _users.Put([.. changes.Select(static change => UserRegistry.OfSetting(change.Name, change.Value))]);
 
     /// <summary>
     /// Changes the memory limit until the process ends. Peers are told at once: while limits differ, the nodes in the

@@ -85,7 +85,8 @@ internal sealed class ClockGuard(ReplicaContext context, Lifecycle lifecycle, Re
     private string? LimitsRefusal()
     {
         var mine = context.Settings.Limits;
-        var serving = peers.All.Where(p => p.Ready && peers.IsWitness(p)).ToList();
+        // While a change of the cluster's settings spreads, the limits differ for a moment.
+        var serving = peers.All.Where(p => p.Ready && peers.IsWitness(p) && p.UsersHash == context.UsersHash).ToList();
         if (serving.TrueForAll(p => p.Limits == mine))
             return null;
         var prevailing = serving

@@ -104,6 +104,9 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// <summary>What it lets its clients write.</summary>
     public WriteLimits Limits { get; private set; }
 
+    /// <summary>The hash of the users and settings that it knows.</summary>
+    public ulong UsersHash { get; private set; }
+
     /// <summary>The newest epoch of the slot map that it has reported.</summary>
     public long MapEpoch { get; private set; }
 
@@ -120,7 +123,7 @@ internal sealed class Peer(IncarnationId replica, string member)
         (Member, Name, Gateway) = (status.Member, status.Name, status.Gateway);
         (Ready, Complete, Entries) = (status.Ready, status.Complete, status.Entries);
         (Vector, ReplicaId, Generation, Limits) = (status.Applied, status.ReplicaId, status.Generation, status.Limits);
-        (Synced, Vote, HasStopped) = (status.Synced, status.Vote, false);
+        (Synced, Vote, UsersHash, HasStopped) = (status.Synced, status.Vote, status.Users, false);
         MapEpoch = Math.Max(MapEpoch, status.MapEpoch);
     }
 }

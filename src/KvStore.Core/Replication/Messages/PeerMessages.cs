@@ -48,6 +48,9 @@ public sealed record Acknowledge(IncarnationId Replica, IncarnationId Origin, lo
 /// <param name="Number">For a leader's mutations, the number to acknowledge once it is applied.</param>
 public sealed record AcknowledgeRequest(IncarnationId Replica, IncarnationId Origin, long Number) : PeerMessage;
 
+/// <summary>Storage keys that the sender's clients have read. If it is lost, they may be evicted sooner.</summary>
+public sealed record KeysRead(IReadOnlyList<byte[]> Keys) : PeerMessage;
+
 /// <summary>
 /// The heartbeat of a replica: sent to every member twice a second. It tells a peer what it has missed, who has it, and
 /// how far a replica is that still loads. If it is lost, all of that is learned half a second later.

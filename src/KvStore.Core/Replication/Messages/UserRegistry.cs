@@ -17,7 +17,8 @@ public sealed record RegisteredUser(string Name, ulong Clock, string Rules)
 
 /// <summary>
 /// The users that were made while nodes ran. They are no keys: FLUSHALL leaves them, and no client reads them. Of each
-/// the last change wins, the same whatever the order in which changes arrive. Immutable. Its bytes:
+/// the last change wins, the same whatever the order in which changes arrive. The cluster's settings travel with them,
+/// under names that begin with a space, which no user has. Immutable. Its bytes:
 /// <code>
 ///   version     1   1
 ///   count       2   little-endian like all below
@@ -67,7 +68,15 @@ public sealed class UserRegistry
     public ReadOnlyMemory<byte> Bytes => _bytes;
 
     /// <summary>The users, without those that were deleted, by name.</summary>
-    public IEnumerable<RegisteredUser> Users => _entries.Values.Where(static e => e.Rules.Length > 0);
+    public IEnumerable<RegisteredUser> Users =>
+        _entries.Values.Where(static e => e.Rules.Length > 0 && e.Name is not [' ', ..]);
+
+    /// <summary>The name and rules that store a setting; a null value removes it.</summary>
+    public static (string Name, string Rules) OfSetting(string name, string? value) =>
+        (" " + name, value is null ? "" : "=" + value);
+
+    /// <summary>The value of a setting; null if it has none.</summary>
+    public string? FindSetting(string name) => Find(" " + name)?.Rules is ['=', .. var value] ? value : null;
 
     /// <summary>What is known of a user, deleted or not; null where nothing is.</summary>
     public RegisteredUser? Find(string name) => _entries.GetValueOrDefault(name);

@@ -1,0 +1,53 @@
+using KvStore.Commands.Execution;
+using static KvStore.Commands.Execution.CommandFlags;
+using static KvStore.Commands.Execution.KeyPositions;
+
+namespace KvStore.Commands.Families.Sentinel;
+
+/// <summary>The commands that clients send to Redis Sentinel.</summary>
+internal static class SentinelTable
+{
+    private const string Group = "cluster";
+    private const string Since = "0.2.0";
+    private const CommandFlags Flags = NoScript | Stale | Extension;
+
+    public static CommandSpec[] Commands { get; } =
+    [
+        new(Group, "sentinel", -2, Extension, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for the commands by which Sentinel clients find a node",
+            Since = Since,
+            Subcommands =
+            [
+                Named("get-master-addr-by-name", SentinelCommands.MasterAddress, "Return the leader's host and port"),
+                Named("master", SentinelCommands.Master, "Describe the leader"),
+                new(Group, "sentinel|masters", 2, Flags, NoKey, OnItsPort(SentinelCommands.Masters))
+                {
+                    Summary = "Describe the leader, as the only master",
+                    Since = Since,
+                },
+                Named("replicas", SentinelCommands.Replicas, "Describe the other nodes of the group"),
+                Named("slaves", SentinelCommands.Replicas, "The same as SENTINEL REPLICAS"),
+                Named("sentinels", SentinelCommands.Sentinels, "Describe the nodes of the group except this one"),
+                ContainerCommands.HelpOf(Group, "sentinel", Since, Always | Extension),
+            ],
+        },
+    ];
+
+    // StackExchange.Redis takes any server that answers SENTINEL MASTERS for a sentinel, until INFO says otherwise.
+    private static CommandMethod OnItsPort(CommandMethod method) => (ref context) =>
+    {
+        if (context.Session.SentinelOffset > 0)
+            method(ref context);
+        else
+            context.Reply.Error("ERR SENTINEL is answered only on the port that kv.gateway.sentinel-offset opens"u8);
+    };
+
+    private static CommandSpec Named(string name, CommandMethod method, string summary) =>
+        new(Group, "sentinel|" + name, 3, Flags, NoKey, OnItsPort(method))
+        {
+            Syntax = "master-name",
+            Summary = summary,
+            Since = Since,
+        };
+}

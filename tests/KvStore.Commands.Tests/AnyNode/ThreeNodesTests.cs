@@ -1,0 +1,58 @@
+using KvStore.Commands.Tests.Routing;
+
+namespace KvStore.Commands.Tests.AnyNode;
+
+public sealed class ThreeNodesTests() : AnyNodeSpec(TestGroups.OfDefaultGroup("n1", "n2", "n3"))
+{
+    [Fact]
+    public void Deletes_and_the_blind_writes_between_them_succeed_when_the_leader_dies()
+    {
+        Clients[2].Lines("MSET a 1 b 2");
+        Nodes.Run(200);
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+
+        Clients[2].Lines("DEL a", "SET c 3", "DEL b", "MGET a b c").ShouldBe("1 OK 1 (nil) (nil) 3");
+    }
+
+    [Fact]
+    public void A_delete_that_finds_nothing_stays_on_its_node()
+    {
+        Clients[2].Lines("DEL a", "HDEL h f").ShouldBe("0 0");
+
+        Nodes["n3"].Replica.Leadership.Forwards.Sent.ShouldBe(0);
+    }
+
+    [Fact]
+    public void A_scan_is_complete_although_the_node_that_began_it_has_died()
+    {
+        Clients[0].Lines($"MSET {string.Join(" v ", Enumerable.Range(0, 1_000))} v");
+        Nodes.Run(200);
+        var words = Clients[1].Lines("SCAN 0 COUNT 5").Split(' ');
+        var found = words[1..].ToHashSet(StringComparer.Ordinal);
+        Nodes.Net.Crash(Nodes["n2"].Replica);
+
+        found.UnionWith(Clients[2].Lines($"SCAN {words[0]} COUNT 100000").Split(' ')[1..]);
+
+        found.Count.ShouldBe(1_000);
+    }
+
+    [Fact]
+    public void Sentinel_names_the_leader_and_after_its_death_the_next()
+    {
+        foreach (var (i, host) in Nodes.Hosts.Index())
+            host.Replica.Administration.Gateway = $"10.0.0.{i + 1}:6100";
+        Nodes.Run(1_000);
+        Clients[2].Lines("SENTINEL masters").ShouldContain("kv.gateway.sentinel-offset");
+        Clients[2].Session.SentinelOffset = 20_000;
+        Clients[2].Lines("SENTINEL get-master-addr-by-name mymaster").ShouldBe("10.0.0.1 6100");
+        Clients[2].Lines("SENTINEL sentinels mymaster").AsSpan().Count("port 26100").ShouldBe(2);
+
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Nodes.Run(2_000);
+
+        Clients[2].Lines("SENTINEL masters").ShouldContain("name mymaster ip 10.0.0.2 port 6100");
+        Clients[2].Lines("SENTINEL replicas mymaster").AsSpan().Count("s_down").ShouldBe(1);
+        Clients[2].Lines("SENTINEL get-master-addr-by-name other").ShouldBe("(nil)");
+        Clients[2].Lines("SENTINEL master other").ShouldEndWith("No such master with that name");
+    }
+}
