@@ -1,6 +1,5 @@
 using KvStore.Client;
 using KvStore.Core;
-using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Backup;
@@ -11,10 +10,6 @@ namespace KvStore.Backup;
 /// <param name="Count">How many there are.</param>
 public sealed record ExportPage(string Next, ReadOnlyMemory<byte> Records, int Count)
 {
-    /// <summary>The command for a page of a range. All pages of the range must come from the same node.</summary>
-    public static string[] CommandFor(int range, string cursor) =>
-        ["KVDATA", "EXPORT", cursor, "FORMAT", $"{BackupFormat.Version}", "RANGE", $"{range}"];
-
     /// <summary>Reads and checks a reply.</summary>
     /// <exception cref="InvalidReplyException">It is malformed.</exception>
     public static ExportPage Read(Reply reply)

@@ -79,12 +79,16 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
     /// <param name="nowMs">The node's time.</param>
     /// <param name="writesAll">Whether every entry will be written, so that all of them must fit in memory.</param>
     /// <param name="gateway">The node that every entry passes through, if there are several groups.</param>
+    /// <param name="pins">The pins, if there are several groups.</param>
     /// <exception cref="BackupException">A node would refuse an entry.</exception>
     public string? CheckLimits(
-        IReadOnlyList<RestoreTarget> targets, long nowMs, bool writesAll, RestoreTarget? gateway = null)
+        IReadOnlyList<RestoreTarget> targets, long nowMs, bool writesAll, RestoreTarget? gateway = null,
+        PinTable? pins = null)
     {
         RestoreTarget[] owners =
             [.. Enumerable.Range(0, RangeSet.Ranges).Select(range => targets.First(t => t.Ranges.Contains(range)))];
+        pins ??= PinTable.None;
+        var pinned = pins.All.ToDictionary(static p => p.Number, p => targets.FirstOrDefault(t => t.Group == p.Group));
         byte[] buffer = [];
         File.Rewind();
         while (File.TryRead(out var record))
@@ -92,7 +96,7 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
             if (HasExpired(record, nowMs))
                 continue;
             var name = BackupKeys.StorageKeyOf(record.Key, Encoding, ref buffer);
-            var owner = owners[Slot.Of(name) / RangeSet.SlotsPerRange];
+            var owner = pinned.GetValueOrDefault(pins.NumberOf(name)) ?? owners[Slot.Of(name) / RangeSet.SlotsPerRange];
             var refusal = gateway?.RefusalOf(name, record.Value.Length)
                 ?? owner.Add(name, record.Value.Length, record.ExpiresAtMs != 0);
             if (refusal is not null)

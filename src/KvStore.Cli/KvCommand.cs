@@ -86,6 +86,7 @@ internal static class KvCommand
         "keep" => new DiscardCommands(line, terminal).KeepAsync(),
         "replicas" => new ReplicasCommand(line, terminal).RunAsync(),
         "voters" => new VotersCommand(line, terminal).RunAsync(),
+        "shards" when line.Data.Words.Count > 0 => new PinCommand(line, terminal).RunAsync(),
         "shards" => new ShardsCommand(line, terminal).RunAsync(),
         "rebalance" => new RebalanceCommand(line, terminal).RunAsync(),
         "certs" => Task.FromResult(RunCertificates(line.Data.Words, terminal)),

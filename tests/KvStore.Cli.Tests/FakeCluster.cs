@@ -58,7 +58,7 @@ internal sealed class FakeCluster : IDisposable
     }
 
     public void Set(string key, string value) => Net.Turn(
-        Net.Replicas.First(r => r.Groups.Served.ContainsSlot(Slot.Of(Encoding.UTF8.GetBytes(key)))),
+        Net.Replicas.First(r => r.Groups.Served.Unpinned.ContainsSlot(Slot.Of(Encoding.UTF8.GetBytes(key)))),
         replica => ReplicaCluster.Set(replica, key, value));
 
     public void Pass(long ms)

@@ -38,9 +38,9 @@ internal sealed class ForkWatch(RunView view)
     {
         _acceptorGroups.Add(map.FirstGroup);
         foreach (var group in map.Groups)
-            Hold(group.Name, group.Owned);
+            Hold(group.Name, group.Owned.Ranges);
         if (map.Move is { } move)
-            Hold(move.To, move.Ranges);
+            Hold(move.To, move.Region.Ranges);
     }
 
     public void Look()

@@ -24,6 +24,8 @@ internal sealed class PlanOptions
         new("--collections") { Description = "As --leader, on lists, sets, sorted sets and streams, with blocking." };
     private readonly Option<bool> _groups =
         new("--groups") { Description = "Two or three groups, and an operator who keeps moving slots between them." };
+    private readonly Option<bool> _pins =
+        new("--pins") { Description = "With --groups: the operator also adds, moves and removes pins." };
     private readonly Option<bool> _disasters =
         new("--disasters") { Description = "Faults beyond the fault model of groups and quorums." };
 
@@ -45,6 +47,7 @@ internal sealed class PlanOptions
         command.Options.Add(_leader);
         command.Options.Add(_collections);
         command.Options.Add(_groups);
+        command.Options.Add(_pins);
         command.Options.Add(_disasters);
         command.Validators.Add(result =>
         {
@@ -78,7 +81,8 @@ internal sealed class PlanOptions
             plan = ConsensusPlan.Of(plan, level);
         if (parsed.GetValue(_calm))
             plan = CalmPlan.Of(plan);
-        return parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
+        plan = parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
+        return parsed.GetValue(_pins) ? GroupPlan.WithPins(plan) : plan;
     }
 
     /// <summary>What has to be said with a seed to have the same plan again.</summary>
@@ -90,7 +94,7 @@ internal sealed class PlanOptions
             if (parsed.GetValue(option) is { } value)
                 arguments.Add(string.Create(CultureInfo.InvariantCulture, $" {option.Name} {value}"));
         }
-        Option<bool>[] switches = [_groups, _disasters, _quorum, _linearizable, _leader, _collections, _calm];
+        Option<bool>[] switches = [_groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _calm];
         foreach (var option in switches)
         {
             if (parsed.GetValue(option))

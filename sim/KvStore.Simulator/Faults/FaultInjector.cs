@@ -138,7 +138,7 @@ internal sealed partial class FaultInjector(
         FaultKind.WrongMembership => Misinform(fault, machine, other),
         FaultKind.FailOver => FailOver(fault),
         FaultKind.RollingRestart => RestartCleanly(fault, machine),
-        FaultKind.Rebalance or FaultKind.Drain or FaultKind.CancelRebalance =>
+        FaultKind.Rebalance or FaultKind.Drain or FaultKind.CancelRebalance or FaultKind.Pin =>
             Rebalances.Request(fault, machine, other),
         FaultKind.FailInMove => Rebalances.Await(fault),
         _ => Divide(fault, machine, other),

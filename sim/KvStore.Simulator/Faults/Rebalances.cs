@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Sharding;
+using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runtime;
@@ -18,6 +19,10 @@ internal sealed class Rebalances(SimulatedCluster cluster, EventQueue queue, Act
 
     /// <summary>Entries a second. A throttle makes the copy long enough for changes and faults.</summary>
     private static readonly int[] Throttles = [0, 0, 50, 500];
+
+    /// <summary>The whole database, and prefixes whose keys clients never use together with others.</summary>
+    private static readonly string[] Prefixes =
+        ["", "", LeaderCommands.Twin, LeaderCommands.Watched, LeaderCommands.Private];
 
     private readonly List<Fault> _waiting = [];
 
@@ -42,7 +47,12 @@ internal sealed class Rebalances(SimulatedCluster cluster, EventQueue queue, Act
         if (entries.Count < 2 || entries.TrueForAll(static entry => entry.IsDraining))
             return false;
         LastRequested = Math.Max(LastRequested, map.Plan.Number + 1);
-        var targets = fault.Kind == FaultKind.CancelRebalance ? null : RebalancePlanner.Balance(entries);
+        var targets = fault.Kind switch
+        {
+            FaultKind.CancelRebalance => null,
+            FaultKind.Pin => WithPin(map.With(entries), fault, other.Group),
+            _ => RebalancePlanner.Balance(map.With(entries), groups.Nodes),
+        };
         for (var i = 0; i < Requests; i++)
         {
             queue.After(RequestInterval * i, () =>
@@ -79,5 +89,13 @@ internal sealed class Rebalances(SimulatedCluster cluster, EventQueue queue, Act
         var delay = TimeSpan.FromMicroseconds(100 << (fault.Value / 24 % 12));
         queue.After(
             delay, () => inject(fault with { Kind = fault.InMove.Kind, Machine = victim?.Index ?? fault.Machine }));
+    }
+
+    private static SlotMap WithPin(SlotMap map, Fault fault, string group)
+    {
+        var prefix = Prefixes[fault.Value % Prefixes.Length];
+        var isRemoval = !map.Groups.Any(g => g.Name == group)
+            || (map.Pins.Find(0, prefix) is not null && fault.Value / Prefixes.Length % 2 == 0);
+        return RebalancePlanner.Balance(PinPlanner.Place(map, 0, prefix, isRemoval ? "" : group), []);
     }
 }

@@ -1,5 +1,7 @@
 using System.Text;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 using KvStore.Simulator.Cluster;
@@ -32,6 +34,9 @@ internal static class Covering
 
     /// <summary>The slot of an entry.</summary>
     public static int SlotOf(string name) => Slot.Of(Encoding.Latin1.GetBytes(name));
+
+    /// <summary>The place of a storage key in a map.</summary>
+    public static KeyPlace PlaceOf(string name, SlotMap map) => map.Pins.PlaceOf(Encoding.Latin1.GetBytes(name));
 
     /// <summary>
     /// The version up to which a replica can't have an entry: its flush version, or that of an entry which covers it.

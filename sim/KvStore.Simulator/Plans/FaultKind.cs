@@ -126,6 +126,9 @@ internal enum FaultKind
     /// <summary>Nothing that one group sends reaches another, which it still hears.</summary>
     OneWayBetweenGroups,
 
+    /// <summary>An operator pins a prefix to the group of the other machine, or removes its pin.</summary>
+    Pin,
+
     /// <summary>As <see cref="Pause"/>, and incoming packets are lost. This and the rest occur in any plan.</summary>
     Suspend,
 

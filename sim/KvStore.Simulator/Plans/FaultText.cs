@@ -54,6 +54,7 @@ internal static class FaultText
             FaultKind.AddGroup => $"a new group joins{(fault.Value % 2 == 0 ? " as spares" : "")}",
             FaultKind.RemoveGroup => $"drain the group of {a}, and stop its nodes",
             FaultKind.ReplaceBySpare => $"lose {a} for good, add a spare, and forget {a} after {time}",
+            FaultKind.Pin => $"have {a} pin a prefix to the group of {b}, or unpin it",
             FaultKind.OneWayBetweenGroups => $"nothing of the group of {a} reaches that of {b} for {time}",
             FaultKind.Suspend => $"pause {a} and drop what it is sent for {time}",
             FaultKind.PauseLeader => $"{(fault.Value % 2 == 0 ? "pause" : "suspend")} the leader for {time}",

@@ -26,6 +26,18 @@ internal static class GroupPlan
 
     private static readonly FaultKind[] Changes = [FaultKind.AddGroup, FaultKind.RemoveGroup, FaultKind.ReplaceBySpare];
 
+    /// <summary>Two of three rebalances and drains also change a pin.</summary>
+    public static RunPlan WithPins(RunPlan plan) => plan with
+    {
+        Schedule =
+        [
+            .. plan.Schedule.Select(static (fault, at) =>
+                fault.Kind is FaultKind.Rebalance or FaultKind.Drain && at % 3 != 0
+                    ? fault with { Kind = FaultKind.Pin }
+                    : fault),
+        ],
+    };
+
     /// <summary>Two or three groups of equal size, and clients on all nodes.</summary>
     public static RunPlan WithGroups(RunPlan plan)
     {

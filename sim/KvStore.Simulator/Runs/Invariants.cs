@@ -167,8 +167,8 @@ internal sealed class Invariants
         }
         var (machine, map) = (_view.Origins[written.Origin].Machine, _view.MapOf(written));
         // A fence waits for the entries that were drafted before it.
-        var served = map[machine.Group].Owned.Without(written.IsCommitted ? RangeSet.None : map.Fenced);
-        var isMoved = written.Kind != RecordKind.Flush && !served.ContainsSlot(Covering.SlotOf(written.Key));
+        var served = map[machine.Group].Owned.Without(written.IsCommitted ? KeyRegion.None : map.Fenced);
+        var isMoved = written.Kind != RecordKind.Flush && !served.Contains(Covering.PlaceOf(written.Key, map));
         if (!isMoved)
         {
             _view.Values.Add(written);

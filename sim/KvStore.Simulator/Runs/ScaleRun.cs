@@ -87,7 +87,7 @@ internal sealed class ScaleRun
         {
             var first = Replicas.First()!.Groups;
             var targets = RebalancePlanner.Balance(_cluster.Machines.Take(groups).Select(m => first.Map[m.Group]));
-            first.RequestPlan(1, targets, entriesPerSecond: 0);
+            first.RequestPlan(1, first.Map.With(targets), entriesPerSecond: 0);
             AdvanceUntil(() => Replicas.All(static r => r!.Groups.Map is { IsSplit: true, IsRebalancing: false }));
         }
         // Gossip is faster until it has converged.

@@ -36,9 +36,9 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["forget"] = new(1, 1, "NODE", ["--yes"]),
         ["keep"] = new(0, 0, "", ["--yes"]),
         ["conflicts"] = new(0, 1, "[COUNT]"),
-        ["shards"] = new(0, 0, ""),
+        ["shards"] = new(0, 2, "[pin PREFIX | unpin PREFIX]") { Options = ["--db", "--group"] },
         ["rebalance"] =
-            new(0, 0, "", ["--yes"], ["--cancel", "--discard-strays"])
+            new(0, 0, "", ["--yes"], ["--cancel", "--discard-strays"], ["--pin", "--without-pins"])
             {
                 Options = ["--drain", "--undrain", "--throttle"],
             },

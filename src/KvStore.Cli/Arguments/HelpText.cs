@@ -67,9 +67,16 @@ internal static class HelpText
           forget NODE [--yes]              stop keeping tombstones for a replica that is gone for good; asks first
           keep [--yes]                     if the cluster has two databases, keep the one at --at; asks first
           conflicts [COUNT]                list the latest writes that lost to a concurrent write (default: 10)
-          shards                           list the groups with their slots, keys, memory, leader and nodes
+          shards [pin PREFIX | unpin PREFIX]
+                                           list the groups with their slots, keys, memory, leader, nodes and pins
+            pin PREFIX                     keep the keys with a prefix in one group, where they can be used together
+            unpin PREFIX                   remove a pin; its keys move to the groups of their slots
+            --db N                         the pin's database (default: 0); without a PREFIX, all of its keys
+            --group GROUP                  the pin's group (default: that of other pins); moves an existing pin
           rebalance [--yes]                spread the slots evenly over the groups; shows the plan and asks first.
                                            If a rebalance is running, show its progress. Ctrl-C does not stop it
+            --pin                          first add the pins that recent commands need to work on several groups
+            --without-pins                 go on although such commands will fail; --yes implies it, with a warning
             --drain GROUP                  move all slots off a group, so that its nodes can be stopped; repeatable
             --undrain GROUP                give a drained group its share of the slots again; repeatable
             --throttle N                   copy at most N keys and members per second; 0 for no limit

@@ -9,8 +9,8 @@ using KvStore.Core.Slots;
 namespace KvStore.Cli.Backup;
 
 /// <summary>
-/// Backs up a cluster of several groups, range by range in ascending order. All pages of a range come from one node
-/// that serves it throughout. If the range moves or the node fails, its pages are removed and it is read again.
+/// Backs up a cluster of several groups, range by range in ascending order. All pages of a group's part come from one
+/// node that serves it throughout. If keys of the range move or the node fails, the range is removed and read again.
 /// </summary>
 internal sealed class RangeExport(CommandLine line, Terminal terminal, NodeConnection asked, ClusterLayout layout)
     : IDisposable
@@ -49,10 +49,13 @@ internal sealed class RangeExport(CommandLine line, Terminal terminal, NodeConne
         long? failedAt = null;
         while (true)
         {
-            var owner = _layout.OwnerOf(range);
+            var parts = _layout.PartsOf(range).ToList();
             try
             {
-                return await CopyAsync(owner, file, range, report);
+                var keys = new KeyCounter();
+                foreach (var part in parts)
+                    await CopyAsync(part, file, keys, report);
+                return keys.Count;
             }
             catch (Exception error) when (MayPass(error))
             {
@@ -61,27 +64,29 @@ internal sealed class RangeExport(CommandLine line, Terminal terminal, NodeConne
                     throw new NoConnectionException($"no backup was made: slots {RangeSet.Of(range)}: {error.Message}");
             }
             file.Rewind(start);
-            if (_connections.Remove(owner.Name, out var failed))
-                failed.Dispose();
+            foreach (var part in parts)
+            {
+                if (_connections.Remove(part.Group, out var failed))
+                    failed.Dispose();
+            }
             await terminal.Pause(RetryInterval);
             _layout = await ClusterLayout.AskAsync(asked, line.Endpoint!);
         }
     }
 
-    private async Task<long> CopyAsync(NodeGroup owner, BackupWriter file, int range, Action<long> report)
+    private async Task CopyAsync(RangePart part, BackupWriter file, KeyCounter keys, Action<long> report)
     {
+        var owner = _layout.Groups.First(group => group.Name == part.Group);
         if (!_connections.TryGetValue(owner.Name, out var connection))
             _connections[owner.Name] = connection = await owner.ConnectAsync(line);
-        var keys = new KeyCounter();
         var cursor = "0";
         do
         {
-            var page = ExportPage.Read(await connection.AskAsync(ExportPage.CommandFor(range, cursor)));
+            var page = ExportPage.Read(await connection.AskAsync(part.CommandFor(cursor)));
             file.Write(page, keys);
             report(keys.Count);
             cursor = page.Next;
         }
         while (cursor != "0");
-        return keys.Count;
     }
 }

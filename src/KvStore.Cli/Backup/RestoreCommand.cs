@@ -70,14 +70,14 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         var gateway = new RestoreTarget(await asked.AskAsync("KVDATA", "IMPORT", "CHECK"), RangeSet.None, Group: null);
         var keys = 0L;
         var targets = new List<RestoreTarget>();
-        foreach (var group in layout.Groups.Where(static g => !g.Ranges.IsEmpty))
+        foreach (var group in layout.Owners)
         {
             using var connection = await group.ConnectAsync(line);
             keys += (await connection.AskAsync("KVDATA", "DIGEST")).Number("keys");
             targets.Add(new(await connection.AskAsync("KVDATA", "IMPORT", "CHECK"), group.Ranges, group.Name));
         }
         CheckMode(keys);
-        Warn(plan.Warning, plan.CheckLimits(targets, nowMs, writesAll: !_onlyNewer, gateway));
+        Warn(plan.Warning, plan.CheckLimits(targets, nowMs, writesAll: !_onlyNewer, gateway, layout.Pins));
     }
 
     private void CheckMode(long keys)

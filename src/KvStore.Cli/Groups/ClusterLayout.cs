@@ -1,27 +1,44 @@
+using System.Text;
+using KvStore.Backup;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Client;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 
 namespace KvStore.Cli.Groups;
 
 /// <summary>The groups of a cluster, from one node's answer to <c>KVSHARDS STATUS</c>.</summary>
 internal sealed class ClusterLayout
 {
+    private readonly IReadOnlyList<Reply> _divided;
+
     private ClusterLayout(Reply status, Endpoint asked, string askedAddress)
     {
         var self = status.Text("id");
         Groups = [.. status.Field("groups").Items.Select(group => NodeGroup.Read(group, self, asked, askedAddress))];
         IsRebalancing = status.Field("rebalance").Number("running") != 0;
+        // A node of an earlier release has neither field.
+        _divided = status.Find("divided")?.Items ?? [];
+        Pins = new((status.Find("pins")?.Items ?? []).Select(static (pin, at) => new Pin(
+            at + 1, (int)pin.Number("database"), Encoding.Latin1.GetString(pin.Field("prefix").Bytes.Span),
+            pin.Text("group"))));
     }
 
     public IReadOnlyList<NodeGroup> Groups { get; }
 
     public bool IsRebalancing { get; }
 
+    /// <summary>The pins, with numbers of this table's own.</summary>
+    public PinTable Pins { get; }
+
+    /// <summary>The groups that own keys.</summary>
+    public IEnumerable<NodeGroup> Owners => Groups.Where(
+        g => Enumerable.Range(0, RangeSet.Ranges).SelectMany(PartsOf).Any(part => part.Group == g.Name));
+
     /// <summary>The groups that have slots or nodes.</summary>
-    public IEnumerable<NodeGroup> InUse => Groups.Where(static g => !g.Ranges.IsEmpty || g.Nodes.Count > 0);
+    public IEnumerable<NodeGroup> InUse => Groups.Where(g => g.Nodes.Count > 0 || Owners.Contains(g));
 
     /// <summary>Asks a node, which is reached at <paramref name="asked"/>.</summary>
     /// <exception cref="RefusedException">The node refuses.</exception>
@@ -44,7 +61,13 @@ internal sealed class ClusterLayout
         return isPartial ? throw new RefusedException(status) : null;
     }
 
-    /// <summary>The group that owns a range.</summary>
-    public NodeGroup OwnerOf(int range) => Groups.FirstOrDefault(g => g.Ranges.Contains(range))
-        ?? throw new NoConnectionException($"the node's slot map has no owner for slots {RangeSet.Of(range)}");
+    /// <summary>The parts that together have all keys of a range.</summary>
+    public IEnumerable<RangePart> PartsOf(int range)
+    {
+        if (_divided.FirstOrDefault(entry => entry.Number("range") == range) is { } divided)
+            return divided.Field("groups").Items.Select(g => new RangePart(range, $"{g}", divided.Number("division")));
+        var owner = Groups.FirstOrDefault(g => g.Ranges.Contains(range))
+            ?? throw new NoConnectionException($"the node's slot map has no owner for slots {RangeSet.Of(range)}");
+        return [new(range, owner.Name, Division: 0)];
+    }
 }

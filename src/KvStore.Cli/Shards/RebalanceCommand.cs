@@ -44,9 +44,13 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
         var isCleaningUp = status.Field("rebalance").Number("running") != 0;
         if (isCleaningUp)
             status = await watch.UntilEndAsync(0);
+        var proposal = new PinProposal(line, terminal);
+        if (line.Data.Flags.Contains("--pin"))
+            status = await proposal.AcceptAsync(connection) ?? status;
         var plan = await connection.AskAsync(["KVSHARDS", "PLAN", .. DrainWords]);
         if (plan.Number("changes") == 0)
             return Finish(status, isCleaningUp ? Done(status) : NothingToDo(plan));
+        await proposal.WarnAsync(connection);
         if (!await ConfirmAsync(plan))
             return ExitCode.ErrorReply;
         string[] discard = line.Data.Flags.Contains("--discard-strays") ? ["DISCARDSTRAYS"] : [];
@@ -61,6 +65,7 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
         foreach (var move in plan.Field("moves").Items)
         {
             yield return $"{move.Text("from")} -> {move.Text("to")}: {move.Number("slots")} slots, "
+                + (move.Find("pins") is not null && move.Number("pins") is > 0 and var pins ? $"{pins} pins, " : "")
                 + $"about {move.Number("keys")} keys, {MemorySize.Human(move.Number("bytes"))}";
         }
         yield return $"slots afterwards: {Shares(plan, "target-slots")}";

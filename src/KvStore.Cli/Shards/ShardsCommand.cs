@@ -13,12 +13,19 @@ internal sealed class ShardsCommand(CommandLine line, Terminal terminal)
     /// <summary>Prints them and returns the exit code.</summary>
     public async Task<int> RunAsync()
     {
+        if (line.Data!.Options.Count > 0)
+            throw new UsageException("shards takes --db and --group only with pin or unpin");
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var status = await connection.AskAsync("KVSHARDS", "STATUS");
         if (line.Json)
             return ReplyOutput.Print(status, line, terminal);
         string[] header = ["group", "state", "slots", "keys", "memory", "leader", "nodes"];
         PrintTable([header, .. status.Field("groups").Items.Select(Row)]);
+        if (status.Find("pins") is { Items.Count: > 0 } pins)
+        {
+            terminal.WriteLine("");
+            PrintTable([["pin", "state", "group", "keys", "memory"], .. pins.Items.Select(PinRow)]);
+        }
         foreach (var note in Notes(status))
             terminal.WriteLine(note);
         return ExitCode.Ok;
@@ -53,6 +60,15 @@ internal sealed class ShardsCommand(CommandLine line, Terminal terminal)
             Names(group.Field("nodes"), usualState: "ready"),
         ];
     }
+
+    private static string[] PinRow(Reply pin) =>
+    [
+        $"{PinRule.Read(pin)}",
+        pin.Text("state"),
+        pin.Text("group") is { Length: > 0 } group ? group : "-",
+        $"{pin.Number("keys")}",
+        MemorySize.Human(pin.Number("bytes")),
+    ];
 
     private static string Names(Reply nodes, string usualState) => string.Join(", ", nodes.Items.Select(
         node => node.Text("name")

@@ -58,6 +58,8 @@ internal sealed class Admission(
         }
         if (isRouted)
             return new Verdict(VerdictKind.ToGroups);
+        if (spec.MayUseSeveralKeys && !_groups.IsRouting)
+            placement.Crossings.OnCommand(spec, context.Arguments, session);
         var level = LevelOf(spec, context.Arguments, session);
         if (CommandLevels.RefusalOf(spec, context.Arguments, session.Levels) is { } unsupported)
             return Verdict.Refuse(unsupported, spec.Role);

@@ -90,6 +90,9 @@ public sealed class CommandSpec : CommandShape
     /// <summary>True if its arguments name keys. The keys that are passed to a script do not count.</summary>
     internal bool HasKeys => Keys.First > 0 || MovableKeys is not null;
 
+    /// <summary>False if its arguments name exactly one key.</summary>
+    internal bool MayUseSeveralKeys => Keys.First == 0 || Keys.Last != Keys.First || MovableKeys is not null;
+
     /// <summary>
     /// Which arguments name members of the collection under its key, and the type of that collection. The voters are
     /// asked about these members.

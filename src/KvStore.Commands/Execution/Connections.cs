@@ -1,7 +1,7 @@
 using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
-using KvStore.Core.Slots;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Execution;
@@ -12,11 +12,11 @@ public sealed class Connections
     private readonly CommandViews _views;
     private readonly WatchedKeys _watched;
     private readonly ClientTracking _tracking;
-    private RangeSet _owned;
+    private SlotMap _map;
 
     internal Connections(CommandViews views, WatchedKeys watched, ClientTracking tracking)
     {
-        (_views, _watched, _tracking, _owned) = (views, watched, tracking, views.Replica.Groups.Owned);
+        (_views, _watched, _tracking, _map) = (views, watched, tracking, views.Replica.Groups.Map);
         views.Replica.Groups.MapChanged += (_, _) => OnMapChanged();
     }
 
@@ -62,11 +62,12 @@ public sealed class Connections
     // This node sees no further change of the keys that have moved away.
     private void OnMapChanged()
     {
-        var lost = _owned.Without(_views.Replica.Groups.Owned);
-        _owned = _views.Replica.Groups.Owned;
+        var groups = _views.Replica.Groups;
+        var lost = groups.Map.Pins.Translate(_map[groups.Name].Owned, _map.Pins).Without(groups.Owned);
+        _map = groups.Map;
         if (lost.IsEmpty)
             return;
-        _watched.BreakIn(lost);
+        _watched.BreakIn(lost, _map.Pins);
         _tracking.InvalidateAll();
     }
 }

@@ -77,11 +77,11 @@ internal static class Errors
 
     public const string CrossSlot =
         "CROSSSLOT Keys in request don't hash to the same slot. The keys are on several groups, so keys that are used "
-        + "together need the same hash tag, as in {user1}:name and {user1}:cart";
+        + "together need the same hash tag, as in {user1}:name and {user1}:cart, or pins of one group (kv shards pin)";
 
     public const string OtherSlotInScript =
         "CROSSSLOT the keys are on several groups, so a script can use only keys in the slot of its KEYS. "
-        + "Give them the same hash tag, as in {user1}:name and {user1}:cart";
+        + "Give them the same hash tag, as in {user1}:name and {user1}:cart, or pins of one group (kv shards pin)";
 
     public const string InvalidToken = "ERR invalid session token; call SESSION without arguments to get one";
 

@@ -4,9 +4,6 @@ using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Facets;
-using KvStore.Core.Replication.Messages;
-using KvStore.Core.Slots;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -19,6 +16,9 @@ internal enum Reach : byte
 
     /// <summary>Its keys must be in one slot.</summary>
     Keys,
+
+    /// <summary>COPY and MOVE, whose second key may be in another database.</summary>
+    Transfer,
 
     /// <summary>It treats each key separately, so it can be split among groups.</summary>
     EachKey,
@@ -61,74 +61,69 @@ internal enum Reach : byte
 /// Finds the slots of a command, and whether it may run on this node. Every path that runs a command asks in the same
 /// turn, if <see cref="Groups.IsActive"/>. Used on the store's turn.
 /// </summary>
-internal sealed class Placement(CommandTable table, Replica replica, IServerInfo server)
+internal sealed class Placement
 {
-    private readonly Groups _groups = replica.Groups;
-    private readonly Reach[] _reaches = [.. table.WithSubcommands.Select(Classify)];
-    private SlotMap? _map;
-    private bool _isSplit;
+    private readonly Replica _replica;
+    private readonly IServerInfo _server;
+    private readonly Groups _groups;
+    private readonly Reach[] _reaches;
 
-    /// <summary>True while the keys are on several groups, or are about to be.</summary>
-    public bool IsSplit
+    public Placement(CommandTable table, Replica replica, IServerInfo server)
     {
-        get
-        {
-            if (!ReferenceEquals(_map, _groups.Map))
-                (_map, _isSplit) = (_groups.Map, _groups.Map.IsSplit);
-            return _isSplit;
-        }
+        (_replica, _server, _groups) = (replica, server, replica.Groups);
+        _reaches = [.. table.WithSubcommands.Select(Classify)];
+        Scopes = new(_groups, _reaches);
+        Crossings = new(replica, _reaches, Scopes);
     }
+
+    public ScopeFinder Scopes { get; }
+
+    public CrossingWatch Crossings { get; }
 
     public Reach ReachOf(CommandSpec spec) => _reaches[spec.Ordinal];
 
-    /// <summary>The slots of a command that satisfies its arity.</summary>
-    public SlotScope Of(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
-    {
-        // WATCH inside MULTI is an error on the client's node.
-        Reach.Keys when spec.Has(CommandFlags.Watches) && session.Transaction is not null => default,
-        Reach.Keys or Reach.MemberCursor => OfKeys(spec.KeysIn(arguments), arguments),
-        // A key without its value is a syntax error on any node.
-        Reach.EachKey when (arguments.Count - 1) % spec.Keys.Step == 0 => OfKeys(spec.KeysIn(arguments), arguments),
-        // While one group has all keys, a script need not declare them.
-        Reach.Script => IsSplit ? OfScript(arguments) : SlotScope.All,
-        Reach.Transaction => OfTransaction(session),
-        Reach.Database or Reach.Swap => SlotScope.All,
-        Reach.Cursor => new(RangeSet.Of(CursorTag.RangeOf(CursorOf(spec, arguments))), SlotScope.Several),
-        Reach.Import when arguments.Count > 3 => SlotScope.Of(Slot.Of(arguments[2])),
-        _ => default,
-    };
+    /// <summary>The scope of a connection's command that satisfies its arity. That of SCAN is its next page.</summary>
+    public SlotScope Of(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        ReachOf(spec) == Reach.Cursor
+            ? Scopes.OfRegion(new ScanOrder(_groups, session.Database).PartOf(CursorOf(spec, arguments, session)))
+            : Scopes.Of(spec, arguments, session);
 
     /// <summary>Whether a command may run here now.</summary>
     public bool RunsHere(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
         var reach = ReachOf(spec);
-        // The command covers all that the group owns, so not while a fence hides ranges that the sender sees as moved.
-        if (reach == Reach.Database && !session.ExpectedRanges.IsEmpty)
-            return session.ExpectedRanges == _groups.Served && _groups.Served == _groups.Owned;
+        // The command covers all that the group owns, so not while a fence hides keys that the sender sees as moved.
+        if (reach == Reach.Database && !session.ExpectedRegion.IsEmpty)
+            return session.ExpectedRegion == _groups.Served && _groups.Served == _groups.Owned;
         if (reach is Reach.None or Reach.Node or Reach.AllNodes || !_groups.IsRouting)
             return true;
-        var scope = Of(spec, arguments, session);
         // A client of Redis Cluster sends these to every group itself.
         if (reach is Reach.Database or Reach.Cursor && IsClusterClient(session))
-            return Serves(scope.Ranges.Within(_groups.Owned));
-        return reach is Reach.EachKey or Reach.Cursor ? Serves(scope.Ranges) : MayUse(scope);
+        {
+            var fenced = _groups.Owned.Without(_groups.Served).Ranges;
+            return reach == Reach.Database
+                ? fenced.IsEmpty
+                : !fenced.Contains(CursorTag.RangeOf(CursorOf(spec, arguments, session)));
+        }
+        var scope = Of(spec, arguments, session);
+        return Serves(scope) && (reach is Reach.EachKey or Reach.Cursor || scope.Slot != SlotScope.Several);
     }
 
     /// <summary>Whether a connection finds the groups itself, and gets MOVED instead of being forwarded.</summary>
     public bool IsClusterClient(ClientSession session) =>
-        server.IsClusterMode && session is { WantsForwarding: false, Remote: null };
+        _server.IsClusterMode && session is { WantsForwarding: false, Remote: null };
 
     /// <summary>Whether a client's command needs other nodes, wherever its keys are.</summary>
     public bool NeedsOthers(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
     {
         Reach.Cursor when IsClusterClient(session) => false,
-        Reach.Cursor or Reach.MemberCursor => CursorOf(spec, arguments) is var cursor
-            && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, replica.Incarnation)
+        Reach.Cursor or Reach.MemberCursor => CursorOf(spec, arguments, session) is var cursor
+            && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, _replica.Incarnation)
             && _groups.Nodes.Any(node => CursorTag.IsFrom(cursor, node.Replica)),
         Reach.Wait => session.Routes is { HasWritten: true },
         Reach.Session => true,
         Reach.AllNodes => !IsClusterClient(session),
-        Reach.Node => !Names(arguments, replica.Administration.Settings.Name, replica.Incarnation),
+        Reach.Node => !Names(arguments, _replica.Administration.Settings.Name, _replica.Incarnation),
         _ => false,
     };
 
@@ -136,59 +131,40 @@ internal sealed class Placement(CommandTable table, Replica replica, IServerInfo
     public static bool Names(RequestArguments arguments, string name, IncarnationId incarnation) =>
         Encoding.UTF8.GetString(arguments[2]) is var given && (given == name || given == $"{incarnation:x16}");
 
-    /// <summary>Whether an atomic command or transaction may use these slots here now.</summary>
-    public bool MayUse(SlotScope scope) =>
-        !_groups.IsRouting || (scope.Slot != SlotScope.Several && Serves(scope.Ranges));
-
     /// <summary>Whether a command must be refused because it uses several slots at once.</summary>
     public bool IsCrossSlot(CommandSpec spec, SlotScope scope) =>
-        scope.Slot == SlotScope.Several && IsSplit
+        scope.Slot == SlotScope.Several && _groups.IsSplit
         && ReachOf(spec) is not (Reach.EachKey or Reach.Database or Reach.Cursor);
 
-    public bool Serves(RangeSet ranges) => ranges.Without(_groups.Served).IsEmpty;
-
-    /// <summary>Why a script that has declared these slots may not call a command; null if it may.</summary>
+    /// <summary>Why a script may not call a command; null if it may.</summary>
     public string? RefusalInScript(CommandSpec spec, RequestArguments arguments, ScriptScope script)
     {
-        var scope = _groups.IsRouting ? Of(spec, arguments, script.Session) : default;
-        return scope.IsEmpty || scope == script.Slots ? null : Errors.OtherSlotInScript;
+        var scope = Scopes.Of(spec, arguments, script.Session);
+        if (scope.IsEmpty || (!script.Slots.IsEmpty && script.Slots.With(scope) is { Slot: not SlotScope.Several } both
+            && !both.IsFenced))
+            return null;
+        if (_groups.IsRouting)
+            return Errors.OtherSlotInScript;
+        Crossings.OnCall(spec, arguments, script);
+        return null;
     }
-
-    public static SlotScope OfScript(RequestArguments arguments) =>
-        OfKeys(new(KeyPositions.NoKey, KeyPositions.Counted(arguments, index: 2), arguments.Count), arguments);
 
     /// <summary>The cursor of a scan; 0 if there is none, or it is malformed, which the command reports.</summary>
-    public ulong CursorOf(CommandSpec spec, RequestArguments arguments) =>
-        ReachOf(spec) is (Reach.Cursor or Reach.MemberCursor) and var reach
-        && CursorTag.TryParse(arguments[reach == Reach.Cursor ? 1 : 2], out var cursor)
-            ? cursor
-            : 0;
-
-    private SlotScope OfTransaction(ClientSession session)
+    public ulong CursorOf(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
     {
-        // EXEC itself reports a transaction that is missing or aborted.
-        if (session.Transaction is not { IsAborted: false } transaction)
-            return default;
-        var scope = session.Watch?.RemoteSlots ?? default;
-        foreach (var name in session.Watch?.Keys ?? [])
-            scope = scope.With(SlotScope.Of(Slot.Of(name)));
-        foreach (ref readonly var command in transaction.Commands)
-            scope = scope.With(Of((CommandSpec)command.Command, transaction.ArgumentsOf(command), session));
-        return scope;
-    }
+        Reach.Cursor when CursorTag.TryParse(arguments[1], out var cursor) =>
+            new ScanOrder(_groups, session.Database).Decode(cursor),
+        Reach.MemberCursor when CursorTag.TryParse(arguments[2], out var cursor) => cursor,
+        _ => 0,
+    };
 
-    private static SlotScope OfKeys(CommandKeys keys, RequestArguments arguments)
-    {
-        var scope = default(SlotScope);
-        foreach (var i in keys)
-            scope = scope.With(SlotScope.Of(Slot.OfKey(arguments[i])));
-        return scope;
-    }
+    private bool Serves(SlotScope scope) => scope.IsEmpty || (scope.Owner == _groups.Name && !scope.IsFenced);
 
     private static Reach Classify(CommandSpec spec) => spec.Name switch
     {
         "mget" or "mset" or "del" or "unlink" or "exists" or "touch" => Reach.EachKey,
         "dbsize" or "keys" or "randomkey" or "flushdb" or "flushall" => Reach.Database,
+        "copy" or "move" => Reach.Transfer,
         "swapdb" => Reach.Swap,
         "scan" => Reach.Cursor,
         "hscan" or "sscan" or "zscan" => Reach.MemberCursor,

@@ -1,4 +1,5 @@
 using KvStore.Commands.Sessions;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
 
@@ -6,7 +7,6 @@ namespace KvStore.Commands.Execution;
 internal sealed class ScriptScope
 {
     private bool _isReadOnly;
-    private int _database;
 
     /// <summary>The connection that sent the script.</summary>
     public ClientSession Session { get; private set; } = null!;
@@ -14,7 +14,13 @@ internal sealed class ScriptScope
     /// <summary>Commands that need memory run even when the limit is reached.</summary>
     public bool AllowsOom { get; private set; }
 
-    /// <summary>The slot of its KEYS, while keys are on several groups.</summary>
+    /// <summary>The database in which it began.</summary>
+    public int Database { get; private set; }
+
+    /// <summary>The command that runs it.</summary>
+    public RequestArguments Arguments { get; set; }
+
+    /// <summary>The keys that it may use while keys are on several groups.</summary>
     public SlotScope Slots { get; set; }
 
     /// <summary>Whether the script has called a write command.</summary>
@@ -23,12 +29,12 @@ internal sealed class ScriptScope
     /// <summary>Begins a run for the connection that sent the script.</summary>
     public void Begin(ClientSession client, bool isReadOnly, bool allowsOom)
     {
-        (Session, _database, _isReadOnly, AllowsOom) = (client, client.Database, isReadOnly, allowsOom);
+        (Session, Database, _isReadOnly, AllowsOom) = (client, client.Database, isReadOnly, allowsOom);
         HasWritten = false;
     }
 
     /// <summary>Ends the run. A SELECT in the script does not outlast it.</summary>
-    public void End() => Session.Database = _database;
+    public void End() => (Session.Database, Arguments) = (Database, default);
 
     /// <summary>Why a read-only script may not call a command; null if it may.</summary>
     public string? RefusalAsReadOnly(CommandSpec spec) =>

@@ -193,7 +193,7 @@ public sealed class KeyspaceNotifier(
 
     // A move writes and deletes keys in ranges that the group does not own.
     private bool IsOwned(ReadOnlySpan<byte> storageKey) =>
-        !replica.Groups.IsRouting || replica.Groups.Owned.ContainsSlot(Slot.Of(storageKey));
+        replica.Groups.Owns(storageKey);
 
     // Each eviction is counted, and then deletes its key.
     private bool HasEvicted()

@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 

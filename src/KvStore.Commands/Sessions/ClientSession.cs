@@ -198,7 +198,7 @@ public sealed class ClientSession
     internal IRemoteSession? Remote { get; init; }
 
     /// <summary>For a group's part of a command on all keys: the ranges that the group must serve.</summary>
-    internal RangeSet ExpectedRanges { get; set; }
+    internal KeyRegion ExpectedRegion { get; set; }
 
     /// <summary>How often other nodes have handed its current command back.</summary>
     internal Bounces Bounces { get; set; }

@@ -15,6 +15,7 @@ namespace KvStore.Commands.Sessions;
 internal static class CursorTag
 {
     private const int Shift = 36;
+    private const ulong Position = (1UL << Shift) - 1;
     private const ulong Tags = (1 << 17) - 1;
 
     public static int RangeOf(ulong cursor) => (int)(cursor % RangeSet.Ranges);
@@ -26,9 +27,18 @@ internal static class CursorTag
 
     public static ulong Add(ulong cursor, IncarnationId node) => cursor | (TagOf(node) << Shift);
 
+    /// <summary>The cursor with its tag advanced in the cycle of all tags, if it has one.</summary>
+    public static ulong Shifted(ulong cursor, long by)
+    {
+        if (by == 0 || !IsTagged(cursor))
+            return cursor;
+        var steps = (ulong)((by % (long)Tags) + (long)Tags);
+        return (cursor & Position) | ((1 + (((cursor >> Shift) - 1 + steps) % Tags)) << Shift);
+    }
+
     /// <summary>The cursor at which a node must go on: the same without its tag, or else the start.</summary>
     public static ulong Remove(ulong cursor, IncarnationId node, ulong start) =>
-        IsFrom(cursor, node) ? cursor & ((1UL << Shift) - 1) : start;
+        IsFrom(cursor, node) ? cursor & Position : start;
 
     /// <summary>
     /// Reads a cursor as C's strtoul does, which Redis uses: nothing counts as 0, a sign is allowed, and -1 wraps

@@ -1,5 +1,4 @@
 using KvStore.Core;
-using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Sessions;
@@ -70,24 +69,6 @@ internal interface IRemoteSession
 /// <param name="Leader">The leader.</param>
 /// <param name="Number">It has reported that its mutations up to this one did not.</param>
 internal sealed record Doubt(string Group, IncarnationId Leader, long Number);
-
-/// <summary>The slots that a command or transaction uses.</summary>
-/// <param name="Ranges">Their ranges; empty if it uses no data.</param>
-/// <param name="Slot">The slot if there is exactly one; otherwise <see cref="Several"/>, or 0 for none.</param>
-internal readonly record struct SlotScope(RangeSet Ranges, int Slot)
-{
-    public const int Several = -1;
-
-    public static SlotScope All => new(RangeSet.All, Several);
-
-    public bool IsEmpty => Ranges.IsEmpty;
-
-    public static SlotScope Of(int slot) => new(RangeSet.OfSlot(slot), slot);
-
-    public SlotScope With(SlotScope other) => IsEmpty ? other
-        : other.IsEmpty ? this
-        : new(Ranges.With(other.Ranges), Slot == other.Slot ? Slot : Several);
-}
 
 /// <summary>How often a connection's command has been handed back in a row, and when last.</summary>
 internal readonly record struct Bounces(int Count, long LastMs);

@@ -21,8 +21,8 @@ internal sealed class Watch
     /// </summary>
     public bool IsInRounds { get; set; }
 
-    /// <summary>The slots of the keys that remote sessions watch for the connection.</summary>
-    public SlotScope RemoteSlots { get; set; }
+    /// <summary>The keys that remote sessions watch for the connection, within their limits.</summary>
+    public HashSet<byte[]> RemoteKeys { get; } = new(BytesComparer.Instance);
 
     /// <summary>The number of the last request that had a remote session watch keys; 0 for none.</summary>
     public long RemoteNumber { get; set; }
@@ -75,10 +75,10 @@ internal sealed class WatchedKeys(KeyspaceObservers observers, RunningTransactio
         watch.Keys.Clear();
     }
 
-    /// <summary>Breaks the watches on keys in these ranges.</summary>
-    public void BreakIn(RangeSet ranges)
+    /// <summary>Breaks the watches on the keys of a region.</summary>
+    public void BreakIn(KeyRegion region, PinTable pins)
     {
-        foreach (var name in _watched.Keys.Where(name => ranges.ContainsSlot(Slot.Of(name))))
+        foreach (var name in _watched.Keys.Where(name => region.Contains(pins.PlaceOf(name))))
             Break(name, isGone: false);
     }
 

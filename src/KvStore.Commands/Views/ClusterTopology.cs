@@ -35,7 +35,7 @@ internal static class ClusterTopology
             .Where(node => node.Gateway.Contains(':', StringComparison.Ordinal) && node.Lineage == groups.Map.Lineage)
             .Where(static heartbeat => heartbeat.Group != SlotMap.SpareGroup)
             .GroupBy(static node => node.Group, node => NodeOf(node, groups), StringComparer.Ordinal)
-            .Select(group => new TopologyShard(groups.Map[group.Key].Owned, MasterFirst(group))),
+            .Select(group => new TopologyShard(groups.Map[group.Key].Owned.Unpinned, MasterFirst(group))),
     ];
 
     /// <summary>The best node for a slot other than this one; null if none serves.</summary>

@@ -115,13 +115,14 @@ public sealed unsafe partial class Keyspace
     /// Only keys whose deletion frees memory at once: a tombstone may be as large as a small value.
     /// </param>
     /// <param name="key">The key; the span is good until the next change.</param>
-    /// <param name="skipped">The ranges to leave out.</param>
+    /// <param name="only">The keys to choose from; null for all.</param>
     /// <returns>False when none was found.</returns>
     public bool SampleLeastRecentlyUsed(
-        long nowMs, bool mustFree, out ReadOnlySpan<byte> key, RangeSet skipped = default)
+        long nowMs, bool mustFree, out ReadOnlySpan<byte> key, KeyRegion? only = null)
     {
         key = default;
-        var live = KeysIn(RangeSet.All.Without(skipped));
+        var region = only ?? Pins.Everything;
+        var live = KeysIn(region);
         if (live == 0)
             return false;
         Record* oldest = null;
@@ -129,9 +130,9 @@ public sealed unsafe partial class Keyspace
         var longest = -1;
         for (var draws = 0; draws < MaxDraws && samples < LruSamples; draws++)
         {
-            var partition = PartitionOfLive((long)(NextRandom() % (ulong)live), skipped);
-            var record = partition.Sample(NextRandom(), MaxProbes, nowMs, mustFree);
-            if (record == null)
+            var range = RangeOfLive((long)(NextRandom() % (ulong)live), region);
+            var record = _partitions[range].Sample(NextRandom(), MaxProbes, nowMs, mustFree);
+            if (record == null || !_partitions[range].IsIn(record, region.PinsIn(range)))
                 continue;
             samples++;
             var idle = Partition.IdleUnits(record, _accessTime);
@@ -147,13 +148,13 @@ public sealed unsafe partial class Keyspace
     }
 
     /// <summary>The partition that has the key of this number, so that each key has the same chance.</summary>
-    private Partition PartitionOfLive(long number, RangeSet skipped)
+    private int RangeOfLive(long number, KeyRegion region)
     {
         for (var range = 0; range < Partitions; range++)
         {
-            number -= skipped.Contains(range) ? 0 : _partitions[range].Keys;
+            number -= _partitions[range].KeysOf(region.PinsIn(range));
             if (number < 0)
-                return _partitions[range];
+                return range;
         }
         throw new CorruptStateException("The partitions hold fewer keys than the keyspace.");
     }

@@ -50,31 +50,45 @@ public sealed unsafe partial class Keyspace
     /// </summary>
     private const long MinBucketsOfKeys = 4_096;
 
+    /// <summary>The pins by which regions are read. Setting other prefixes takes a walk over all keys.</summary>
+    public PinTable Pins
+    {
+        get;
+        set
+        {
+            var isSame = field.HasSameKeys(value);
+            field = value;
+            for (var range = 0; range < Partitions && !isSame; range++)
+                _partitions[range].UsePins(value);
+        }
+    } = PinTable.None;
+
+    /// <summary>The smallest region that has all keys that clients see.</summary>
+    public KeyRegion RegionWithKeys =>
+        KeyRegion.Of(Pins.LastNumber, pin => RangesWhere(partition => partition.KeysOf(1UL << pin) > 0));
+
     /// <summary>What clients see of a database.</summary>
     /// <param name="database">From 0 to 15.</param>
-    /// <param name="skipped">The ranges to leave out.</param>
-    public DatabaseCounts CountsOf(int database, RangeSet skipped = default)
+    /// <param name="only">The keys to count; null for all.</param>
+    public DatabaseCounts CountsOf(int database, KeyRegion? only = null)
     {
         var sum = default(DatabaseCounts);
         for (var range = 0; range < Partitions; range++)
         {
-            var part = skipped.Contains(range) ? default : _partitions[range].Databases[database];
+            var part = _partitions[range].CountsOf(database, PinsIn(only, range));
             (sum.Keys, sum.Expiring) = (sum.Keys + part.Keys, sum.Expiring + part.Expiring);
         }
         return sum;
     }
 
-    /// <summary>The keys that clients see in some ranges, in all databases.</summary>
-    public long KeysIn(RangeSet ranges)
+    /// <summary>The keys that clients see in a region, in all databases.</summary>
+    public long KeysIn(KeyRegion region)
     {
         var keys = 0L;
         for (var range = 0; range < Partitions; range++)
-            keys += ranges.Contains(range) ? _partitions[range].Keys : 0;
+            keys += _partitions[range].KeysOf(region.PinsIn(range));
         return keys;
     }
-
-    /// <summary>The ranges that have keys.</summary>
-    public RangeSet RangesWithKeys => RangesWhere(static partition => partition.Keys > 0);
 
     /// <summary>The ranges with expired values that were renewed elsewhere, and are yet to be fetched again.</summary>
     public RangeSet RangesWithMissing => RangesWhere(static partition => partition.Missing > 0);
@@ -214,7 +228,7 @@ public sealed unsafe partial class Keyspace
     /// time <see cref="Everything"/> it includes expired keys that have not been collected.
     /// </summary>
     public ulong ScanKeys<TVisitor>(
-        ulong cursor, int budget, int database, long nowMs, ref TVisitor visitor, RangeSet skipped = default,
+        ulong cursor, int budget, int database, long nowMs, ref TVisitor visitor, KeyRegion? only = null,
         RangeSet stops = default)
         where TVisitor : IKeyVisitor, allows ref struct
     {
@@ -225,10 +239,10 @@ public sealed unsafe partial class Keyspace
         {
             var shown = 0;
             var mayHaveLapsed = nowMs == Everything && _partitions[partition].Tombstones > 0;
-            var isEmpty = _partitions[partition].Databases[database].Keys == 0 && !mayHaveLapsed;
-            within = isEmpty || skipped.Contains(partition)
+            var pins = PinsIn(only, partition);
+            within = pins == 0 || (_partitions[partition].CountsOf(database, pins).Keys == 0 && !mayHaveLapsed)
                 ? 0
-                : _partitions[partition].VisitKeys(within, database, nowMs, ref visitor, out shown);
+                : _partitions[partition].VisitKeys(within, database, pins, nowMs, ref visitor, out shown);
             budget -= shown;
             if (within == 0 && ++partition == Partitions)
                 return 0;
@@ -239,15 +253,17 @@ public sealed unsafe partial class Keyspace
     }
 
     /// <summary>Visits all keys of a database that clients see, several times as fast as a scan.</summary>
-    public void VisitKeys<TVisitor>(int database, long nowMs, ref TVisitor visitor, RangeSet skipped)
+    public void VisitKeys<TVisitor>(int database, long nowMs, ref TVisitor visitor, KeyRegion only)
         where TVisitor : IKeyVisitor, allows ref struct
     {
         for (var range = 0; range < Partitions; range++)
         {
-            if (_partitions[range].Databases[database].Keys > 0 && !skipped.Contains(range))
-                _partitions[range].VisitAllKeys(database, nowMs, ref visitor);
+            if (_partitions[range].CountsOf(database, only.PinsIn(range)).Keys > 0)
+                _partitions[range].VisitAllKeys(database, only.PinsIn(range), nowMs, ref visitor);
         }
     }
+
+    private static ulong PinsIn(KeyRegion? region, int range) => region?.PinsIn(range) ?? ulong.MaxValue;
 
     private RangeSet RangesWhere(Func<Partition, bool> holds)
     {

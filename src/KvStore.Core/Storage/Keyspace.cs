@@ -311,7 +311,10 @@ public sealed unsafe partial class Keyspace : IDisposable
     private void CreatePartitions()
     {
         for (var i = 0; i < Partitions; i++)
+        {
             _partitions[i] = new Partition(_arena, _incarnationIds, _seed, first: i << SlotsPerPartitionShift);
+            _partitions[i].UsePins(Pins);
+        }
     }
 
     // Starts again with empty partitions, so that the flush copies nothing.

@@ -38,18 +38,19 @@ internal sealed unsafe partial class Partition
     /// <summary>
     /// As <see cref="Visit"/>, for the keys of a database that clients see, with the keys' own cursor.
     /// </summary>
-    public ulong VisitKeys<TVisitor>(ulong cursor, int database, long nowMs, ref TVisitor visitor, out int shown)
+    public ulong VisitKeys<TVisitor>(
+        ulong cursor, int database, ulong pins, long nowMs, ref TVisitor visitor, out int shown)
         where TVisitor : IKeyVisitor, allows ref struct
     {
         shown = 0;
         _keys.FetchAhead(cursor);
         for (var link = _keys[cursor]; link != 0; link = RecordAt(link)->Next)
-            shown += VisitKey(RecordAt(link), database, nowMs, ref visitor) ? 1 : 0;
+            shown += VisitKey(RecordAt(link), database, pins, nowMs, ref visitor) ? 1 : 0;
         return BucketCursor.Next(cursor, _keys.MaskAt(cursor));
     }
 
     /// <summary>As <see cref="VisitKeys"/>, for all buckets at once.</summary>
-    public void VisitAllKeys<TVisitor>(int database, long nowMs, ref TVisitor visitor)
+    public void VisitAllKeys<TVisitor>(int database, ulong pins, long nowMs, ref TVisitor visitor)
         where TVisitor : IKeyVisitor, allows ref struct
     {
         var records = new List<nint>();
@@ -59,7 +60,7 @@ internal sealed unsafe partial class Partition
                 records.Add(record);
         });
         foreach (Record* record in records)
-            VisitKey(record, database, nowMs, ref visitor);
+            VisitKey(record, database, pins, nowMs, ref visitor);
     }
 
     /// <summary>
@@ -212,10 +213,10 @@ internal sealed unsafe partial class Partition
         return Digests.PassBucket(MaskAt(Digests.ScrubCursor));
     }
 
-    private bool VisitKey<TVisitor>(Record* record, int database, long nowMs, ref TVisitor visitor)
+    private bool VisitKey<TVisitor>(Record* record, int database, ulong pins, long nowMs, ref TVisitor visitor)
         where TVisitor : IKeyVisitor, allows ref struct
     {
-        if (StorageKey.DatabaseOf(Record.Key(record)) != database)
+        if (StorageKey.DatabaseOf(Record.Key(record)) != database || !IsIn(record, pins))
             return false;
         var collection = MembersOf(record).TypeAt(nowMs);
         if (collection == KeyType.None && !IsLive(record, nowMs)

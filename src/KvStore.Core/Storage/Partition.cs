@@ -282,6 +282,7 @@ internal sealed unsafe partial class Partition : IRecordHasher
     {
         (Tombstones, TombstoneBytes, Expiring, Keys, Members, Rules, Missing) = (0, 0, 0, 0, 0, 0, 0);
         Array.Clear(_databases);
+        Array.Clear(_pinned);
     }
 
     private void Tally(Record* record, int by)
@@ -310,16 +311,23 @@ internal sealed unsafe partial class Partition : IRecordHasher
         }
     }
 
-    /// <summary>Counts a key that clients see: one with a value, or with members that have one.</summary>
+    /// <summary>Whether clients see a key: one with a value, or with members that have one.</summary>
+    private bool IsCounted(Record* record, int by, out bool isExpiring)
+    {
+        isExpiring = record->HasExpiry;
+        return record->IsCollection ? TallyHead(record, by, ref isExpiring) : record->Kind == EntryKind.Value;
+    }
+
     private void TallyKey(Record* record, int by)
     {
-        var isExpiring = record->HasExpiry;
-        if (record->IsCollection ? !TallyHead(record, by, ref isExpiring) : record->Kind != EntryKind.Value)
+        if (!IsCounted(record, by, out var isExpiring))
             return;
         ref var database = ref _databases[StorageKey.DatabaseOf(Record.Key(record))];
         Keys += by;
         database.Keys += by;
         if (isExpiring)
             database.Expiring += by;
+        if (!_pins.IsEmpty)
+            TallyPinned(record, by, isExpiring);
     }
 }

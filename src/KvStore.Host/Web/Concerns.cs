@@ -81,6 +81,8 @@ internal static class Concerns
                 $"{stranger} has the slot map of another cluster, and is ignored: check its seeds and folder");
         if (shards.Obstacle is { } obstacle)
             yield return new($"the rebalance is waiting: {obstacle}", "cancel");
+        if (shards.PinWarning is { } needsPins)
+            yield return new(needsPins, "rebalance");
         if (shards.Map.Plan.Error is { Length: > 0 } error)
             yield return new($"the last rebalance failed: {error}; resolve that, and run kv rebalance", "rebalance");
     }

@@ -29,10 +29,10 @@ internal sealed record Overview(
         var runs = new List<SlotRun>();
         for (var range = 0; range < RangeSet.Ranges; range++)
         {
-            var owner = shards.Groups.FirstOrDefault(g => g.Slots.Owned.Contains(range))?.Name;
-            var target = shards.Groups.FirstOrDefault(g => g.Slots.Target.Contains(range))?.Name;
+            var owner = shards.Groups.FirstOrDefault(g => g.Slots.Owned.Unpinned.Contains(range))?.Name;
+            var target = shards.Groups.FirstOrDefault(g => g.Slots.Target.Unpinned.Contains(range))?.Name;
             var first = range * RangeSet.SlotsPerRange;
-            var isMoving = shards.Map.Move is { DroppedBy: null } move && move.Ranges.Contains(range);
+            var isMoving = shards.Map.Move is { DroppedBy: null } move && move.Region.Unpinned.Contains(range);
             var run = new SlotRun(first, first + RangeSet.SlotsPerRange - 1, owner, target ?? owner, isMoving);
             if (runs is [.., var last] && last with { First = run.First, Last = run.Last } == run)
                 runs[^1] = last with { Last = run.Last };
@@ -58,7 +58,7 @@ internal sealed record RebalanceLine(int SlotsLeft, string? WaitingFor, MoveLine
         shards.Map.Move is not { } move ? null : new MoveLine(
             move.From,
             move.To,
-            move.Ranges.Count * RangeSet.SlotsPerRange,
+            move.Region.Ranges.Count * RangeSet.SlotsPerRange,
             move.Phase.ToString().ToLowerInvariant(),
             shards.MoveProgress.Keys,
             shards.MoveProgress.TotalKeys));

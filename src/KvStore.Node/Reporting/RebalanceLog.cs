@@ -31,7 +31,7 @@ internal sealed class RebalanceLog
             return;
         _checkAtMs = _replica.ElapsedMs + CheckIntervalMs;
         var status = ShardStatus.Of(_replica);
-        var obstacle = _replica.Ready ? status.Obstacle : null;
+        var obstacle = _replica.Ready ? status.Obstacle ?? status.PinWarning : null;
         var isLasting = obstacle == _obstacle.Seen;
         if (isLasting && obstacle is not null && obstacle != _obstacle.Logged)
             _log.Warning("rebalance is waiting: {0}", obstacle);
@@ -41,8 +41,8 @@ internal sealed class RebalanceLog
         _stranger = status.Stranger;
     }
 
-    private static string Shares(SlotMap map, Func<GroupSlots, RangeSet> ranges) =>
-        string.Join(", ", map.Groups.Select(g => $"{g.Name} {ranges(g).Count * RangeSet.SlotsPerRange}"));
+    private static string Shares(SlotMap map, Func<GroupSlots, KeyRegion> region) =>
+        string.Join(", ", map.Groups.Select(g => $"{g.Name} {region(g).Unpinned.Count * RangeSet.SlotsPerRange}"));
 
     private void OnMapChanged()
     {
@@ -74,7 +74,7 @@ internal sealed class RebalanceLog
 
     private void LogMove(SlotMove move) => _log.Info(
         "moving slots {0}: {1}",
-        $"{move.Ranges} from {move.From} to {move.To}",
+        $"{move.Region} from {move.From} to {move.To}",
         move.Phase switch
         {
             MovePhase.Copying => "copying",

@@ -60,7 +60,13 @@ internal static class GroupFormats
             to.Int64(database.Expiring);
         }
         to.Int64(heartbeat.StrayKeys);
-        to.UInt64(heartbeat.Strays.Bits);
+        to.Region(heartbeat.Strays);
+        to.Byte((byte)heartbeat.PinnedKeys.Count);
+        foreach (var keys in heartbeat.PinnedKeys)
+            to.Int64(keys);
+        to.Byte((byte)heartbeat.Crossings.Count);
+        foreach (var crossing in heartbeat.Crossings)
+            to.Crossing(crossing);
         to.UInt64(heartbeat.Generation);
         to.Int64(heartbeat.NowMs);
         to.Int64(heartbeat.WallMs);
@@ -90,7 +96,9 @@ internal static class GroupFormats
             Keys = from.Number(),
             Databases = ReadDatabases(ref from),
             StrayKeys = from.Number(),
-            Strays = new(from.UInt64()),
+            Strays = from.Region(),
+            PinnedKeys = ReadPinnedKeys(ref from),
+            Crossings = ReadCrossings(ref from),
             Generation = from.UInt64(),
             NowMs = from.Number(),
             WallMs = from.Number(),
@@ -100,6 +108,22 @@ internal static class GroupFormats
             Move = new(from.Number(), (MoveStage)from.Byte(), from.Number(), from.Number(), from.Clock(), from.Text()),
         };
         return Enum.IsDefined(heartbeat.Move.Stage) ? heartbeat : throw from.Malformed("an unknown stage of a move");
+    }
+
+    private static long[] ReadPinnedKeys(ref ByteReader from)
+    {
+        long[] counts = from.Byte() is > 0 and var pins ? new long[pins] : [];
+        foreach (ref var keys in counts.AsSpan())
+            keys = from.Number();
+        return counts;
+    }
+
+    private static Crossing[] ReadCrossings(ref ByteReader from)
+    {
+        Crossing[] crossings = from.Byte() is > 0 and var count ? new Crossing[count] : [];
+        foreach (ref var crossing in crossings.AsSpan())
+            crossing = from.Crossing();
+        return crossings;
     }
 
     private static DatabaseCounts[] ReadDatabases(ref ByteReader from)
@@ -152,6 +176,7 @@ internal static class GroupFormats
 
     private static void Write(ByteWriter to, PlanRequest request)
     {
+        to.Pins(request.Pins);
         to.Incarnation(request.Author);
         to.Int64(request.Number);
         to.Flag(request.Groups is not null);
@@ -163,9 +188,11 @@ internal static class GroupFormats
 
     private static PlanRequest ReadPlan(ref ByteReader from)
     {
+        var pins = from.Pins();
         var request = new PlanRequest(
-            from.Incarnation(), from.Number(), from.Flag() ? from.Groups() : null, from.Int32())
+            from.Incarnation(), from.Number(), from.Flag() ? from.Groups(pins) : null, from.Int32())
         {
+            Pins = pins,
             DiscardsStrays = from.Flag(),
         };
         return request.EntriesPerSecond >= 0 ? request : throw from.Malformed("a negative throttle");

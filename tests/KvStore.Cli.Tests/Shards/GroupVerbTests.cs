@@ -93,7 +93,7 @@ public sealed class GroupVerbTests : IDisposable
             if (++pages != 35)
                 return;
             GroupSlots[] targets = [new("g1", default, RangeSet.All), new("g2", default, RangeSet.None)];
-            _cluster.Net.Turn(first, replica => replica.Groups.RequestPlan(2, targets, 0));
+            _cluster.Net.Turn(first, replica => replica.Groups.RequestPlan(2, replica.Groups.Map.With(targets), 0));
             _cluster.Pass(5_000);
         };
         (await RunAsync($"backup {_folder}")).ShouldBe(ExitCode.Ok, _kv.Error);
@@ -223,7 +223,7 @@ public sealed class GroupVerbTests : IDisposable
         // The move waits for this node.
         _cluster.Kill("g2-2");
         GroupSlots[] targets = [new("g1", default, RangeSet.None), new("g2", default, RangeSet.All)];
-        _cluster.Net.Turn(_cluster["g1-1"].Replica, replica => replica.Groups.RequestPlan(1, targets, 0));
+        _cluster.Net.Turn(_cluster["g1-1"].Replica, r => r.Groups.RequestPlan(1, r.Groups.Map.With(targets), 0));
         _cluster.Pass(600);
 
         (await ReplaceAsync("g1-1")).ShouldBe(ExitCode.ErrorReply);

@@ -106,7 +106,7 @@ public sealed class RebalanceTests : IDisposable
         var first = _cluster["g1-1"].Replica;
         _kv.OnPause = () =>
         {
-            _cluster.Net.Turn(first, static replica => replica.Groups.RequestPlan(2, groups: null, 0));
+            _cluster.Net.Turn(first, static replica => replica.Groups.RequestPlan(2, planned: null, 0));
             _cluster.Pass(100);
         };
         (await RunAsync("rebalance --yes --throttle 1")).ShouldBe(ExitCode.ErrorReply);
@@ -120,7 +120,7 @@ public sealed class RebalanceTests : IDisposable
         (await RunAsync("rebalance --cancel")).ShouldBe(ExitCode.Ok, _kv.Error);
         (await RunAsync("rebalance --yes --json")).ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Output.ShouldStartWith("{\"node\":\"g2-1\"");
-        _cluster["g2-1"].Replica.Groups.Owned.Count.ShouldBe(32);
+        _cluster["g2-1"].Replica.Groups.Owned.Unpinned.Count.ShouldBe(32);
     }
 
     [Fact]

@@ -119,7 +119,7 @@ public sealed class MovingSlotTests : RoutingSpec
         var map = Groups.Cluster.Map;
         GroupSlots[] swapped =
             [map["g1"] with { Target = map["g2"].Owned }, map["g2"] with { Target = map["g1"].Owned }];
-        Groups.Net.Turn(Groups["g1-1"].Replica, r => r.Groups.RequestPlan(map.Plan.Number + 1, swapped, 0));
+        Groups.Net.Turn(Groups["g1-1"].Replica, r => r.Groups.RequestPlan(map.Plan.Number + 1, map.With(swapped), 0));
         Groups.RunUntil(() => Groups.Cluster.Map["g2"].Owned == map["g1"].Owned && Groups.Cluster.IsAtRest);
 
         Client.Lines("MULTI", $"SET {Near} 1", "EXEC").ShouldBe("OK QUEUED (nil)");

@@ -82,5 +82,5 @@ internal sealed class ShardCluster : IDisposable
     public void Dispose() => Net.Dispose();
 
     private Replica Serving(string key) =>
-        Net.Replicas.First(r => r.Groups.Served.ContainsSlot(Slot.Of(Encoding.UTF8.GetBytes(key))));
+        Net.Replicas.First(r => r.Groups.Served.Unpinned.ContainsSlot(Slot.Of(Encoding.UTF8.GetBytes(key))));
 }

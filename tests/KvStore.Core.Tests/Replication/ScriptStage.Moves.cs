@@ -17,7 +17,7 @@ internal sealed partial class ScriptStage
         map.Move?.Phase.ToString().ToLowerInvariant() ?? (map.IsRebalancing ? "planned" : "idle");
 
     private static string Describe(SlotMap map) =>
-        $"map {map.Epoch}, {PhaseOf(map)}{(map.Move is { } move ? $" {move.Ranges} to {move.To}" : "")}";
+        $"map {map.Epoch}, {PhaseOf(map)}{(map.Move is { } move ? $" {move.Region} to {move.To}" : "")}";
 
     private static string Describe(SlotChunk chunk)
     {
@@ -35,7 +35,7 @@ internal sealed partial class ScriptStage
     {
         var map = replica.Groups.Map;
         var groups = RebalancePlanner.Balance(_cluster.Replicas.Select(r => map[r.Groups.Name]).Distinct());
-        _cluster.Turn(replica, r => r.Groups.RequestPlan(map.Plan.Number + 1, groups, entriesPerSecond: 0));
+        _cluster.Turn(replica, r => r.Groups.RequestPlan(map.Plan.Number + 1, map.With(groups), entriesPerSecond: 0));
     }
 
     /// <summary>

@@ -54,7 +54,7 @@ internal sealed class GroupCluster : IDisposable
     public IEnumerable<Replica> Of(string group) => Net.Replicas.Where(r => r.Groups.Name == group);
 
     public List<Replica> Serving(string key) =>
-        [.. Net.Replicas.Where(r => r.Ready && r.Groups.Served.ContainsSlot(Slot.Of(Bytes(key))))];
+        [.. Net.Replicas.Where(r => r.Ready && r.Groups.Served.Unpinned.ContainsSlot(Slot.Of(Bytes(key))))];
 
     public void Set(string key, string value, long expiresAtMs = 0) =>
         Net.Turn(Serving(key)[0], r => ReplicaCluster.Set(r, key, value, expiresAtMs));
@@ -64,14 +64,14 @@ internal sealed class GroupCluster : IDisposable
     {
         var groups = Net.Replicas.Select(static r => r.Groups.Name).Distinct()
             .Select(name => Map[name] with { IsDraining = drained.Contains(name) });
-        Request(RebalancePlanner.Balance(groups), entriesPerSecond);
+        Request(RebalancePlanner.Balance(Map.With(groups), []), entriesPerSecond);
     }
 
     public void PlanDiscardingStrays() => Net.Turn(
         Net.Replicas[^1],
-        r => r.Groups.RequestPlan(Map.Plan.Number + 1, RebalancePlanner.Balance(Map.Groups), 0, discardsStrays: true));
+        r => r.Groups.RequestPlan(Map.Plan.Number + 1, RebalancePlanner.Balance(Map, []), 0, discardsStrays: true));
 
-    public void Cancel() => Request(groups: null, 0);
+    public void Cancel() => Request(planned: null, 0);
 
     public void Rebalance(params string[] drained)
     {
@@ -105,9 +105,9 @@ internal sealed class GroupCluster : IDisposable
 
     public void Dispose() => Net.Dispose();
 
-    private void Request(IReadOnlyList<GroupSlots>? groups, int entriesPerSecond)
+    private void Request(SlotMap? planned, int entriesPerSecond)
     {
         var number = Map.Plan.Number + 1;
-        Net.Turn(Net.Replicas[^1], r => r.Groups.RequestPlan(number, groups, entriesPerSecond));
+        Net.Turn(Net.Replicas[^1], r => r.Groups.RequestPlan(number, planned, entriesPerSecond));
     }
 }

@@ -97,7 +97,7 @@ public sealed class MoveChaosTests
         var served = new Dictionary<string, RangeSet>();
         foreach (var groups in cluster.Net.Replicas.Where(static r => r.Ready).Select(static r => r.Groups))
         {
-            served[groups.Name] = served.GetValueOrDefault(groups.Name).With(groups.Served);
+            served[groups.Name] = served.GetValueOrDefault(groups.Name).With(groups.Served.Unpinned);
             var map = Describe(groups.Map);
             if (!maps.TryAdd(groups.Map.Epoch, map) && maps[groups.Map.Epoch] != map)
                 Assert.Fail($"epoch {groups.Map.Epoch} has two maps: {maps[groups.Map.Epoch]} and {map}");
@@ -108,5 +108,5 @@ public sealed class MoveChaosTests
     }
 
     private static string Describe(SlotMap map) =>
-        $"{map.Move?.Attempt} {map.Move?.Phase} {map.Plan.Number} {map["g1"].Owned.Bits} {map["g2"].Owned.Bits}";
+        $"{map.Move?.Attempt} {map.Move?.Phase} {map.Plan.Number} {map["g1"].Owned} / {map["g2"].Owned}";
 }

@@ -63,7 +63,7 @@ public sealed class MoveGuardTests
         cluster.Start("g2-new", "g2");
         cluster.RunUntil(() => cluster.IsAtRest);
         cluster.Map.Plan.Error.ShouldEndWith("has started again without its data");
-        cluster.Map["g2"].Owned.Count.ShouldBe(32);
+        cluster.Map["g2"].Owned.Unpinned.Count.ShouldBe(32);
     }
 
     [Fact]

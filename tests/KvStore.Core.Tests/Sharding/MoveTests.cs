@@ -35,7 +35,7 @@ public sealed class MoveTests
         keys.ForEach(key => cluster.Set(key, key + "v"));
         var before = keys.ToDictionary(static key => key, key => cluster["g1-1"].Data.NewestVersion(Bytes(key)));
         cluster.Rebalance();
-        cluster.Map.Groups.Select(static g => g.Owned.Count).ShouldBe([22, 21, 21]);
+        cluster.Map.Groups.Select(static g => g.Owned.Unpinned.Count).ShouldBe([22, 21, 21]);
         foreach (var key in keys)
         {
             var holders = cluster.Net.Replicas.Where(r => ReplicaCluster.Get(r, key) == key + "v").ToList();
@@ -117,7 +117,7 @@ public sealed class MoveTests
         cluster["g1-1"].Groups.Self.Missing.ShouldBe("g1-3");
         restart();
         cluster.RunUntil(() => cluster.IsAtRest);
-        cluster.Map["g2"].Owned.Count.ShouldBe(32);
+        cluster.Map["g2"].Owned.Unpinned.Count.ShouldBe(32);
     }
 
     [Theory]
@@ -214,7 +214,7 @@ public sealed class MoveTests
         cluster.StartGroup("g3");
         cluster.Rebalance();
         cluster.RunUntil(() => cluster.Map.Groups.Count == 2);
-        cluster.Map.Groups.Select(static g => (g.Name, g.Owned.Count)).ShouldBe([("g2", 32), ("g3", 32)]);
+        cluster.Map.Groups.Select(static g => (g.Name, g.Owned.Unpinned.Count)).ShouldBe([("g2", 32), ("g3", 32)]);
         cluster.Serving("k").Select(static r => ReplicaCluster.Get(r, "k")).ShouldBe(["v", "v", "v"]);
     }
 
@@ -239,7 +239,7 @@ public sealed class MoveTests
         cluster.StartGroup("g2", replicas: 2);
         cluster.Map.Plan.Number.ShouldBe(0);
         cluster.Start("g2-3", "g2");
-        cluster.RunUntil(() => cluster.Map["g2"].Owned.Count == 32);
+        cluster.RunUntil(() => cluster.Map["g2"].Owned.Unpinned.Count == 32);
     }
 
     [Fact]
@@ -262,6 +262,6 @@ public sealed class MoveTests
         added.Ready.ShouldBeFalse();
         cluster.Net.Loses = static (_, _, _) => false;
         cluster.RunUntil(() => added.Ready);
-        added.Groups.Served.Count.ShouldBe(32);
+        added.Groups.Served.Unpinned.Count.ShouldBe(32);
     }
 }

@@ -78,7 +78,7 @@ public sealed class OlderCopyTests
         Restore(cluster, cluster["g1-1"], [.. cluster.Net.Written(cluster["g1-1"])]);
         cluster.Net.Run(5_000);
         cluster.Rebalance();
-        cluster.Map["g2"].Owned.Count.ShouldBe(32);
+        cluster.Map["g2"].Owned.Unpinned.Count.ShouldBe(32);
     }
 
     [Theory]

@@ -15,9 +15,10 @@ public sealed class RebalancePlannerTests
             var added = new GroupSlots($"n{count}", RangeSet.None, RangeSet.None);
             var planned = RebalancePlanner.Balance(groups.Append(added));
             RebalancePlanner.Moves(planned).ShouldAllBe(move => move.To.Name == added.Name);
-            planned.Aggregate(RangeSet.None, static (all, g) => all.With(g.Target)).ShouldBe(RangeSet.All);
-            planned.Sum(static g => g.Target.Count).ShouldBe(RangeSet.Ranges);
-            (planned.Max(static g => g.Target.Count) - planned.Min(static g => g.Target.Count)).ShouldBeInRange(0, 1);
+            planned.Aggregate(RangeSet.None, static (all, g) => all.With(g.Target.Unpinned)).ShouldBe(RangeSet.All);
+            planned.Sum(static g => g.Target.Unpinned.Count).ShouldBe(RangeSet.Ranges);
+            (planned.Max(static g => g.Target.Unpinned.Count) - planned.Min(static g => g.Target.Unpinned.Count))
+                .ShouldBeInRange(0, 1);
             groups = [.. planned.Select(static g => g with { Owned = g.Target })];
         }
     }

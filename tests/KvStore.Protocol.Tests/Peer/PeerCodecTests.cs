@@ -136,8 +136,13 @@ public sealed class PeerCodecTests
         Lineage = 1,
         Epoch = 2,
         Acceptors = [new(3)],
-        Groups = [new("g1", new(ulong.MaxValue), new(ulong.MaxValue - 1)), new("g2", default, new(1))],
-        Move = new(2, "g1", "g2", new(1), new(4), new(5), MovePhase.Fenced),
+        Pins = new([new(1, 2, "q:\xff", "g2")]),
+        Groups =
+        [
+            new("g1", KeyRegion.Of(1, static _ => RangeSet.All), new RangeSet(ulong.MaxValue - 1)),
+            new("g2", default, KeyRegion.Of(1, RangeSet.All).With(RangeSet.Of(0))),
+        ],
+        Move = new(2, "g1", "g2", KeyRegion.Of(1, RangeSet.All), new(4), new(5), MovePhase.Fenced),
     };
 
     private static readonly PeerMessage[] OfGroups =
@@ -149,7 +154,8 @@ public sealed class PeerCodecTests
         new MapUpdate(new(1), Moving) { Users = UserRegistry.Empty.With("ann", "on", nowMs: 2) },
         new MapProposal(1, 2, new(3, new(4)), Moving),
         new MapAnswer(new(1), new(2, new(3, new(4)), new(3, new(4)), Moving)) { HasLostVotes = true },
-        new PlanRequest(new(1), 2, Moving.Groups, 3),
+        new PlanRequest(new(1), 2, Moving.Groups, 3) { Pins = Moving.Pins },
+        new NodeHeartbeat(new(1), 2, "m", "name", "g2") { PinnedKeys = [4], Crossings = [new(1, "q:", "eval", "q:a")] },
         new SyncRequest(Vector),
         new SlotChunk(1, 2, 3, IsLast: true, default),
         new SlotChunkAck(1, 2),

@@ -33,7 +33,7 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
             return;
         var (donor, receiver) = (View.Of(move.From), View.Of(move.To));
         var names = donor.Keys.All.Concat(receiver.Keys.All).Select(static key => key.Text)
-            .Where(name => move.Ranges.ContainsSlot(Covering.SlotOf(name)))
+            .Where(name => move.Region.Contains(Covering.PlaceOf(name, map)))
             .Distinct(StringComparer.Ordinal)
             .ToList();
         foreach (var name in names)
@@ -42,7 +42,7 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
             CheckDonor(donor, sender, key);
             CheckCopy(sender, importer, key, map);
         }
-        CheckReceiver(receiver, importer, move);
+        CheckReceiver(receiver, importer, move, map);
         if (names.Count > 0)
             Checked();
         if (View.Forks.Affects(move.From))
@@ -117,10 +117,10 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
         return (entry.Version, (ContentHash.OfValue(entry.Value), entry.ExpiresAtMs));
     }
 
-    private void CheckReceiver(RunView receiver, Replica importer, SlotMove move)
+    private void CheckReceiver(RunView receiver, Replica importer, SlotMove move, SlotMap map)
     {
         var last = View.Ledger.Of(move.Importer).LastOrDefault(
-            w => w.Key.Length > 0 && move.Ranges.ContainsSlot(Covering.SlotOf(w.Key)));
+            w => w.Key.Length > 0 && move.Region.Contains(Covering.PlaceOf(w.Key, map)));
         foreach (var (machine, replica) in Registered(receiver, importer))
         {
             var status = replica.Status;

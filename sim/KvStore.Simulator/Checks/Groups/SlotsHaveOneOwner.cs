@@ -50,7 +50,7 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
     {
         var machine = View.Origins[written.Origin].Machine;
         var isOfMove = map.Move is { } move
-            && move.Ranges.ContainsSlot(Covering.SlotOf(written.Key))
+            && move.Region.Contains(Covering.PlaceOf(written.Key, map))
             && (move.DroppedBy is null
                 ? move.Importer == written.Origin && IsCopy(written, View.Of(move.From))
                 : move.DroppedBy == machine.Group && written.Kind == RecordKind.Deleted);
@@ -60,6 +60,13 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
             _imports.Add((map.Lineage, import.Attempt));
         View.Coverage.Hit("check mutations of moves");
     }
+
+    // Every key has the place of the longest prefix that either map pins, or is pinned by neither.
+    private static bool ServeOneKey(Core.Replication.Facets.Groups one, Core.Replication.Facets.Groups other) =>
+        !one.Served.Unpinned.Within(other.Served.Unpinned).IsEmpty
+        || one.Map.Pins.All.Concat(other.Map.Pins.All).Any(
+            pin => !one.Served[one.Map.Pins.NumberOf(pin.Database, pin.PrefixBytes())]
+                .Within(other.Served[other.Map.Pins.NumberOf(pin.Database, pin.PrefixBytes())]).IsEmpty);
 
     private bool IsCopy(Written written, RunView donor) =>
         written.Kind == RecordKind.Deleted
@@ -75,7 +82,7 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
         foreach (var other in View.Running.Where(m => m.Group != machine.Group))
         {
             if (other.Process!.Replica is { Ready: true } rival
-                && !rival.Groups.Served.Within(replica.Groups.Served).IsEmpty)
+                && ServeOneKey(replica.Groups, rival.Groups))
             {
                 FailUnlessForked(
                     $"{machine} of {machine.Group} serves by {MapText.Of(replica.Groups.Map)}, "

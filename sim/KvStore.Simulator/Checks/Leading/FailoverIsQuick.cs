@@ -1,6 +1,5 @@
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Slots;
 using KvStore.Simulator.Clients;
 using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
@@ -27,7 +26,8 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
         Schedule =
         [
             .. view.Plan.Schedule.Where(
-                static f => f.Kind is not (FaultKind.Rebalance or FaultKind.Drain or FaultKind.CancelRebalance)),
+                static f => f.Kind is not (
+                    FaultKind.Rebalance or FaultKind.Drain or FaultKind.CancelRebalance or FaultKind.Pin)),
         ],
     });
 
@@ -72,9 +72,10 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
     {
         if (View.Plan.Groups == 1)
             return 0;
-        var served = View.Cluster.Machines[operation.Machine].Process!.LastReplica?.Groups.Served ?? RangeSet.None;
+        var groups = View.Cluster.Machines[operation.Machine].Process!.LastReplica?.Groups;
         return SentWith(operation)
-            .Count(o => !KeysOf(o).Any() || KeysOf(o).Any(key => !served.ContainsSlot(Covering.SlotOf(key))));
+            .Count(o => !KeysOf(o).Any()
+                || KeysOf(o).Any(key => groups?.Served.Contains(Covering.PlaceOf(key, groups.Map)) != true));
     }
 
     private IEnumerable<ClientOperation> SentWith(ClientOperation operation) =>

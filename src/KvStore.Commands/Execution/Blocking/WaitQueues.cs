@@ -2,6 +2,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
@@ -56,15 +57,15 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
         NeedingLeader += waiter.NeedsLeader ? 1 : 0;
     }
 
-    /// <summary>The waiters that have a key outside these ranges, in their order for each key.</summary>
-    public List<Waiter> Outside(RangeSet ranges) =>
+    /// <summary>The waiters that have a key outside a region, in their order for each key.</summary>
+    public List<Waiter> Outside(KeyRegion region, PinTable pins) =>
     [
-        .. _queues.Values.Where(queue => !ranges.ContainsSlot(Slot.Of(queue.Name)))
+        .. _queues.Values.Where(queue => !region.Contains(pins.PlaceOf(queue.Name)))
             .SelectMany(static queue => queue.Waiters).Distinct(),
     ];
 
-    /// <summary>The ranges on which all waiters were found to be, when they were last checked.</summary>
-    public RangeSet Served { get; set; } = RangeSet.All;
+    /// <summary>The map under which all waiters were found to be in the right group.</summary>
+    public SlotMap CheckedMap { get; set; } = SlotMap.Initial;
 
     public void Remove(Waiter waiter)
     {

@@ -35,10 +35,10 @@ internal sealed class WaiterRunner(
     public bool Serve()
     {
         blocked.FollowLeader();
-        if (queues.Served != _replica.Groups.Served)
+        if (!ReferenceEquals(queues.CheckedMap, _replica.Groups.Map))
         {
-            queues.Served = _replica.Groups.Served;
-            queues.Outside(queues.Served).ForEach(static waiter => waiter.Evict());
+            queues.CheckedMap = _replica.Groups.Map;
+            queues.Outside(_replica.Groups.Served, queues.CheckedMap.Pins).ForEach(static waiter => waiter.Evict());
         }
         if (!HasReady
             || views.Server.Loading

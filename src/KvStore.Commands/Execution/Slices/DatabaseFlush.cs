@@ -1,5 +1,5 @@
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Slices;
@@ -8,7 +8,7 @@ namespace KvStore.Commands.Execution.Slices;
 /// Deletes the keys of consecutive databases in the order of a scan. Keys written meanwhile are deleted too if the scan
 /// reaches them later. Sparing those would let a counter or collection that is in use keep its old contents.
 /// </summary>
-internal sealed class DatabaseFlush(ReplicaData data, TimeProvider time, int first, int last) : Removal
+internal sealed class DatabaseFlush(Replica replica, TimeProvider time, int first, int last) : Removal
 {
     // Between two looks at the clock. A key may have a large value to hash, or a thousand members to free.
     private const int KeysPerStep = 8;
@@ -22,7 +22,7 @@ internal sealed class DatabaseFlush(ReplicaData data, TimeProvider time, int fir
         var slice = new TurnSlice(time);
         do
         {
-            _cursor = data.DeleteKeys(_database, _cursor, KeysPerStep, Command.Ranges);
+            _cursor = replica.Data.DeleteKeys(_database, _cursor, KeysPerStep, Command.RegionIn(replica.Groups));
             if (_cursor == 0 && _database++ == last)
                 return true;
         }

@@ -1,6 +1,8 @@
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Slices;
@@ -50,7 +52,13 @@ internal abstract class Removal : ISuspension
 /// <param name="Arguments">Its own copy of the arguments.</param>
 /// <param name="Session">The connection for which it runs.</param>
 /// <param name="Key">The key that it locks; null for a flush, which locks none.</param>
-/// <param name="Ranges">The slot ranges that it writes to.</param>
+/// <param name="Region">The keys that it may write to.</param>
+/// <param name="Pins">The pins of that region.</param>
 /// <param name="Clock">The replica's clock when it began. Members that were written later stay.</param>
 internal sealed record RemovingCommand(
-    CommandShape Shape, ArgumentList Arguments, ClientSession Session, byte[]? Key, RangeSet Ranges, ulong Clock);
+    CommandShape Shape, ArgumentList Arguments, ClientSession Session, byte[]? Key, KeyRegion Region, PinTable Pins,
+    ulong Clock)
+{
+    /// <summary>Its region under the current pins.</summary>
+    public KeyRegion RegionIn(Groups groups) => groups.Map.Pins.Translate(Region, Pins);
+}

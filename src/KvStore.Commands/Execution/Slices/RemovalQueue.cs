@@ -1,6 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Core.Memory;
-using KvStore.Core.Slots;
+using KvStore.Core.Replication.Facets;
 
 namespace KvStore.Commands.Execution.Slices;
 
@@ -24,8 +24,9 @@ internal sealed class RemovalQueue
 
     public bool HasRoom => Count < MaxRemovals;
 
-    /// <summary>The slot ranges that they write to.</summary>
-    public RangeSet Ranges => _turns.Aggregate(RangeSet.None, static (all, next) => all.With(next.Command.Ranges));
+    /// <summary>Whether one of them writes to fenced keys.</summary>
+    public bool WritesFenced(Groups groups) =>
+        _turns.Any(next => !next.Command.RegionIn(groups).Within(groups.Map.Fenced).IsEmpty);
 
     public Removal? Find(ReadOnlySpan<byte> key) =>
         _byKey.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var removal) ? removal : null;

@@ -26,7 +26,7 @@ public sealed class RemovalRunner
         (_executor, _removals, _replica, _server) = (executor, removals, replica, server);
         (_slice, _unusedReply) = (AtomicWrites.Around(RemoveSlice), new(new ReplyBuffer(limits.MaxReplyBytes)));
         var groups = replica.Groups;
-        groups.HoldFenceWhile(() => HasWork && !_removals.Ranges.Within(groups.Map.Fenced).IsEmpty);
+        groups.HoldFenceWhile(() => HasWork && _removals.WritesFenced(groups));
     }
 
     /// <summary>True while a removal is in progress.</summary>
@@ -39,7 +39,7 @@ public sealed class RemovalRunner
             return;
         if ((_server.Loading ? Errors.Loading : _server.WriteRefusal) is { } refusal)
             _removals.Take().End(Interrupted + refusal);
-        else if (!_removals.Next.Command.Ranges.Without(_replica.Groups.Owned).IsEmpty)
+        else if (!_removals.Next.Command.RegionIn(_replica.Groups).Without(_replica.Groups.Owned).IsEmpty)
             _removals.Take().End(Interrupted + "its slot has moved to another group");
         else if (_replica.Data.MayWriteNow)
             Run(_removals.Take());
@@ -65,7 +65,7 @@ public sealed class RemovalRunner
 
     private void Run(Removal removal)
     {
-        var (shape, arguments, session, _, _, _) = removal.Command;
+        var (shape, arguments, session, _, _, _, _) = removal.Command;
         var context = _executor.ContextFor(session, _unusedReply) with { Spec = (CommandSpec)shape };
         context.Point(arguments.Take(0, arguments.Count));
         _current = removal;

@@ -1,5 +1,4 @@
 using KvStore.Core.Slots;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Slices;
@@ -21,22 +20,25 @@ internal static class RemovingCommands
     public static void Begin(this ref CommandContext context, MemberRemoval removal)
     {
         var key = context[context.Spec.Keys.First].ToArray();
-        Begin(ref context, removal, key, RangeSet.OfSlot(Slot.OfKey(key)));
+        var place = context.Replica.Groups.Map.Pins.PlaceOf(context.Session.Database, key);
+        Begin(ref context, removal, key, KeyRegion.Of(place.Pin, RangeSet.OfSlot(place.Slot)));
     }
 
     /// <summary>As above, to delete all keys of the databases from the first to the last.</summary>
-    public static void BeginFlush(this ref CommandContext context, int first, int last) => Begin(
-        ref context,
-        new DatabaseFlush(context.Replica.Data, context.Time, first, last),
-        key: null,
-        context.Replica.Groups.Owned);
+    public static void BeginFlush(this ref CommandContext context, int first, int last)
+    {
+        var groups = context.Replica.Groups;
+        var region = first == last ? groups.Owned.Within(groups.Map.Pins.RegionOf(first)) : groups.Owned;
+        Begin(ref context, new DatabaseFlush(context.Replica, context.Time, first, last), key: null, region);
+    }
 
-    private static void Begin(ref CommandContext context, Removal removal, byte[]? key, RangeSet ranges)
+    private static void Begin(ref CommandContext context, Removal removal, byte[]? key, KeyRegion region)
     {
         var arguments = new ArgumentList();
         arguments.Add(context.Arguments);
         var clock = context.Keyspace.NextStamp().Clock;
-        removal.Command = new(context.Spec, arguments, context.Session, key, ranges, clock);
+        var pins = context.Replica.Groups.Map.Pins;
+        removal.Command = new(context.Spec, arguments, context.Session, key, region, pins, clock);
         context.Removals.Add(removal);
         (context.Session.Waiting, context.IsSuspended) = (removal, true);
     }

@@ -128,7 +128,7 @@ public sealed class ClientTracking : IKeyspaceObserver
     {
         // The keys of a move are imported or dropped here, but no client has changed them.
         var groups = _views.Replica.Groups;
-        if (groups.IsRouting && !groups.Owned.ContainsSlot(Slot.Of(storageKey)))
+        if (!groups.Owns(storageKey))
             return;
         var key = StorageKey.Parse(storageKey).Key;
         Table.Invalidate(key, writer);

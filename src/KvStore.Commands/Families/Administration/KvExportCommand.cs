@@ -14,13 +14,15 @@ namespace KvStore.Commands.Families.Administration;
 /// <summary>
 /// KVDATA EXPORT: the live entries page by page, for <c>kv backup</c>.
 /// <code>
-/// EXPORT cursor [FORMAT n [RANGE r]] = array: next cursor ("0" at the end), records (without origin), count
+/// EXPORT cursor [FORMAT n [RANGE r [DIVISION d]]] = array: next cursor ("0" at the end), records (without origin),
+/// count
 /// </code>
 /// An entry that is there from the first page to the last is in one of them at least; one that is written meanwhile
 /// may be in two, the later page with the later value. A page may be empty before the end. FORMAT is that of the file
 /// that the caller writes. A page that needs a later format is refused, because it would be restored as strings.
 /// With several groups the caller must name a range, from 0 to 63, and ask a node of the group that serves it. That is
-/// checked for each page: after TRYAGAIN the caller starts the range again, at its current owner.
+/// checked for each page: after TRYAGAIN the caller starts the range again, at its current owner. Where pins
+/// divide a range, the caller asks each of its groups, with the division that KVSHARDS STATUS has for it.
 /// </summary>
 internal static class KvExportCommand
 {
@@ -37,11 +39,11 @@ internal static class KvExportCommand
 
     public static void Export(ref CommandContext context)
     {
-        if (!TryReadOptions(ref context, out var format, out var range)
+        if (!TryReadOptions(ref context, out var format, out var range, out var division)
             || !ScanCursor.TryRead(ref context, 2, out var cursor)
-            || !IsServed(ref context, range))
+            || !IsServed(ref context, range, division))
             return;
-        var page = new Page(range);
+        var page = new Page(range, context.Replica.Groups);
         try
         {
             var steps = 0;
@@ -73,7 +75,7 @@ internal static class KvExportCommand
         return next % RangeSet.Ranges == (uint)only ? next / RangeSet.Ranges : 0;
     }
 
-    private static bool IsServed(ref CommandContext context, int? range)
+    private static bool IsServed(ref CommandContext context, int? range, long division)
     {
         if (context.Replica.Status.ClockFault is { } fault)
         {
@@ -81,7 +83,7 @@ internal static class KvExportCommand
             return false;
         }
         var groups = context.Replica.Groups;
-        if (range is { } only ? groups.Served.Contains(only) : !groups.IsRouting)
+        if (range is { } only ? ServesItsPart(groups, only, division) : !groups.IsRouting)
             return true;
         context.Reply.Error(range is null
             ? "ERR the keys are spread over groups, and this node does not have all; use 'kv backup' of this release"
@@ -89,19 +91,25 @@ internal static class KvExportCommand
         return false;
     }
 
-    private static bool TryReadOptions(ref CommandContext context, out long format, out int? range)
+    private static bool ServesItsPart(Groups groups, int range, long division) =>
+        groups.Served.PinsIn(range) is not 0 and var pins && pins == groups.Owned.PinsIn(range)
+        && groups.Map.DivisionOf(range) == division;
+
+    private static bool TryReadOptions(ref CommandContext context, out long format, out int? range, out long division)
     {
-        (format, range) = (BackupFormat.HashesOnlyVersion, null);
+        (format, range, division) = (BackupFormat.HashesOnlyVersion, null, 0);
         if (context.Count == 3)
             return true;
-        var hasRange = context.Count == 7 && context.Is(5, "RANGE"u8);
+        var hasDivision = context.Count == 9 && context.Is(7, "DIVISION"u8);
+        var hasRange = (context.Count == 7 || hasDivision) && context.Is(5, "RANGE"u8);
         if ((context.Count != 5 && !hasRange) || !context.Is(3, "FORMAT"u8))
         {
             context.Reply.Error(Errors.WrongArity(context.Spec));
             return false;
         }
         var number = 0L;
-        if (!context.TryInteger(4, out format) || (hasRange && !context.TryInteger(6, out number)))
+        if (!context.TryInteger(4, out format) || (hasRange && !context.TryInteger(6, out number))
+            || (hasDivision && !context.TryInteger(8, out division)))
             return false;
         if (number is < 0 or >= RangeSet.Ranges)
         {
@@ -112,7 +120,7 @@ internal static class KvExportCommand
         return true;
     }
 
-    private sealed class Page(int? range) : IEntryVisitor, IDisposable
+    private sealed class Page(int? range, Groups groups) : IEntryVisitor, IDisposable
     {
         private byte[] _records = ArrayPool<byte>.Shared.Rent(2 * PageBytes);
 
@@ -127,7 +135,7 @@ internal static class KvExportCommand
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
             // The last step of a range may run on into the next.
-            if (range is { } only && Slot.Of(key) / RangeSet.SlotsPerRange != only)
+            if (range is { } only && (Slot.Of(key) / RangeSet.SlotsPerRange != only || !groups.Owns(key)))
                 return;
             var needed = Length + EntryRecord.MaxSize(key.Length, entry.Value.Length);
             if (needed > _records.Length)

@@ -45,7 +45,7 @@ internal static class KvVersionCommand
             reply.Field("digest", $"{hash:x16}");
         else
             WriteNull(reply, "digest");
-        reply.Field("group", context.Replica.Groups.Map.OwnerOf(Slot.Of(name)).Name);
+        reply.Field("group", context.Replica.Groups.Map.OwnerOf(context.Replica.Groups.Map.Pins.PlaceOf(name)).Name);
     }
 
     private static void WriteVersion(ref readonly CommandContext context, VersionStamp? stamp)

@@ -121,7 +121,7 @@ internal static class TopologyCommands
         info.Field("cluster_slots_ok", online);
         info.Field("cluster_slots_pfail", 0);
         info.Field("cluster_slots_fail", Slot.Count - online);
-        info.Field("cluster_size", groups.Map.Groups.Count(static group => !group.Owned.IsEmpty));
+        info.Field("cluster_size", groups.Map.Groups.Count(static group => !group.Owned.Unpinned.IsEmpty));
         info.Field("cluster_current_epoch", groups.Map.Epoch);
         info.Field("cluster_my_epoch", groups.Map.Epoch);
     }
@@ -153,7 +153,7 @@ internal static class TopologyCommands
     private static int VisitSlot(ref readonly CommandContext context, SlotKeys keys)
     {
         var (range, stops) = (keys.Range, RangeSet.All.Without(RangeSet.Of(keys.Range)));
-        if (!context.Replica.Groups.Served.Contains(range))
+        if (!context.Replica.Groups.Served.Ranges.Contains(range))
             return 0;
         var cursor = (ulong)range;
         do

@@ -31,15 +31,27 @@ internal static class WalkCommands
             return;
         if (!ScanOptions.TryRead(ref context, 2, hasType: true, out var options))
             return;
-        var mark = context.Reply.BeginDeferred();
         var (groups, self) = (context.Replica.Groups, context.Replica.Incarnation);
-        cursor = CursorTag.Remove(cursor, self, start: (ulong)CursorTag.RangeOf(cursor));
-        var covered = context.IsClusterClient ? groups.Owned : RangeSet.All;
-        var stops = covered.Without(groups.Served);
+        var (order, range) = (new ScanOrder(groups, context.Session.Database), CursorTag.RangeOf(cursor));
+        var isShared = !context.IsClusterClient && order.IsShared(range);
+        var heir = isShared ? order.NextGroup(range) : null;
+        var heirNode = heir is null ? null : groups.Nodes.FirstOrDefault(node => node.Group == heir);
+        if (heir is not null && heirNode is null)
+        {
+            context.Reply.Error($"CLUSTERDOWN group {heir} has no node that serves");
+            return;
+        }
+        var mark = context.Reply.BeginDeferred();
+        cursor = CursorTag.Remove(order.Decode(cursor), self, start: (ulong)range);
+        var covered = context.IsClusterClient ? groups.Owned : order.Region;
+        var stops = isShared ? RangeSet.All.Without(RangeSet.Of(range)) : covered.Without(groups.Served).Ranges;
         var walked = Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops);
         if (walked is not var (next, count))
             return;
-        context.Reply.EndDeferredScan(mark, next >= RangeSet.Ranges ? CursorTag.Add(next, self) : next, count);
+        next = next >= RangeSet.Ranges ? CursorTag.Add(next, self)
+            : heirNode is not null ? CursorTag.Add((ulong)range, heirNode.Replica)
+            : next;
+        context.Reply.EndDeferredScan(mark, order.Encode(next), count);
     }
 
     /// <summary>Takes the first key after a random cursor. That is a long walk if nearly all have expired.</summary>

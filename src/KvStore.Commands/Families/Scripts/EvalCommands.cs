@@ -77,8 +77,8 @@ internal static class EvalCommands
             context.Session,
             isReadOnly || script.Flags.HasFlag(ScriptFlags.NoWrites),
             script.Flags.HasFlag(ScriptFlags.AllowOom));
-        if (context.Replica.Groups.IsRouting)
-            scope.Slots = Placement.OfScript(context.Arguments);
+        scope.Arguments = context.Arguments;
+        scope.Slots = context.Placement.Scopes.OfScript(context.Arguments, context.Session.Database);
         var call = new ScriptCall(context.Arguments, FirstKey, keys, caller);
         // A script in EXEC belongs to that transaction.
         var running = context.Running;

@@ -42,7 +42,7 @@ internal static class KvShardsCommands
         if (id is not null && id != plan.Id)
             context.Reply.Answer("the cluster has changed since that plan was made; ask for a new plan");
         else if (plan.ChangesMap)
-            Request(ref context, new(context.Replica, plan.Groups, throttle) { DiscardsStrays = discardsStrays });
+            Request(ref context, new(context.Replica, plan.Map, throttle) { DiscardsStrays = discardsStrays });
         else
             context.Reply.Ok();
     }
@@ -52,14 +52,14 @@ internal static class KvShardsCommands
     {
         var map = context.Replica.Groups.Map;
         if (!TryResume(ref context) && TryReadThrottle(ref context, 2, out var rate) && IsRunning(ref context))
-            Request(ref context, new(context.Replica, map.Groups, rate) { DiscardsStrays = map.Plan.DiscardsStrays });
+            Request(ref context, new(context.Replica, map, rate) { DiscardsStrays = map.Plan.DiscardsStrays });
     }
 
     public static void Cancel(ref CommandContext context)
     {
         var hasFailed = context.Replica.Groups.Map.Plan.Error.Length > 0;
         if (!TryResume(ref context) && (hasFailed || IsRunning(ref context)))
-            Request(ref context, new(context.Replica, groups: null, entriesPerSecond: 0));
+            Request(ref context, new(context.Replica, planned: null, entriesPerSecond: 0));
     }
 
     private static bool IsRunning(ref CommandContext context)
@@ -105,7 +105,7 @@ internal static class KvShardsCommands
     }
 
     // A request that cannot be decided now is not sent, because the rebalancer would keep it and start it much later.
-    private static void Request(ref CommandContext context, PlanWait wait)
+    public static void Request(ref CommandContext context, PlanWait wait)
     {
         if (ShardStatus.Of(context.Replica).MapObstacle is { } obstacle)
             context.Reply.Answer($"nothing was changed: {obstacle}");
@@ -113,7 +113,7 @@ internal static class KvShardsCommands
             Continue(ref context, wait);
     }
 
-    private static bool TryResume(ref CommandContext context)
+    public static bool TryResume(ref CommandContext context)
     {
         if (context.Session.Waiting is not PlanWait wait)
             return false;

@@ -6,9 +6,9 @@ namespace KvStore.Commands.Families.Shards;
 
 /// <summary>A command that repeats its request to the rebalancer until the slot map shows a decision.</summary>
 /// <param name="replica">This node's replica.</param>
-/// <param name="groups">The targets; null to cancel.</param>
+/// <param name="planned">A map with the targets and pins; null to cancel.</param>
 /// <param name="entriesPerSecond">The throttle; 0 for none.</param>
-internal sealed class PlanWait(Replica replica, IReadOnlyList<GroupSlots>? groups, int entriesPerSecond) : ISuspension
+internal sealed class PlanWait(Replica replica, SlotMap? planned, int entriesPerSecond) : ISuspension
 {
     private const long RepeatMs = 250;
 
@@ -36,11 +36,16 @@ internal sealed class PlanWait(Replica replica, IReadOnlyList<GroupSlots>? group
         && map.Plan.Author == replica.Incarnation
         && map.Plan.EntriesPerSecond == entriesPerSecond
         && (map.Plan.Error.Length > 0
-            || (groups?.All(g => map[g.Name].Target == g.Target) ?? map.Groups.All(static g => g.Target == g.Owned)));
+            || (planned is null ? map.Groups.All(static g => g.Target == g.Owned) : HasTargets(map, planned)));
 
     public void Send()
     {
         _repeatAtMs = replica.ElapsedMs + RepeatMs;
-        replica.Groups.RequestPlan(_number, groups, entriesPerSecond, DiscardsStrays);
+        replica.Groups.RequestPlan(_number, planned, entriesPerSecond, DiscardsStrays);
     }
+
+    // A pin that is removed may have dissolved already.
+    private static bool HasTargets(SlotMap map, SlotMap planned) =>
+        planned.Groups.All(g => map[g.Name].Target == map.Pins.Translate(g.Target, planned.Pins))
+        && planned.Pins.All.All(pin => (map.Pins.Find(pin.Database, pin.Prefix)?.Group ?? "") == pin.Group);
 }

@@ -53,6 +53,28 @@ internal static class ShardTable
             Summary = "Stop the rebalance, or dismiss its error; slots that have moved stay with their new group",
             Since = Since,
         },
+        .. OnPins(),
         ContainerCommands.HelpOf(Group, "kvshards", Since, Asks | Always),
+    ];
+
+    private static CommandSpec[] OnPins() =>
+    [
+        new(Group, "kvshards|pin", -4, Changes, NoKey, PinCommands.Pin)
+        {
+            Syntax = "database prefix [group]",
+            Summary = "Keep the keys with a prefix in one group, or move them to another; an empty prefix is all keys",
+            Since = Since,
+        },
+        new(Group, "kvshards|unpin", 4, Changes, NoKey, PinCommands.Unpin)
+        {
+            Syntax = "database prefix",
+            Summary = "Remove a pin, and move its keys to the groups of their slots",
+            Since = Since,
+        },
+        new(Group, "kvshards|crossings", 2, Asks | Admin, NoKey, PinCommands.Crossings)
+        {
+            Summary = "Return the pins that recent commands would need once the keys are on several groups",
+            Since = Since,
+        },
     ];
 }

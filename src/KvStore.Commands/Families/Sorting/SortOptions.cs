@@ -41,7 +41,8 @@ internal sealed class SortOptions
                 return null;
             var isGet = context.Is(i, "GET"u8);
             if ((isGet || context.Is(i, "BY"u8)) && context.Replica.Groups.IsRouting
-                && !SortPattern.StaysInSlotOf(context[1], context[i + 1]))
+                && !SortPattern.StaysInSlotOf(
+                    context[1], context[i + 1], context.Replica.Groups, context.Session.Database))
             {
                 context.Reply.Error("CROSSSLOT a pattern of SORT needs the hash tag of the sorted key before its '*'");
                 return null;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Facets;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -33,13 +34,17 @@ internal readonly struct SortPattern
 
     public bool NamesKeys => _star >= 0;
 
-    /// <summary>Whether every key that a pattern can name is in the slot of another key.</summary>
-    public static bool StaysInSlotOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> pattern)
+    /// <summary>Whether every key that a pattern can name is in the slot of another key, or pinned with it.</summary>
+    public static bool StaysInSlotOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> pattern, Groups groups, int database)
     {
         var star = pattern.IndexOf((byte)'*');
         if (star < 0)
             return true;
         var prefix = pattern[..star];
+        var named = groups.Map.Pins.RegionOf(database, prefix);
+        var isPinned = groups.Map.Pins.NumberOf(database, key) != 0;
+        if (isPinned || named.LastPin > 0)
+            return isPinned && named.Unpinned.IsEmpty && named.Without(groups.Served).IsEmpty;
         var open = prefix.IndexOf((byte)'{');
         return open >= 0 && prefix[open..].IndexOf((byte)'}') > 1 && Slot.OfKey(prefix) == Slot.OfKey(key);
     }

@@ -65,7 +65,7 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
 
         if (session.User == User.Anonymous)
             throw from.Malformed("a request without a user");
-        session.ExpectedRanges = new(flags.HasFlag(RequestFlags.Ranges) ? from.UInt64() : 0);
+        session.ExpectedRegion = flags.HasFlag(RequestFlags.Region) ? from.Region() : default;
         session.Remote!.Doubt =
             flags.HasFlag(RequestFlags.Doubt) ? new(from.ShortText(), from.Incarnation(), from.Number()) : null;
         if (flags.HasFlag(RequestFlags.Writes))

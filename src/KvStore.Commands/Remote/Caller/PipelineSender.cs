@@ -35,7 +35,7 @@ internal sealed class PipelineSender(
 
     /// <summary>Whether a command can share a request with others.</summary>
     public bool IsSimple(CommandSpec spec) =>
-        placement.ReachOf(spec) is Reach.Keys or Reach.EachKey or Reach.Script or Reach.Import
+        placement.ReachOf(spec) is Reach.Keys or Reach.Transfer or Reach.EachKey or Reach.Script or Reach.Import
         && !spec.Has(CommandFlags.Blocking | CommandFlags.Watches);
 
     /// <summary>Sends the current command, which is simple, and later ones. False if its target has no node.</summary>
@@ -119,9 +119,7 @@ internal sealed class PipelineSender(
         if (!_groups.IsRouting)
             return _groups.Name;
         var scope = placement.Of(spec, arguments, session);
-        return scope.IsEmpty || !scope.Ranges.Within(_groups.Map.Fenced).IsEmpty || placement.IsCrossSlot(spec, scope)
-            ? null
-            : _groups.Map.OwnerOf(scope.Ranges)?.Name;
+        return scope.IsFenced || placement.IsCrossSlot(spec, scope) ? null : scope.Owner;
     }
 
     private bool FollowsOtherWrites(Share own, CommandSpec spec)

@@ -33,12 +33,15 @@ internal static class Redirection
             return null;
         var scope = placement.ReachOf(spec) switch
         {
-            Reach.Keys or Reach.MemberCursor or Reach.EachKey => placement.Of(spec, context.Arguments, context.Session),
-            Reach.Script when Placement.OfScript(context.Arguments) is { IsEmpty: false } declared => declared,
+            Reach.Keys or Reach.Transfer or Reach.MemberCursor or Reach.EachKey =>
+                placement.Of(spec, context.Arguments, context.Session),
+            Reach.Script when placement.Scopes.OfScript(context.Arguments, context.Session.Database)
+                is { IsEmpty: false } declared => declared,
             Reach.Script => placement.Of(spec, context.Arguments, context.Session),
             _ => default,
         };
-        return scope.IsEmpty || context.Replica.Groups.Map.OwnerOf(scope.Ranges) is null ? null
+        // A slot says nothing about the group of a pinned key.
+        return scope.Owner is null || scope.HasPins ? null
             : scope.Slot == SlotScope.Several ? scope.Ranges.SlotRuns().First().First
             : scope.Slot;
     }

@@ -6,6 +6,7 @@ using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Leading;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller;
@@ -140,7 +141,8 @@ internal sealed class ReplyRelay(
         if (spec.Has(CommandFlags.Watches) && !RespValues.IsError(reply))
         {
             var watch = session.Watch ??= new Watch();
-            watch.RemoteSlots = watch.RemoteSlots.With(context.Placement.Of(spec, context.Arguments, session));
+            for (var i = 1; i < context.Count; i++)
+                watch.RemoteKeys.Add(new StorageKey(session.Database, context[i]).ToArray());
             watch.RemoteNumber = client.Requests;
         }
         else if (spec.Has(CommandFlags.Watches) && reply.Span.StartsWith("-NOQUORUM"u8))

@@ -24,10 +24,10 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     /// <summary>Begins a request for which <see cref="ClientRoutes.Ask"/> was called.</summary>
     /// <param name="handle">The session.</param>
     /// <param name="context">The connection's current command.</param>
-    /// <param name="ranges">For a command on all keys: the ranges that the callee's group must serve.</param>
+    /// <param name="region">For a command on all keys: the ranges that the callee's group must serve.</param>
     /// <param name="writes">For WAIT: the connection's writes in that group.</param>
     public void Begin(
-        SessionHandle handle, ref readonly CommandContext context, RangeSet ranges = default,
+        SessionHandle handle, ref readonly CommandContext context, KeyRegion region = default,
         VersionVector? writes = null)
     {
         var session = context.Session;
@@ -37,7 +37,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
 
         var doubt = (session.Waiting as BlockedClient)?.Doubt;
         var flags = FlagsOf(handle, in context)
-            | (ranges.IsEmpty ? RequestFlags.None : RequestFlags.Ranges)
+            | (region.IsEmpty ? RequestFlags.None : RequestFlags.Region)
             | (doubt is null ? RequestFlags.None : RequestFlags.Doubt)
             | (writes is null ? RequestFlags.None : RequestFlags.Writes);
         var to = transport.BeginFrame(FrameKind.Run, handle.Id);
@@ -49,8 +49,8 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         WriteLevels(to, session.Levels, isScanning: handle.Target == Target.Cursor);
         to.Int64(++handle.Client.Requests);
         to.Int64(session.Watch?.RemoteNumber ?? 0);
-        if (!ranges.IsEmpty)
-            to.UInt64(ranges.Bits);
+        if (!region.IsEmpty)
+            to.Region(region);
         if (doubt is not null)
         {
             to.ShortText(doubt.Group);

@@ -105,7 +105,7 @@ internal sealed class Router(
         var scope = placement.Of(spec, context.Arguments, session);
         if (placement.IsCrossSlot(spec, scope))
             return Verdict.Refuse(spec.Name == "swapdb" ? Errors.NoSwapInGroups : Errors.CrossSlot, spec.Role);
-        if (!scope.Ranges.Within(map.Fenced).IsEmpty)
+        if (scope.IsFenced)
             return retries.AwaitFence(ref context);
         if (Redirection.TryAnswer(ref context))
             return Verdict.Answered;
@@ -113,10 +113,10 @@ internal sealed class Router(
         var (client, reach) = (targets.RoutesOf(session), placement.ReachOf(spec));
         if (reach == Reach.Session && context.Count > 1 && !SessionGather.IsValid(context[1], map))
             return Verdict.Refuse(Errors.InvalidToken);
-        var owner = map.OwnerOf(scope.Ranges)?.Name;
+        var owner = scope.IsEmpty ? map.Groups[0].Name : scope.Owner;
         client.Gather = reach switch
         {
-            Reach.Database => new DatabaseGather(spec),
+            Reach.Database when scope.Slot != SlotScope.Pinned => new DatabaseGather(spec),
             Reach.Wait => new WaitGather(client),
             Reach.Session => new SessionGather(client),
             _ => owner is null ? new KeyGather(spec, context.Count) : null,
@@ -138,7 +138,7 @@ internal sealed class Router(
             return Verdict.Wait;
         }
 
-        var cursor = target == Target.Round ? 0 : placement.CursorOf(spec, context.Arguments);
+        var cursor = target == Target.Round ? 0 : placement.CursorOf(spec, context.Arguments, session);
         var handle = targets.SessionFor(cursor, group, client) ?? targets.SessionAt(group, target, client);
         if (handle is null)
             return retries.AwaitNode(group, target, ref context);

@@ -62,8 +62,8 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>True if its commands only prefer the leader, and run here if that fails.</summary>
     public bool IsOptional { get; set; }
 
-    /// <summary>The ranges of its part of a command.</summary>
-    public RangeSet Ranges { get; set; }
+    /// <summary>The keys of its part of a command.</summary>
+    public KeyRegion Region { get; set; }
 
     /// <summary>How many of its commands, from the first to the last write, must not be sent twice.</summary>
     public int Unrepeatable { get; set; }

@@ -26,8 +26,8 @@ internal enum RequestFlags : byte
     /// <summary>It runs in a round of consensus, and has the fields for that.</summary>
     Round = 16,
 
-    /// <summary>It is a part of a command on all keys, and has the ranges that the group must serve.</summary>
-    Ranges = 32,
+    /// <summary>It is a part of a command on all keys, and has the region that the group must serve.</summary>
+    Region = 32,
 
     /// <summary>It is a blocking command that has waited at a leader which was lost.</summary>
     Doubt = 64,
@@ -39,7 +39,7 @@ internal enum RequestFlags : byte
 /// <summary>
 /// A request to a remote session. Lengths and counts have 4 bytes.
 /// <code>
-/// request  flags 1, [round], database 1, levels 3, number 8, watch 8, [ranges 8], [doubt], [writes], commands
+/// request  flags 1, [round], database 1, levels 3, number 8, watch 8, [region], [doubt], [writes], commands
 /// round    level 1, may-write 1, is-repeat 1, since 8, client 8
 /// client   address, user block, rules block; a frame of its own
 /// doubt    group, leader 8, number 8

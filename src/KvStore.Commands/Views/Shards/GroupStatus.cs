@@ -14,10 +14,10 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
     public string Name => Slots.Name;
 
     /// <summary>The number of slots that it owns.</summary>
-    public int SlotCount => Slots.Owned.Count * RangeSet.SlotsPerRange;
+    public int SlotCount => Slots.Owned.Unpinned.Count * RangeSet.SlotsPerRange;
 
     /// <summary>The number of slots that it will own when the rebalance has ended.</summary>
-    public int TargetSlotCount => Slots.Target.Count * RangeSet.SlotsPerRange;
+    public int TargetSlotCount => Slots.Target.Unpinned.Count * RangeSet.SlotsPerRange;
 
     /// <summary>The heartbeats of its live nodes.</summary>
     public IEnumerable<NodeHeartbeat> Live => Nodes.Where(static n => n.IsAlive).Select(static n => n.Heartbeat);

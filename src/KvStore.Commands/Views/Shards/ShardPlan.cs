@@ -7,23 +7,25 @@ using KvStore.Core.Slots;
 
 namespace KvStore.Commands.Views.Shards;
 
-/// <summary>An even distribution of the slots over the groups, checked against the nodes' state.</summary>
+/// <summary>A distribution of the slots and pins over the groups, checked against the nodes' state.</summary>
 internal sealed class ShardPlan
 {
+    public static readonly string TooManyGroups = $"a cluster has at most {SlotMap.MaxGroups} groups";
+
+    private const string IsRunning = "a rebalance is running; wait for it, or cancel it";
     private const int IdBytes = 6;
 
-    private ShardPlan(ShardStatus status, IReadOnlyList<GroupSlots> groups)
+    private ShardPlan(ShardStatus status, SlotMap map)
     {
-        Groups = groups;
+        var groups = map.Groups;
+        Map = map;
         Moves =
         [
             .. from move in RebalancePlanner.Moves(groups)
-               let donor = status[move.From.Name]
-               let share = move.Ranges.Count / (double)move.From.Owned.Count
-               let bytes = (long)(donor.MemoryBytes * share)
-               select new PlannedMove(donor.Name, move.To.Name, move.Ranges, (long)(donor.Keys * share), bytes),
+               let size = RebalancePlanner.Estimate(move.From, move.Region, status[move.From.Name].Live)
+               select new PlannedMove(move.From.Name, move.To.Name, move.Region, size.Keys, size.Bytes),
         ];
-        ChangesMap = groups.Any(g => g != status.Map[g.Name]);
+        ChangesMap = groups.Any(g => g != status.Map[g.Name]) || !map.Pins.Equals(status.Map.Pins);
         var text = string.Join('\n', groups.Select(static g => $"{g.Name} {g.Owned} {g.Target} {g.IsDraining}"));
         Id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, IdBytes);
     }
@@ -31,8 +33,8 @@ internal sealed class ShardPlan
     /// <summary>Equal for plans that do the same, on whichever node they were made.</summary>
     public string Id { get; }
 
-    /// <summary>The groups with their targets.</summary>
-    public IReadOnlyList<GroupSlots> Groups { get; }
+    /// <summary>The map with the targets and pins.</summary>
+    public SlotMap Map { get; }
 
     public IReadOnlyList<PlannedMove> Moves { get; }
 
@@ -54,10 +56,25 @@ internal sealed class ShardPlan
     {
         var groups = Candidates(status, drained, undrained);
         refusal = RefusalOfRequest(status, drained, undrained, groups);
-        plan = refusal is null ? new(status, RebalancePlanner.Balance(groups)) : null;
+        plan = refusal is null ? new(status, RebalancePlanner.Balance(status.Map.With(groups), LiveIn(status))) : null;
         refusal ??= plan!.RefusalByNodes(status);
         return refusal is null;
     }
+
+    /// <summary>As above, for a change of one pin.</summary>
+    public static bool TryCreate(
+        ShardStatus status,
+        PinChange change,
+        [NotNullWhen(true)] out ShardPlan? plan,
+        [NotNullWhen(false)] out string? refusal)
+    {
+        refusal = status.IsRebalancing ? IsRunning : change.RefusalIn(status);
+        plan = refusal is null ? new(status, change.ApplyTo(status.Map)) : null;
+        refusal ??= plan!.RefusalByNodes(status);
+        return refusal is null;
+    }
+
+    private static NodeHeartbeat[] LiveIn(ShardStatus status) => [.. status.Groups.SelectMany(static g => g.Live)];
 
     // A group without slots whose nodes are gone counts as drained, so that the map forgets it. Naming a group that is
     // still forming only leaves it out of this plan.
@@ -81,10 +98,10 @@ internal sealed class ShardPlan
         if (drained.FirstOrDefault(undrained.Contains) is { } both)
             return $"group {both} cannot be both drained and undrained";
         if (status.IsRebalancing)
-            return "a rebalance is running; wait for it, or cancel it";
+            return IsRunning;
         if (groups.TrueForAll(static g => g.IsDraining))
             return "no group would be left to own the slots; add a group first";
-        return groups.Count > SlotMap.MaxGroups ? $"a cluster has at most {SlotMap.MaxGroups} groups" : null;
+        return groups.Count > SlotMap.MaxGroups ? TooManyGroups : null;
     }
 
     private string? RefusalByNodes(ShardStatus status)
@@ -96,11 +113,11 @@ internal sealed class ShardPlan
             if (status[move.From].IsDown)
                 return $"group {move.From} cannot give up slots: it has no node that serves";
         }
-        return RebalancePlanner.RefusalByMemory(Groups, [.. status.Groups.SelectMany(static g => g.Live)]) is { } full
+        return RebalancePlanner.RefusalByMemory(Map.Groups, LiveIn(status)) is { } full
             ? $"the plan does not fit: {full}"
             : null;
     }
 }
 
-/// <summary>Slots that change owner. Keys and bytes assume an even spread within the donor.</summary>
-internal sealed record PlannedMove(string From, string To, RangeSet Ranges, long Keys, long Bytes);
+/// <summary>Keys that change owner. Keys and bytes assume an even spread within the donor.</summary>
+internal sealed record PlannedMove(string From, string To, KeyRegion Region, long Keys, long Bytes);

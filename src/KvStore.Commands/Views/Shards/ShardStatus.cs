@@ -1,7 +1,9 @@
+using System.Text;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Views.Shards;
 
@@ -44,11 +46,11 @@ public sealed class ShardStatus
     public IEnumerable<GroupStatus> OtherGroups => Groups.Where(g => g.Name != Group);
 
     /// <summary>The other groups that own slots and have no node that serves.</summary>
-    public IEnumerable<GroupStatus> Down => OtherGroups.Where(static g => g.SlotCount > 0 && g.IsDown);
+    public IEnumerable<GroupStatus> Down => OtherGroups.Where(static g => !g.Slots.Owned.IsEmpty && g.IsDown);
 
     /// <summary>The other groups that own slots and serve, but have no leader.</summary>
     public IEnumerable<GroupStatus> Leaderless =>
-        OtherGroups.Where(static g => g.SlotCount > 0 && !g.IsDown && g.Leader is null);
+        OtherGroups.Where(static g => !g.Slots.Owned.IsEmpty && !g.IsDown && g.Leader is null);
 
     /// <summary>The nodes that wait for a group.</summary>
     public IReadOnlyList<ShardNode> Spares { get; }
@@ -63,7 +65,26 @@ public sealed class ShardStatus
     public bool IsRebalancing => Map.IsRebalancing || Map[Map.FirstGroup].IsDraining;
 
     /// <summary>The number of slots that have yet to change owner.</summary>
-    public int SlotsLeft => Map.Groups.Sum(static g => g.Target.Without(g.Owned).Count) * RangeSet.SlotsPerRange;
+    public int SlotsLeft =>
+        Map.Groups.Sum(static g => g.Target.Without(g.Owned).Ranges.Count) * RangeSet.SlotsPerRange;
+
+    /// <summary>The pins, ordered by database and prefix.</summary>
+    public IEnumerable<PinStatus> Pins =>
+        Map.Pins.All.OrderBy(static pin => pin.Database).ThenBy(static pin => pin.Prefix, StringComparer.Ordinal)
+            .Select(StatusOf);
+
+    /// <summary>The pins that recent commands would need after a split; none if the cluster is split.</summary>
+    public IReadOnlyList<Crossing> Crossings => Map.IsSplit
+        ? []
+        : CrossingSample.Merge(Groups.SelectMany(static g => g.Live).SelectMany(static n => n.Crossings)
+            .Where(c => Map.Pins.NumberOf(c.Database, Encoding.Latin1.GetBytes(c.Prefix)) == 0));
+
+    /// <summary>A sentence if a new group should not get slots yet, because of <see cref="Crossings"/>.</summary>
+    public string? PinWarning =>
+        !IsRebalancing && Groups.Any(static g => g.Slots is { Owned.IsEmpty: true, IsDraining: false } && !g.IsDown)
+        && Crossings.Count > 0
+            ? "commands use keys of several slots, so a new group needs pins before it gets slots; run kv rebalance"
+            : null;
 
     /// <summary>The report of the node that copies or deletes the keys of the current move.</summary>
     public MoveReport MoveProgress => Map.Move is not { } move
@@ -142,6 +163,17 @@ public sealed class ShardStatus
             : group.Slots.IsDraining ? "draining"
             : group.Shortfall is not null ? "incomplete"
             : "ready";
+    }
+
+    private PinStatus StatusOf(Pin pin)
+    {
+        var parts = Groups.Select(g => RebalancePlanner.Estimate(
+            g.Slots, KeyRegion.Of(pin.Number, g.Slots.Owned[pin.Number]), g.Live)).ToList();
+        var state = Map[pin.Group].Owned[pin.Number] == RangeSet.All ? "pinned"
+            : !Map.IsRebalancing ? "scattered"
+            : pin.Group.Length == 0 ? "removing"
+            : "moving";
+        return new(pin, state, parts.Sum(static part => part.Keys), parts.Sum(static part => part.Bytes));
     }
 
     // The map that releases a group must be known outside it, or stopping its nodes would lose that map.

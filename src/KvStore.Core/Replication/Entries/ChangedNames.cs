@@ -4,8 +4,8 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Entries;
 
-/// <summary>The names in some ranges whose entries have changed, each once, oldest first.</summary>
-internal sealed class ChangedNames(RangeSet ranges)
+/// <summary>The names in a region whose entries have changed, each once, oldest first.</summary>
+internal sealed class ChangedNames(KeyRegion region, PinTable pins)
 {
     /// <summary>A donor that is this far behind its clients' writes gives the move up.</summary>
     private const long MaxBytes = 128L * 1024 * 1024;
@@ -24,7 +24,7 @@ internal sealed class ChangedNames(RangeSet ranges)
     public void Add(ReadOnlySpan<byte> name)
     {
         if (Loss is not null
-            || !ranges.ContainsSlot(Slot.Of(name))
+            || !region.Contains(pins.PlaceOf(name))
             || _known.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(name))
             return;
         var copy = name.ToArray();

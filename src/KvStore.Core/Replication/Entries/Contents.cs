@@ -41,8 +41,8 @@ internal sealed class Contents : IDisposable
     /// <summary>The last entry that <see cref="Apply"/> overwrote with one whose author had not seen it.</summary>
     public DisplacedEntry Displaced { get; } = new();
 
-    /// <summary>The ranges that this replica's group does not own. Clients' counts and scans leave them out.</summary>
-    public RangeSet Hidden { get; set; }
+    /// <summary>The keys that this replica's group owns. Clients' counts and scans leave the others out.</summary>
+    public KeyRegion Owned { get; set; } = RangeSet.All;
 
     /// <summary>Collects the changes of ranges that this replica is sending to another group.</summary>
     public ChangedNames? Changes { get; set; }

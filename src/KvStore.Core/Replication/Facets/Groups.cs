@@ -49,7 +49,7 @@ public sealed class Groups
         _proposer = new(_context, registrations, _store, _outbox);
         _rebalancer = new(_context, registrations, _proposer);
         _mover = new(lifecycle, parts);
-        _heartbeats = new(lifecycle, registrations, users, status, _mover, parts);
+        _heartbeats = new(lifecycle, registrations, users, status, _mover, Crossings, parts);
         // A group that cannot make the first map waits for it, because the cluster's users come with it.
         _context.IsMapCurrent = () => _intake.IsCurrent && (Map.Epoch > 0 || Name == SlotMap.DefaultGroup || MayFound);
         _store.Changed = OnMapChanged;
@@ -68,16 +68,22 @@ public sealed class Groups
     /// <summary>The newest slot map that this replica knows.</summary>
     public SlotMap Map => _store.Map;
 
-    /// <summary>The ranges of this group. Counts and scans of keys leave the others out.</summary>
-    public RangeSet Owned => _store.Owned;
+    /// <summary>The keys of this group. Counts and scans of keys leave the others out.</summary>
+    public KeyRegion Owned => _store.Owned;
 
-    /// <summary>The ranges on which commands may run here: those that are owned and not fenced.</summary>
-    public RangeSet Served { get; private set; }
+    /// <summary>The keys on which commands may run here: those that are owned and not fenced.</summary>
+    public KeyRegion Served { get; private set; }
+
+    /// <summary>The commands that have crossed slots here while one group had all keys.</summary>
+    public CrossingSample Crossings { get; } = new();
 
     /// <summary>
     /// False while this group serves every slot and none is moving, so that no command needs routing.
     /// </summary>
     public bool IsRouting { get; private set; }
+
+    /// <inheritdoc cref="SlotMap.IsSplit"/>
+    public bool IsSplit { get; private set; }
 
     /// <summary>False in a cluster that has only ever had the default group. Then this facet sends nothing.</summary>
     public bool IsActive { get; private set; }
@@ -140,6 +146,9 @@ public sealed class Groups
             || (_directory.ForeignMembers.All(static m => m.Group != SlotMap.DefaultGroup)
                 && _directory.Others.Append(Self).Any(n => n.Group == Name && n.Is(NodeTraits.Founder))));
 
+    /// <summary>Whether this group owns a storage key.</summary>
+    public bool Owns(ReadOnlySpan<byte> name) => !IsRouting || Owned.Contains(Map.Pins.PlaceOf(name));
+
     /// <summary>The last heartbeat of another node; null if there is none.</summary>
     public NodeHeartbeat? Find(IncarnationId node) => _directory.Find(node);
 
@@ -176,14 +185,13 @@ public sealed class Groups
     /// plan was taken if this replica is then its author.
     /// </summary>
     /// <param name="number">One more than the number of the plan that it replaces.</param>
-    /// <param name="groups">From <see cref="RebalancePlanner.Balance"/>; null to cancel.</param>
+    /// <param name="planned">A map with the targets and pins, from a planner; null to cancel.</param>
     /// <param name="entriesPerSecond">The throttle; 0 for none.</param>
     /// <param name="discardsStrays">See <see cref="RebalanceState.DiscardsStrays"/>.</param>
-    public void RequestPlan(
-        long number, IReadOnlyList<GroupSlots>? groups, int entriesPerSecond, bool discardsStrays = false)
+    public void RequestPlan(long number, SlotMap? planned, int entriesPerSecond, bool discardsStrays = false)
     {
-        var request = new PlanRequest(_context.Identity.Incarnation, number, groups, entriesPerSecond);
-        _outbox.SendToAllGroups(request with { DiscardsStrays = discardsStrays });
+        var request = new PlanRequest(_context.Identity.Incarnation, number, planned?.Groups, entriesPerSecond);
+        _outbox.SendToAllGroups(request with { DiscardsStrays = discardsStrays, Pins = (planned ?? Map).Pins });
         Decide();
     }
 
@@ -308,6 +316,8 @@ public sealed class Groups
                 _proposer.OnAnswer(answer);
                 break;
             case PlanRequest request:
+                // A pin gives even a cluster of one group a map.
+                IsActive = true;
                 _rebalancer.OnRequest(request);
                 break;
             case SyncRequest request:
@@ -327,7 +337,8 @@ public sealed class Groups
     private void OnMapChanged()
     {
         Served = Owned.Without(Map.Fenced);
-        IsRouting = Served != RangeSet.All || Map.IsSplit;
+        IsSplit = Map.IsSplit;
+        IsRouting = Served != Map.Pins.Everything || IsSplit;
         IsActive |= Map.Epoch > 0 || Name != SlotMap.DefaultGroup;
         _users.OnMapChanged();
         MapChanged?.Invoke(this, EventArgs.Empty);

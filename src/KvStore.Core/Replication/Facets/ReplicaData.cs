@@ -149,7 +149,7 @@ public sealed class ReplicaData
         _contents.VisitMembers(key, ref visitor);
 
     /// <inheritdoc cref="Keyspace.CountsOf"/>
-    public DatabaseCounts CountsOf(int database) => _contents.Keyspace.CountsOf(database, _contents.Hidden);
+    public DatabaseCounts CountsOf(int database) => _contents.Keyspace.CountsOf(database, _contents.Owned);
 
     /// <summary>Walks over the live keys of a database, as <see cref="Scan"/> does over entries.</summary>
     /// <param name="cursor">0, or the result of the last call.</param>
@@ -160,12 +160,12 @@ public sealed class ReplicaData
     public ulong ScanKeys<TVisitor>(
         ulong cursor, int budget, int database, ref TVisitor visitor, RangeSet stops = default)
         where TVisitor : IKeyVisitor, allows ref struct =>
-        _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor, _contents.Hidden, stops);
+        _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor, _contents.Owned, stops);
 
     /// <inheritdoc cref="Keyspace.VisitKeys"/>
     public void VisitKeys<TVisitor>(int database, ref TVisitor visitor)
         where TVisitor : IKeyVisitor, allows ref struct =>
-        _contents.Keyspace.VisitKeys(database, NowMs, ref visitor, _contents.Hidden);
+        _contents.Keyspace.VisitKeys(database, NowMs, ref visitor, _contents.Owned);
 
     /// <summary>
     /// Walks over the entries that clients see, from cursor 0 until it returns 0. An entry that exists throughout is
@@ -232,9 +232,9 @@ public sealed class ReplicaData
     /// <param name="database">From 0 to 15.</param>
     /// <param name="cursor">0, or the result of the last call.</param>
     /// <param name="budget">About how many keys to delete.</param>
-    /// <param name="ranges">Keys in other ranges stay.</param>
-    public ulong DeleteKeys(int database, ulong cursor, int budget, RangeSet ranges) =>
-        _writes.DeleteKeys(database, cursor, budget, ranges);
+    /// <param name="region">Other keys stay.</param>
+    public ulong DeleteKeys(int database, ulong cursor, int budget, KeyRegion region) =>
+        _writes.DeleteKeys(database, cursor, budget, region);
 
     /// <summary>Removes everything, by raising the flush version above every version this replica has seen.</summary>
     public void FlushAll() => _writes.FlushAll();

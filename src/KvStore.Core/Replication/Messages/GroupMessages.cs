@@ -54,8 +54,14 @@ public sealed record NodeHeartbeat(IncarnationId Replica, long Sequence, string 
     /// <summary>The keys in other slots: those of a move, or of another cluster that this node was in.</summary>
     public long StrayKeys { get; init; }
 
-    /// <summary>The ranges of those keys.</summary>
-    public RangeSet Strays { get; init; }
+    /// <summary>Where those keys are.</summary>
+    public KeyRegion Strays { get; init; }
+
+    /// <summary>How many of its <see cref="Keys"/> are under each pin, from number 1 on.</summary>
+    public IReadOnlyList<long> PinnedKeys { get; init; } = [];
+
+    /// <summary>The pins that its commands would need after a split; none once the cluster is split.</summary>
+    public IReadOnlyList<Crossing> Crossings { get; init; } = [];
 
     /// <summary>The generation of its data.</summary>
     public ulong Generation { get; init; }
@@ -81,6 +87,13 @@ public sealed record NodeHeartbeat(IncarnationId Replica, long Sequence, string 
     /// <summary>Whether it has all of these traits.</summary>
     public bool Is(NodeTraits traits) => (Traits & traits) == traits;
 }
+
+/// <summary>A pin that a command needs, because it uses keys of several slots.</summary>
+/// <param name="Database">The pin's database.</param>
+/// <param name="Prefix">Its prefix, as in <see cref="Pin"/>.</param>
+/// <param name="Command">The name of the command.</param>
+/// <param name="Key">The beginning of one of its keys, one character for each byte.</param>
+public sealed record Crossing(int Database, string Prefix, string Command, string Key);
 
 /// <summary>The state of a node on its <see cref="NodeHeartbeat"/>.</summary>
 [Flags]
@@ -200,6 +213,9 @@ public sealed record PlanRequest(
 {
     /// <inheritdoc cref="RebalanceState.DiscardsStrays"/>
     public bool DiscardsStrays { get; init; }
+
+    /// <summary>The pins that the targets refer to: all of the map's, and any new ones.</summary>
+    public PinTable Pins { get; init; } = PinTable.None;
 }
 
 /// <summary>

@@ -1,4 +1,7 @@
+using System.Text;
+using KvStore.Core.Memory;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Messages;
 
@@ -38,6 +41,9 @@ public sealed record SlotMap
     /// <summary>The groups, ordered by name. Each range has one owner and one target.</summary>
     public IReadOnlyList<GroupSlots> Groups { get; init; } = [new(DefaultGroup, RangeSet.All, RangeSet.All)];
 
+    /// <summary>The prefixes whose keys are owned apart from their ranges. They change only between moves.</summary>
+    public PinTable Pins { get; init; } = PinTable.None;
+
     /// <summary>An upper bound of the versions that moved keys had in their former groups.</summary>
     public ulong Clock { get; init; }
 
@@ -54,34 +60,62 @@ public sealed record SlotMap
     public bool HasMoved => Clock > 0;
 
     /// <summary>True until every range is with its target and the last move has been cleaned up.</summary>
-    public bool IsRebalancing => Move is not null || Groups.Any(static g => g.Owned != g.Target);
+    public bool IsRebalancing =>
+        Move is not null || Groups.Any(static g => g.Owned != g.Target) || Dissolved is not null;
 
-    /// <summary>The ranges on which no command may run, because they are changing owner.</summary>
-    public RangeSet Fenced => Move is { Phase: MovePhase.Fenced } move ? move.Ranges : RangeSet.None;
+    /// <summary>A pin that is being removed, and whose keys are all where they would be without it.</summary>
+    public Pin? Dissolved => Pins.All.FirstOrDefault(pin => pin.Group.Length == 0 && Groups.All(
+        g => g.Owned[pin.Number] == g.Owned[Pins.ParentOf(pin)]
+            && g.Target[pin.Number] == g.Target[Pins.ParentOf(pin)]));
+
+    /// <summary>The keys on which no command may run, because they are changing owner.</summary>
+    public KeyRegion Fenced => Move is { Phase: MovePhase.Fenced } move ? move.Region : KeyRegion.None;
 
     /// <summary>A group's entry; one without slots if the map does not have the group.</summary>
     public GroupSlots this[string group] =>
         Groups.FirstOrDefault(g => g.Name == group) ?? new(group, RangeSet.None, RangeSet.None);
 
-    /// <summary>The group that owns a slot.</summary>
-    public GroupSlots OwnerOf(int slot)
+    /// <summary>The group that owns the unpinned keys of a slot.</summary>
+    public GroupSlots OwnerOf(int slot) => OwnerOf(new KeyPlace(Pin: 0, slot));
+
+    /// <summary>The group that owns the keys of a place.</summary>
+    public GroupSlots OwnerOf(KeyPlace place)
     {
         var at = 0;
-        while (!Groups[at].Owned.ContainsSlot(slot))
+        while (!Groups[at].Owned.Contains(place))
             at++;
         return Groups[at];
     }
 
-    /// <summary>The group that owns all of these ranges; null if several share them.</summary>
-    public GroupSlots? OwnerOf(RangeSet ranges)
+    /// <summary>The group that owns a whole region; null if several share it.</summary>
+    public GroupSlots? OwnerOf(KeyRegion region)
     {
         for (var at = 0; at < Groups.Count; at++)
         {
-            if (ranges.Without(Groups[at].Owned).IsEmpty)
+            if (region.Without(Groups[at].Owned).IsEmpty)
                 return Groups[at];
         }
         return null;
     }
+
+    /// <summary>
+    /// A hash of how pins divide a range among groups; 0 if one group owns it all. A reader that visits these groups in
+    /// turn has seen every key if the hash was the same at each.
+    /// </summary>
+    public uint DivisionOf(int range)
+    {
+        if (Pins.IsEmpty || OwnerOf(Pins.Everything.InRanges(RangeSet.Of(range))) is not null)
+            return 0;
+        var text = string.Join('\n', Pins.All.Select(static pin => $"{pin.Number} {pin.Database} {pin.Prefix}")
+            .Concat(Groups.Where(g => g.Owned.PinsIn(range) != 0).Select(g => $"{g.Name} {g.Owned.PinsIn(range)}")));
+        return (uint)ByteHash.Of(Encoding.UTF8.GetBytes(text), seed: 0) | 1;
+    }
+
+    /// <summary>
+    /// This map with other pins. No key changes its owner, if the pins that are left out have dissolved.
+    /// </summary>
+    public SlotMap WithPins(PinTable pins) => (this with { Pins = pins }).With(Groups.Select(
+        g => g with { Owned = pins.Translate(g.Owned, Pins), Target = pins.Translate(g.Target, Pins) }));
 
     /// <summary>This map with some entries added or replaced.</summary>
     public SlotMap With(params IEnumerable<GroupSlots> changed) => this with
@@ -96,10 +130,10 @@ public sealed record SlotMap
 
 /// <summary>The slots of one group.</summary>
 /// <param name="Name">The group.</param>
-/// <param name="Owned">The ranges that it serves.</param>
-/// <param name="Target">The ranges that it will own when the rebalance has ended.</param>
+/// <param name="Owned">The keys that it serves.</param>
+/// <param name="Target">The keys that it will own when the rebalance has ended.</param>
 /// <param name="IsDraining">True if plans give it no slots, so that it can be removed.</param>
-public sealed record GroupSlots(string Name, RangeSet Owned, RangeSet Target, bool IsDraining = false)
+public sealed record GroupSlots(string Name, KeyRegion Owned, KeyRegion Target, bool IsDraining = false)
 {
     /// <summary>The generation of its data when the plan was made; 0 if it is not known.</summary>
     public ulong Generation { get; init; }
@@ -120,7 +154,7 @@ public sealed record RebalanceState(long Number, IncarnationId Author, int Entri
 /// <param name="Attempt">The epoch at which it began.</param>
 /// <param name="From">The donor group.</param>
 /// <param name="To">The receiving group.</param>
-/// <param name="Ranges">The ranges.</param>
+/// <param name="Region">The keys.</param>
 /// <param name="Sender">The process of the donor that reads the keys.</param>
 /// <param name="Importer">The process of the receiver that writes them.</param>
 /// <param name="Phase">How far it has come.</param>
@@ -128,7 +162,7 @@ public sealed record SlotMove(
     long Attempt,
     string From,
     string To,
-    RangeSet Ranges,
+    KeyRegion Region,
     IncarnationId Sender,
     IncarnationId Importer,
     MovePhase Phase)

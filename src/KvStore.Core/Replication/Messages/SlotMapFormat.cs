@@ -1,21 +1,25 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>
 /// The bytes of a slot map, in the log and between nodes. Names are short texts.
 /// <code>
-/// map     lineage 8, epoch 8, founder, first group, clock 8, count 2, acceptors 8 each, groups, plan, has-move 1,
-/// [move] groups  count 2, each: name, owned 8, target 8, is-draining 1, generation 8
+/// map     lineage 8, epoch 8, founder, first group, clock 8, count 2, acceptors 8 each, groups, plan, flags 1,
+///         [move], [pins, pinned part of the move]
+/// groups  count 2, each: name, owned 8, target 8, flags 1, generation 8, [pinned parts of owned and target]
 /// plan    number 8, author 8, entries per second 4, error as text, discards-strays 1
 /// move    attempt 8, from, to, ranges 8, sender 8, importer 8, phase 1
 /// vote    epoch 8, promised 16, accepted 16, has-value 1, [map]
 /// </code>
+/// Flag 1 says that a map has a move, or that a group is draining. Flag 2 says that the fields for pins follow.
 /// </summary>
 public static class SlotMapFormat
 {
     private const int GroupBytes = 26;
+    private const byte HasPins = 2;
 
     /// <summary>Writes a map.</summary>
     public static void Map(this ByteWriter to, SlotMap map)
@@ -34,16 +38,13 @@ public static class SlotMapFormat
         to.Int32(map.Plan.EntriesPerSecond);
         to.Text(map.Plan.Error);
         to.Flag(map.Plan.DiscardsStrays);
-        to.Flag(map.Move is not null);
-        if (map.Move is not { } move)
+        WriteFlags(to, map.Move is not null, !map.Pins.IsEmpty);
+        if (map.Move is { } move)
+            WriteMove(to, move);
+        if (map.Pins.IsEmpty)
             return;
-        to.Int64(move.Attempt);
-        to.ShortText(move.From);
-        to.ShortText(move.To);
-        to.UInt64(move.Ranges.Bits);
-        to.Incarnation(move.Sender);
-        to.Incarnation(move.Importer);
-        to.Byte((byte)move.Phase);
+        to.Pins(map.Pins);
+        to.Pinned(map.Move?.Region ?? KeyRegion.None);
     }
 
     /// <summary>Reads a map, and checks that it gives every range one owner.</summary>
@@ -57,15 +58,19 @@ public static class SlotMapFormat
             FirstGroup = from.ShortText(),
             Clock = from.UInt64(),
             Acceptors = ReadAcceptors(ref from),
-            Groups = from.Groups(),
+            Groups = ReadGroups(ref from),
             Plan = new(from.Number(), from.Incarnation(), from.Int32(), from.Text()) { DiscardsStrays = from.Flag() },
-            Move = from.Flag() ? ReadMove(ref from) : null,
         };
+        var (hasMove, hasPins) = ReadFlags(ref from);
+        map = map with { Move = hasMove ? ReadMove(ref from) : null, Pins = hasPins ? from.Pins() : PinTable.None };
+        if (hasPins && from.Pinned(map.Move?.Region.Unpinned ?? RangeSet.None) is var region && hasMove)
+            map = map with { Move = map.Move! with { Region = region } };
         if (map.Clock >= from.ClockLimit || map.Plan.EntriesPerSecond < 0)
             throw from.Malformed("a slot map with a clock or a rate out of range");
-        var isOwnedOnce = CoversOnce(map.Groups.Select(static g => g.Owned));
+        var isOwnedOnce = CoversOnce(map.Groups.Select(static g => g.Owned), map.Pins)
+            && CoversOnce(map.Groups.Select(static g => g.Target), map.Pins);
         var isMoveOwned = map.Move is not { } move
-            || move.Ranges.Without(map[move.Phase == MovePhase.Committed ? move.To : move.From].Owned).IsEmpty;
+            || move.Region.Without(map[move.Phase == MovePhase.Committed ? move.To : move.From].Owned).IsEmpty;
         return isOwnedOnce && isMoveOwned ? map : throw from.Malformed("a slot map without one owner for each slot");
     }
 
@@ -76,28 +81,23 @@ public static class SlotMapFormat
         foreach (var group in groups)
         {
             to.ShortText(group.Name);
-            to.UInt64(group.Owned.Bits);
-            to.UInt64(group.Target.Bits);
-            to.Flag(group.IsDraining);
+            to.UInt64(group.Owned.Unpinned.Bits);
+            to.UInt64(group.Target.Unpinned.Bits);
+            var hasPins = group.Owned.LastPin + group.Target.LastPin > 0;
+            WriteFlags(to, group.IsDraining, hasPins);
             to.UInt64(group.Generation);
+            if (!hasPins)
+                continue;
+            to.Pinned(group.Owned);
+            to.Pinned(group.Target);
         }
     }
 
-    /// <summary>Reads groups, and checks that they give every range one target.</summary>
-    public static GroupSlots[] Groups(this ref ByteReader from)
-    {
-        var groups = new GroupSlots[from.ShortCount(GroupBytes)];
-        foreach (ref var group in groups.AsSpan())
-        {
-            group = new(from.ShortText(), new(from.UInt64()), new(from.UInt64()), from.Flag());
-            group = group with { Generation = from.UInt64() };
-        }
-        return groups.Length <= SlotMap.MaxGroups
-            && groups.DistinctBy(static g => g.Name, StringComparer.Ordinal).Count() == groups.Length
-            && CoversOnce(groups.Select(static g => g.Target))
+    /// <summary>Reads the groups of a plan, and checks that they give every key one target.</summary>
+    public static GroupSlots[] Groups(this ref ByteReader from, PinTable pins) =>
+        ReadGroups(ref from) is var groups && CoversOnce(groups.Select(static g => g.Target), pins)
             ? groups
             : throw from.Malformed("groups without one target for each slot");
-    }
 
     /// <summary>Writes an acceptor's vote.</summary>
     public static void Vote(this ByteWriter to, MapVote vote)
@@ -114,6 +114,42 @@ public static class SlotMapFormat
     public static MapVote Vote(this ref ByteReader from) =>
         new(from.Number(), from.Version(), from.Version(), from.Flag() ? from.Map() : null);
 
+    private static void WriteFlags(ByteWriter to, bool first, bool hasPins) =>
+        to.Byte((byte)((first ? 1 : 0) | (hasPins ? HasPins : 0)));
+
+    private static (bool First, bool HasPins) ReadFlags(ref ByteReader from) =>
+        from.Byte() is <= (HasPins | 1) and var flags
+            ? ((flags & 1) != 0, (flags & HasPins) != 0)
+            : throw from.Malformed("unknown flags in a slot map");
+
+    private static GroupSlots[] ReadGroups(ref ByteReader from)
+    {
+        var groups = new GroupSlots[from.ShortCount(GroupBytes)];
+        foreach (ref var group in groups.AsSpan())
+        {
+            var (name, owned, target) = (from.ShortText(), new RangeSet(from.UInt64()), new RangeSet(from.UInt64()));
+            var (isDraining, hasPins) = ReadFlags(ref from);
+            group = new(name, owned, target, isDraining) { Generation = from.UInt64() };
+            if (hasPins)
+                group = group with { Owned = from.Pinned(owned), Target = from.Pinned(target) };
+        }
+        return groups.Length <= SlotMap.MaxGroups
+            && groups.DistinctBy(static g => g.Name, StringComparer.Ordinal).Count() == groups.Length
+            ? groups
+            : throw from.Malformed("too many groups, or one group twice");
+    }
+
+    private static void WriteMove(ByteWriter to, SlotMove move)
+    {
+        to.Int64(move.Attempt);
+        to.ShortText(move.From);
+        to.ShortText(move.To);
+        to.UInt64(move.Region.Unpinned.Bits);
+        to.Incarnation(move.Sender);
+        to.Incarnation(move.Importer);
+        to.Byte((byte)move.Phase);
+    }
+
     private static ReplicaId[] ReadAcceptors(ref ByteReader from)
     {
         var acceptors = new ReplicaId[from.ShortCount(sizeof(ulong))];
@@ -125,17 +161,17 @@ public static class SlotMapFormat
     private static SlotMove ReadMove(ref ByteReader from)
     {
         var move = new SlotMove(
-            from.Number(), from.ShortText(), from.ShortText(), new(from.UInt64()), from.Incarnation(),
+            from.Number(), from.ShortText(), from.ShortText(), new RangeSet(from.UInt64()), from.Incarnation(),
             from.Incarnation(), (MovePhase)from.Byte());
         return Enum.IsDefined(move.Phase) && move.From != move.To ? move : throw from.Malformed("an impossible move");
     }
 
-    /// <summary>Whether each range is in exactly one of the sets.</summary>
-    internal static bool CoversOnce(IEnumerable<RangeSet> sets)
+    /// <summary>Whether each key is in exactly one of the regions.</summary>
+    internal static bool CoversOnce(IEnumerable<KeyRegion> regions, PinTable pins)
     {
-        var (all, count) = (RangeSet.None, 0);
-        foreach (var set in sets)
-            (all, count) = (all.With(set), count + set.Count);
-        return all == RangeSet.All && count == RangeSet.Ranges;
+        var (all, isDisjoint) = (KeyRegion.None, true);
+        foreach (var region in regions)
+            (all, isDisjoint) = (all.With(region), isDisjoint && all.Within(region).IsEmpty);
+        return isDisjoint && all == pins.Everything;
     }
 }

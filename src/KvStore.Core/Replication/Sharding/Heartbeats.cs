@@ -16,6 +16,7 @@ internal sealed class Heartbeats(
     ReplicatedUsers users,
     StatusBoard status,
     Mover mover,
+    CrossingSample crossings,
     MoveParts parts)
 {
     private readonly ReplicaContext _context = parts.Context;
@@ -40,8 +41,10 @@ internal sealed class Heartbeats(
                 Registered = registrations.Registry.Current.Count(),
                 Missing = parts.Barrier.Missing,
                 Keys = keyspace.KeysIn(parts.Store.Owned),
-                StrayKeys = keyspace.KeysIn(RangeSet.All.Without(parts.Store.Owned)),
-                Strays = keyspace.RangesWithKeys.Without(parts.Store.Owned),
+                StrayKeys = keyspace.KeysIn(map.Pins.Everything.Without(parts.Store.Owned)),
+                Strays = keyspace.RegionWithKeys.Without(parts.Store.Owned),
+                PinnedKeys = [.. Enumerable.Range(1, map.Pins.LastNumber).Select(KeysOfPin)],
+                Crossings = map.IsSplit ? [] : crossings.Uncovered(map.Pins, _context.ElapsedMs),
                 Generation = registrations.Registry.Generation,
                 NowMs = _context.Time.ReportedMs(lifecycle.IsServing),
                 WallMs = _context.Time.WallMs,
@@ -98,9 +101,11 @@ internal sealed class Heartbeats(
     {
         var counts = new DatabaseCounts[StorageKey.Databases];
         for (var database = 0; database < counts.Length; database++)
-            counts[database] = parts.Contents.Keyspace.CountsOf(database, parts.Contents.Hidden);
+            counts[database] = parts.Contents.Keyspace.CountsOf(database, parts.Contents.Owned);
         return counts[..(Array.FindLastIndex(counts, static count => count.Keys > 0) + 1)];
     }
+
+    private long KeysOfPin(int pin) => parts.Contents.Keyspace.KeysIn(KeyRegion.Of(pin, parts.Store.Owned[pin]));
 
     private bool Votes(ReplicaId replica) => registrations.Registry.Find(replica) is { Votes: true };
 }

@@ -29,8 +29,8 @@ internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents co
     /// <summary>True from accepted damage until the next epoch is one that it cannot have voted in.</summary>
     public bool HasLostVotes { get; private set; }
 
-    /// <summary>The ranges of this replica's group.</summary>
-    public RangeSet Owned { get; private set; } = Hide(contents, SlotMap.Initial[context.Settings.Group.Name].Owned);
+    /// <summary>The keys of this replica's group.</summary>
+    public KeyRegion Owned { get; private set; } = Show(contents, SlotMap.Initial, context.Settings.Group.Name);
 
     public Action? Changed { get; set; }
 
@@ -94,16 +94,16 @@ internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents co
 
     public void SyncDone() => (_synced, context.MapEpoch) = (_syncing, _syncingEpoch);
 
-    private static RangeSet Hide(Contents contents, RangeSet owned)
+    private static KeyRegion Show(Contents contents, SlotMap map, string group)
     {
-        contents.Hidden = RangeSet.All.Without(owned);
-        return owned;
+        (contents.Keyspace.Pins, contents.Owned) = (map.Pins, map[group].Owned);
+        return contents.Owned;
     }
 
     private void Use(SlotMap map, MapVote vote)
     {
         (Map, Vote) = (map, vote);
-        Owned = Hide(contents, map[context.Settings.Group.Name].Owned);
+        Owned = Show(contents, map, context.Settings.Group.Name);
         if (contents.IsPossible(map.Clock))
             context.Clock.Observe(map.Clock);
     }

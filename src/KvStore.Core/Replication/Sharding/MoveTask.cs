@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Sharding;
 
@@ -19,10 +20,13 @@ internal sealed record MoveParts(
     SyncScheduler Syncs);
 
 /// <summary>This replica's part in one attempt of a move. It ends when the map no longer gives it that part.</summary>
-internal abstract class MoveTask(SlotMove move)
+internal abstract class MoveTask(SlotMove move, PinTable pins)
 {
     /// <summary>The move as it was when the task began.</summary>
     public SlotMove Move => move;
+
+    /// <summary>The pins by which its region is read.</summary>
+    public PinTable Pins => pins;
 
     public MoveReport Report { get; protected set; } = new(move.Attempt, MoveStage.Waiting);
 

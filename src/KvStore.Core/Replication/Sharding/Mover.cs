@@ -46,7 +46,8 @@ internal sealed class Mover(Lifecycle lifecycle, MoveParts parts)
     private bool StillHas(MoveTask task, SlotMove move) => task switch
     {
         // After a fork, another map may use the same attempt for other ranges.
-        SlotDropper => IsDropper(move) && task.Move.Ranges == move.Ranges,
+        SlotDropper => IsDropper(move) && task.Move.Region == move.Region
+            && task.Pins.HasSameKeys(parts.Store.Map.Pins),
         _ => move.DroppedBy is null && parts.Context.Identity.Incarnation is var self
             && (move.Sender == self || move.Importer == self),
     };

@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// Turns the keys of moving ranges, and their later changes, into <see cref="MovedRecord"/>s. Each record says what
 /// clients see at that moment, and any later change makes another. So the records, in order, end in the current state.
 /// </summary>
-internal sealed class RangeReader(Contents contents, RangeSet ranges, int chunkBytes)
+internal sealed class RangeReader(Contents contents, KeyRegion region, int chunkBytes)
 {
     /// <summary>A collection up to this size is read in one step, which keeps the order of a hash's fields.</summary>
     private const int SmallCollection = 512;
@@ -20,7 +20,7 @@ internal sealed class RangeReader(Contents contents, RangeSet ranges, int chunkB
     /// <summary>A page has fewer members where it would be larger than this, but at least one.</summary>
     private const int PageBytes = 1024 * 1024;
 
-    private readonly RangeWalk _walk = new(contents.Keyspace, ranges, liveAtMs: 0);
+    private readonly RangeWalk _walk = new(contents.Keyspace, region, liveAtMs: 0);
     private readonly ByteWriter _chunk = new();
     private byte[] _name = [];
     private bool _isReadingChange;
@@ -28,7 +28,7 @@ internal sealed class RangeReader(Contents contents, RangeSet ranges, int chunkB
     // The large collection that is being read, and where its next page begins: a cursor, or the last name.
     private (byte[] Key, KeyType Type, ulong Cursor, byte[] After)? _collection;
 
-    public ChangedNames Changes { get; } = new(ranges);
+    public ChangedNames Changes { get; } = new(region, contents.Keyspace.Pins);
 
     /// <summary>The chunks that are complete. One step adds at most a page of members.</summary>
     public Queue<byte[]> Chunks { get; } = new();

@@ -4,13 +4,13 @@ using KvStore.Core.Storage;
 namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>
-/// Walks over the keys of some ranges in all databases. A key that exists throughout is found at least once.
+/// Walks over the keys of a region in all databases. A key that exists throughout is found at least once.
 /// </summary>
 /// <param name="keyspace">The keys.</param>
-/// <param name="ranges">The ranges.</param>
+/// <param name="region">The region.</param>
 /// <param name="liveAtMs">Keys that had expired by then are left out; <see cref="Keyspace.Everything"/> for
 /// none.</param>
-internal sealed class RangeWalk(Keyspace keyspace, RangeSet ranges, long liveAtMs)
+internal sealed class RangeWalk(Keyspace keyspace, KeyRegion region, long liveAtMs)
 {
     private const int KeysPerStep = 256;
 
@@ -26,8 +26,7 @@ internal sealed class RangeWalk(Keyspace keyspace, RangeSet ranges, long liveAtM
         if (_found.Count == 0 && _database < StorageKey.Databases)
         {
             var names = new Names(_database, _found);
-            var skipped = RangeSet.All.Without(ranges);
-            _cursor = keyspace.ScanKeys(_cursor, KeysPerStep, _database, liveAtMs, ref names, skipped);
+            _cursor = keyspace.ScanKeys(_cursor, KeysPerStep, _database, liveAtMs, ref names, region);
             _database += _cursor == 0 ? 1 : 0;
         }
         return _found.TryDequeue(out var name) ? name : null;

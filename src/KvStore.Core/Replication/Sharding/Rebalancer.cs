@@ -2,6 +2,7 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Sharding;
 
@@ -69,7 +70,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
     // Every group keeps what it owns, and an unfinished move is aborted.
     private static SlotMap Stop(SlotMap map, RebalanceState plan)
     {
-        var stopped = (map with { Plan = plan }).With(
+        var stopped = (map with { Plan = plan, Pins = PinPlanner.StayWhereWhole(map) }).With(
             map.Groups.Select(static g => g with { Target = g.Owned, IsDraining = g.IsDraining && g.Owned.IsEmpty }));
         return map.Move is { DroppedBy: null } ? Enter(stopped, MovePhase.Aborted) : stopped;
     }
@@ -77,13 +78,15 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
     private void CheckOwners(SlotMap map, SlotMap next)
     {
         CorruptStateException.ThrowUnless(
-            SlotMapFormat.CoversOnce(next.Groups.Select(static g => g.Owned)),
+            SlotMapFormat.CoversOnce(next.Groups.Select(static g => g.Owned), next.Pins),
             "The next slot map does not give each slot exactly one owner.");
         var isFirst = map.FirstGroup != context.Settings.Group.Name;
         var isCommit = map.Move?.Phase == MovePhase.Fenced && next.Move?.Phase == MovePhase.Committed;
         CorruptStateException.ThrowUnless(
-            isFirst || isCommit || next.Groups.All(g => g.Owned == map[g.Name].Owned),
+            isFirst || isCommit || next.Groups.All(g => g.Owned == next.Pins.Translate(map[g.Name].Owned, map.Pins)),
             "The next slot map changes the owner of slots that were not fenced.");
+        CorruptStateException.ThrowUnless(
+            next.Move is null || next.Pins.HasSameKeys(map.Pins), "The next slot map changes the pins during a move.");
     }
 
     private void NoteSilentGroups(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
@@ -102,6 +105,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         ? map with
         {
             Founder = group, FirstGroup = group, Groups = [new(group, RangeSet.All, RangeSet.All)], Move = null,
+            Pins = PinTable.None,
         }
         : null;
 
@@ -119,6 +123,11 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
             var isOrphaned = map.Move?.DroppedBy is { } group && IsGone(group);
             return Stop(isOrphaned ? map with { Move = null } : map, plan);
         }
+        // A pin leaves only by dissolving, and a move reads its region by the pins that it began with.
+        var keepsPins = map.Pins.All.All(pin => request.Pins.Find(pin.Database, pin.Prefix)?.Number == pin.Number);
+        if (!keepsPins || (map.Move is not null && !request.Pins.HasSameKeys(map.Pins)))
+            return null;
+        map = map.WithPins(request.Pins);
         var planned = map.With(map.Groups.Select(static g => g with { Target = RangeSet.None }))
             .With(request.Groups.Select(g => g with
             {
@@ -145,8 +154,8 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         {
             var (donor, receiver) = (map[move.From], map[move.To]);
             var moved = map.With(
-                donor with { Owned = donor.Owned.Without(move.Ranges) },
-                receiver with { Owned = receiver.Owned.With(move.Ranges) });
+                donor with { Owned = donor.Owned.Without(move.Region) },
+                receiver with { Owned = receiver.Owned.With(move.Region) });
             return Enter(moved with { Clock = Math.Max(map.Clock, imported.Clock) }, MovePhase.Committed);
         }
         if (imported.Stage == MoveStage.Refused)
@@ -167,7 +176,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
     {
         if (context.ElapsedMs < _retryAtMs)
             return null;
-        foreach (var (from, to, ranges) in RebalancePlanner.Moves(map.Groups))
+        foreach (var (from, to, region) in RebalancePlanner.Moves(map.Groups))
         {
             if (ClockSkew(from.Name, to.Name, nodes) is { } skew)
                 return Stop(map, map.Plan with { Error = skew });
@@ -175,12 +184,10 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
                 || LeaderOf(to.Name, nodes) is not { Missing: "" } importer
                 || importer.Epoch != map.Epoch)
                 continue;
-            var rangeBytes = Math.Max(RebalancePlanner.EstimateBytes(from, ranges.Highest(1), nodes), 1);
-            var count = (int)Math.Clamp(context.Settings.Group.MoveBytes / rangeBytes, 1, RangeSet.Ranges);
             var move = new SlotMove(
-                map.Epoch + 1, from.Name, to.Name, ranges.Highest(count), sender.Replica, importer.Replica,
+                map.Epoch + 1, from.Name, to.Name, NextPart(from, region, nodes), sender.Replica, importer.Replica,
                 MovePhase.Copying);
-            var hasStrays = !importer.Strays.Within(move.Ranges).IsEmpty;
+            var hasStrays = !importer.Strays.Within(move.Region).IsEmpty;
             var error = Refounded(from, nodes) ?? Refounded(to, nodes);
             if (hasStrays && !map.Plan.DiscardsStrays)
                 error ??= $"group {to.Name} stores {importer.StrayKeys} keys in slots that it does not own";
@@ -189,6 +196,15 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
                 : map with { Move = hasStrays ? move with { Phase = MovePhase.Aborted } : move };
         }
         return null;
+    }
+
+    private KeyRegion NextPart(GroupSlots donor, KeyRegion moving, IReadOnlyList<NodeHeartbeat> nodes)
+    {
+        if (PinPlanner.WholePinsIn(moving) is { IsEmpty: false } pins)
+            return pins;
+        var rangeBytes = RebalancePlanner.Estimate(donor, moving.InRanges(moving.Ranges.Highest(1)), nodes).Bytes;
+        var count = Math.Clamp(context.Settings.Group.MoveBytes / Math.Max(rangeBytes, 1), 1, RangeSet.Ranges);
+        return moving.InRanges(moving.Ranges.Highest((int)count));
     }
 
     // The nodes with the group's earlier data may return, and would then have keys in slots that have moved away.
@@ -216,6 +232,8 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         // This also makes the first map, which needs every voter, before an operator waits for it.
         if (!map.Acceptors.SequenceEqual(proposer.Voters))
             return map;
+        if (map.Dissolved is { } dissolved)
+            return map.WithPins(new(map.Pins.All.Where(pin => pin != dissolved)));
         if (map.IsRebalancing)
             return null;
         if (map[map.FirstGroup] is { IsDraining: true })
@@ -253,11 +271,16 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
         ];
         if (added.Length == 0 || map.Groups.Any(g => !g.Owned.IsEmpty && LeaderOf(g.Name, nodes) is null))
             return null;
-        var groups = RebalancePlanner.Balance(map.Groups.Concat(added).Select(
-            g => g.Generation == 0 || g.Owned.IsEmpty ? g with { Generation = GenerationOf(g, nodes) } : g));
+        // The split would break commands that work now.
+        if (nodes.Any(static n => n.Crossings.Count > 0))
+            return null;
+        var balanced = RebalancePlanner.Balance(
+            map.With(map.Groups.Concat(added).Select(
+                g => g.Generation == 0 || g.Owned.IsEmpty ? g with { Generation = GenerationOf(g, nodes) } : g)),
+            nodes);
         var plan = new RebalanceState(
             map.Plan.Number + 1, context.Identity.Incarnation, settings.Group.EntriesPerSecond,
-            RebalancePlanner.RefusalByMemory(groups, nodes) ?? "");
-        return map.With(plan.Error.Length == 0 ? groups : added) with { Plan = plan };
+            RebalancePlanner.RefusalByMemory(balanced.Groups, nodes) ?? "");
+        return (plan.Error.Length == 0 ? balanced : map.With(added)) with { Plan = plan };
     }
 }

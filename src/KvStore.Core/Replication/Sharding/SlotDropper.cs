@@ -10,13 +10,13 @@ namespace KvStore.Core.Replication.Sharding;
 /// <param name="move">The move, committed or aborted.</param>
 /// <param name="epoch">An epoch in which it is.</param>
 /// <param name="parts">The replica.</param>
-internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : MoveTask(move)
+internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : MoveTask(move, parts.Store.Map.Pins)
 {
     /// <summary>Keys, and members that are removed with them.</summary>
     private const int EntriesPerSlice = 1_024;
 
     // An expired key is deleted too, or a late renewal would bring it back.
-    private readonly RangeWalk _walk = new(parts.Contents.Keyspace, move.Ranges, Keyspace.Everything);
+    private readonly RangeWalk _walk = new(parts.Contents.Keyspace, move.Region, Keyspace.Everything);
     private VersionVector? _dropped;
 
     public override bool HasWork => IsDeleting && parts.Pace.MayWrite;
@@ -27,7 +27,7 @@ internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : 
     {
         // The importer of an aborted move may still be writing.
         if (Report.Stage == MoveStage.Waiting && parts.Barrier.HasPassed(epoch))
-            Report = Report with { Stage = MoveStage.Working, TotalKeys = parts.Contents.Keyspace.KeysIn(Move.Ranges) };
+            Report = Report with { Stage = MoveStage.Working, TotalKeys = parts.Contents.Keyspace.KeysIn(Move.Region) };
         if (IsDeleting)
             parts.Pace.Prepare();
         else if (Report.Stage == MoveStage.Working && parts.Barrier.IsOnEveryDisk(_dropped!))
@@ -37,7 +37,7 @@ internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : 
     public override void Work()
     {
         CorruptStateException.ThrowUnless(
-            Move.Ranges.Within(parts.Store.Owned).IsEmpty, "A move would delete keys in slots that this group owns.");
+            Move.Region.Within(parts.Store.Owned).IsEmpty, "A move would delete keys in slots that this group owns.");
         var keys = Report.Keys;
         for (var entries = 0; entries < EntriesPerSlice && _walk.Next() is { } key; entries++)
         {

@@ -1,6 +1,5 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Sharding;
 
@@ -8,7 +7,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// The receiver's part of a move: writes the donor's keys as this replica's own mutations, with a clock above the
 /// donor's, and reports when every replica has them on disk.
 /// </summary>
-internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(move)
+internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(move, parts.Store.Map.Pins)
 {
     // Bounded by the sender's window.
     private readonly Dictionary<long, SlotChunk> _received = [];
@@ -59,11 +58,11 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
 
     // Keys that the barrier has brought are left from an earlier attempt, and the abort deletes them.
     private void Start() =>
-        Enter(parts.Contents.Keyspace.KeysIn(Move.Ranges) == 0 ? MoveStage.Working : MoveStage.Failed);
+        Enter(parts.Contents.Keyspace.KeysIn(Move.Region) == 0 ? MoveStage.Working : MoveStage.Failed);
 
     private void Write(MovedRecord record)
     {
-        if (!Move.Ranges.ContainsSlot(Slot.Of(record.Name.Span)))
+        if (!Move.Region.Contains(Pins.PlaceOf(record.Name.Span)))
             return;
         if (record.Value is { } value)
             parts.Writes.Set(record.Name.Span, value.Span, record.ExpiresAtMs);

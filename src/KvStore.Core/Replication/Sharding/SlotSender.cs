@@ -25,13 +25,13 @@ internal sealed class SlotSender : MoveTask
     private bool _isLastSent;
 
     public SlotSender(SlotMove move, MoveParts parts)
-        : base(move)
+        : base(move, parts.Store.Map.Pins)
     {
         CorruptStateException.ThrowUnless(parts.Contents.Changes is null, "Two moves would send keys at once.");
         _parts = parts;
-        _reader = new(parts.Contents, move.Ranges, Math.Min(ChunkBytes, parts.Context.Settings.MessageBytes));
+        _reader = new(parts.Contents, move.Region, Math.Min(ChunkBytes, parts.Context.Settings.MessageBytes));
         parts.Contents.Changes = _reader.Changes;
-        Report = Report with { TotalKeys = parts.Contents.Keyspace.KeysIn(move.Ranges) };
+        Report = Report with { TotalKeys = parts.Contents.Keyspace.KeysIn(move.Region) };
     }
 
     /// <summary>The most chunks in flight.</summary>
@@ -52,7 +52,7 @@ internal sealed class SlotSender : MoveTask
     private bool IsCaughtUp => _reader.HasWalked && _reader.Changes.Count < FewChanges;
 
     // A value that is being fetched from a peer must not be left behind.
-    private bool IsSound => !_parts.Syncs.MayLackValues(Move.Ranges);
+    private bool IsSound => !_parts.Syncs.MayLackValues(Move.Region.Ranges);
 
     public void OnAck(SlotChunkAck ack)
     {
@@ -67,7 +67,8 @@ internal sealed class SlotSender : MoveTask
     {
         if (Report.Stage == MoveStage.Failed)
             return;
-        if (_parts.Contents.Keyspace.SuspectSlots is { Count: > 0 } suspects && suspects.Any(Move.Ranges.ContainsSlot))
+        if (_parts.Contents.Keyspace.SuspectSlots is { Count: > 0 } suspects
+            && suspects.Any(Move.Region.Ranges.ContainsSlot))
             _reader.Changes.Lose("memory corruption was detected in the moving slots");
         if (_reader.Changes.Loss is { } loss && !_isLastSent)
             Enter(MoveStage.Failed, loss);

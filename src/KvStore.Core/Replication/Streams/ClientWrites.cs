@@ -112,15 +112,15 @@ internal sealed class ClientWrites(
     {
         var cursor = 0UL;
         do
-            cursor = DeleteKeys(database, cursor, KeysPerWalk, RangeSet.All);
+            cursor = DeleteKeys(database, cursor, KeysPerWalk, contents.Owned);
         while (cursor != 0);
     }
 
-    public ulong DeleteKeys(int database, ulong cursor, int budget, RangeSet ranges)
+    public ulong DeleteKeys(int database, ulong cursor, int budget, KeyRegion region)
     {
         var keys = new KeyNames(database);
-        var skipped = RangeSet.All.Without(ranges).With(contents.Hidden);
-        cursor = contents.Keyspace.ScanKeys(cursor, budget, database, Keyspace.Everything, ref keys, skipped);
+        var owned = region.Within(contents.Owned);
+        cursor = contents.Keyspace.ScanKeys(cursor, budget, database, Keyspace.Everything, ref keys, owned);
         foreach (var key in keys.Names)
             Delete(key);
         return cursor;
@@ -203,7 +203,7 @@ internal sealed class ClientWrites(
             var before = contents.Keyspace.Count;
             var mustFree = contents.Keyspace.TombstoneBytes > limit / TombstonePart;
             // Of a collection that is still being imported, only the rest would arrive.
-            if (!contents.Keyspace.SampleLeastRecentlyUsed(context.NowMs, mustFree, out var key, contents.Hidden))
+            if (!contents.Keyspace.SampleLeastRecentlyUsed(context.NowMs, mustFree, out var key, contents.Owned))
                 return false;
             // Counted first, so that an observer of the keyspace can tell an eviction from a client's deletion.
             context.Counters.Evicted++;

@@ -30,23 +30,24 @@ internal sealed class BackupDownload(StoreConnection store, Func<ShardStatus> sh
     public async Task SendAsync(HttpContext http)
     {
         // Each group may refuse, and that must be known while the status code can still tell it.
-        var groups = shards().Groups.Where(static group => group.SlotCount > 0).ToList();
+        var groups = shards().Groups.Where(static group => !group.Slots.Owned.IsEmpty).ToList();
         foreach (var group in groups)
-            await BeginRangeAsync(Enumerable.Range(0, RangeSet.Ranges).First(group.Slots.Owned.Contains), http);
+            await BeginRangeAsync(Enumerable.Range(0, RangeSet.Ranges).First(group.Slots.Owned.Ranges.Contains), http);
         WriteHeaders(http.Response, groups);
         var encoded = new ArrayBufferWriter<byte>();
         var encoder = new BackupEncoder(encoded, time.GetUtcNow().ToUnixTimeMilliseconds());
         for (var range = 0; range < RangeSet.Ranges; range++)
         {
-            var (route, page) = await BeginRangeAsync(range, http);
-            while (true)
+            foreach (var (part, route, first) in await BeginRangeAsync(range, http))
             {
-                encoder.AddBlock(page.Records.Span, page.Count);
-                await http.Response.Body.WriteAsync(encoded.WrittenMemory, http.RequestAborted);
-                encoded.ResetWrittenCount();
-                if (page.Next == "0")
-                    break;
-                page = await AskAsync(route, range, page.Next);
+                for (var page = first; ; page = await AskAsync(route, part, page.Next))
+                {
+                    encoder.AddBlock(page.Records.Span, page.Count);
+                    await http.Response.Body.WriteAsync(encoded.WrittenMemory, http.RequestAborted);
+                    encoded.ResetWrittenCount();
+                    if (page.Next == "0")
+                        break;
+                }
             }
         }
         encoder.Complete();
@@ -64,11 +65,10 @@ internal sealed class BackupDownload(StoreConnection store, Func<ShardStatus> sh
         response.Headers["KvStore-Estimated-Bytes"] = $"{bytes}";
     }
 
-    // The words before an EXPORT that lead it to a node of the range's group.
-    private static KvValue[] RouteTo(int range, ShardStatus status)
+    // The words before an EXPORT that lead it to a node of a group.
+    private static KvValue[] RouteTo(GroupStatus group, ShardStatus status)
     {
-        var group = status.Groups.FirstOrDefault(g => g.Slots.Owned.Contains(range));
-        if (group is null || group.Name == status.Group)
+        if (group.Name == status.Group)
             return [];
         var node = group.Live.FirstOrDefault(static live => live.Is(NodeTraits.Serving))
             ?? throw new ApiException("CLUSTERDOWN", $"group {group.Name} has no node that serves");
@@ -79,15 +79,25 @@ internal sealed class BackupDownload(StoreConnection store, Func<ShardStatus> sh
     private static bool MayPass(ApiException error, KvValue[] route) =>
         error.Code == "TRYAGAIN" || (route.Length > 0 && error.Code is "ERR" or "TIMEOUT" or "LOADING");
 
-    private async Task<(KvValue[] Route, ExportPage Page)> BeginRangeAsync(int range, HttpContext http)
+    // The first page of each group's part, all under one division of the range.
+    private async Task<List<(RangePart Part, KvValue[] Route, ExportPage Page)>> BeginRangeAsync(
+        int range, HttpContext http)
     {
         var startedAt = time.GetTimestamp();
         while (true)
         {
-            var route = RouteTo(range, shards());
+            var status = shards();
+            List<(RangePart, KvValue[], ExportPage)> begun = [];
+            KvValue[] route = [];
             try
             {
-                return (route, await AskAsync(route, range, "0"));
+                foreach (var group in status.Groups.Where(g => g.Slots.Owned.Ranges.Contains(range)))
+                {
+                    var part = new RangePart(range, group.Name, status.Map.DivisionOf(range));
+                    route = RouteTo(group, status);
+                    begun.Add((part, route, await AskAsync(route, part, "0")));
+                }
+                return begun;
             }
             catch (ApiException error) when (MayPass(error, route) && time.GetElapsedTime(startedAt) < Patience)
             {
@@ -96,6 +106,6 @@ internal sealed class BackupDownload(StoreConnection store, Func<ShardStatus> sh
         }
     }
 
-    private async Task<ExportPage> AskAsync(KvValue[] route, int range, string cursor) =>
-        ExportPage.Read(await store.AskAsync([.. route, .. ExportPage.CommandFor(range, cursor)]));
+    private async Task<ExportPage> AskAsync(KvValue[] route, RangePart part, string cursor) =>
+        ExportPage.Read(await store.AskAsync([.. route, .. part.CommandFor(cursor)]));
 }

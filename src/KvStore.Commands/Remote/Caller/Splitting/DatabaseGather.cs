@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller.Splitting;
@@ -11,19 +12,23 @@ namespace KvStore.Commands.Remote.Caller.Splitting;
 /// </summary>
 internal sealed class DatabaseGather(CommandSpec spec) : Gather
 {
-    private readonly List<(RangeSet Ranges, ReadOnlyMemory<byte> Reply)> _replies = [];
+    private readonly List<(KeyRegion Region, ReadOnlyMemory<byte> Reply)> _replies = [];
+    private PinTable _pins = PinTable.None;
 
     /// <inheritdoc/>
-    public override bool ExpectsRanges => true;
+    public override bool ExpectsRegion => true;
 
-    private RangeSet Covered => _replies.Aggregate(RangeSet.None, static (all, part) => all.With(part.Ranges));
+    private KeyRegion Covered => _replies.Aggregate(KeyRegion.None, static (all, part) => all.With(part.Region));
 
     /// <inheritdoc/>
     public override List<Part> Split(SlotMap map, ref readonly CommandContext context)
     {
+        if (Covered == _pins.Everything)
+            return [];
         // A read begins again, or it could count a range twice.
-        if (Covered != RangeSet.All && !spec.Writes)
+        if (!spec.Writes || !map.Pins.HasSameKeys(_pins))
             _replies.Clear();
+        _pins = map.Pins;
         var (covered, arguments) = (Covered, context.Arguments);
         return
         [
@@ -33,7 +38,7 @@ internal sealed class DatabaseGather(CommandSpec spec) : Gather
     }
 
     /// <inheritdoc/>
-    public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply) => _replies.Add((handle.Ranges, reply));
+    public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply) => _replies.Add((handle.Region, reply));
 
     /// <inheritdoc/>
     public override void Join(ref CommandContext context)

@@ -8,9 +8,9 @@ namespace KvStore.Commands.Remote.Caller.Splitting;
 /// <summary>The share of one group in a command.</summary>
 /// <param name="Group">The group.</param>
 /// <param name="Arguments">The command that it runs.</param>
-/// <param name="Ranges">The ranges that it uses.</param>
+/// <param name="Region">The keys that it may use.</param>
 /// <param name="Keys">The positions of its keys in the whole command, if it has any.</param>
-internal sealed record Part(string Group, RequestArguments Arguments, RangeSet Ranges, List<int> Keys);
+internal sealed record Part(string Group, RequestArguments Arguments, KeyRegion Region, List<int> Keys);
 
 /// <summary>A command that is split among groups, with the replies to its parts so far.</summary>
 internal abstract class Gather
@@ -24,8 +24,8 @@ internal abstract class Gather
     /// <summary>True if it may wait for as long as its client has asked.</summary>
     public virtual bool MayBlock => false;
 
-    /// <summary>True if a group must serve exactly the ranges of its part.</summary>
-    public virtual bool ExpectsRanges => false;
+    /// <summary>True if a group must serve exactly the region of its part.</summary>
+    public virtual bool ExpectsRegion => false;
 
     /// <summary>The parts that remain to be run under a map; none once the command is complete.</summary>
     public abstract List<Part> Split(SlotMap map, ref readonly CommandContext context);

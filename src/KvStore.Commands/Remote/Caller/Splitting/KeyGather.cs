@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller.Splitting;
@@ -18,19 +17,19 @@ internal sealed class KeyGather(CommandSpec spec, int count) : Gather
     /// <inheritdoc/>
     public override List<Part> Split(SlotMap map, ref readonly CommandContext context)
     {
-        var keysOf = new Dictionary<string, (List<int> Keys, RangeSet Ranges)>(StringComparer.Ordinal);
+        var keysOf = new Dictionary<string, (List<int> Keys, KeyRegion Region)>(StringComparer.Ordinal);
         foreach (var i in spec.KeysIn(context.Arguments))
         {
             if (!_replies[i].IsEmpty)
                 continue;
-            var slot = Slot.OfKey(context[i]);
-            var group = map.OwnerOf(slot).Name;
-            var (keys, ranges) = keysOf.TryGetValue(group, out var known) ? known : ([], RangeSet.None);
+            var place = map.Pins.PlaceOf(context.Session.Database, context[i]);
+            var group = map.OwnerOf(place).Name;
+            var (keys, region) = keysOf.TryGetValue(group, out var known) ? known : ([], KeyRegion.None);
             keys.Add(i);
-            keysOf[group] = (keys, ranges.With(RangeSet.OfSlot(slot)));
+            keysOf[group] = (keys, region.With(KeyRegion.Of(place.Pin, RangeSet.OfSlot(place.Slot))));
         }
         List<Part> parts = [];
-        foreach (var (group, (keys, ranges)) in keysOf)
+        foreach (var (group, (keys, region)) in keysOf)
         {
             var arguments = new ArgumentList();
             arguments.Add(context[0]);
@@ -39,7 +38,7 @@ internal sealed class KeyGather(CommandSpec spec, int count) : Gather
                 for (var i = key; i < key + spec.Keys.Step; i++)
                     arguments.Add(context[i]);
             }
-            parts.Add(new(group, arguments.Take(0, arguments.Count), ranges, keys));
+            parts.Add(new(group, arguments.Take(0, arguments.Count), region, keys));
         }
         return parts;
     }

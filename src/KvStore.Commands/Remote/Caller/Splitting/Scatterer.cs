@@ -98,7 +98,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         // Nothing is sent unless all parts can be.
         if (context.Server.Stopping && parts.Exists(part => part.Group == groups.Name))
             return Verdict.Refuse(Errors.Stopping);
-        if (parts.Exists(part => !part.Ranges.Within(groups.Map.Fenced).IsEmpty))
+        if (parts.Exists(part => !part.Region.Within(groups.Map.Fenced).IsEmpty))
             return retries.AwaitFence(ref context);
         var handles = new List<SessionHandle>(parts.Count);
         foreach (var part in parts)
@@ -113,9 +113,9 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         {
             client.Ask(handle);
             handle.Items.AddRange(part.Keys);
-            handle.Ranges = part.Ranges;
+            handle.Region = part.Region;
             var writes = gather.WritesIn(part.Group, in context);
-            writer.Begin(handle, in context, gather.ExpectsRanges ? part.Ranges : default, writes);
+            writer.Begin(handle, in context, gather.ExpectsRegion ? part.Region : default, writes);
             writer.Add(context.Spec, part.Arguments);
             writer.End();
         }

@@ -1,5 +1,6 @@
 // Starts, follows and cancels a rebalance.
 import { ask } from "../lib/api.js";
+import { name as shown } from "../lib/bytes.js";
 import { cluster } from "../lib/cluster.js";
 import { empty, field, fill, h, problem, select, table } from "../lib/dom.js";
 import { size, whole } from "../lib/format.js";
@@ -20,6 +21,12 @@ export async function rebalance() {
     ...(undrain.value ? ["UNDRAIN", undrain.value] : []),
     ...(drain.value ? ["DRAIN", drain.value] : []),
   ];
+  // A user's rules may predate the subcommand.
+  const crossings = await ask(["KVSHARDS", "CROSSINGS"]).catch(() => []);
+  const pinning = select([
+    ["pin", "Add these pins first"],
+    ["none", "Go on without pins, and let these commands fail"],
+  ]);
   const speed = speedInput();
   const moves = h("div");
   fill(moves, describePlan(plan));
@@ -37,12 +44,17 @@ export async function rebalance() {
       field("Group to drain", drain),
       ...(drained.length ? [field("Drained group to use again", undrain)] : []),
       moves,
+      ...(crossings.length ? [...describeCrossings(crossings), field("Pins", pinning)] : []),
       speedField(speed),
       empty(goesOn),
     ],
     verb: "Start",
     async run(progress) {
       if (!plan?.changes) return "Nothing was started, because there is no plan with changes.";
+      if (crossings.length && pinning.value === "pin") {
+        for (const { database, prefix } of crossings) await ask(["KVSHARDS", "PIN", `${database}`, prefix]);
+        return "The pins are added. Plan the rebalance again, which now counts their size.";
+      }
       // The id makes sure that what starts is what was shown.
       await ask(["KVSHARDS", "START", "PLAN", plan.id, "THROTTLE", speed.value, ...drainWords()]);
       return follow(plan, progress);
@@ -73,6 +85,19 @@ export const cancel = () => ({
 });
 
 const drainedIn = ({ groups }) => groups.filter(({ draining }) => draining).map(({ name }) => name);
+
+function describeCrossings(crossings) {
+  const rows = crossings.map(({ database, prefix, command, key }) => [
+    command.toUpperCase(),
+    shown(key),
+    `${database}`,
+    prefix === "" ? "the whole database" : shown(prefix),
+  ]);
+  return [
+    h("p", {}, "These commands use keys of several slots. Without pins they will fail with CROSSSLOT."),
+    table("Proposed pins", ["Command", "Key", "#Database", "Pin"], rows),
+  ];
+}
 
 function describePlan(plan) {
   const rows = plan.moves.map(({ from, to, slots, keys, bytes }) => [from, to, whole(slots), whole(keys), size(bytes)]);

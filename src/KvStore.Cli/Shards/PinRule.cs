@@ -1,0 +1,26 @@
+using System.Text;
+using KvStore.Cli.Connections;
+using KvStore.Client;
+
+namespace KvStore.Cli.Shards;
+
+/// <summary>The keys of a pin: those of a database that have a prefix.</summary>
+internal sealed record PinRule(long Database, byte[] Prefix)
+{
+    /// <summary>The command that pins them, quoted for a POSIX shell.</summary>
+    public string Command => "kv shards pin"
+        + (Database != 0 || Prefix.Length == 0 ? $" --db {Database}" : "")
+        + (Prefix.Length > 0 ? $" '{Text.Replace("'", @"'\''", StringComparison.Ordinal)}'" : "");
+
+    private string Text => Encoding.UTF8.GetString(Prefix);
+
+    /// <summary>Reads the rule of a pin or a crossing.</summary>
+    public static PinRule Read(Reply fields) => new(fields.Number("database"), fields.Field("prefix").Bytes.ToArray());
+
+    public bool IsOf(Reply pin) =>
+        Read(pin) is var other && other.Database == Database && other.Prefix.AsSpan().SequenceEqual(Prefix);
+
+    public override string ToString() => Prefix.Length == 0 ? $"database {Database}"
+        : Database == 0 ? $"'{Text}'"
+        : $"'{Text}' in database {Database}";
+}
