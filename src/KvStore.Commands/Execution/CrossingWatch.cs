@@ -7,6 +7,10 @@ namespace KvStore.Commands.Execution;
 /// <summary>Notes the commands that work only because one group has all keys.</summary>
 internal sealed class CrossingWatch
 {
+    /// <summary>A script's first arguments are compared with the keys of each of its calls.</summary>
+    private const int MaxComparedArguments = 4;
+
+    private readonly Replica _replica;
     private readonly ScopeFinder _scopes;
     private readonly ScopeFinder _noting;
     private readonly Reach[] _reaches;
@@ -14,7 +18,7 @@ internal sealed class CrossingWatch
 
     public CrossingWatch(Replica replica, Reach[] reaches, ScopeFinder scopes)
     {
-        (_scopes, _reaches) = (scopes, reaches);
+        (_replica, _scopes, _reaches) = (replica, scopes, reaches);
         _noting = new(
             replica.Groups,
             reaches,
@@ -37,5 +41,20 @@ internal sealed class CrossingWatch
         _command = "eval";
         _noting.Of(spec, arguments, script.Session);
         _noting.OfScript(script.Arguments, script.Database);
+        if (script.Arguments.Count > 3 && script.Arguments[2].SequenceEqual("0"u8))
+            NoteFirstWords(spec, arguments, script);
+    }
+
+    // A script without KEYS may get "jobs" and "jobs$inflight", and use the first only after a crash.
+    private void NoteFirstWords(CommandSpec spec, RequestArguments arguments, ScriptScope script)
+    {
+        foreach (var key in spec.KeysIn(arguments))
+        {
+            for (var i = 3; i < Math.Min(script.Arguments.Count, 3 + MaxComparedArguments); i++)
+            {
+                _replica.Groups.Crossings.NoteFirstWord(
+                    _command, script.Session.Database, arguments[key], script.Arguments[i], _replica.ElapsedMs);
+            }
+        }
     }
 }

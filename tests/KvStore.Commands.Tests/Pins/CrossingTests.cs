@@ -15,6 +15,8 @@ public sealed class CrossingTests : IDisposable
     [InlineData("SELECT 3\nMULTI\nSADD queues a\nLPUSH queue:a job\nEXEC", "3 ")]
     [InlineData("EVAL \"INCR b_1_running\" 1 b_1_settings", "0 b_")]
     [InlineData("EVAL \"INCR asgi.a\" 0", "0 asgi.")]
+    [InlineData("EVAL \"INCR jobs$inflight\" 0 jobs jobs$inflight", "0 jobs")]
+    [InlineData("EVAL \"INCR jobs$inflight\" 0 j mail", "0 jobs$")]
     [InlineData("MSET a 1 b 2\nDEL a b\nRENAME {a}x {a}y\nEVAL \"INCR {a}b\" 1 {a}\nDBSIZE", "")]
     public void Commands_that_a_split_would_break_propose_pins(string commands, string proposed)
     {

@@ -26,6 +26,14 @@ async def receive(layer, channel, name):
             await asyncio.sleep(INTERVAL_SECONDS)
 
 
+async def abandon(layer, job):
+    """Leaves a message as a worker does that dies while it receives. The next receive puts it back."""
+    await layer.send("retries", {"type": "run", "job": job})
+    await layer._brpop_with_clean(0, f"{layer.prefix}retries", 5)
+    record("acknowledged", f"{job}-retry")
+    record("ran", f"{(await layer.receive('retries'))['job']}-retry")
+
+
 async def main():
     # Each layer has a key of its own, so that a message to the group writes two keys.
     sender, *members = (RedisChannelLayer([("127.0.0.1", int(port))]) for port in [*sys.argv[1:], sys.argv[2]])
@@ -35,6 +43,9 @@ async def main():
         await layer.group_add("room", channel)
         receivers.append(receive(layer, channel, name))
     receiving = asyncio.gather(*receivers)
+    # The sample sees this channel only without an abandoned message.
+    await sender.send("retries", {"type": "run"})
+    await sender.receive("retries")
     job = 0
     while not os.path.exists("../end"):
         job += 1
@@ -46,6 +57,10 @@ async def main():
         except Exception as error:
             record("failed", repr(error))
         await asyncio.sleep(INTERVAL_SECONDS)
+    try:
+        await abandon(sender, job)
+    except Exception as error:
+        record("failed", repr(error))
     record("ended", job)
     await receiving
 

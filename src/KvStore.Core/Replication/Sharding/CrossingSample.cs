@@ -34,15 +34,19 @@ public sealed class CrossingSample
     /// </summary>
     public void Note(string command, int database, ReadOnlySpan<byte> key, long nowMs)
     {
-        foreach (var entry in _entries)
-        {
-            if (entry.Crossing.Database != database || !key.StartsWith(entry.Prefix))
-                continue;
-            entry.SeenMs = nowMs;
+        if (TryRefresh(database, key, nowMs))
             return;
-        }
         var example = Encoding.Latin1.GetString(key[..Math.Min(key.Length, MaxKeyBytes)]);
         Add(new(database, example[..PrefixLength(key)], command, example), nowMs);
+    }
+
+    /// <summary>Proposes a script's argument as a prefix, if it is the first word of a key that it used.</summary>
+    public void NoteFirstWord(string command, int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> word, long nowMs)
+    {
+        if (PrefixLength(key) != word.Length + 1 || !key.StartsWith(word) || TryRefresh(database, word, nowMs))
+            return;
+        var prefix = Encoding.Latin1.GetString(word);
+        Add(new(database, prefix, command, prefix), nowMs);
     }
 
     /// <summary>The recent proposals that no pin covers.</summary>
@@ -64,6 +68,18 @@ public sealed class CrossingSample
         return 0;
 
         static bool IsInWord(byte b) => !Ascii.IsValid(b) || char.IsAsciiLetterOrDigit((char)b);
+    }
+
+    private bool TryRefresh(int database, ReadOnlySpan<byte> key, long nowMs)
+    {
+        foreach (var entry in _entries)
+        {
+            if (entry.Crossing.Database != database || !key.StartsWith(entry.Prefix))
+                continue;
+            entry.SeenMs = nowMs;
+            return true;
+        }
+        return false;
     }
 
     private void Add(Crossing crossing, long nowMs)
