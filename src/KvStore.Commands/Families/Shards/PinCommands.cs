@@ -63,7 +63,7 @@ internal static class PinCommands
         if (!ShardPlan.TryCreate(ShardStatus.Of(context.Replica), change, out var plan, out var refusal))
             context.Reply.Answer(refusal);
         else if (plan.ChangesMap)
-            KvShardsCommands.Request(ref context, new(context.Replica, plan.Map, entriesPerSecond: 0));
+            KvShardsCommands.Request(ref context, new(context.Replica, plan.Map, 0) { IsForPin = true });
         else
             context.Reply.Ok();
     }

@@ -22,6 +22,9 @@ internal sealed class PlanWait(Replica replica, SlotMap? planned, int entriesPer
     /// <inheritdoc cref="RebalanceState.DiscardsStrays"/>
     public bool DiscardsStrays { get; init; }
 
+    /// <summary>The request is for a pin, which may let an automatic rebalance replace its plan at once.</summary>
+    public bool IsForPin { get; init; }
+
     public bool IsOver => IsDecided || replica.ElapsedMs >= _repeatAtMs;
 
     /// <summary>True once this request, or a rival, is in the map.</summary>
@@ -30,7 +33,9 @@ internal sealed class PlanWait(Replica replica, SlotMap? planned, int entriesPer
     public bool HasTimedOut => replica.ElapsedMs >= _untilMs;
 
     /// <summary>True if the map has this request. Two connections of one node have the same author.</summary>
-    public bool WasTaken =>
+    public bool WasTaken => IsLatestPlan || (IsForPin && HasPins(replica.Groups.Map, planned!));
+
+    private bool IsLatestPlan =>
         replica.Groups.Map is var map
         && map.Plan.Number == _number
         && map.Plan.Author == replica.Incarnation
@@ -44,8 +49,11 @@ internal sealed class PlanWait(Replica replica, SlotMap? planned, int entriesPer
         replica.Groups.RequestPlan(_number, planned, entriesPerSecond, DiscardsStrays);
     }
 
-    // A pin that is removed may have dissolved already.
     private static bool HasTargets(SlotMap map, SlotMap planned) =>
         planned.Groups.All(g => map[g.Name].Target == map.Pins.Translate(g.Target, planned.Pins))
-        && planned.Pins.All.All(pin => (map.Pins.Find(pin.Database, pin.Prefix)?.Group ?? "") == pin.Group);
+        && HasPins(map, planned);
+
+    // A pin that is removed may have dissolved already.
+    private static bool HasPins(SlotMap map, SlotMap planned) =>
+        planned.Pins.All.All(pin => (map.Pins.Find(pin.Database, pin.Prefix)?.Group ?? "") == pin.Group);
 }
