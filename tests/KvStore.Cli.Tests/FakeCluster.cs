@@ -18,8 +18,13 @@ internal sealed class FakeCluster : IDisposable
     private readonly Dictionary<string, FakeNode> _nodes = [];
 
     public FakeCluster(params string[] names)
+        : this(new GroupSettings(), names)
     {
-        Net = new(0, new ReplicaSettings { Durable = true }) { NowMs = FakeNode.StartMs };
+    }
+
+    public FakeCluster(GroupSettings group, params string[] names)
+    {
+        Net = new(0, new ReplicaSettings { Durable = true, Group = group }) { NowMs = FakeNode.StartMs };
         foreach (var name in names)
             Start(name);
     }
