@@ -25,7 +25,7 @@ export async function rebalance() {
   const crossings = await ask(["KVSHARDS", "CROSSINGS"]).catch(() => []);
   const pinning = select([
     ["pin", "Add these pins first"],
-    ["none", "Go on without pins, and let these commands fail"],
+    ["none", "Go on without pins"],
   ]);
   const speed = speedInput();
   const moves = h("div");
