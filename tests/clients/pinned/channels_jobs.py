@@ -54,13 +54,12 @@ async def main():
             await sender.group_send("room", {"type": "run", "job": job})
             for name in ["worker", *range(len(members))]:
                 record("acknowledged", f"{job}-{name}")
+            if os.path.exists("abandon"):
+                os.remove("abandon")
+                await abandon(sender, job)
         except Exception as error:
             record("failed", repr(error))
         await asyncio.sleep(INTERVAL_SECONDS)
-    try:
-        await abandon(sender, job)
-    except Exception as error:
-        record("failed", repr(error))
     record("ended", job)
     await receiving
 
