@@ -15,6 +15,9 @@ namespace KvStore.Cli.Shards;
 /// </summary>
 internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
 {
+    /// <summary>A plan depends on the size of the pins, so writes can outdate it before it starts.</summary>
+    private const int MaxPlans = 3;
+
     private readonly string[] _drained = [.. line.Data!.Options["--drain"]];
     private readonly string[] _undrained = [.. line.Data.Options["--undrain"]];
     private readonly string? _throttle = line.Data.Options["--throttle"].LastOrDefault();
@@ -51,13 +54,10 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
         if (plan.Number("changes") == 0)
             return Finish(status, isCleaningUp ? Done(status) : NothingToDo(plan));
         await proposal.WarnAsync(connection);
-        if (!await ConfirmAsync(plan))
+        if (await StartAsync(connection, plan) is not { } started)
             return ExitCode.ErrorReply;
-        string[] discard = line.Data.Flags.Contains("--discard-strays") ? ["DISCARDSTRAYS"] : [];
-        await connection.AskAsync(
-            ["KVSHARDS", "START", "PLAN", plan.Text("id"), "THROTTLE", _throttle ?? "0", .. discard, .. DrainWords]);
-        var slots = plan.Field("moves").Items.Sum(static move => move.Number("slots"));
-        return Conclude(plan, await watch.UntilEndAsync(slots));
+        var slots = started.Field("moves").Items.Sum(static move => move.Number("slots"));
+        return Conclude(started, await watch.UntilEndAsync(slots));
     }
 
     private static IEnumerable<string> Describe(Reply plan)
@@ -110,6 +110,24 @@ internal sealed class RebalanceCommand(CommandLine line, Terminal terminal)
         if (!line.Json)
             terminal.WriteLine($"a rebalance is running; slots afterwards: {Shares(status, "target-slots")}");
         return Conclude(status, await watch.UntilEndAsync(status.Field("rebalance").Number("slots-left")));
+    }
+
+    // Returns the plan that has started; null if the user declines.
+    private async Task<Reply?> StartAsync(NodeConnection connection, Reply plan)
+    {
+        string[] discard = line.Data!.Flags.Contains("--discard-strays") ? ["DISCARDSTRAYS"] : [];
+        for (var shown = 1; await ConfirmAsync(plan); shown++)
+        {
+            var id = plan.Text("id");
+            string[] start = ["KVSHARDS", "START", "PLAN", id, "THROTTLE", _throttle ?? "0", .. discard, .. DrainWords];
+            if (await connection.SendAsync(start) is not { IsError: true } refusal)
+                return plan;
+            plan = await connection.SendAsync(["KVSHARDS", "PLAN", .. DrainWords]);
+            if (shown == MaxPlans || plan.IsError || plan.Text("id") == id || plan.Number("changes") == 0)
+                throw new RefusedException(refusal);
+            terminal.WriteError("the cluster has changed since that plan was made; this is the new plan:");
+        }
+        return null;
     }
 
     private async Task<bool> ConfirmAsync(Reply plan)

@@ -114,6 +114,22 @@ public sealed class PinTests : IDisposable
     }
 
     [Fact]
+    public async Task A_plan_is_made_again_if_a_pin_has_grown_before_its_start()
+    {
+        await SucceedAsync("shards pin k");
+        _cluster["g2-1"].OnBatch = () =>
+        {
+            if (!_kv.Output.Contains("slots afterwards", StringComparison.Ordinal))
+                return;
+            _cluster["g2-1"].OnBatch = null;
+            _cluster.Fill(100, new string('v', 10_000));
+        };
+
+        (await SucceedAsync("rebalance --yes")).ShouldMatch(
+            @"slots afterwards: g1 8192, g2 8192\n.*\nslots afterwards: (g1 7\d+, g2 8\d+)\ndone; slots: \1\n$");
+    }
+
+    [Fact]
     public async Task An_automatic_rebalance_waits_until_the_proposed_pins_exist()
     {
         using var cluster = new FakeCluster(new GroupSettings { RebalancesAutomatically = true }, "g1-1");
