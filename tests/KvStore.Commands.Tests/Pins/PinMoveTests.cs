@@ -33,7 +33,8 @@ public sealed class PinMoveTests : PinSpec
             for (var end = count + 2_000; !Groups.Cluster.IsAtRest; Groups.Tick())
             {
                 (++count).ShouldBeLessThan(end);
-                Client.Lines("MULTI", "INCR a:n", "INCR b:n", "EXEC", "DBSIZE").ShouldEndWith($" {count} {count}  202");
+                Client.Lines("MULTI", "INCR b:n", $"EXISTS {string.Join(' ', Keys("a:", 100))}", "EXEC", "DBSIZE")
+                    .ShouldEndWith($" {count} 100  201");
             }
             Groups.Run(600);
         }

@@ -25,15 +25,13 @@ public sealed class CausalityTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Nodes))]
-    public void The_next_holder_of_a_lock_reads_what_the_last_one_wrote(string first, string second)
-    {
-        var holder = _groups.Connect(first);
-        holder.Lines($"SET {_guard} me NX").ShouldBe("OK");
-        holder.Lines($"SET {_data} 1").ShouldBe("OK");
-        holder.Lines($"DEL {_guard}").ShouldBe("1");
-        _groups.Run(100);
-        ReadAfter(second, $"SET {_guard} me NX").ShouldAllBe(static value => value == "1");
-    }
+    public void The_next_holder_of_a_lock_reads_what_the_last_one_wrote(string first, string second) =>
+        PassLock(first, second, $"DEL {_guard}");
+
+    [Theory]
+    [MemberData(nameof(Nodes))]
+    public void So_does_the_next_holder_of_a_lock_that_was_released_without_the_leader(string first, string second) =>
+        PassLock(first, second, "CONSISTENCY one", $"DEL {_guard}");
 
     [Theory]
     [MemberData(nameof(Nodes))]
@@ -72,6 +70,16 @@ public sealed class CausalityTests : IDisposable
         reader.Lines($"RPOP {_guard}");
         reader.Lines($"RPOP {_guard}");
         (_groups.Net.NowMs - startedMs).ShouldBeInRange(2_000, 2_200);
+    }
+
+    private void PassLock(string first, string second, params string[] release)
+    {
+        var holder = _groups.Connect(first);
+        holder.Lines($"SET {_guard} me NX").ShouldBe("OK");
+        holder.Lines($"SET {_data} 1").ShouldBe("OK");
+        holder.Lines(release).ShouldEndWith("1");
+        _groups.Run(100);
+        ReadAfter(second, $"SET {_guard} me NX").ShouldAllBe(static value => value == "1");
     }
 
     private string Named(string command) => command
