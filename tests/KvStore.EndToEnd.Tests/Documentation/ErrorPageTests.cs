@@ -13,7 +13,8 @@ public sealed partial class ErrorPageTests
         ("BUSYKEY", "RESTORE found that the key exists, and REPLACE was not given.", Permanent),
         ("CLUSTERDOWN", "No node of the key's group is serving. The command did not run.", NotApplied + ", later"),
         ("CROSSSLOT", "The keys are on several groups, and those of the command, transaction or script are not in "
-            + "one slot. See [hash tags](../guide/sharding.md#hash-tags).", Permanent),
+            + "one slot. See [hash tags](../guide/sharding.md#hash-tags) and [pins](../guide/sharding.md#pins).",
+            Permanent),
         ("ERR", "Any other error: bad syntax or arguments, an unknown command, an exceeded limit, "
             + "or a failed script.",
             "Not in general; see [below](#errors-after-a-write)"),

@@ -54,7 +54,8 @@ public sealed class SeedTests
         var drawn = Enumerable.Range(1, 200)
             .SelectMany(static seed => ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Quorum).Schedule
                 .Concat(CalmPlan.Of(WithLeader(seed)).Schedule)
-                .Concat(WithGroups(seed, static plan => plan).Schedule))
+                .Concat(WithGroups(seed, static plan => plan).Schedule)
+                .Concat(GroupPlan.WithPins(WithGroups(seed, static plan => plan)).Schedule))
             .Select(static fault => fault.Kind)
             .ToHashSet();
         Enum.GetValues<FaultKind>().Where(kind => !drawn.Contains(kind)).ShouldBeEmpty();
