@@ -87,6 +87,20 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public void Each_member_arrives_with_its_own_deadline()
+    {
+        using var cluster = new GroupCluster(groups: 2);
+        var (key, deadline) = (Bytes(MovingKey()), cluster.Net.NowMs + 500_000);
+        byte[] Member(string name) => new StorageKey(0, key, KeyType.Hash, Bytes(name)).ToArray();
+        cluster.Net.Turn(cluster["g1-2"], r => r.Data.Set(Member("old"), "1"u8, deadline));
+        cluster.Net.Turn(cluster["g1-2"], r => r.Data.Set(Member("new"), "2"u8));
+        cluster.Rebalance();
+        cluster["g2-2"].Data.TryGet(Member("old"), out var old).ShouldBeTrue();
+        cluster["g2-2"].Data.TryGet(Member("new"), out var later).ShouldBeTrue();
+        (old.ExpiresAtMs, later.ExpiresAtMs).ShouldBe((deadline, 0));
+    }
+
+    [Fact]
     public void A_write_on_a_replica_that_has_not_heard_of_the_fence_is_moved()
     {
         using var cluster = new GroupCluster(groups: 2);

@@ -119,7 +119,9 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
         foreach (var member in page)
         {
             var name = new StorageKey(owner.Database, owner.Key, type, member.Name).In(ref _name);
-            AddValue(name, member.Value, members.ExpiresAtMs);
+            // A member that was written after the collection's deadline does not share it.
+            var isRead = contents.Keyspace.TryRead(name, out var entry, out _);
+            AddValue(name, member.Value, isRead ? entry.ExpiresAtMs : members.ExpiresAtMs);
         }
     }
 
