@@ -210,14 +210,14 @@ public sealed partial class Replica : IDisposable
     public void Advance(long wallMs, long monotonicMs)
     {
         _context.Advance(wallMs, monotonicMs);
-        _contents.Keyspace.Advance(NowMs);
+        OnTimeChanged();
     }
 
     /// <summary>Sets <see cref="NowMs"/> without reading the clocks.</summary>
     public void Advance(long nowMs)
     {
         _context.Advance(nowMs);
-        _contents.Keyspace.Advance(NowMs);
+        OnTimeChanged();
     }
 
     /// <summary>Time has passed; called about ten times a second.</summary>
@@ -225,7 +225,7 @@ public sealed partial class Replica : IDisposable
     {
         _context.NeedsTick = false;
         _context.Time.Tick();
-        _contents.Keyspace.Advance(NowMs);
+        OnTimeChanged();
         // First, so that no status repeats a claim from before a pause.
         Leadership.Tick();
         _status.SendIfDue();
@@ -275,6 +275,13 @@ public sealed partial class Replica : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _contents.Dispose();
+
+    private void OnTimeChanged()
+    {
+        _contents.Keyspace.Advance(NowMs);
+        if (Ready)
+            _contents.Expiry.Final.Enforce();
+    }
 
     private MoveParts MovePartsOf(Registrations registrations, ClientWrites writes, MapStore maps) => new(
         _context, _contents, writes, new(_context, _clock, _peers, _origins, _stream), Leadership.Causality,

@@ -140,16 +140,16 @@ public sealed unsafe partial class Keyspace
     }
 
     /// <summary>
-    /// Marks as missing the expired values whose deadline is after <paramref name="nowMs"/>. The cursor and the result
-    /// are as for <see cref="Expire"/>.
+    /// Marks as missing the expired values whose deadline is after <paramref name="nowMs"/>, unless their expiry is
+    /// final. The cursor and the result are as for <see cref="Expire"/>.
     /// </summary>
-    internal ulong MarkEarly(ulong cursor, int buckets, long nowMs)
+    internal ulong MarkEarly(ulong cursor, int buckets, long nowMs, IReadOnlyList<ExpiryBound> final)
     {
         var (partition, within) = ((int)(cursor & (Partitions - 1)), cursor >> PartitionBits);
         while (buckets-- > 0)
         {
             if (within != 0 || _partitions[partition].LatestExpiredMs > nowMs)
-                within = _partitions[partition].MarkEarly(within, nowMs);
+                within = _partitions[partition].MarkEarly(within, nowMs, final);
             if (within == 0 && ++partition == Partitions)
                 return 0;
         }

@@ -82,7 +82,7 @@ internal sealed unsafe partial class Partition
     /// Marks as missing what has expired in one bucket although its deadline is after a time; the next bucket, 0 at the
     /// end.
     /// </summary>
-    public ulong MarkEarly(ulong cursor, long nowMs)
+    public ulong MarkEarly(ulong cursor, long nowMs, IReadOnlyList<ExpiryBound> final)
     {
         if (cursor == 0)
             LatestExpiredMs = Math.Min(LatestExpiredMs, nowMs);
@@ -92,7 +92,7 @@ internal sealed unsafe partial class Partition
             var record = RecordAt(link);
             link = record->Next;
             if (!IsEntry(record) || (record->Kind != EntryKind.Expired && !IsRetired(record))
-                || DeadlineOf(record) <= nowMs)
+                || DeadlineOf(record) <= nowMs || IsFinal(record, final))
                 continue;
             if (IsRetired(record))
                 record = Lapse(record);
@@ -273,6 +273,12 @@ internal sealed unsafe partial class Partition
         return IsRetired(record) || (Math.Max(record->Clock, rule.Version.Clock) <= upToClock
             && MembersOf(null).View(record, rule).ExpiresAtMs is not 0 and var deadlineMs
             && deadlineMs <= nowMs);
+    }
+
+    private bool IsFinal(Record* record, IReadOnlyList<ExpiryBound> final)
+    {
+        var expiry = new ExpiryBound(DeadlineOf(record), Math.Max(record->Clock, RuleOf(record).Version.Clock));
+        return final.Any(bound => bound.Covers(expiry));
     }
 
     private void NoteIfSpent(Record* key, long nowMs)

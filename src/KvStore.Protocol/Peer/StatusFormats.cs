@@ -7,7 +7,7 @@ namespace KvStore.Protocol.Peer;
 /// <summary>What a replica says of itself, and the registries that all share.</summary>
 internal static class StatusFormats
 {
-    private const int FixedBytes = 320;
+    private const int FixedBytes = 336;
     private const int Utf8BytesOfChar = 3;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
@@ -63,6 +63,7 @@ internal static class StatusFormats
         to.Flag(status.Leader.IsEligible);
         to.Incarnations(status.Unheard);
         to.Int64(status.MapEpoch);
+        to.Bound(status.FinalExpiry);
     }
 
     private static ReplicaStatus ReadStatus(ref ByteReader from) =>
@@ -87,6 +88,7 @@ internal static class StatusFormats
             Leader = new LeaderView(from.Number(), from.Incarnation(), from.Number(), from.Flag(), from.Flag()),
             Unheard = from.Incarnations(),
             MapEpoch = from.Number(),
+            FinalExpiry = from.Bound(),
         };
 
     private static void Write(ByteWriter to, KeysRead read)

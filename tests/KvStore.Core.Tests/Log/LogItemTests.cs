@@ -29,9 +29,10 @@ public sealed class LogItemTests
         new RegistryItem(new byte[] { 1, 2, 3 }),
         new RegistryItem(default),
         new UsersItem(new byte[] { 1, 2, 3 }),
-        new ExpiredItem(1_234, 99),
+        new ExpiredItem(new(1_234, 99)),
         new PromiseItem(new VersionStamp(8, new(9))),
         new TailItem(new Proposal(new VersionStamp(8, new(9)), ((MutationsItem)TestLog.Mutation(7)).Message)),
+        new FinalExpiryItem(new(1_234, 99)),
     ];
 
     [Theory]
@@ -51,8 +52,9 @@ public sealed class LogItemTests
     public void The_bytes_of_items_are_what_they_were()
     {
         LogItem[] items = [.. Items().Cast<object[]>().Select(static row => (LogItem)row[0])];
-        Convert.ToHexString(SHA256.HashData(Encode(items[..^2])))[..16].ShouldBe("7B3EA429F4E0C541");
-        Convert.ToHexString(SHA256.HashData(Encode(items[^2..])))[..16].ShouldBe("2DB443E28B3DC63C", "since format 5");
+        Convert.ToHexString(SHA256.HashData(Encode(items[..17])))[..16].ShouldBe("7B3EA429F4E0C541");
+        Convert.ToHexString(SHA256.HashData(Encode(items[17..19])))[..16].ShouldBe("2DB443E28B3DC63C", "since format 5");
+        Convert.ToHexString(Encode(items[19])).ShouldBe("13D2040000000000006300000000000000", "since format 6");
     }
 
     [Theory]

@@ -3,6 +3,7 @@ using Hangfire;
 using Hangfire.Redis.StackExchange;
 using KvStore.EndToEnd.Tests.Clients;
 using StackExchange.Redis;
+using StackExchange.Redis.Configuration;
 
 namespace KvStore.EndToEnd.Tests.Libraries;
 
@@ -40,7 +41,7 @@ internal sealed class HangfireLoad : IAsyncDisposable
     public int RunElsewhere =>
         _runs.Count(run => _accepted.TryGetValue(run.Number, out var job) && job.Node != run.Node);
 
-    public static async Task<HangfireLoad> StartAsync(IEnumerable<string> endpoints)
+    public static async Task<HangfireLoad> StartAsync(IEnumerable<string> endpoints, Tunnel? tunnel = null)
     {
         // Hangfire renews its locks with blocking calls on pool threads, and StackExchange.Redis needs the pool to
         // complete them. On a busy machine the pool grows too slowly to end that deadlock.
@@ -52,6 +53,7 @@ internal sealed class HangfireLoad : IAsyncDisposable
             var redis = SharedCluster.Patient(ConfigurationOptions.Parse(endpoint));
             // The default delay grows with the connect timeout, which is long in tests.
             redis.ReconnectRetryPolicy = new LinearRetry(1000);
+            redis.Tunnel = tunnel;
             var connection = await ConnectionMultiplexer.ConnectAsync(redis);
             // By default, a worker that misses a notification waits 3 minutes, and an abandoned job 30.
             var storage = new RedisStorage(connection, new RedisStorageOptions

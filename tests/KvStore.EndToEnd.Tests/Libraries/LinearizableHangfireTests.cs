@@ -1,3 +1,4 @@
+using KvStore.EndToEnd.Tests.Partitions;
 using KvStore.EndToEnd.Tests.Processes;
 using Xunit.Abstractions;
 
@@ -26,13 +27,51 @@ public sealed class LinearizableHangfireTests(ITestOutputHelper output)
         var faults = 2 * Races.UpTo(20);
         for (var fault = 0; fault < faults; fault++)
             await FailLeaderAsync(cluster, load, kills: fault % 2 == 0);
-        await load.UntilIdleAsync();
+        await VerifyAsync(load, faults);
+    }
 
+    [NetworkFact]
+    public async Task Each_job_runs_once_and_no_call_fails_when_the_leader_is_isolated_or_cut_one_way()
+    {
+        await using var cluster = new RoutedCluster();
+        await cluster.StartAsync(stableAfter: "10m", Settings);
+        await using var load = await HangfireLoad.StartAsync(
+            cluster.Nodes.Skip(1).Select(RoutedTunnel.EndpointOf), new RoutedTunnel(cluster));
+        var faults = 2 * Races.UpTo(20);
+        for (var fault = 0; fault < faults; fault++)
+            await CutLeaderAsync(cluster, load, isolates: fault % 2 == 0);
+        await VerifyAsync(load, faults);
+    }
+
+    private async Task VerifyAsync(HangfireLoad load, int faults)
+    {
+        await load.UntilIdleAsync();
         output.WriteLine($"{load.Accepted} jobs through {faults} faults");
         load.Accepted.ShouldBe(faults * JobsPerFault);
         load.Refusals.ShouldBeEmpty();
         load.Lost.ShouldBeEmpty();
         load.Repeated.ShouldBeEmpty();
+    }
+
+    private static async Task CutLeaderAsync(RoutedCluster cluster, HangfireLoad load, bool isolates)
+    {
+        var victim = cluster.Nodes[0];
+        await Eventually.AreTrueAsync(
+            async () => await victim.AskAsync("CONSISTENCY all\nDEL nothing\nKVCLUSTER LEADER n1") == "OK\n0\nOK",
+            () => $"n1 does not vote and lead:\n{victim.Output}");
+        foreach (var node in cluster.Nodes)
+            await node.UntilInfoAsync("leader:n1");
+        var enqueued = load.EnqueueAsync(JobsPerFault);
+        await load.UntilMoreHaveRunAsync(JobsPerFault / 10);
+        // Alone, this loses only the packets that go to the leader.
+        cluster.Network.Cut(1);
+        int[] others = isolates ? [2, 3] : [];
+        Array.ForEach(others, other => cluster.Network.CutLink(1, other));
+        await enqueued;
+        await load.UntilIdleAsync();
+        Array.ForEach(others, other => cluster.Network.HealLink(1, other));
+        cluster.Network.Heal(1);
+        await cluster.UntilWholeAsync();
     }
 
     private static async Task FailLeaderAsync(ClusterUnderTest cluster, HangfireLoad load, bool kills)

@@ -20,7 +20,7 @@ public sealed class PeerCodecTests
         new Acknowledge(new(7), new(6), 5),
         new ReplicaStatus(new(7), "akka.tcp://kv@127.0.0.1:4053#-17", "nöde", Ready: true, 12, Vector)
         {
-            Complete = true, ReplicaId = new(9), Synced = Vector, Collected = Vector, CollectedClock = 11, Registry = 13, NowMs = 15, Gateway = "127.0.0.1:6100", StartedMs = 17, Open = [new(19), new(21)],
+            Complete = true, ReplicaId = new(9), Synced = Vector, Collected = Vector, CollectedClock = 11, FinalExpiry = new(12, 10), Registry = 13, NowMs = 15, Gateway = "127.0.0.1:6100", StartedMs = 17, Open = [new(19), new(21)],
             Limits = Limits, HasTombstones = true, Unheard = [new(30)],
             Vote = new VoteState(23, IsDamaged: true)
             {
@@ -169,7 +169,7 @@ public sealed class PeerCodecTests
     /// <summary>If this fails, the bytes of a message have changed: raise <see cref="PeerCodec.Version"/>.</summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("ADA52304B035450D", "version 11");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("3EA58699895816F4", "version 12");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(
@@ -202,7 +202,7 @@ public sealed class PeerCodecTests
             new ReplicaStatus(new(7), "", "", Ready: true, 0, VersionVector.Empty) { Limits = Limits });
         PeerCodec.Decode(bytes, "S").ShouldBeOfType<ReplicaStatus>().Limits.ShouldBe(Limits);
         const int LeaderViewBytes = 26;
-        bytes[^(sizeof(long) + sizeof(int) + LeaderViewBytes + (2 * sizeof(int)) + 1)] = 2;
+        bytes[^((3 * sizeof(long)) + sizeof(int) + LeaderViewBytes + (2 * sizeof(int)) + 1)] = 2;
         Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, "S")).Message.ShouldContain("eviction");
     }
 

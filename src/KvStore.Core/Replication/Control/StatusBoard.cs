@@ -86,6 +86,7 @@ internal sealed class StatusBoard(
             // Of contents that were given up, and of those that are not complete, nothing is claimed.
             Collected = lifecycle.IsComplete ? watermark.Collected : VersionVector.Empty,
             CollectedClock = lifecycle.IsComplete ? watermark.Clock : 0,
+            FinalExpiry = contents.Expiry.Final.Synced,
             Registry = registrations.Synced.Hash,
             Vote = registrations.Vote with { Promised = tail.Promised, Undecided = tail.Undecided },
             Users = users.Registry.Hash,

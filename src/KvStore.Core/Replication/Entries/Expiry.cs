@@ -1,6 +1,7 @@
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Entries;
 
@@ -8,7 +9,7 @@ namespace KvStore.Core.Replication.Entries;
 /// Expiry, which each replica judges by its own time, and which writes nothing that others see: a value that has
 /// expired becomes a tombstone of the same version. A clock that is set back shows no value again that was found
 /// expired: not in this process, and not in the next one, which learns from the log up to which time values had
-/// expired. Only the peers' time can overrule that (<see cref="MarkEarly"/>).
+/// expired. Only the peers' time can overrule that (<see cref="MarkEarly"/>), until the expiry is <see cref="Final"/>.
 /// </summary>
 internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keyspace)
 {
@@ -24,17 +25,22 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
     /// <summary>A value that expired less early than this would be due by the time it was fetched.</summary>
     private const long EarlyMs = 2_000;
 
-    // No pair is covered by another: a later time goes with an earlier clock, so there are as many as times the clock
-    // was set back.
-    private readonly List<ExpiredItem> _expired = [];
+    // The values that were found expired here.
+    private readonly List<ExpiryBound> _expired = [];
 
     // The same for the times that peers may have been told, whether or not anything was found expired.
-    private readonly List<ExpiredItem> _reported = [];
+    private readonly List<ExpiryBound> _reported = [];
     private ulong _cursor;
     private ulong _earlyCursor;
 
+    public FinalExpiry Final { get; } = new(context, log, keyspace);
+
     /// <summary>What a snapshot has to say.</summary>
-    public IReadOnlyList<LogItem> Expired => _expired;
+    public IEnumerable<LogItem> Expired =>
+    [
+        .. _expired.Select(static bound => new ExpiredItem(bound)),
+        .. Final.Bounds.Select(static bound => new FinalExpiryItem(bound)),
+    ];
 
     /// <summary>Makes a tombstone of a value that a read found expired.</summary>
     public void ExpireRead(ReadOnlySpan<byte> key)
@@ -70,15 +76,15 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
             || (_earlyCursor == 0 && keyspace.LatestExpiredMs <= agreedMs + EarlyMs))
             return false;
         ForgetEarly(agreedMs);
-        _earlyCursor = keyspace.MarkEarly(_earlyCursor, BucketsMarkedPerTick, agreedMs);
+        _earlyCursor = keyspace.MarkEarly(_earlyCursor, BucketsMarkedPerTick, agreedMs, Final.Bounds);
         return true;
     }
 
     /// <summary>Takes back what an earlier process noted; false where it was known.</summary>
-    public bool Restore(ExpiredItem item) => Add(_expired, item);
+    public bool Restore(ExpiryBound bound) => bound.AddTo(_expired);
 
     /// <summary>Notes a time that peers may take as passed here, for all entries so far.</summary>
-    public void NoteReported(long timeMs) => Add(_reported, new ExpiredItem(timeMs, context.Clock.Last));
+    public void NoteReported(long timeMs) => new ExpiryBound(timeMs, context.Clock.Last).AddTo(_reported);
 
     /// <summary>Whether peers may take a deadline as passed here, for an entry with this clock.</summary>
     public bool HasReported(long deadlineMs, ulong clock)
@@ -103,18 +109,14 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
                 keyspace.Expire(0, int.MaxValue, item.TimeMs, ref expired, item.Clock);
         }
         context.Counters.Expired += expired;
+        Final.Enforce();
     }
 
     /// <summary>The keyspace is empty: the walk begins anew.</summary>
-    public void Clear() => (_cursor, _earlyCursor) = (0, 0);
-
-    private static bool Add(List<ExpiredItem> items, ExpiredItem item)
+    public void Clear()
     {
-        if (items.Exists(known => known.Covers(item)))
-            return false;
-        items.RemoveAll(item.Covers);
-        items.Add(item);
-        return true;
+        (_cursor, _earlyCursor) = (0, 0);
+        Final.Clear();
     }
 
     // Otherwise each restart would expire the values again.
@@ -131,8 +133,8 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
     {
         if (!context.Settings.Durable)
             return;
-        var item = new ExpiredItem(context.NowMs, context.Clock.Last);
+        var item = new ExpiryBound(context.NowMs, context.Clock.Last);
         if (Restore(item))
-            log.Persist(item);
+            log.Persist(new ExpiredItem(item));
     }
 }

@@ -133,6 +133,7 @@ public sealed class Persistence
         // A restart discards an incomplete keyspace, so nothing in it counts as synced.
         _durability.SyncStarting(
             _lifecycle.IsComplete ? _origins.Vector() : VersionVector.Empty, _registrations.Registry);
+        _contents.Expiry.Final.SyncStarting();
         _quorum.SyncStarting();
         _groups.SyncStarting();
     }
@@ -142,6 +143,7 @@ public sealed class Persistence
     {
         _durability.SyncDone();
         _context.NeedsTick |= !_lifecycle.IsServing;
+        _contents.Expiry.Final.SyncDone();
         _quorum.SyncDone();
         _groups.SyncDone();
     }
@@ -153,6 +155,7 @@ public sealed class Persistence
     public void SyncClaimed()
     {
         _durability.SyncClaimed();
+        _contents.Expiry.Final.SyncClaimed();
         _quorum.SyncClaimed();
         _groups.SyncClaimed();
     }

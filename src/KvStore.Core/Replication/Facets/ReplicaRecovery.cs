@@ -47,7 +47,10 @@ internal sealed class ReplicaRecovery(
                 context.Clock.Observe(reservation.Clock);
                 break;
             case ExpiredItem expired:
-                contents.Expiry.Restore(expired);
+                contents.Expiry.Restore(expired.Bound);
+                break;
+            case FinalExpiryItem final:
+                contents.Expiry.Final.Restore(final.Bound);
                 break;
             case CoveredItem or BeyondItem:
                 RestoreProgress(item);

@@ -65,21 +65,13 @@ public sealed record LoadingItem(VersionVector Collected, ulong Clock) : LogItem
 public sealed record CollectedItem(VersionVector Vector, ulong Clock) : LogItem;
 
 /// <summary>
-/// Values whose version's clock is at or below <paramref name="Clock"/>, and whose expiry is at or before
-/// <paramref name="TimeMs"/>, had expired: clients may have been told so, and no later start shows them, whatever its
-/// wall clock says.
+/// These values had expired: clients may have been told so, and no later start shows them, whatever its wall clock
+/// says. Only the peers' time overrules that.
 /// </summary>
-/// <param name="TimeMs">Unix milliseconds.</param>
-/// <param name="Clock">A clock of versions.</param>
-public sealed record ExpiredItem(long TimeMs, ulong Clock) : LogItem
-{
-    /// <summary>Whether this says all that <paramref name="other"/> says.</summary>
-    public bool Covers(ExpiredItem other)
-    {
-        ArgumentNullException.ThrowIfNull(other);
-        return TimeMs >= other.TimeMs && Clock >= other.Clock;
-    }
-}
+public sealed record ExpiredItem(ExpiryBound Bound) : LogItem;
+
+/// <summary>These values had expired on every replica, and nothing brings them back.</summary>
+public sealed record FinalExpiryItem(ExpiryBound Bound) : LogItem;
 
 /// <summary>
 /// What is before this item holds all that the other voters of an epoch held when that began: this replica votes.

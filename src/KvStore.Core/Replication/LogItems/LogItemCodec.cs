@@ -37,7 +37,8 @@ public static class LogItemCodec
             static (to, item) => WriteCollected(to, item.Collected, item.Clock),
             static (ref from) => new LoadingItem(from.Vector(), from.UInt64())),
         new ByteFormat<LogItem, IdentityItem>(12, Write, ReadIdentity),
-        new ByteFormat<LogItem, ExpiredItem>(13, Write, static (ref from) => new(from.Int64(), from.UInt64())),
+        new ByteFormat<LogItem, ExpiredItem>(
+            13, static (to, item) => to.Bound(item.Bound), static (ref from) => new(from.Bound())),
         new ByteFormat<LogItem, UsersItem>(
             14, static (to, item) => to.Block(item.State.Span), static (ref from) => new UsersItem(from.Block())),
         new ByteFormat<LogItem, VoterItem>(
@@ -46,7 +47,9 @@ public static class LogItemCodec
         new ByteFormat<LogItem, PromiseItem>(
             17, static (to, item) => to.Version(item.Term), static (ref from) => new PromiseItem(from.Version())),
         new ByteFormat<LogItem, TailItem>(
-            18, Write, static (ref from) => new(new Proposal(from.Version(), ReadMutations(ref from).Message))));
+            18, Write, static (ref from) => new(new Proposal(from.Version(), ReadMutations(ref from).Message))),
+        new ByteFormat<LogItem, FinalExpiryItem>(
+            19, static (to, item) => to.Bound(item.Bound), static (ref from) => new(from.Bound())));
 
     /// <summary>Appends the bytes of <paramref name="item"/>.</summary>
     /// <exception cref="ArgumentException">A kind of item that has no bytes.</exception>
@@ -136,12 +139,6 @@ public static class LogItemCodec
     }
 
     private static IdentityItem ReadIdentity(ref ByteReader from) => new(new ReplicaId(from.UInt64()), from.Flag());
-
-    private static void Write(ByteWriter to, ExpiredItem item)
-    {
-        to.Int64(item.TimeMs);
-        to.UInt64(item.Clock);
-    }
 
     private static void Write(ByteWriter to, SlotMapItem item)
     {

@@ -1,3 +1,5 @@
+using KvStore.Core.Versioning;
+
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>
@@ -83,6 +85,9 @@ public sealed record ReplicaStatus(
 
     /// <summary>Tombstones up to this clock are collected.</summary>
     public ulong CollectedClock { get; init; }
+
+    /// <summary>Values that it will never show again, whatever happens to the clocks. It has that on disk.</summary>
+    public ExpiryBound FinalExpiry { get; init; }
 
     /// <summary>
     /// A hash of the replica registry that it knows: where it differs from the receiver's, the two exchange them.

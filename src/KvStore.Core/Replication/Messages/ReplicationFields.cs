@@ -29,6 +29,13 @@ public static class ReplicationFields
         to.Incarnation(version.Incarnation);
     }
 
+    /// <summary>Writes a bound on expiries.</summary>
+    public static void Bound(this ByteWriter to, ExpiryBound bound)
+    {
+        to.Int64(bound.TimeMs);
+        to.UInt64(bound.Clock);
+    }
+
     /// <summary>Writes a vector.</summary>
     public static void Vector(this ByteWriter to, VersionVector vector)
     {
@@ -46,6 +53,9 @@ public static class ReplicationFields
 
     /// <summary>Reads a version, of any clock.</summary>
     public static VersionStamp Version(this ref ByteReader from) => new(from.UInt64(), from.Incarnation());
+
+    /// <summary>Reads a bound on expiries.</summary>
+    public static ExpiryBound Bound(this ref ByteReader from) => new(from.Int64(), from.UInt64());
 
     /// <summary>Reads a vector.</summary>
     /// <exception cref="FormatException">The bytes are none.</exception>

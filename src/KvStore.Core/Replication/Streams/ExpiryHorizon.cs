@@ -1,5 +1,7 @@
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Streams;
 
@@ -7,24 +9,32 @@ namespace KvStore.Core.Replication.Streams;
 /// Tells which expired values can no longer be renewed, so that their tombstones may be collected. One status of each
 /// registered replica shows entries that all of them had, and a time that all of them had reached. None of them renews
 /// such an entry after that status, so its expiry is final once everything that they wrote before it has arrived.
+/// Every replica then logs that, and only afterwards is the tombstone collected.
 /// </summary>
-internal sealed class ExpiryHorizon(ReplicaContext context, Registrations registrations, Origins origins, Tail tail)
+internal sealed class ExpiryHorizon(
+    ReplicaContext context, Registrations registrations, Origins origins, Tail tail, FinalExpiry final)
 {
     private Candidate? _candidate;
 
-    /// <summary>Deadlines up to this time are final, in Unix milliseconds.</summary>
-    public long TimeMs { get; private set; }
-
-    /// <summary>That is true for entries up to this clock.</summary>
-    public ulong Clock { get; private set; }
+    /// <summary>The expiries that are final on the disk of every replica, so that their tombstones may go.</summary>
+    public ExpiryBound Collectable { get; private set; }
 
     /// <summary>Moves the horizon if it can. All gone origins must be closed.</summary>
     /// <param name="reports">The latest statuses of all other registered replicas.</param>
     /// <param name="commonClock">The watermark that these statuses give.</param>
     public void Advance(List<ReplicaReport> reports, ulong commonClock)
     {
-        if (_candidate?.Registry == registrations.Registry.Hash && !TryAdopt(_candidate))
-            return;
+        Collectable = reports.Aggregate(final.Synced, static (all, report) => all.Within(report.Status.FinalExpiry));
+        // Replicas report the bound with the highest clock, so a later one must not have a lower clock.
+        if (_candidate?.Registry != registrations.Registry.Hash || TryAdopt(_candidate))
+            Propose(reports, Math.Max(commonClock, Collectable.Clock));
+    }
+
+    /// <summary>Forgets the horizon, because the keyspace was discarded.</summary>
+    public void Clear() => (_candidate, Collectable) = (null, default);
+
+    private void Propose(List<ReplicaReport> reports, ulong commonClock)
+    {
         _candidate = new(
             registrations.Registry.Hash,
             reports.Aggregate(context.NowMs, static (least, report) => Math.Min(least, report.Status.NowMs)),
@@ -36,14 +46,11 @@ internal sealed class ExpiryHorizon(ReplicaContext context, Registrations regist
         TryAdopt(_candidate);
     }
 
-    /// <summary>Forgets the horizon, because the keyspace was discarded.</summary>
-    public void Clear() => (_candidate, TimeMs, Clock) = (null, 0, 0);
-
     private bool TryAdopt(Candidate candidate)
     {
         if (candidate.Written.Any(written => origins.AppliedOf(written.Origin) < written.Number))
             return false;
-        (TimeMs, Clock) = (candidate.TimeMs, candidate.Clock);
+        final.Adopt(new(candidate.TimeMs, candidate.Clock));
         return true;
     }
 

@@ -47,7 +47,7 @@ internal sealed class TombstoneCollector(
     /// </summary>
     private const long IntervalMs = 1_000;
 
-    private readonly ExpiryHorizon _horizon = new(context, registrations, origins, tail);
+    private readonly ExpiryHorizon _horizon = new(context, registrations, origins, tail, contents.Expiry.Final);
     private ulong _walkClock;
     private ulong _walkCursor;
     private long _nextWatermarkMs;
@@ -71,8 +71,9 @@ internal sealed class TombstoneCollector(
         var collected = CollectMembers(MembersPerSlice);
         if (isWalkDue || _walkCursor != 0)
         {
+            var (timeMs, clock) = _horizon.Collectable;
             _walkCursor = contents.Keyspace.Collect(
-                _walkCursor, BucketsPerTick, _walkClock, _horizon.TimeMs, ref collected, _horizon.Clock);
+                _walkCursor, BucketsPerTick, _walkClock, timeMs, ref collected, clock);
         }
         context.Counters.Collected += collected;
     }
@@ -105,6 +106,7 @@ internal sealed class TombstoneCollector(
                 ? $"it lost synced data, and '{status.Name}' has already collected tombstones based on that data"
                 : null;
         watermark.Adopt(status.Collected, status.CollectedClock);
+        contents.Expiry.Final.Adopt(status.FinalExpiry);
         return null;
     }
 

@@ -184,11 +184,18 @@ public sealed class RenewalTests : IDisposable
     {
         Create(isHash: false, _stage.In(4_000));
         A.Data.SweepsExpired = false;
+        _stage.Cluster.Receives = static (replica, message) =>
+            replica.Receive(message is ReplicaStatus status ? status with { FinalExpiry = default } : message);
         _stage.Cluster.Run(10_000);
-        B.Data.EntryCount.ShouldBe(0);
+
+        // The renewal is slower than the statuses that make the expiry final.
+        _stage.Cluster.Loses = static (_, _, message) => message is not ReplicaStatus;
         _stage.Cluster.AheadMs[A] = -8_000;
         _stage.Expire(A, 0);
         _stage.Cluster.AheadMs[A] = 0;
+        _stage.Cluster.Receives = static (replica, message) => replica.Receive(message);
+        _stage.Cluster.Run(5_000);
+        B.Data.EntryCount.ShouldBe(0);
         _stage.Heal();
         _stage.AllShouldShow("old");
     }
