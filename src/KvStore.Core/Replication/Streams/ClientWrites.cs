@@ -201,7 +201,8 @@ internal sealed class ClientWrites(
         for (var evicted = 0L; evicted < MaxEvictionsPerCommand;)
         {
             var before = contents.Keyspace.Count;
-            var mustFree = contents.Keyspace.TombstoneBytes > limit / TombstonePart;
+            // A limit below the size of an empty keyspace must still leave room for some tombstones.
+            var mustFree = contents.Keyspace.TombstoneBytes > Math.Max(limit, Keyspace.DigestBytes) / TombstonePart;
             // Of a collection that is still being imported, only the rest would arrive.
             if (!contents.Keyspace.SampleLeastRecentlyUsed(context.NowMs, mustFree, out var key, contents.Owned))
                 return false;
