@@ -1,5 +1,4 @@
 using System.Numerics;
-using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
@@ -8,15 +7,17 @@ namespace KvStore.Core.Backup;
 
 /// <summary>
 /// Computes the <see cref="Keyspace.MemoryBytes"/> of a backup's entries without storing them. For entries in the order
-/// of a scan it is exact, except that it is too high for the indexes of collections and where a key repeats.
+/// of a scan it is exact for strings, unless a key repeats. For collections it is too high as a rule.
 /// </summary>
 public sealed class MemoryEstimate
 {
-    // A pointer in a leaf that is half full, which is the least after insertions.
-    private const int IndexBytesPerMember = 18;
+    // A size, a head, a distant version, and a share of its page.
+    private const int BytesPerMember = 16;
+
+    // The share of a page that a long member has: one byte in this many.
+    private const int BytesPerPageByte = 8;
 
     private readonly long[] _keys = new long[Keyspace.Partitions];
-    private readonly long[] _members = new long[Keyspace.Partitions];
 
     // The collections seen in the current partition. A scan finishes one partition before it starts the next.
     private readonly HashSet<ulong> _collections = [];
@@ -24,7 +25,7 @@ public sealed class MemoryEstimate
     private byte[] _name = [];
 
     /// <summary>The memory of a keyspace with the entries added so far, in bytes.</summary>
-    public long Bytes { get; private set; } = Keyspace.DigestBytes + (2 * Keyspace.Partitions * BucketBytes(0));
+    public long Bytes { get; private set; } = Keyspace.DigestBytes + (Keyspace.Partitions * BucketBytes(0));
 
     /// <summary>Adds an entry by its storage key.</summary>
     public void Add(ReadOnlySpan<byte> name, int valueLength, bool hasExpiry)
@@ -36,24 +37,26 @@ public sealed class MemoryEstimate
         var parsed = StorageKey.Parse(name);
         if (!parsed.IsMember)
         {
-            AddRecord(_keys, Record.SizeOf(name.Length, valueLength, hasExpiry, RecordForm.Plain));
+            AddRecord(Record.SizeOf(name.Length, valueLength, hasExpiry, RecordForm.Plain));
             return;
         }
-        AddRecord(_members, Record.SizeOf(parsed.Member.Length, valueLength, hasExpiry, RecordForm.Member));
-        Bytes += IndexBytesPerMember * (parsed.Collection == KeyType.SortedSet ? 2 : 1);
+        // The stamp in a position or an entry's name takes a few bytes.
+        var nameBytes = parsed.Collection is KeyType.List or KeyType.Stream
+            ? Math.Max(parsed.Member.Length - BytesPerMember, 0)
+            : parsed.Member.Length;
+        var bytes = (long)nameBytes + valueLength + (hasExpiry ? sizeof(long) : 0);
+        Bytes += (bytes + (bytes / BytesPerPageByte) + BytesPerMember) * (parsed.Collection == KeyType.SortedSet ? 2 : 1);
         var key = parsed.Owner.In(ref _name);
-        if (!_collections.Add(ByteHash.Of(key, 0)))
-            return;
-        AddRecord(_keys, Record.SizeOf(key.Length, 0, hasExpiry: false, RecordForm.Collection));
-        Bytes += Unsafe.SizeOf<MemberSet>();
+        if (_collections.Add(ByteHash.Of(key, 0)))
+            AddRecord(Record.SizeOf(key.Length, 0, hasExpiry: false, RecordForm.Headed));
     }
 
     private static long BucketBytes(long records) =>
         sizeof(ulong) * (long)BitOperations.RoundUpToPowerOf2((ulong)Math.Max(records, BucketTable.InitialBuckets));
 
-    private void AddRecord(long[] table, int size)
+    private void AddRecord(int size)
     {
-        var before = table[_partition]++;
+        var before = _keys[_partition]++;
         Bytes += Arena.Capacity(size) + BucketBytes(before + 1) - BucketBytes(before);
     }
 }

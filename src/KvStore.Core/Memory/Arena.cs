@@ -6,138 +6,154 @@ namespace KvStore.Core.Memory;
 
 /// <summary>
 /// Memory for records outside the garbage-collected heap: millions of small records cost the collector nothing to mark,
-/// and an overwrite makes no garbage. Blocks up to <see cref="MaxSmall"/> come from free lists by size class; larger
-/// ones from the system's allocator. One owner, one thread.
+/// and an overwrite makes no garbage. Blocks up to <see cref="MaxSmall"/> come from slabs by size class; larger ones
+/// from the system's allocator. One owner, one thread.
 /// </summary>
+/// <remarks>
+/// To give memory back, the owner calls <see cref="TryBeginCompaction"/>, passes every block that is not fixed to
+/// <see cref="Relocate"/>, and calls <see cref="EndCompaction"/>.
+/// </remarks>
 internal sealed unsafe class Arena : IDisposable
 {
     /// <summary>Size classes are this many bytes apart: half of it, 8 bytes, is lost on average.</summary>
     public const int Granularity = 16;
 
-    /// <summary>The largest block that is kept on a free list of its own size.</summary>
+    /// <summary>The largest block that lies in a slab.</summary>
     public const int MaxSmall = 4096;
 
-    /// <summary>
-    /// Chunks are this large: few enough to free one by one, small enough not to matter on an empty node.
-    /// </summary>
-    private const int ChunkBytes = 1 << 18;
+    /// <summary>A compaction begins when one part in this many is unused, and moves no more than such a part.</summary>
+    private const int SparsePart = 8;
 
-    /// <summary>From this size on a chunk is one huge page, whose unused rest no longer matters.</summary>
-    private const int HugePagesFromBytes = 16 << 20;
+    /// <summary>A small keyspace is compacted in one walk.</summary>
+    private const long MinMovedBytes = 16 << 20;
 
-    /// <summary>
-    /// User-space addresses fit in 48 bits on x64 and arm64; the keyspace keeps a tag in the 16 bits above.
-    /// </summary>
-    private const ulong AddressMask = (1UL << 48) - 1;
+    private readonly SlabPool _movable = new();
 
-    private readonly nint[] _free = new nint[(MaxSmall / Granularity) + 1];
-    private readonly List<nint> _chunks = [];
+    // Apart, so that they keep no chunk of the others from being freed.
+    private readonly SlabPool _fixed = new();
     private LargeHeader* _large;
-    private byte* _next;
-    private int _left;
+    private long _largeBytes;
+
+    // The least that was unused since the last compaction, which another would not free either.
+    private long _settledBytes;
+    private bool _hasMoreToCompact;
 
     [SuppressMessage(
         "Design", "MA0055",
         Justification = "The blocks are the system's: a keyspace that is dropped without Dispose must not leak them.")]
-    ~Arena() => Release();
+    ~Arena() => Reset();
 
-    /// <summary>Bytes held from the system, in chunks and large blocks.</summary>
-    public long ReservedBytes { get; private set; }
+    /// <summary>Bytes held from the system, in slabs and large blocks.</summary>
+    public long ReservedBytes => _movable.ReservedBytes + _fixed.ReservedBytes + _largeBytes;
 
     /// <summary>Bytes in blocks that are in use, after rounding up.</summary>
-    public long UsedBytes { get; private set; }
+    public long UsedBytes => _movable.UsedBytes + _fixed.UsedBytes + _largeBytes;
 
     /// <summary>About how many of <see cref="UsedBytes"/> are garbage that is being freed in slices.</summary>
     public long PendingBytes { get; set; }
 
-    /// <summary>
-    /// Bytes of the bucket arrays. They lie on the collected heap, and are counted here with the rest.
-    /// </summary>
-    public long BucketBytes { get; set; }
+    /// <summary>Bytes of the tables of keys and pages. They lie on the collected heap.</summary>
+    public long TableBytes { get; set; }
+
+    /// <summary>True while some blocks wait for <see cref="Relocate"/>.</summary>
+    public bool IsCompacting => _movable.Leaving > 0;
 
     /// <summary>How many bytes a request for <paramref name="size"/> really takes.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Capacity(int size) => (size + Granularity - 1) & ~(Granularity - 1);
 
+    /// <summary>Whether a block lies in a chunk that the running compaction empties.</summary>
+    public static bool MustMove(void* block, int size) => size <= MaxSmall && SlabPool.IsLeaving(block);
+
     /// <summary>A block of at least <paramref name="size"/> bytes, uninitialised, aligned to 16.</summary>
     /// <exception cref="OutOfMemoryException">The system has no more.</exception>
-    public byte* Allocate(int size)
-    {
-        size = Capacity(size);
-        UsedBytes += size;
-        if (size > MaxSmall)
-            return AllocateLarge(size);
-        ref var head = ref _free[size / Granularity];
-        if (head != 0)
-        {
-            var block = (byte*)head;
-            head = *(nint*)block;
-            return block;
-        }
-        if (_left < size)
-            AddChunk();
-        var fresh = _next;
-        _next += size;
-        _left -= size;
-        return fresh;
-    }
+    public byte* Allocate(int size) =>
+        size > MaxSmall ? AllocateLarge(Capacity(size)) : _movable.Allocate(Capacity(size));
 
     /// <summary>
     /// Returns a block; <paramref name="size"/> is what was asked for, or anything of the same capacity.
     /// </summary>
     public void Free(byte* block, int size)
     {
-        size = Capacity(size);
-        UsedBytes -= size;
         if (size > MaxSmall)
-        {
-            FreeLarge(block, size);
-            return;
-        }
-        ref var head = ref _free[size / Granularity];
-        *(nint*)block = head;
-        head = (nint)block;
+            FreeLarge(block, Capacity(size));
+        else
+            _movable.Free(block);
+    }
+
+    /// <summary>As <see cref="Allocate"/>, for a block that compaction does not move.</summary>
+    public byte* AllocateFixed(int size) =>
+        size > MaxSmall ? AllocateLarge(Capacity(size)) : _fixed.Allocate(Capacity(size));
+
+    public void FreeFixed(void* block, int size)
+    {
+        if (size > MaxSmall)
+            FreeLarge((byte*)block, Capacity(size));
+        else
+            _fixed.Free((byte*)block);
+    }
+
+    /// <summary>Frees empty chunks if much is unused, and returns whether there are blocks to relocate too.</summary>
+    public bool TryBeginCompaction()
+    {
+        var unused = ReservedBytes - UsedBytes;
+        _settledBytes = Math.Min(_settledBytes, unused);
+        if (unused - _settledBytes <= SystemMemory.ChunkBytes + (UsedBytes / SparsePart))
+            return false;
+        _fixed.BeginLeaving(movedBytes: 0);
+        // Until the walk ends, the blocks that it has moved take room twice.
+        _hasMoreToCompact = !_movable.BeginLeaving(Math.Max(ReservedBytes / SparsePart, MinMovedBytes));
+        if (!IsCompacting)
+            EndCompaction();
+        return IsCompacting;
+    }
+
+    /// <summary>Moves a block if it <see cref="MustMove"/>, and returns where it is.</summary>
+    public byte* Relocate(byte* block, int size)
+    {
+        if (!MustMove(block, size))
+            return block;
+        var moved = Allocate(size);
+        NativeMemory.Copy(block, moved, (nuint)size);
+        Free(block, size);
+        return moved;
+    }
+
+    public void EndCompaction()
+    {
+        _movable.EndLeaving();
+        _settledBytes = _hasMoreToCompact ? 0 : ReservedBytes - UsedBytes;
     }
 
     /// <summary>Gives everything back at once: every block is gone.</summary>
     public void Reset()
     {
-        Release();
-        ReservedBytes = 0;
-        UsedBytes = 0;
+        _movable.Dispose();
+        _fixed.Dispose();
+        while (_large != null)
+        {
+            var next = _large->Next;
+            NativeMemory.AlignedFree(_large);
+            _large = next;
+        }
+        _largeBytes = 0;
     }
 
     public void Dispose()
     {
-        Release();
+        Reset();
         GC.SuppressFinalize(this);
-    }
-
-    private void AddChunk()
-    {
-        // What is left of the old chunk is a block of some smaller class.
-        if (_left >= Granularity)
-        {
-            ref var head = ref _free[_left / Granularity];
-            *(nint*)_next = head;
-            head = (nint)_next;
-        }
-        var isHuge = HugePages.AreSupported && ReservedBytes >= HugePagesFromBytes;
-        _next = Checked(isHuge ? HugePages.Allocate() : NativeMemory.AlignedAlloc(ChunkBytes, Granularity));
-        _left = isHuge ? HugePages.Bytes : ChunkBytes;
-        ReservedBytes += _left;
-        _chunks.Add((nint)_next);
     }
 
     private byte* AllocateLarge(int size)
     {
-        var header = (LargeHeader*)Checked(NativeMemory.AlignedAlloc((nuint)(size + sizeof(LargeHeader)), Granularity));
+        var header = (LargeHeader*)SystemMemory.Allocate(size + sizeof(LargeHeader), Granularity);
         header->Previous = null;
         header->Next = _large;
         if (_large != null)
             _large->Previous = header;
         _large = header;
-        ReservedBytes += size;
+        _largeBytes += size;
         return (byte*)(header + 1);
     }
 
@@ -151,32 +167,7 @@ internal sealed unsafe class Arena : IDisposable
         if (header->Next != null)
             header->Next->Previous = header->Previous;
         NativeMemory.AlignedFree(header);
-        ReservedBytes -= size;
-    }
-
-    private static byte* Checked(void* block)
-    {
-        if (((ulong)block & ~AddressMask) != 0)
-        {
-            throw new PlatformNotSupportedException(
-                "The allocator returned an address above 48 bits, which the keyspace cannot tag.");
-        }
-        return (byte*)block;
-    }
-
-    private void Release()
-    {
-        foreach (var chunk in _chunks)
-            NativeMemory.AlignedFree((void*)chunk);
-        _chunks.Clear();
-        while (_large != null)
-        {
-            var next = _large->Next;
-            NativeMemory.AlignedFree(_large);
-            _large = next;
-        }
-        Array.Clear(_free);
-        _left = 0;
+        _largeBytes -= size;
     }
 
     /// <summary>Links large blocks, so that dropping the arena finds them.</summary>

@@ -10,6 +10,9 @@ internal sealed class IncarnationIds
     /// <summary>A record has 24 bits for the index: 16 million process starts.</summary>
     private const int MaxCount = 1 << 24;
 
+    /// <summary>Names come from clients too, and must not use up the indexes.</summary>
+    private const int MaxCountForNames = 1 << 16;
+
     private readonly List<IncarnationId> _ids = [IncarnationId.None];
     private readonly Dictionary<IncarnationId, int> _indexes = new() { [IncarnationId.None] = 0 };
     private IncarnationId _lastId;
@@ -17,12 +20,22 @@ internal sealed class IncarnationIds
 
     public IncarnationId this[int index] => CollectionsMarshal.AsSpan(_ids)[index];
 
+    /// <summary>As <see cref="IndexOf"/>, for an id within a name. False if it is new and there are many.</summary>
+    public bool TryIndexOf(IncarnationId id, out int index)
+    {
+        var hasIndex = _ids.Count < MaxCountForNames || _indexes.ContainsKey(id);
+        index = hasIndex ? IndexOf(id) : 0;
+        return hasIndex;
+    }
+
     /// <summary>The index of <paramref name="id"/>, a new one if it was never seen.</summary>
     /// <exception cref="InvalidOperationException">More process starts than a record can tell apart.</exception>
     public int IndexOf(IncarnationId id)
     {
         if (id == _lastId)
             return _lastIndex;
+        if (id == IncarnationId.None)
+            return 0;
         if (!_indexes.TryGetValue(id, out var index))
         {
             index = _ids.Count;

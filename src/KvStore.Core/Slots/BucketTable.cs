@@ -75,12 +75,8 @@ internal unsafe struct BucketTable
     /// <summary>The link that the record of a link has to the next one.</summary>
     public static ref ulong Next(ulong link) => ref *(ulong*)AddressOf(link);
 
-    /// <summary>Puts a record in the place of the one that a link leads to, which has the same hash.</summary>
-    public static void Replace(ref ulong link, nint record)
-    {
-        *(ulong*)record = Next(link);
-        link = (ulong)record | (link & ~AddressMask);
-    }
+    /// <summary>Has a link lead to a copy of its record.</summary>
+    public static void Redirect(ref ulong link, nint copy) => link = (ulong)copy | (link & ~AddressMask);
 
     /// <summary>The bits of a cursor that select its bucket, for <see cref="BucketCursor.Next"/>.</summary>
     public readonly ulong MaskAt(ulong cursor)
@@ -239,7 +235,7 @@ internal unsafe struct BucketTable
 
     private void Resize(int length)
     {
-        _arena.BucketBytes += (long)(length - _buckets.Length) * sizeof(ulong);
+        _arena.TableBytes += (long)(length - _buckets.Length) * sizeof(ulong);
         Array.Resize(ref _buckets, length);
     }
 }

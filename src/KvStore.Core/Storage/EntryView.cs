@@ -119,19 +119,3 @@ public interface IKeyspaceObserver
     /// <summary>Any entry may be gone: after FLUSHALL, a rebuild, or the removal of corrupt records.</summary>
     void OnFlushed();
 }
-
-/// <summary>Is given what this replica's own writes are about to destroy, so that they can be undone.</summary>
-internal unsafe interface IUndoLog
-{
-    /// <summary>An entry is about to be written or removed. Its record is null or bare if there is none yet.</summary>
-    void OnWriting(ReadOnlySpan<byte> key, Record* record);
-
-    /// <summary>Whether all members of a set were written since the log began, so that it need not be kept.</summary>
-    bool HasImagesOf(MemberSet* set);
-
-    /// <summary>A set was taken from its key. The log reclaims it or gives it back.</summary>
-    void OnDropped(MemberSet* set);
-
-    /// <summary>A flush has replaced all contents. The log frees these or puts them back.</summary>
-    void OnFlushed(Keyspace.Flushed contents);
-}

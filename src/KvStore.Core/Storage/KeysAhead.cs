@@ -12,19 +12,18 @@ internal sealed unsafe class KeysAhead(Partition[] partitions)
 {
     private const int CacheLineBytes = 64;
 
-    private readonly (int Partition, bool IsMember, ulong Hash, ulong Link)[] _keys =
-        new (int, bool, ulong, ulong)[Keyspace.MaxAhead];
+    private readonly (int Partition, ulong Hash, ulong Link)[] _keys = new (int, ulong, ulong)[Keyspace.MaxAhead];
     private int _count;
 
     /// <summary>Fetches the bucket of a key, and the digest that a write of it changes.</summary>
-    public void Add(int slot, bool isMember, ulong hash)
+    public void Add(int slot, ulong hash)
     {
         if (!Sse.IsSupported || _count == _keys.Length)
             return;
         var partition = slot / Keyspace.SlotsPerPartition;
-        Sse.Prefetch0(Unsafe.AsPointer(ref partitions[partition].Buckets(isMember)[hash]));
+        Sse.Prefetch0(Unsafe.AsPointer(ref partitions[partition].Keys.Buckets[hash]));
         partitions[partition].Digests.FetchAhead(slot);
-        _keys[_count++] = (partition, isMember, hash, 0);
+        _keys[_count++] = (partition, hash, 0);
     }
 
     /// <summary>
@@ -36,10 +35,10 @@ internal sealed unsafe class KeysAhead(Partition[] partitions)
         var keys = _keys.AsSpan(0, _count);
         foreach (ref var key in keys)
         {
-            key.Link = partitions[key.Partition].Buckets(key.IsMember)[key.Hash];
+            key.Link = partitions[key.Partition].Keys.Buckets[key.Hash];
             Fetch(key.Link, key.Hash);
         }
-        foreach (var (_, _, hash, link) in keys)
+        foreach (var (_, hash, link) in keys)
         {
             if (link != 0 && !BucketTable.MayLeadTo(link, hash))
                 Fetch(BucketTable.Next(link), hash);

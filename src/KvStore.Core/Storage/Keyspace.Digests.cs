@@ -1,4 +1,5 @@
 using KvStore.Core.Slots;
+using KvStore.Core.Storage.Sweeps;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
@@ -20,7 +21,7 @@ public sealed unsafe partial class Keyspace
 {
     private readonly List<int> _mismatched = [];
     private readonly Dictionary<int, VersionStamp> _suspects = [];
-    private UInt128[]? _scrubSums;
+    private readonly Scrubber _scrubber = new();
     private int _scrubbed;
     private int[] _suspectSlots = [];
 
@@ -59,10 +60,9 @@ public sealed unsafe partial class Keyspace
     /// <returns>True when the last partition was completed; the next call begins with the first.</returns>
     public bool Scrub(int buckets)
     {
-        _scrubSums ??= new UInt128[SlotsPerPartition];
         while (buckets > 0)
         {
-            var hasMore = _partitions[_scrubbed].Scrub(_scrubSums, out var cost);
+            var hasMore = _scrubber.Step(_partitions[_scrubbed], out var cost);
             buckets -= cost;
             if (!hasMore && CompleteScrub())
                 return true;
@@ -109,16 +109,14 @@ public sealed unsafe partial class Keyspace
     /// <summary>Gives a key of a suspect slot an entry that is older than what it seems to have.</summary>
     public void Restore(ReadOnlySpan<byte> key, in EntryView entry)
     {
-        var (hash, slot) = (StorageKey.Hash(key, _seed), Slot.Of(key));
-        var partition = PartitionOf(slot);
-        var record = partition.Find(key, hash);
-        if (record == null || !IsSuspect(slot))
+        var place = Find(key, out var partition);
+        if (!place.Exists || !IsSuspect(place.Slot))
         {
             throw new CorruptStateException(
-                $"An entry of slot {slot} was to be set back, and there is none or the slot is sound.");
+                $"An entry of slot {place.Slot} was to be set back, and there is none or the slot is sound.");
         }
-        partition.Review(partition.Replace(record, hash, slot, entry), _nowMs);
-        _observer?.OnChanged(key, entry);
+        var previous = VersionStamp.None;
+        Store(partition, place, key, entry, ref previous);
     }
 
     /// <summary>
@@ -131,7 +129,9 @@ public sealed unsafe partial class Keyspace
         where TJudge : IEntryJudge, allows ref struct
     {
         ArgumentNullException.ThrowIfNull(slots);
-        var removed = _partitions[partition].Sift(slots, ref judge);
+        var saved = new SavedEntries();
+        var removed = Scrubber.Sift(_partitions[partition], partition, slots, ref judge, saved);
+        saved.WriteTo(this, _nowMs);
         // The key of a corrupt record may be corrupt too, so observers cannot be told which keys are gone.
         if (removed > 0)
             _observer?.OnFlushed();

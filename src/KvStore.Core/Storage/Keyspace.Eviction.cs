@@ -40,10 +40,10 @@ public sealed unsafe partial class Keyspace
     /// Bytes in records, after rounding up, and in what finds and digests them. Deleted collections that wait to be
     /// freed are left out, so that they cause no eviction.
     /// </summary>
-    public long MemoryBytes => _arena.UsedBytes - _arena.PendingBytes + _arena.BucketBytes + DigestBytes;
+    public long MemoryBytes => _arena.UsedBytes - _arena.PendingBytes + _arena.TableBytes + DigestBytes;
 
     /// <summary>Those of them that are in tombstones.</summary>
-    public long TombstoneBytes => Sum(static p => p.TombstoneBytes);
+    public long TombstoneBytes => Sum(static p => p.Counts.TombstoneBytes);
 
     /// <summary>Called with a key that is read, at most once in each unit of access time.</summary>
     internal Action<ReadOnlySpan<byte>>? FirstUse { get; set; }
@@ -51,14 +51,19 @@ public sealed unsafe partial class Keyspace
     /// <summary>Notes that a key was read on another replica.</summary>
     internal void Touch(ReadOnlySpan<byte> key)
     {
-        var partition = PartitionOf(Slot.Of(key));
-        var record = partition.FindAny(key, StorageKey.Hash(key, _seed));
-        if (record != null)
-            partition.Touch(record, _accessTime);
+        if (Find(key, out _).Key is var record && record != null)
+            Partition.Touch(record, _accessTime);
     }
 
-    /// <summary>Sets the time for accesses and for renewals that arrive late, in Unix milliseconds.</summary>
-    public void Advance(long nowMs) => (_nowMs, _accessTime) = (nowMs, (uint)(nowMs >> AccessUnitShift));
+    /// <summary>
+    /// Begins a turn, and sets the time for accesses and for renewals that arrive late, in Unix milliseconds. What was
+    /// read before is no longer valid.
+    /// </summary>
+    public void Advance(long nowMs)
+    {
+        (_nowMs, _accessTime) = (nowMs, (uint)(nowMs >> AccessUnitShift));
+        _codec.Reset();
+    }
 
     /// <summary>
     /// As <see cref="TryGet"/>, and notes that the key was used. Members are newer than what their key itself has,
@@ -69,23 +74,23 @@ public sealed unsafe partial class Keyspace
     /// <param name="hasMembers">Whether it has members instead; expired ones count until they are found.</param>
     public bool TryRead(ReadOnlySpan<byte> key, out EntryView entry, out bool hasMembers)
     {
-        var partition = PartitionOf(Slot.Of(key));
-        var record = partition.FindAny(key, StorageKey.Hash(key, _seed));
+        var place = Find(key, out var partition);
         hasMembers = false;
         entry = default;
-        if (record == null)
+        if (place.Key == null || (place.Type != KeyType.None && !place.Exists))
             return false;
-        if (partition.Touch(record, _accessTime))
+        if (Partition.Touch(place.Key, _accessTime))
             FirstUse?.Invoke(key);
-        if (record->Form == RecordForm.Plain)
+        if (place.Key->Form == RecordForm.Plain)
         {
-            entry = Record.View(record, _incarnationIds);
+            entry = Record.View(place.Key, Incarnations);
             return true;
         }
-        hasMembers = partition.MembersOf(record).WithValues != null;
-        if (hasMembers || record->IsBare || partition.IsHidden(record, _nowMs))
+        var members = partition.MembersOf(place.Key);
+        hasMembers = place.Type == KeyType.None && members.WithValues.Exists;
+        if (hasMembers || !place.Exists || members.Hides(place, _nowMs))
             return false;
-        entry = partition.Effective(record);
+        entry = partition.Expirer.Effective(place);
         return true;
     }
 
@@ -97,8 +102,7 @@ public sealed unsafe partial class Keyspace
     /// <param name="usage">What was found.</param>
     public bool TryMeasure(ReadOnlySpan<byte> key, long nowMs, out KeyUsage usage)
     {
-        var partition = PartitionOf(Slot.Of(key));
-        var record = partition.FindAny(key, StorageKey.Hash(key, _seed));
+        var record = Find(key, out var partition).Key;
         usage = default;
         if (record == null || !partition.TryMeasure(record, nowMs, _accessTime, out var idleUnits, out var bytes))
             return false;
@@ -132,7 +136,7 @@ public sealed unsafe partial class Keyspace
         {
             var range = RangeOfLive((long)(NextRandom() % (ulong)live), region);
             var record = _partitions[range].Sample(NextRandom(), MaxProbes, nowMs, mustFree);
-            if (record == null || !_partitions[range].IsIn(record, region.PinsIn(range)))
+            if (record == null || !_partitions[range].Counts.IsIn(record, region.PinsIn(range)))
                 continue;
             samples++;
             var idle = Partition.IdleUnits(record, _accessTime);
@@ -152,7 +156,7 @@ public sealed unsafe partial class Keyspace
     {
         for (var range = 0; range < Partitions; range++)
         {
-            number -= _partitions[range].KeysOf(region.PinsIn(range));
+            number -= _partitions[range].Counts.KeysOf(region.PinsIn(range));
             if (number < 0)
                 return range;
         }

@@ -1,5 +1,8 @@
 using System.Runtime.InteropServices;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage.Pages;
+using KvStore.Core.Storage.Sets;
+using KvStore.Core.Storage.Sweeps;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
@@ -65,7 +68,7 @@ public sealed unsafe partial class Keyspace
 
     /// <summary>The smallest region that has all keys that clients see.</summary>
     public KeyRegion RegionWithKeys =>
-        KeyRegion.Of(Pins.LastNumber, pin => RangesWhere(partition => partition.KeysOf(1UL << pin) > 0));
+        KeyRegion.Of(Pins.LastNumber, pin => RangesWhere(partition => partition.Counts.KeysOf(1UL << pin) > 0));
 
     /// <summary>What clients see of a database.</summary>
     /// <param name="database">From 0 to 15.</param>
@@ -75,7 +78,7 @@ public sealed unsafe partial class Keyspace
         var sum = default(DatabaseCounts);
         for (var range = 0; range < Partitions; range++)
         {
-            var part = _partitions[range].CountsOf(database, PinsIn(only, range));
+            var part = _partitions[range].Counts.Of(database, PinsIn(only, range));
             (sum.Keys, sum.Expiring) = (sum.Keys + part.Keys, sum.Expiring + part.Expiring);
         }
         return sum;
@@ -86,12 +89,12 @@ public sealed unsafe partial class Keyspace
     {
         var keys = 0L;
         for (var range = 0; range < Partitions; range++)
-            keys += _partitions[range].KeysOf(region.PinsIn(range));
+            keys += _partitions[range].Counts.KeysOf(region.PinsIn(range));
         return keys;
     }
 
     /// <summary>The ranges with expired values that were renewed elsewhere, and are yet to be fetched again.</summary>
-    public RangeSet RangesWithMissing => RangesWhere(static partition => partition.Missing > 0);
+    public RangeSet RangesWithMissing => RangesWhere(static partition => partition.Counts.Missing > 0);
 
     /// <summary>The type of the collection under a key; <see cref="KeyType.None"/> if it has no live member.</summary>
     /// <param name="key">The storage key.</param>
@@ -104,12 +107,11 @@ public sealed unsafe partial class Keyspace
     /// </summary>
     public VersionStamp NewestVersion(ReadOnlySpan<byte> name)
     {
-        var partition = PartitionOf(Slot.Of(name));
-        var record = partition.FindAny(name, StorageKey.Hash(name, _seed));
-        // An entry that is here is later than anything that covers it.
-        var newest = record != null ? partition.NewestVersion(record)
-            : StorageKey.NamesMember(name) ? partition.CoveringVersion(name)
-            : VersionStamp.None;
+        var place = Find(name, out var partition);
+        // A member that is here is later than anything that covers it.
+        var newest = partition.VersionOf(place.Exists ? place : place.Own);
+        if (place.Type == KeyType.None && partition.MembersOf(place.Key).NewestVersion() is var members && members > newest)
+            newest = members;
         return newest > FlushVersion ? newest : FlushVersion;
     }
 
@@ -122,7 +124,7 @@ public sealed unsafe partial class Keyspace
 
     /// <summary>Counts the members under a storage key, in constant time.</summary>
     public MemberCounts CountMembers(ReadOnlySpan<byte> key) =>
-        MembersOf(key).WithValues is var set && set != null ? new(set->Type, set->Live) : default;
+        MembersOf(key).WithValues is { Exists: true } set ? new(set.Type, set.Live) : default;
 
     /// <summary>
     /// The collection that clients see under a storage key; empty if there is none. It counts as a use.
@@ -132,14 +134,12 @@ public sealed unsafe partial class Keyspace
     /// <param name="mayHaveExpired">Whether it may include members that <see cref="ExpireMembers"/> would take.</param>
     public MemberList Members(ReadOnlySpan<byte> key, long nowMs, out bool mayHaveExpired)
     {
-        var partition = PartitionOf(Slot.Of(key));
-        var record = partition.FindAny(key, StorageKey.Hash(key, _seed));
-        var members = partition.MembersOf(record);
+        var members = MembersOf(key);
         var set = members.VisibleAt(nowMs);
-        mayHaveExpired = set != null && members.MayHaveExpired(set, nowMs);
-        if (set == null)
+        mayHaveExpired = set.Exists && members.MayHaveExpired(set, nowMs);
+        if (!set.Exists)
             return default;
-        if (partition.Touch(record, _accessTime))
+        if (Partition.Touch(set.Key, _accessTime))
             FirstUse?.Invoke(key);
         return new MemberList(set, members.ExpiresAtMs(set));
     }
@@ -150,24 +150,24 @@ public sealed unsafe partial class Keyspace
     /// </summary>
     public (VersionStamp Winner, VersionStamp Loser)? TypeConflictOf(ReadOnlySpan<byte> member)
     {
-        var partition = PartitionOf(Slot.Of(member));
-        var members = partition.MembersOf(partition.FindOwner(member));
+        var members = MembersOfOwner(member);
         var own = members.OfType(StorageKey.Parse(member).Collection);
-        if (own == null || own->Live != 1)
+        if (!own.Exists || own.Live != 1)
             return null;
         var other = members.First;
-        while (other != null && (other == own || !members.HasLiveMember(other, _nowMs)))
-            other = other->Next;
-        return other == null ? null
-            : other->Type > own->Type ? (other->Newest, own->Newest)
-            : (own->Newest, other->Newest);
+        while (other.Exists && (other.Large == own.Large || !members.HasLiveMember(other, _nowMs)))
+            other = other.Next;
+        return !other.Exists ? null
+            : other.Type > own.Type ? (other.Sums.Newest, own.Sums.Newest)
+            : (own.Sums.Newest, other.Sums.Newest);
     }
 
     /// <summary>The expiry entry of a key, or of the key of a member; the default if there is none.</summary>
     public ExpiryRule RuleOf(ReadOnlySpan<byte> name)
     {
-        var partition = PartitionOf(Slot.Of(name));
-        return partition.Rules == 0 ? default : partition.MembersOf(partition.FindOwner(name)).Rule;
+        var slot = Slot.Of(name);
+        var partition = PartitionOf(slot);
+        return partition.Counts.Rules == 0 ? default : partition.MembersOf(partition.FindOwner(name, slot).Key).Rule;
     }
 
     /// <summary>The state of a storage key's expiry, in constant time.</summary>
@@ -181,16 +181,17 @@ public sealed unsafe partial class Keyspace
     /// <summary>Whether a string, a member or a member of a collection has expired and awaits collection.</summary>
     public bool HasLapsed(ReadOnlySpan<byte> name)
     {
-        var partition = PartitionOf(Slot.Of(name));
-        var record = partition.FindAny(name, StorageKey.Hash(name, _seed));
-        return record != null && partition.HasLapsed(record);
+        var place = Find(name, out var partition);
+        return place.Type == KeyType.None
+            ? partition.MembersOf(place.Key).HasLapsed
+            : place.Exists && Expirer.KindOf(place) >= EntryKind.Expired;
     }
 
     /// <summary>The newest clock among a key's expired members, and whether one of them is missing.</summary>
     public (ulong Clock, bool HasMissing) LapsedMembers(ReadOnlySpan<byte> key)
     {
-        var partition = PartitionOf(Slot.Of(key));
-        return partition.LapsedMembers(partition.FindAny(key, StorageKey.Hash(key, _seed)));
+        var place = Find(key, out var partition);
+        return partition.Expirer.LapsedMembers(place);
     }
 
     /// <summary>
@@ -206,11 +207,21 @@ public sealed unsafe partial class Keyspace
         var expired = ExpireMembers(key, nowMs);
         var members = MembersOf(key);
         var set = members.VisibleAt(nowMs);
-        if (set == null)
+        if (!set.Exists)
             return expired;
         var rule = members.Rule;
-        for (var walk = new MemberWalk(set->Values, 0, set->Live, step: 1); walk.MoveNext();)
-            visitor.Visit(Record.Key(walk.Current), members.View(walk.Current, rule));
+        for (var walk = new MemberList(set, expiresAtMs: 0).GetEnumerator(); walk.MoveNext();)
+        {
+            var mark = _codec.Scratch.Mark;
+            var member = walk.Current;
+            var header = walk.Header;
+            // The order of scores has no versions.
+            if (set.Large != null && set.Type == KeyType.SortedSet)
+                header = HeaderOf(set, member.Name);
+            var version = _codec.VersionOf(header);
+            visitor.Visit(member.Name, new(version, EntryKind.Value, rule.DeadlineOf(version, header.ExpiresAtMs), member.Value));
+            _codec.Scratch.Release(mark);
+        }
         return expired;
     }
 
@@ -219,8 +230,8 @@ public sealed unsafe partial class Keyspace
     /// <param name="nowMs">Unix milliseconds.</param>
     public int ExpireMembers(ReadOnlySpan<byte> key, long nowMs)
     {
-        var partition = PartitionOf(Slot.Of(key));
-        return partition.ExpireMembers(partition.FindAny(key, StorageKey.Hash(key, _seed)), nowMs);
+        var place = Find(key, out var partition);
+        return partition.Expirer.ExpireMembers(place, nowMs);
     }
 
     /// <summary>
@@ -238,11 +249,11 @@ public sealed unsafe partial class Keyspace
         while (budget > 0 && buckets-- > 0)
         {
             var shown = 0;
-            var mayHaveLapsed = nowMs == Everything && _partitions[partition].Tombstones > 0;
+            var mayHaveLapsed = nowMs == Everything && _partitions[partition].Counts.Tombstones > 0;
             var pins = PinsIn(only, partition);
-            within = pins == 0 || (_partitions[partition].CountsOf(database, pins).Keys == 0 && !mayHaveLapsed)
+            within = pins == 0 || (_partitions[partition].Counts.Of(database, pins).Keys == 0 && !mayHaveLapsed)
                 ? 0
-                : _partitions[partition].VisitKeys(within, database, pins, nowMs, ref visitor, out shown);
+                : new KeyWalk(_partitions[partition], database, pins, nowMs).Step(within, ref visitor, out shown);
             budget -= shown;
             if (within == 0 && ++partition == Partitions)
                 return 0;
@@ -258,8 +269,8 @@ public sealed unsafe partial class Keyspace
     {
         for (var range = 0; range < Partitions; range++)
         {
-            if (_partitions[range].CountsOf(database, only.PinsIn(range)).Keys > 0)
-                _partitions[range].VisitAllKeys(database, only.PinsIn(range), nowMs, ref visitor);
+            if (_partitions[range].Counts.Of(database, only.PinsIn(range)).Keys > 0)
+                new KeyWalk(_partitions[range], database, only.PinsIn(range), nowMs).VisitAll(ref visitor);
         }
     }
 
@@ -276,18 +287,15 @@ public sealed unsafe partial class Keyspace
     private KeyMembers MembersOf(ReadOnlySpan<byte> key)
     {
         var partition = PartitionOf(Slot.Of(key));
-        return partition.MembersOf(partition.FindAny(key, StorageKey.Hash(key, _seed)));
+        return partition.MembersOf(partition.Keys.Find(key, partition.Keys.HashOf(key)));
     }
 
-    /// <summary>Whether a new member is older than what its key was given since.</summary>
-    /// <param name="partition">Where both are.</param>
-    /// <param name="key">The storage key of the member, or any other.</param>
-    /// <param name="version">Of the member.</param>
-    /// <param name="covering">The version of what the collection's key itself has; None where it has nothing.</param>
-    private static bool IsCovered(
-        Partition partition, ReadOnlySpan<byte> key, VersionStamp version, out VersionStamp covering)
+    private KeyMembers MembersOfOwner(ReadOnlySpan<byte> member) => MembersOf(StorageKey.Parse(member).Owner.In(ref _owner));
+
+    private MemberHeader HeaderOf(in MemberSet set, ReadOnlySpan<byte> member)
     {
-        covering = StorageKey.NamesMember(key) ? partition.CoveringVersion(key) : VersionStamp.None;
-        return version <= covering;
+        var place = new EntryPlace { Key = set.Key, Type = set.Type };
+        PartitionOf(Slot.Of(Record.Key(set.Key))).Large.Find(set.Large, member, ref place);
+        return place.Exists ? place.Header : default;
     }
 }

@@ -1,33 +1,33 @@
 using KvStore.Core.Slots;
+using KvStore.Core.Storage.Sets;
+using KvStore.Core.Storage.Sweeps;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 
 /// <content>
-/// Walks over all entries, chunk by chunk: a cursor is the partition in the low 6 bits and <see cref="BucketCursor"/>
+/// Walks over all entries, chunk by chunk: a cursor is the partition in the low 6 bits and a <see cref="WalkCursor"/>
 /// above.
 /// </content>
 public sealed unsafe partial class Keyspace
 {
     /// <summary>A cursor within a partition: its members were shown, and none of its keys.</summary>
-    public const ulong AfterMembers = 1;
+    public const ulong AfterMembers = (ulong)WalkPass.Keys;
 
     /// <summary>
     /// A walk passes this many buckets for each entry of its budget: a keyspace that was emptied is all empty buckets.
     /// </summary>
     private const long BucketsPerEntry = 10;
 
-    /// <summary>An expired member also leaves its collection's indexes, at the cost of this many buckets.</summary>
-    private const int BucketsPerExpiredMember = 3;
+    /// <summary>Moving a key out of a sparse chunk costs as much as freeing this many members.</summary>
+    private const int MembersPerRelocation = 4;
 
-    /// <summary>A flush copies its survivors only if they are at most one in this many entries.</summary>
-    private const int EntriesPerSurvivor = 4;
+    // Where the collection of deleted members goes on, and where a compaction does.
+    private ulong _collectedCursor;
+    private ulong _compactedCursor;
 
-    /// <summary>Bounds the memory of those copies.</summary>
-    private const long MaxSurvivorBytes = 64 << 20;
-
-    // Partitions take turns to be first, so that one busy queue cannot use every budget.
-    private int _firstCollected;
+    /// <summary>Whether a walk comes to one cursor within a partition before another. Neither is the end.</summary>
+    public static bool IsBefore(ulong one, ulong other) => WalkCursor.IsBefore(one, other);
 
     /// <summary>
     /// Walks on from <paramref name="cursor"/> until at least <paramref name="budget"/> entries, or ten times as many
@@ -48,7 +48,8 @@ public sealed unsafe partial class Keyspace
         var within = cursor >> PartitionBits;
         while (budget > 0 && buckets-- > 0)
         {
-            within = _partitions[partition].Visit(within, liveAtMs, ref visitor, out var visited);
+            within = new EntryWalk(_partitions[partition], null, liveAtMs, nowMs: 0)
+                .Step(within, ref visitor, out var visited);
             budget -= visited;
             if (within == 0 && ++partition == Partitions)
                 return 0;
@@ -68,32 +69,22 @@ public sealed unsafe partial class Keyspace
     /// <returns>Where to go on; 0 when the walk is complete.</returns>
     public ulong Expire(ulong cursor, int buckets, long nowMs, ref int expired, ulong upToClock = ulong.MaxValue)
     {
-        var partition = (int)(cursor & (Partitions - 1));
-        var within = cursor >> PartitionBits;
-        while (buckets-- > 0)
-        {
-            var before = expired;
-            within = _partitions[partition] is { Expiring: 0, Rules: 0, Missing: 0 }
-                ? 0
-                : _partitions[partition].Expire(within, nowMs, upToClock, ref expired);
-            if (_partitions[partition].Members > 0)
-                buckets -= BucketsPerExpiredMember * (expired - before);
-            if (within == 0 && ++partition == Partitions)
-                return 0;
-        }
-        return (within << PartitionBits) | (uint)partition;
+        var sweep = new ExpirySweep(new(nowMs, upToClock));
+        cursor = Run(cursor, buckets, ref sweep);
+        expired += sweep.Expired;
+        return cursor;
     }
 
     /// <summary>
     /// Walks on through one partition, and shows the entries of any kind in some of its slots: first the members of all
     /// collections, then the keys. So an entry that was there from the first call on is shown, or what has covered it:
-    /// a key that covers a member, which the first pass would have come to later, is shown by the second one.
+    /// a key that covers a member, which the walk would have come to later, is shown afterwards.
     /// </summary>
     /// <param name="partition">From 0 to 63.</param>
     /// <param name="slots">Which slots.</param>
     /// <param name="cursor">
-    /// 0, or what the last call for this partition returned. Its lowest bit is the pass, and <see cref="BucketCursor"/>
-    /// stands above it. <see cref="AfterMembers"/> lies between the passes.
+    /// 0, or what the last call for this partition returned. A call that has shown members ends at
+    /// <see cref="AfterMembers"/> at the latest.
     /// </param>
     /// <param name="budget">Entries, those of other slots included.</param>
     /// <param name="visitor">Must not change the keyspace.</param>
@@ -102,21 +93,17 @@ public sealed unsafe partial class Keyspace
         where TVisitor : IEntryVisitor, allows ref struct
     {
         ArgumentNullException.ThrowIfNull(slots);
-        var walked = _partitions[partition];
-        if (cursor == 0 && walked.Members == 0)
+        var walk = new EntryWalk(_partitions[partition], slots.IsFull ? null : slots, Everything, _nowMs);
+        if (cursor == 0 && walk.IsEmpty(WalkPass.Packed) && walk.IsEmpty(WalkPass.Pages))
             cursor = AfterMembers;
-        var isOfMembers = (cursor & 1) == 0;
-        var within = cursor >> 1;
         var buckets = Math.Max(budget, 1) * BucketsPerEntry;
-        var filter = slots.IsFull ? null : slots;
-        while (budget > 0 && buckets-- > 0)
+        do
         {
-            within = walked.VisitSlots(within, filter, isOfMembers, _nowMs, ref visitor, out var visited);
-            if (within == 0)
-                return isOfMembers ? AfterMembers : 0;
+            cursor = walk.Step(cursor, ref visitor, out var visited);
             budget -= visited;
         }
-        return (within << 1) | (cursor & 1);
+        while (budget > 0 && --buckets > 0 && cursor is not (0 or AfterMembers));
+        return cursor;
     }
 
     /// <summary>Walks on so through several partitions.</summary>
@@ -146,10 +133,15 @@ public sealed unsafe partial class Keyspace
     internal ulong MarkEarly(ulong cursor, int buckets, long nowMs, IReadOnlyList<ExpiryBound> final)
     {
         var (partition, within) = ((int)(cursor & (Partitions - 1)), cursor >> PartitionBits);
-        while (buckets-- > 0)
+        var sweep = new EarlySweep(nowMs, final);
+        while (buckets > 0)
         {
-            if (within != 0 || _partitions[partition].LatestExpiredMs > nowMs)
-                within = _partitions[partition].MarkEarly(within, nowMs, final);
+            var expirer = _partitions[partition].Expirer;
+            if (within != 0 || expirer.LatestExpiredMs > nowMs)
+            {
+                expirer.LatestExpiredMs = within == 0 ? nowMs : expirer.LatestExpiredMs;
+                within = Sweep.Step(_partitions[partition], within, ref sweep, ref buckets);
+            }
             if (within == 0 && ++partition == Partitions)
                 return 0;
         }
@@ -159,32 +151,40 @@ public sealed unsafe partial class Keyspace
     /// <summary>Turns the value of a key, which has expired, into a tombstone of the same version.</summary>
     public void ExpireKey(ReadOnlySpan<byte> key)
     {
-        var partition = PartitionOf(Slot.Of(key));
-        partition.ExpireRecord(partition.Find(key, StorageKey.Hash(key, _seed)), _nowMs);
+        var place = Find(key, out var partition);
+        partition.Expirer.Expire(ref place, _nowMs);
     }
 
     /// <summary>
-    /// Removes up to <paramref name="budget"/> of the oldest deleted members from collections that have many, without
-    /// a walk over the buckets, and returns how many. The caller knows what <see cref="Collect"/> needs.
+    /// Removes about <paramref name="budget"/> deleted members of large sets, without a walk over the keys, and returns
+    /// how many. The caller knows what <see cref="Collect"/> needs.
     /// </summary>
     /// <param name="upToClock">Tombstones stay whose version's clock is above this.</param>
-    /// <param name="budget">How many at most.</param>
+    /// <param name="budget">Members. Each page that is passed also counts as one.</param>
     public int CollectOldestMembers(ulong upToClock, int budget)
     {
-        var collected = 0;
-        _firstCollected = (_firstCollected + 1) % Partitions;
-        for (var i = 0; i < Partitions && budget > 0; i++)
-            collected += _partitions[(_firstCollected + i) % Partitions].Reclaimer.CollectOldest(upToClock, ref budget);
-        return collected;
+        var sweep = new CollectionSweep(upToClock, expired: default) { IsOfPagesOnly = true };
+        var isResumed = _collectedCursor != 0;
+        _collectedCursor = Run(_collectedCursor, ref budget, ref sweep);
+        if (isResumed && _collectedCursor == 0)
+            _collectedCursor = Run(0, ref budget, ref sweep);
+        return sweep.Collected;
     }
 
     /// <summary>
-    /// Frees up to so many members of deleted collections, and shrinks tables that have become sparse.
+    /// Frees about so many members of deleted collections, shrinks tables that have become sparse, and gives memory back
+    /// to the system.
     /// </summary>
     public void Reclaim(int budget)
     {
         for (var i = 0; i < Partitions && budget > 0; i++)
             budget -= _partitions[i].Reclaim(budget);
+        if (budget <= 0 || (_compactedCursor == 0 && !_arena.TryBeginCompaction()))
+            return;
+        var sweep = new CompactionSweep(_arena);
+        _compactedCursor = Run(_compactedCursor, Math.Max(budget / MembersPerRelocation, 1), ref sweep);
+        if (_compactedCursor == 0)
+            _arena.EndCompaction();
     }
 
     /// <summary>
@@ -211,58 +211,26 @@ public sealed unsafe partial class Keyspace
         ref int collected,
         ulong expiredUpToClock = ulong.MaxValue)
     {
-        var partition = (int)(cursor & (Partitions - 1));
-        var within = cursor >> PartitionBits;
-        while (buckets-- > 0)
+        var sweep = new CollectionSweep(upToClock, new(expiredByMs, expiredUpToClock));
+        cursor = Run(cursor, buckets, ref sweep);
+        collected += sweep.Collected;
+        return cursor;
+    }
+
+    private ulong Run<TSweep>(ulong cursor, int budget, ref TSweep sweep)
+        where TSweep : ISweep =>
+        Run(cursor, ref budget, ref sweep);
+
+    private ulong Run<TSweep>(ulong cursor, ref int budget, ref TSweep sweep)
+        where TSweep : ISweep
+    {
+        var (partition, within) = ((int)(cursor & (Partitions - 1)), cursor >> PartitionBits);
+        while (budget > 0)
         {
-            within = _partitions[partition].Tombstones == 0
-                ? 0
-                : _partitions[partition].Collect(within, upToClock, expiredByMs, expiredUpToClock, ref collected);
+            within = Sweep.Step(_partitions[partition], within, ref sweep, ref budget);
             if (within == 0 && ++partition == Partitions)
                 return 0;
         }
         return (within << PartitionBits) | (uint)partition;
     }
-
-    /// <summary>Copies the entries above a version; null if they are too many, or copies would lose state.</summary>
-    private List<Survivor>? TryCopyNewer(VersionStamp version)
-    {
-        // A copy of a corrupt record would get a matching digest.
-        if (_suspects.Count > 0)
-            return null;
-        var (survivors, records) = (new List<Survivor>(), new List<nint>());
-        var (maxCount, bytes) = (Count / EntriesPerSurvivor, 0L);
-        foreach (var partition in _partitions)
-        {
-            records.Clear();
-            partition.FindNewer(version, records);
-            // Members are numbered again. In their old order no number rises, so a running HSCAN misses none.
-            foreach (Record* record in records.OrderBy(SequenceOf))
-            {
-                bytes += record->Size + partition.NameOf(record).Length;
-                if (survivors.Count == maxCount || bytes > MaxSurvivorBytes || partition.IsRetired(record))
-                    return null;
-                var entry = Record.View(record, _incarnationIds);
-                var name = partition.NameOf(record).ToArray();
-                survivors.Add(new(name, entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray()));
-            }
-        }
-        return survivors;
-    }
-
-    private static uint SequenceOf(nint record) =>
-        ((Record*)record)->Form == RecordForm.Member ? Record.Sequence((Record*)record) : 0;
-
-    private long DropAllBut(List<Survivor> survivors)
-    {
-        var (dropped, observer) = (DropAll(), Observer);
-        // For observers these entries have not changed.
-        Observer = null;
-        foreach (var (name, version, kind, expiresAtMs, value) in survivors)
-            Apply(name, new EntryView(version, kind, expiresAtMs, value), out _, out _);
-        Observer = observer;
-        return dropped - Count;
-    }
-
-    private sealed record Survivor(byte[] Name, VersionStamp Version, EntryKind Kind, long ExpiresAtMs, byte[] Value);
 }

@@ -1,4 +1,8 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
+using KvStore.Core.Storage.Pages;
+using KvStore.Core.Storage.Sets;
+using KvStore.Core.Storage.Sweeps;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
@@ -35,8 +39,8 @@ public enum ApplyOutcome
 /// </summary>
 /// <remarks>
 /// By aspect: this file finds and changes one entry; Keys is what clients see of the entries: databases, keys, and the
-/// members of collections; Walks goes over all; Digests tells keyspaces apart, and which slots can't be trusted;
-/// Eviction says which key to give up when there is too little memory.
+/// members of collections; Walks goes over all; Flushes removes all; Digests tells keyspaces apart, and which slots can't
+/// be trusted; Eviction says which key to give up when there is too little memory.
 /// </remarks>
 public sealed unsafe partial class Keyspace : IDisposable
 {
@@ -57,13 +61,18 @@ public sealed unsafe partial class Keyspace : IDisposable
     private const int PartitionBits = 6;
     private const int SlotsPerPartitionShift = 8;
 
-    private readonly IncarnationIds _incarnationIds = new();
+    /// <summary>A member's value up to this size is copied before it is written, and a longer one is looked up after.</summary>
+    private const int CopiedValueBytes = 256;
+
+    private readonly MemberCodec _codec = new(new IncarnationIds());
+    private readonly byte[] _written = new byte[CopiedValueBytes];
     private readonly Partition[] _partitions = new Partition[Partitions];
     private readonly KeysAhead _ahead;
     private readonly ulong _seed;
     private Arena _arena = new();
     private VersionStamp _newest;
     private IKeyspaceObserver? _observer;
+    private byte[] _owner = [];
 
     /// <summary>Creates an empty keyspace.</summary>
     /// <param name="hashSeed">Secret from clients: it keeps chosen keys from colliding.</param>
@@ -94,7 +103,7 @@ public sealed unsafe partial class Keyspace : IDisposable
 
     internal Arena Arena => _arena;
 
-    internal IncarnationIds Incarnations => _incarnationIds;
+    internal IncarnationIds Incarnations => _codec.Incarnations;
 
     /// <summary>Is told of every change; null for none.</summary>
     public IKeyspaceObserver? Observer
@@ -104,24 +113,25 @@ public sealed unsafe partial class Keyspace : IDisposable
         {
             _observer = value;
             foreach (var partition in _partitions)
-                partition.Observer = value;
+                partition.Expirer.Observer = value;
         }
     }
 
     /// <summary>Entries of any kind.</summary>
-    public long Count => Sum(static p => p.Count);
+    public long Count => Sum(static p => p.Counts.Entries);
 
     /// <summary>Entries that are not tombstones; expired ones count until <see cref="Expire"/> finds them.</summary>
-    public long Live => Sum(static p => p.Count - p.Tombstones);
+    public long Live => Sum(static p => p.Counts.Entries - p.Counts.Tombstones);
 
     /// <summary>Live entries with an expiry.</summary>
-    public long Expiring => Sum(static p => p.Expiring);
+    public long Expiring => Sum(static p => p.Counts.Expiring);
 
     /// <summary>Values to fetch again (<see cref="EntryKind.Missing"/>): how many now, and how many ever.</summary>
-    public (long Now, long Ever) Missing => (Sum(static p => p.Missing), Sum(static p => p.Missed));
+    public (long Now, long Ever) Missing =>
+        (Sum(static p => p.Counts.Missing), Sum(static p => p.Expirer.Missed));
 
-    /// <inheritdoc cref="Partition.LatestExpiredMs"/>
-    internal long LatestExpiredMs => _partitions.Max(static p => p.LatestExpiredMs);
+    /// <inheritdoc cref="Expirer.LatestExpiredMs"/>
+    internal long LatestExpiredMs => _partitions.Max(static p => p.Expirer.LatestExpiredMs);
 
     /// <summary>Bytes in records, and bytes held from the system for them.</summary>
     public (long Used, long Reserved) Memory => (_arena.UsedBytes, _arena.ReservedBytes);
@@ -130,8 +140,8 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// Has the processor fetch the bucket of a key that will be looked up soon: for up to <see cref="MaxAhead"/> keys,
     /// and then <see cref="FetchRecordsAhead"/>.
     /// </summary>
-    public void FetchAhead(ReadOnlySpan<byte> key) =>
-        _ahead.Add(Slot.Of(key), StorageKey.NamesMember(key), StorageKey.Hash(key, _seed));
+    public void FetchAhead(ReadOnlySpan<byte> key) => _ahead.Add(
+        Slot.Of(key), StorageKey.Hash(StorageKey.IsMarked(key) ? StorageKey.Parse(key).Owner.In(ref _owner) : key, _seed));
 
     /// <summary>Has it fetch the records to which those buckets lead.</summary>
     public void FetchRecordsAhead() => _ahead.FetchRecords();
@@ -139,29 +149,20 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// <summary>Finds the entry of a key, tombstones included.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry)
     {
-        var record = PartitionOf(Slot.Of(key)).Find(key, StorageKey.Hash(key, _seed));
-        if (record == null)
-        {
-            entry = default;
-            return false;
-        }
-        entry = Record.View(record, _incarnationIds);
-        return true;
+        var place = Find(key, out var partition);
+        entry = place.Exists ? partition.Read(place) : default;
+        return place.Exists;
     }
 
     /// <summary>
-    /// Finds the entry of a partition whose key has this hash under the keyspace's seed, tombstones included.
+    /// Finds the own entry of a key in a partition by its hash under the keyspace's seed, tombstones included.
     /// </summary>
     public bool TryFind(int partition, ulong hash, out EntryView entry)
     {
-        var record = _partitions[partition].Find(hash);
-        if (record == null)
-        {
-            entry = default;
-            return false;
-        }
-        entry = Record.View(record, _incarnationIds);
-        return true;
+        var record = _partitions[partition].Keys.Find(hash);
+        var exists = record != null && !record->IsBare;
+        entry = exists ? Record.View(record, Incarnations) : default;
+        return exists;
     }
 
     /// <summary>Keeps <paramref name="entry"/> if it is newer than what the key has.</summary>
@@ -179,163 +180,116 @@ public sealed unsafe partial class Keyspace : IDisposable
         stored = default;
         if (entry.Version <= FlushVersion)
             return ApplyOutcome.Superseded;
-        var hash = StorageKey.Hash(key, _seed);
-        var slot = Slot.Of(key);
-        var partition = PartitionOf(slot);
-        var record = partition.FindAny(key, hash);
-        UndoLog?.OnWriting(key, record);
+        var place = Find(key, out var partition);
         if (_newest < entry.Version)
             _newest = entry.Version;
-        // Observers were told that the key has expired, and its deletion changes nothing for them.
-        var isSeen = entry.Kind != EntryKind.Deleted || record == null || !partition.HasOnlyLapsed(record);
-        if (record == null || record->IsBare)
-        {
-            if (record == null && IsCovered(partition, key, entry.Version, out previous))
-                return ApplyOutcome.Superseded;
-            record = record == null
-                ? partition.Insert(key, hash, slot, entry)
-                : partition.Fill(record, hash, slot, entry);
-            stored = Settle(partition, record, key, entry.Version, isSeen, ref previous);
-            return ApplyOutcome.Applied;
-        }
-        previous = Record.Version(record, _incarnationIds);
-        if (previous > entry.Version)
+        // A new member must be newer than what its key was given since.
+        previous = partition.VersionOf(place.Exists || place.Type == KeyType.None ? place : place.Own);
+        if (previous > entry.Version || (previous == entry.Version && !place.Exists))
             return ApplyOutcome.Superseded;
-        if (previous < entry.Version)
+        var outcome = ApplyOutcome.Applied;
+        if (previous == entry.Version)
         {
-            if (displaced is not null && previous > displaced.Known)
-                displaced.Keep(Record.View(record, _incarnationIds));
-            record = partition.Replace(record, hash, slot, entry);
-            stored = Settle(partition, record, key, entry.Version, isSeen, ref previous);
-            return ApplyOutcome.Applied;
+            if (!Replaces(partition.Read(place), entry, place.Slot, out outcome))
+                return outcome;
+            previous = outcome == ApplyOutcome.Applied ? VersionStamp.None : previous;
         }
-        var local = Record.View(record, _incarnationIds);
+        else if (displaced is not null && place.Exists && previous > displaced.Known)
+        {
+            displaced.Keep(partition.Read(place));
+        }
+        stored = Store(partition, place, key, entry, ref previous);
+        return outcome;
+    }
+
+    // Whether an entry takes the place of one with the same version.
+    private bool Replaces(in EntryView local, in EntryView entry, int slot, out ApplyOutcome outcome)
+    {
         var isMissing = local.Kind == EntryKind.Missing;
         var mine = ContentHash.OfEntry(
             isMissing ? new(local.Version, EntryKind.Expired, local.ExpiresAtMs, local.Value) : local);
         var theirs = ContentHash.OfEntry(entry);
-        if (mine == theirs && (isMissing || (IsRecovering && local.IsLapsed)) && entry.Kind == EntryKind.Value)
-        {
-            previous = VersionStamp.None;
-            record = partition.Replace(record, hash, slot, entry);
-            stored = Settle(partition, record, key, entry.Version, isSeen, ref previous);
-            return ApplyOutcome.Applied;
-        }
-        if (mine == theirs)
-            return ApplyOutcome.Same;
-        var outcome = IsSuspect(slot) ? ApplyOutcome.Restored : ApplyOutcome.Diverged;
-        if (outcome == ApplyOutcome.Restored || theirs > mine)
-        {
-            partition.Review(partition.Replace(record, hash, slot, entry), _nowMs);
-            _observer?.OnChanged(key, entry);
-        }
-        return outcome;
+        outcome = mine != theirs ? IsSuspect(slot) ? ApplyOutcome.Restored : ApplyOutcome.Diverged
+            : (isMissing || (IsRecovering && local.IsLapsed)) && entry.Kind == EntryKind.Value ? ApplyOutcome.Applied
+            : ApplyOutcome.Same;
+        return outcome == ApplyOutcome.Diverged ? theirs > mine : outcome != ApplyOutcome.Same;
     }
 
     /// <summary>
-    /// Drops what a new entry covers, and raises <paramref name="previous"/> to the newest version of that.
+    /// Writes an entry and drops what it covers, and raises <paramref name="previous"/> to the newest version of that.
     /// </summary>
-    private EntryView Settle(
-        Partition partition,
-        Record* record,
-        ReadOnlySpan<byte> key,
-        VersionStamp version,
-        bool isSeen,
-        scoped ref VersionStamp previous)
+    private EntryView Store(
+        Partition partition, EntryPlace place, ReadOnlySpan<byte> key, EntryView entry, scoped ref VersionStamp previous)
     {
-        if (record->IsCollection && partition.DropMembers(record, version, UndoLog) is var newest
-            && newest > previous)
-            previous = newest;
-        partition.Touch(record, _accessTime);
-        if (record->Form != RecordForm.Plain || record->IsLapsed)
-            partition.Review(record, _nowMs);
-        var stored = Record.View(record, _incarnationIds);
+        // Observers were told that the key has expired, and its deletion changes nothing for them.
+        var isSeen = entry.Kind != EntryKind.Deleted || _observer is null || !HasOnlyLapsed(partition, place);
+        var isCopied = place.IsMember && entry.Value.Length <= CopiedValueBytes;
+        if (place.Type == KeyType.None && place.Key != null && place.Key->Form != RecordForm.Plain)
+        {
+            // The value may lie in the record, which moves when it loses its head or its members.
+            entry = new(entry.Version, entry.Kind, entry.ExpiresAtMs, Detached(entry.Value, place.Key));
+            var newest = partition.DropUpTo(ref place, entry.Version, UndoLog);
+            (place, previous) = (place.Own, newest > previous ? newest : previous);
+        }
+        else if (isCopied)
+        {
+            entry.Value.CopyTo(_written);
+            entry = new(entry.Version, entry.Kind, entry.ExpiresAtMs, _written.AsSpan(0, entry.Value.Length));
+        }
+        UndoLog?.OnWriting(partition, key, place, entry.Kind);
+        partition.Write(ref place, key, entry, new(UndoLog));
+        Partition.Touch(place.Key, _accessTime);
+        if (entry.IsLapsed || (!place.IsMember && place.Key->Form != RecordForm.Plain))
+            place = Review(partition, key, place.Slot);
+        else if (place.IsMember && !isCopied)
+            place = partition.Find(key, place.Slot);
+        var stored = isCopied && !entry.IsLapsed ? entry : partition.Read(place);
         // The expiry of an absent key is no change that a client could see.
-        if (_observer is not null && isSeen && (!record->IsExpiry || partition.HasValues(record)))
+        if (_observer is not null && isSeen && (place.Type != KeyTypes.Expiry || partition.MembersOf(place.Key).HasValues))
             _observer.OnChanged(key, stored);
         return stored;
     }
 
-    /// <summary>Raises the flush version and drops what it covers; how many entries.</summary>
-    public long RaiseFlushVersion(VersionStamp flushVersion)
-    {
-        if (flushVersion <= FlushVersion)
-            return 0;
-        var before = FlushVersion;
-        FlushVersion = flushVersion;
-        _observer?.OnFlushed();
-        if (UndoLog is not null)
-            return FlushUndoably(UndoLog, before);
-        // The usual FLUSHALL covers everything: millions of records need not be visited to be forgotten.
-        if (_newest <= flushVersion)
-            return DropAll();
-        // A few writes of other nodes overtook it. Writing those again is much cheaper than removing all the others.
-        if (TryCopyNewer(flushVersion) is { } survivors)
-            return DropAllBut(survivors);
-        var dropped = Sum(p => p.DropUpTo(flushVersion));
-        foreach (var partition in _partitions)
-            partition.ReviewAll(_nowMs);
-        return dropped;
-    }
+    private static bool HasOnlyLapsed(Partition partition, in EntryPlace place) => place.Type == KeyType.None
+        ? partition.MembersOf(place.Key) is { HasLapsed: true, HasValues: false }
+        : place.Exists && Expirer.KindOf(place) >= EntryKind.Expired;
 
-    /// <summary>
-    /// Forgets everything, the flush version included, for a replica that discards its state and joins anew.
-    /// </summary>
-    public void Clear()
+    private static ReadOnlySpan<byte> Detached(ReadOnlySpan<byte> value, Record* key) =>
+        value.Overlaps(new ReadOnlySpan<byte>(key, key->Size)) ? value.ToArray() : value;
+
+    // Decides which expired values are missing, after an entry was written. Returns its place.
+    private EntryPlace Review(Partition partition, ReadOnlySpan<byte> name, int slot)
     {
-        _observer?.OnFlushed();
-        DropAll();
-        FlushVersion = VersionStamp.None;
-        _newest = VersionStamp.None;
+        var place = partition.Find(name, slot);
+        if (place.IsMember)
+        {
+            partition.Expirer.ReviewLapsed(ref place, _nowMs);
+            return place;
+        }
+        partition.Expirer.ReviewKey(place, _nowMs);
+        return partition.Find(name, slot);
     }
 
     /// <inheritdoc/>
     public void Dispose() => _arena.Dispose();
 
-    /// <summary>Undoes a flush, and every write since.</summary>
-    internal void PutBack(Flushed contents)
-    {
-        _arena.Dispose();
-        (_arena, FlushVersion) = (contents.Arena, contents.FlushVersion);
-        contents.Partitions.CopyTo(_partitions, 0);
-        Observer = _observer;
-        foreach (var (slot, since) in contents.Suspects)
-            _suspects[slot] = since;
-        ListSuspects();
-    }
-
     internal Partition PartitionOf(int slot) => _partitions[slot >> SlotsPerPartitionShift];
 
-    internal ulong HashOf(ReadOnlySpan<byte> key) => StorageKey.Hash(key, _seed);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private EntryPlace Find(ReadOnlySpan<byte> name, out Partition partition)
+    {
+        var slot = Slot.Of(name);
+        partition = PartitionOf(slot);
+        return partition.Find(name, slot);
+    }
 
     private void CreatePartitions()
     {
         for (var i = 0; i < Partitions; i++)
         {
-            _partitions[i] = new Partition(_arena, _incarnationIds, _seed, first: i << SlotsPerPartitionShift);
+            _partitions[i] = new Partition(_arena, _codec, _seed);
             _partitions[i].UsePins(Pins);
         }
-    }
-
-    // Starts again with empty partitions, so that the flush copies nothing.
-    private long FlushUndoably(IUndoLog log, VersionStamp before)
-    {
-        var dropped = Count;
-        log.OnFlushed(new Flushed(_arena, [.. _partitions], before, [.. _suspects]));
-        _arena = new Arena();
-        CreatePartitions();
-        Observer = _observer;
-        DropAll();
-        return dropped;
-    }
-
-    private long DropAll()
-    {
-        var dropped = Sum(static p => p.Clear());
-        _arena.Reset();
-        _suspects.Clear();
-        _suspectSlots = [];
-        return dropped;
     }
 
     private long Sum(Func<Partition, long> part)
@@ -345,8 +299,4 @@ public sealed unsafe partial class Keyspace : IDisposable
             sum += part(partition);
         return sum;
     }
-
-    /// <summary>All that a keyspace had before a flush.</summary>
-    internal sealed record Flushed(
-        Arena Arena, Partition[] Partitions, VersionStamp FlushVersion, KeyValuePair<int, VersionStamp>[] Suspects);
 }

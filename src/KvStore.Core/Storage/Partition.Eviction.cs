@@ -1,4 +1,5 @@
 using KvStore.Core.Memory;
+using KvStore.Core.Slots;
 
 namespace KvStore.Core.Storage;
 
@@ -18,10 +19,10 @@ internal sealed unsafe partial class Partition
         {
             var seen = 0UL;
             Record* chosen = null;
-            for (var link = _keys[at]; link != 0; link = RecordAt(link)->Next)
+            for (var link = Keys.Buckets[at]; link != 0; link = BucketTable.Next(link))
             {
-                var record = RecordAt(link);
-                if (MembersOf(record).VisibleAt(nowMs) == null && !IsLive(record, nowMs))
+                var record = KeyTable.RecordAt(link);
+                if (MembersOf(record).TypeAt(nowMs) == KeyType.None && !MembersOf(record).HasLiveString(nowMs))
                     continue;
                 if (mustFree && !FreesMemory(record))
                     continue;
@@ -40,22 +41,21 @@ internal sealed unsafe partial class Partition
     {
         idleUnits = IdleUnits(key, accessTime);
         bytes = Arena.Capacity(key->Size);
-        if (MembersOf(key).WithValues == null)
-            return IsLive(key, nowMs);
+        if (!MembersOf(key).WithValues.Exists)
+            return MembersOf(key).HasLiveString(nowMs);
         var set = MembersOf(key).VisibleAt(nowMs);
-        if (set == null)
-            return false;
-        bytes += set->TotalBytes - set->TombstoneBytes - (sizeof(nint) * (long)set->Tombstones.Count);
-        return true;
+        if (set.Large != null)
+            bytes += set.Large->Bytes;
+        if (set.Exists && set.Count > set.Live)
+            bytes -= (bytes - key->OwnSize) * (set.Count - set.Live) / set.Count;
+        return set.Exists;
     }
 
     /// <summary>
-    /// Notes that a client used a record, and with a member its collection, which is evicted as a whole. False if that
-    /// was known for this time.
+    /// Notes that a client used a key or one of its members. False if that was known for this time.
     /// </summary>
-    public bool Touch(Record* record, uint accessTime)
+    public static bool Touch(Record* key, uint accessTime)
     {
-        var key = KeyOf(record);
         // A line of memory that is not written to need not be written back.
         if (key->LastAccess == accessTime)
             return false;
@@ -70,5 +70,5 @@ internal sealed unsafe partial class Partition
 
     // A collection leaves one tombstone, whatever its size.
     private bool FreesMemory(Record* key) =>
-        MembersOf(key).WithValues != null || Arena.Capacity(key->TombstoneSize) < Arena.Capacity(key->Size);
+        MembersOf(key).WithValues.Exists || Arena.Capacity(key->TombstoneSize) < Arena.Capacity(key->Size);
 }

@@ -1,333 +1,298 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage.Pages;
+using KvStore.Core.Storage.Sets;
+using KvStore.Core.Storage.Sweeps;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 
 /// <summary>
-/// The entries of one range of slots, in two hash tables: one of keys, and one of members and expiry entries. So a
-/// large collection does not slow down a walk over the keys.
+/// The entries of one range of slots. Each key has a record, which leads to its members and its expiry entry. This type
+/// finds, reads and writes one entry of any of the three sorts, and keeps the counts and digests.
 /// </summary>
-/// <remarks>
-/// By aspect: this file finds and changes one record; Members keeps the sets of collections up to date;
-/// Expiry applies deadlines; Walks goes over all of them; Eviction picks one at random.
-/// </remarks>
-internal sealed unsafe partial class Partition : IRecordHasher
+internal sealed unsafe partial class Partition
 {
-    private readonly Arena _arena;
     private readonly IncarnationIds _incarnations;
-    private readonly ulong _seed;
-    private readonly int _first;
-    private readonly DatabaseCounts[] _databases = new DatabaseCounts[StorageKey.Databases];
 
-    // No record of a stripe has a later clock, so a flush need look for survivors only in recently written stripes.
+    // No entry of a stripe's keys has a later clock, so a flush need look for survivors only in recent stripes.
     private readonly ulong[] _newestClocks = new ulong[BucketTable.Stripes];
-    private BucketTable _keys;
-    private BucketTable _members;
+    private byte[] _ownerName = [];
+    private byte[] _name = [];
 
     /// <summary>Creates an empty partition.</summary>
-    /// <param name="arena">Where records lie.</param>
-    /// <param name="incarnations">What the indices in versions stand for.</param>
+    /// <param name="arena">Where records and pages lie.</param>
+    /// <param name="codec">Packs the members.</param>
     /// <param name="seed">Of the hash that finds records.</param>
-    /// <param name="first">The first slot of the range.</param>
-    public Partition(Arena arena, IncarnationIds incarnations, ulong seed, int first)
+    public Partition(Arena arena, MemberCodec codec, ulong seed)
     {
-        (_arena, _incarnations, _seed, _first) = (arena, incarnations, seed, first);
-        (_keys, _members) = (new BucketTable(arena), new BucketTable(arena));
-        Reclaimer = new Reclaimer(this, arena);
+        (Codec, _incarnations) = (codec, codec.Incarnations);
+        Keys = new KeyTable(arena, _incarnations, seed);
+        Packed = new PackedSets(Keys, codec);
+        Large = new LargeSets(arena, codec, seed);
+        Members = new MemberStore(this);
+        Expirer = new Expirer(this);
     }
 
-    public Reclaimer Reclaimer { get; }
+    public MemberCodec Codec { get; }
 
-    /// <summary>The table of members, or of keys.</summary>
-    public ref readonly BucketTable Buckets(bool ofMembers) => ref ofMembers ? ref _members : ref _keys;
+    public KeyTable Keys { get; }
 
-    /// <summary>As <see cref="Keyspace.Observer"/>.</summary>
-    public IKeyspaceObserver? Observer { get; set; }
+    public PackedSets Packed { get; }
+
+    public LargeSets Large { get; }
+
+    public MemberStore Members { get; }
+
+    public Expirer Expirer { get; }
+
+    public PartitionCounts Counts { get; } = new();
 
     /// <summary>Of the slots in this range.</summary>
     public SlotDigests Digests { get; } = new(Keyspace.SlotsPerPartition);
 
-    /// <summary>Entries of any kind.</summary>
-    public int Count { get; private set; }
+    /// <summary>The members under a key's record, which may be null.</summary>
+    public KeyMembers MembersOf(Record* key) => new(key, Packed);
 
-    /// <summary>Deleted and expired ones among them.</summary>
-    public int Tombstones { get; private set; }
+    /// <summary>Finds the place of a storage key.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public EntryPlace Find(ReadOnlySpan<byte> name, int slot) =>
+        StorageKey.IsMarked(name) ? FindMarked(name, slot) : FindKey(name, slot);
 
-    /// <summary>Bytes in those.</summary>
-    public long TombstoneBytes { get; private set; }
+    /// <summary>The place of the own entry of a key, or of the key that a member or expiry entry belongs to.</summary>
+    public EntryPlace FindOwner(ReadOnlySpan<byte> name, int slot) =>
+        FindKey(StorageKey.IsMarked(name) ? StorageKey.Parse(name).Owner.In(ref _ownerName) : name, slot);
 
-    /// <summary>Values with an expiry that has not been found to have passed.</summary>
-    public int Expiring { get; private set; }
-
-    /// <summary>What clients see of each database.</summary>
-    public ReadOnlySpan<DatabaseCounts> Databases => _databases;
-
-    /// <summary>Keys that clients see, in all databases.</summary>
-    public int Keys { get; private set; }
-
-    /// <summary>How many of the entries are members of collections.</summary>
-    public int Members { get; private set; }
-
-    /// <summary>Finds the entry of a key.</summary>
-    public Record* Find(ReadOnlySpan<byte> key, ulong hash)
+    /// <summary>The place of the own entry of a key that a walk has come to.</summary>
+    public EntryPlace PlaceOf(Record* key) => new()
     {
-        var record = FindAny(key, hash);
-        return record == null || record->IsBare ? null : record;
+        Key = key,
+        Hash = Keys.HashOf(Record.Key(key)),
+        Slot = Slot.Of(Record.Key(key)),
+        Exists = !key->IsBare,
+    };
+
+    /// <summary>The storage key of an entry that exists. It is valid until the next call.</summary>
+    public ReadOnlySpan<byte> NameOf(scoped in EntryPlace place)
+    {
+        if (place.Type == KeyType.None)
+            return Record.Key(place.Key);
+        var owner = StorageKey.Parse(Record.Key(place.Key));
+        if (place.Type == KeyTypes.Expiry)
+            return owner.Expiry.In(ref _name);
+        var (members, mark) = (place.Members, Codec.Scratch.Mark);
+        var member = Codec.NameOf(members, members.Start + place.Offset);
+        var name = new StorageKey(owner.Database, owner.Key, place.Type, member).In(ref _name);
+        Codec.Scratch.Release(mark);
+        return name;
     }
 
-    /// <summary>
-    /// As <see cref="Find(ReadOnlySpan{byte}, ulong)"/>, or the record on which the members of a key without an entry
-    /// hang.
-    /// </summary>
-    public Record* FindAny(ReadOnlySpan<byte> key, ulong hash) =>
-        StorageKey.IsMarked(key) ? FindMarked(key, hash) : FindIn(in _keys, key, hash);
+    /// <summary>An entry that exists, as it was written.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public EntryView Read(scoped in EntryPlace place) =>
+        place.IsMember ? Codec.EntryOf(place.Members, place.Header) : Record.View(place.Whole, _incarnations);
 
-    /// <summary>An entry whose key has this hash; two of one partition have it once in 2^64 pairs.</summary>
-    public Record* Find(ulong hash)
+    /// <summary>The version of an entry; None if there is none.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public VersionStamp VersionOf(in EntryPlace place) =>
+        !place.Exists ? VersionStamp.None
+        : place.IsMember ? Codec.VersionOf(place.Header)
+        : Record.Version(place.Whole, _incarnations);
+
+    /// <summary>Writes an entry, and keeps the place of its key valid. That of a tombstone stays valid too.</summary>
+    /// <param name="place">From <see cref="Find"/>, or a walk.</param>
+    /// <param name="name">The storage key.</param>
+    /// <param name="entry">Its value may lie in the keyspace.</param>
+    /// <param name="options">For a member.</param>
+    public void Write(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry, in MemberOptions options = default)
     {
-        foreach (var bucket in (ReadOnlySpan<ulong>)[_keys[hash], _members[hash]])
+        ref var newest = ref _newestClocks[place.Hash % BucketTable.Stripes];
+        newest = Math.Max(newest, entry.Version.Clock);
+        if (place.IsMember)
         {
-            for (var link = bucket; link != 0; link = BucketTable.Next(link))
-            {
-                if (BucketTable.MayLeadTo(link, hash) && IsEntry(RecordAt(link)) && HashOf(RecordAt(link)) == hash)
-                    return RecordAt(link);
-            }
+            Members.Write(ref place, name, entry, options);
+            return;
         }
-        return null;
+        var key = ContentHash.OfKey(name);
+        var before = place.Exists ? Record.Term(place.Whole, key, _incarnations) : 0;
+        if (place.Key != null)
+            Tally(place, -1);
+        if (place.Type == KeyType.None)
+            WriteOwn(ref place, name, entry);
+        else
+            WriteExpiry(ref place, name, entry);
+        place.Exists = true;
+        Tally(place, +1);
+        Digests.Add(place.Slot, place.Hash, Record.Term(place.Whole, key, _incarnations) - before);
     }
 
-    /// <summary>Adds a record for a key that has none. When it was last accessed is for the caller to say.</summary>
-    public Record* Insert(ReadOnlySpan<byte> key, ulong hash, int slot, in EntryView entry)
+    /// <summary>Takes out an entry, and the record of its key if nothing is left. The place then has no key.</summary>
+    public void Remove(ref EntryPlace place)
     {
-        var name = StorageKey.Parse(key);
-        var record = !name.IsMember ? Allocate(key, entry, RecordForm.Plain)
-            : name.IsExpiry ? Allocate(key, entry, RecordForm.Member | RecordForm.Expiry)
-            : InsertMember(name, entry);
-        if (name.IsExpiry)
-            AttachExpiry(record);
-        TableOf(record).Add((nint)record, hash, this);
-        Count++;
-        Tally(record, +1);
-        AddTerm(record, slot, hash, TermOf(record, key));
-        return record;
-    }
-
-    /// <summary>Gives an entry to a record that had none, on which members hang.</summary>
-    public Record* Fill(Record* record, ulong hash, int slot, in EntryView entry)
-    {
-        record = Rewrite(record, hash, entry);
-        Count++;
-        AddTerm(record, slot, hash, TermOf(record, Record.Key(record)));
-        return record;
-    }
-
-    /// <summary>
-    /// Gives the key of <paramref name="record"/> another entry, in place where it fits. The value may be the old
-    /// record's.
-    /// </summary>
-    public Record* Replace(Record* record, ulong hash, int slot, in EntryView entry)
-    {
-        if (record->Form == RecordForm.Member && entry.Kind == EntryKind.Value && SetOf(record)->IsRetired)
+        if (place.IsMember)
         {
-            var name = NameOf(record).ToArray();
-            Remove(record);
-            return Insert(name, hash, slot, entry);
+            Members.Take(ref place);
+            Members.Tidy(ref place, mayMerge: true);
+            return;
         }
-        var key = ContentHash.OfKey(NameOf(record));
-        var before = Record.Term(record, key, _incarnations);
-        record = Rewrite(record, hash, entry);
-        AddTerm(record, slot, hash, Record.Term(record, key, _incarnations) - before);
-        return record;
+        Digests.Add(place.Slot, place.Hash, -Record.Term(place.Whole, ContentHash.OfKey(NameOf(place)), _incarnations));
+        Tally(place, -1);
+        place.Exists = false;
+        if (place.Type == KeyTypes.Expiry)
+        {
+            Keys.Free(place.Whole);
+            *Record.Head(place.Key) = new KeyHead { Sets = Record.Head(place.Key)->Sets };
+        }
+        else if (place.Key->Form == RecordForm.Plain)
+        {
+            Keys.Remove(place.Key, place.Hash);
+            place.Key = null;
+            return;
+        }
+        else
+        {
+            var form = place.Key->Form | RecordForm.Bare;
+            place.Key = place.Key->IsPacked
+                ? Keys.Reshape(place.Key, place.Hash, form)
+                : Keys.Rewrite(place.Key, place.Hash, default, form);
+        }
+        Tally(place, +1);
+        Shrink(ref place);
     }
 
-    /// <summary>Takes out an entry. No link into the table of keys may be in use.</summary>
-    public void Remove(Record* record) => Remove(ref LinkTo(record));
-
-    /// <summary>Forgets every record; the arena gives their memory back.</summary>
-    public int Clear()
+    /// <summary>Gives the key of a place a record with a head. Clients see no change.</summary>
+    public void AddHead(ref EntryPlace place, ReadOnlySpan<byte> name)
     {
-        var dropped = Count;
-        _keys.Clear();
-        _members.Clear();
-        _sets.Clear();
-        Reclaimer.Clear();
-        Count = 0;
-        ClearCounts();
+        if (place.Key == null)
+            AddBare(ref place, name, default, RecordForm.Headed);
+        else if (!place.Key->HasHead)
+            place.Key = Keys.Reshape(place.Key, place.Hash, place.Key->Form | RecordForm.Headed);
+    }
+
+    /// <summary>Adds a record without an entry for the key that a storage key belongs to.</summary>
+    public void AddBare(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView contents, RecordForm form) =>
+        place.Key = Keys.Add(StorageKey.Parse(name).Owner.In(ref _ownerName), place.Hash, contents, form | RecordForm.Bare);
+
+    /// <summary>Takes from a key's record what has become empty, or removes it if that is everything.</summary>
+    public void Shrink(ref EntryPlace place)
+    {
+        var (key, form) = (MembersOf(place.Key), place.Key->Form);
+        if (place.Key->IsPacked && Record.Packed(place.Key)->Count == 0)
+            form &= ~RecordForm.Packed;
+        if (place.Key->HasHead && key.Expiry == null && Record.Head(place.Key)->Sets == null)
+            form &= ~RecordForm.Headed;
+        if (form == RecordForm.Bare)
+        {
+            Keys.Remove(place.Key, place.Hash);
+            place.Key = null;
+        }
+        else if (form != place.Key->Form)
+        {
+            place.Key = Keys.Reshape(place.Key, place.Hash, form);
+        }
+    }
+
+    /// <summary>Counts a key, or takes it out of the counts before a change.</summary>
+    public void TallyKey(Record* key, int by) => Counts.AddKey(MembersOf(key), by);
+
+    /// <summary>The stripes of <see cref="BucketTable"/> in which an entry may have this clock or a later one.</summary>
+    public ulong StripesFrom(ulong clock)
+    {
+        var stripes = 0UL;
+        for (var i = 0; i < BucketTable.Stripes; i++)
+            stripes |= _newestClocks[i] >= clock ? 1UL << i : 0;
+        return stripes;
+    }
+
+    /// <summary>Counts the keys by another table, which takes a walk over all of them.</summary>
+    public void UsePins(PinTable pins)
+    {
+        Counts.UsePins(pins);
+        if (!pins.IsEmpty)
+            Keys.Buckets.ForEach(record => Counts.AddPinned(MembersOf((Record*)record)));
+    }
+
+    /// <summary>Frees pages of dropped sets and shrinks a sparse table, and returns how much of a budget it used.</summary>
+    public int Reclaim(int budget)
+    {
+        // Merging a bucket, which is empty as a rule, costs a fraction of freeing a member.
+        const int bucketsPerMember = 8;
+        var freed = Large.FreeDropped(budget);
+        var merged = Keys.Buckets.Shrink((int)Math.Min((long)(budget - freed) * bucketsPerMember, int.MaxValue));
+        // A merged bucket may have records on both sides of a scrub's cursor.
+        if (merged > 0)
+            Digests.AbandonScrub();
+        // One long name must not keep its buffer.
+        if (_name.Length + _ownerName.Length > Arena.MaxSmall)
+            (_name, _ownerName) = ([], []);
+        return freed + (merged / bucketsPerMember);
+    }
+
+    /// <summary>Forgets every entry, and returns how many. The arena gives their memory back.</summary>
+    public long Clear()
+    {
+        var dropped = Counts.Entries;
+        Keys.Buckets.Clear();
+        Large.Clear();
+        Counts.Clear();
         Digests.Clear();
         return dropped;
     }
 
-    ulong IRecordHasher.HashOf(nint record) => HashOf((Record*)record);
-
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Record* FindIn(ref readonly BucketTable table, ReadOnlySpan<byte> key, ulong hash)
+    private EntryPlace FindKey(ReadOnlySpan<byte> key, int slot)
     {
-        for (var link = table[hash]; link != 0; link = BucketTable.Next(link))
+        var hash = Keys.HashOf(key);
+        var record = Keys.Find(key, hash);
+        return new() { Key = record, Hash = hash, Slot = slot, Exists = record != null && !record->IsBare };
+    }
+
+    private EntryPlace FindMarked(ReadOnlySpan<byte> name, int slot)
+    {
+        var parsed = StorageKey.Parse(name);
+        if (!parsed.IsMember)
+            return FindKey(name, slot);
+        var place = FindKey(parsed.Owner.In(ref _ownerName), slot);
+        if (parsed.IsExpiry)
+            return place.Expiry;
+        (place.Type, place.Exists) = (parsed.Collection, false);
+        if (place.Key != null)
+            Members.Find(ref place, parsed.Member);
+        return place;
+    }
+
+    private void Tally(in EntryPlace place, int by)
+    {
+        if (place.Exists)
+            Counts.AddRecord(place.Whole, isExpiry: place.Type == KeyTypes.Expiry, by);
+        TallyKey(place.Key, by);
+    }
+
+    private void WriteOwn(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry)
+    {
+        if (place.Key == null)
         {
-            if (BucketTable.MayLeadTo(link, hash) && Record.Key(RecordAt(link)).SequenceEqual(key))
-                return RecordAt(link);
-        }
-        return null;
-    }
-
-    /// <summary>As <see cref="Replace"/>, where the digest does not change.</summary>
-    private Record* Rewrite(Record* record, ulong hash, in EntryView entry)
-    {
-        if (record->IsExpiry && !Record.Value(record).SequenceEqual(entry.Value))
-            Record.Head(OwnerOf(record))->LapsedAreFinal = false;
-        Tally(record, -1);
-        record = record->Form == RecordForm.Member
-            ? RewriteMember(record, hash, entry)
-            : Overwrite(record, hash, entry);
-        if (record->IsExpiry)
-            AttachExpiry(record);
-        Tally(record, +1);
-        return record;
-    }
-
-    /// <summary>Writes an entry into a record, or into a new one in its place if it does not fit.</summary>
-    private Record* Overwrite(Record* record, ulong hash, in EntryView entry)
-    {
-        var startIndex = _incarnations.IndexOf(entry.Version.Incarnation);
-        var written = record;
-        if (!Record.Fits(record, entry))
-        {
-            var key = Record.Key(record);
-            written = (Record*)_arena.Allocate(
-                Record.SizeOf(key.Length, entry.Value.Length, entry.ExpiresAtMs != 0, record->Form));
-            Record.SetKey(written, key, record->Form);
-        }
-        if (record->Form == RecordForm.Plain)
-            Record.SetEntry(written, entry, startIndex);
-        else
-            Record.SetEntryAndTail(written, entry, startIndex, tailFrom: record);
-        if (written != record)
-            Move(ref TableOf(record).LinkTo((nint)record, hash), written);
-        return written;
-    }
-
-    /// <summary>Puts a copy in the place of the record that a link leads to, and frees that.</summary>
-    private void Move(ref ulong link, Record* copy)
-    {
-        var record = RecordAt(link);
-        copy->LastAccess = record->LastAccess;
-        for (var set = MembersOf(copy).First; set != null; set = set->Next)
-            set->Key = copy;
-        BucketTable.Replace(ref link, (nint)copy);
-        _arena.Free((byte*)record, record->Size);
-    }
-
-    /// <summary>
-    /// Takes out the entry of the record that <paramref name="link"/> leads to. Where members hang on its key, a bare
-    /// record takes its place, and the link leads to that.
-    /// </summary>
-    private void Remove(ref ulong link)
-    {
-        var record = RecordAt(link);
-        var key = NameOf(record);
-        AddTerm(record, Slot.Of(key), Hash(key), -TermOf(record, key));
-        Tally(record, -1);
-        Count--;
-        if (record->IsMember && !_isSifting)
-            Detach(record);
-        if (MembersOf(record).IsEmpty)
-        {
-            Unlink(ref link);
+            place.Key = Keys.Add(name, place.Hash, entry, RecordForm.Plain);
             return;
         }
-        Move(ref link, AllocateBare(key, *Record.Head(record)));
-        Tally(RecordAt(link), +1);
+        // These members are newer than the entry, and their base is about to change.
+        if (place.Key->IsPacked)
+            Members.Unpack(ref place, undoLog: null);
+        place.Key = Keys.Rewrite(place.Key, place.Hash, entry, place.Key->Form & ~RecordForm.Bare);
     }
 
-    private void Unlink(ref ulong link)
+    private void WriteExpiry(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry)
     {
-        var record = RecordAt(link);
-        TableOf(record).Remove(ref link);
-        _arena.Free((byte*)record, record->Size);
-    }
-
-    private Record* Allocate(ReadOnlySpan<byte> key, in EntryView entry, RecordForm form)
-    {
-        var size = Record.SizeOf(key.Length, entry.Value.Length, entry.ExpiresAtMs != 0, form);
-        var record = (Record*)_arena.Allocate(size);
-        Record.SetKey(record, key, form);
-        Record.SetEntry(record, entry, _incarnations.IndexOf(entry.Version.Incarnation));
-        return record;
-    }
-
-    private void AddTerm(Record* record, int slot, ulong hash, UInt128 term)
-    {
-        ref var newest = ref _newestClocks[hash % BucketTable.Stripes];
-        newest = Math.Max(newest, record->Clock);
-        Digests.Add(slot, (hash << 1) | (record->IsMember ? 0 : Keyspace.AfterMembers), term);
-        if (record->Form == RecordForm.Member)
-            SetOf(record)->Digest += term;
-    }
-
-    private UInt128 TermOf(Record* record, ReadOnlySpan<byte> name) =>
-        Record.Term(record, ContentHash.OfKey(name), _incarnations);
-
-    private static Record* RecordAt(ulong link) => (Record*)BucketTable.AddressOf(link);
-
-    private ulong Hash(ReadOnlySpan<byte> key) => StorageKey.Hash(key, _seed);
-
-    private ulong HashOf(Record* record) => Hash(NameOf(record));
-
-    private ref BucketTable TableOf(Record* record) => ref record->IsMember ? ref _members : ref _keys;
-
-    private ref ulong LinkTo(Record* record) => ref TableOf(record).LinkTo((nint)record, HashOf(record));
-
-    private void ClearCounts()
-    {
-        (Tombstones, TombstoneBytes, Expiring, Keys, Members, Rules, Missing) = (0, 0, 0, 0, 0, 0, 0);
-        Array.Clear(_databases);
-        Array.Clear(_pinned);
-    }
-
-    private void Tally(Record* record, int by)
-    {
-        if (!record->IsBare)
+        var written = Keys.Allocate([], entry, RecordForm.Plain);
+        AddHead(ref place, name);
+        var head = Record.Head(place.Key);
+        if (head->Expiry != null)
         {
-            if (record->Kind != EntryKind.Value)
-            {
-                Tombstones += by;
-                TombstoneBytes += by * Arena.Capacity(record->Size);
-                Missing += record->Kind == EntryKind.Missing ? by : 0;
-            }
-            else if (record->HasExpiry)
-            {
-                Expiring += by;
-            }
+            head->LapsedAreFinal &= Record.Body(head->Expiry).SequenceEqual(Record.Body(written));
+            Keys.Free(head->Expiry);
         }
-        if (record->IsMember)
-        {
-            Members += by;
-            Rules += record->IsExpiry ? by : 0;
-        }
-        else
-        {
-            TallyKey(record, by);
-        }
-    }
-
-    /// <summary>Whether clients see a key: one with a value, or with members that have one.</summary>
-    private bool IsCounted(Record* record, int by, out bool isExpiring)
-    {
-        isExpiring = record->HasExpiry;
-        return record->IsCollection ? TallyHead(record, by, ref isExpiring) : record->Kind == EntryKind.Value;
-    }
-
-    private void TallyKey(Record* record, int by)
-    {
-        if (!IsCounted(record, by, out var isExpiring))
-            return;
-        ref var database = ref _databases[StorageKey.DatabaseOf(Record.Key(record))];
-        Keys += by;
-        database.Keys += by;
-        if (isExpiring)
-            database.Expiring += by;
-        if (!_pins.IsEmpty)
-            TallyPinned(record, by, isExpiring);
+        head->Expiry = written;
+        head->IsSpent = false;
     }
 }

@@ -1,24 +1,26 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
+using KvStore.Core.Storage.Pages;
+using KvStore.Core.Storage.Sets;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 
 /// <summary>
-/// One entry as it lies in the <see cref="Arena"/>:
+/// A key and its entry as they lie in the <see cref="Arena"/>:
 /// <code>
 ///   0  8  link to the next record of the bucket (48 bits of address, 16 bits of that record's hash)
 ///   8  8  version: clock
 ///  16  4  version: index of the incarnation id in <see cref="IncarnationIds"/> (24 bits), kind and flags (8 bits)
 ///  20  4  key length
 ///  24  4  value length
-///  28  4  when a client last used the key, in the units of <see cref="Keyspace.Advance"/>; a member's set
-///  32     key, value, 8 bytes of expiry if the flag says so, 8 bytes of hash if the value is long,
-///         a collection's KeyHead or a member's sequence number
+///  28  4  when a client last used the key, in the units of <see cref="Keyspace.Advance"/>
+///  32     key, value, 8 bytes of expiry if the flag says so, 8 bytes of hash if the value is long, a KeyHead
 /// </code>
-/// The incarnation id is an index because 8 bytes a key are worth saving; what few keys have stands last.
-/// The key of a member is only its name within the collection.
+/// The incarnation id is an index because 8 bytes a key are worth saving; what few keys have stands last. A small
+/// collection is <em>packed</em> in the place of the value: a <see cref="PackedHeader"/>, and a page whose base is the
+/// record's version.
 /// </summary>
 [StructLayout(LayoutKind.Sequential, Pack = 4)]
 internal unsafe struct Record
@@ -31,7 +33,7 @@ internal unsafe struct Record
 
     private const uint KindMask = 0x3;
     private const uint ExpiryFlag = 0x4;
-    private const uint FormMask = (uint)(RecordForm.Member | RecordForm.Collection | RecordForm.Expiry);
+    private const uint FormMask = (uint)(RecordForm.Packed | RecordForm.Headed | RecordForm.Bare);
     private const int StartIndexShift = 8;
 
     /// <summary>
@@ -49,78 +51,54 @@ internal unsafe struct Record
     /// </summary>
     public uint LastAccess;
 
-    /// <summary>Of a member, which has no access time: the handle of its <see cref="MemberSet"/>.</summary>
-    public int SetHandle
-    {
-        readonly get => (int)LastAccess;
-        set => LastAccess = (uint)value;
-    }
-
     public readonly ulong Clock => _clock;
 
     public readonly EntryKind Kind => (EntryKind)(_startIndexAndFlags & KindMask);
 
     public readonly bool HasExpiry => (_startIndexAndFlags & ExpiryFlag) != 0;
 
-    /// <summary>Whether it is a member of a collection, and whether members hang on it.</summary>
-    public readonly RecordForm Form => (RecordForm)(_startIndexAndFlags & (FormMask | (uint)RecordForm.Bare));
-
-    /// <summary>True for a key's expiry entry, which also counts as a member.</summary>
-    public readonly bool IsExpiry => (Form & RecordForm.Expiry) != RecordForm.Plain;
+    public readonly RecordForm Form => (RecordForm)(_startIndexAndFlags & FormMask);
 
     /// <inheritdoc cref="EntryView.IsLapsed"/>
     public readonly bool IsLapsed => Kind >= EntryKind.Expired;
 
-    public readonly bool IsMember => (Form & RecordForm.Member) != RecordForm.Plain;
+    public readonly bool IsPacked => (Form & RecordForm.Packed) != RecordForm.Plain;
 
-    /// <summary>True when members hang on it, or did.</summary>
-    public readonly bool IsCollection => (Form & RecordForm.Collection) != RecordForm.Plain;
+    public readonly bool HasHead => (Form & RecordForm.Headed) != RecordForm.Plain;
 
-    /// <summary>True when there is no entry for the key, only members.</summary>
+    /// <summary>True when there is no entry for the key, only members or an expiry entry.</summary>
     public readonly bool IsBare => (Form & RecordForm.Bare) != RecordForm.Plain;
-
-    private readonly bool HasKeptHash => _valueLength >= LongValueBytes && Kind == EntryKind.Value;
 
     public readonly int Size => SizeOf(_keyLength, _valueLength, HasExpiry, Form);
 
+    /// <summary>The bytes of the key's own entry, without what its members add.</summary>
+    public readonly int OwnSize => SizeOf(_keyLength, IsPacked ? 0 : _valueLength, HasExpiry, RecordForm.Plain);
+
     /// <summary>The size of a tombstone in this record's place.</summary>
-    public readonly int TombstoneSize => SizeOf(_keyLength, 0, hasExpiry: false, Form);
+    public readonly int TombstoneSize => SizeOf(_keyLength, 0, hasExpiry: false, RecordForm.Plain);
+
+    private readonly bool HasKeptHash => _valueLength >= LongValueBytes && Kind == EntryKind.Value && !IsPacked;
 
     public static int SizeOf(int keyLength, int valueLength, bool hasExpiry, RecordForm form) =>
-        checked(HeaderBytes + keyLength + valueLength + (hasExpiry ? sizeof(long) : 0) + HashBytes(valueLength)
-            + TailBytes(form));
-
-    /// <summary>Whether a record's block has the right size for another entry.</summary>
-    public static bool Fits(Record* record, in EntryView entry) =>
-        Arena.Capacity(SizeOf(record->_keyLength, entry.Value.Length, entry.ExpiresAtMs != 0, record->Form))
-        == Arena.Capacity(record->Size);
-
-    private static int HashBytes(int valueLength) => valueLength >= LongValueBytes ? sizeof(ulong) : 0;
-
-    private static int TailBytes(RecordForm form) =>
-        form == RecordForm.Plain ? 0
-        : (form & RecordForm.Collection) != RecordForm.Plain ? KeyHead.SizeBytes
-        : form == RecordForm.Member ? sizeof(uint)
-        : 0;
+        checked(HeaderBytes + keyLength + valueLength + (hasExpiry ? sizeof(long) : 0) + HashBytes(valueLength, form)
+            + ((form & RecordForm.Headed) != RecordForm.Plain ? KeyHead.SizeBytes : 0));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ReadOnlySpan<byte> Key(Record* record) => new((byte*)record + HeaderBytes, record->_keyLength);
 
+    /// <summary>The value, or what is packed in its place.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static ReadOnlySpan<byte> Value(Record* record) =>
-        new((byte*)record + HeaderBytes + record->_keyLength, record->_valueLength);
+    public static ReadOnlySpan<byte> Body(Record* record) => new(BodyOf(record), record->_valueLength);
 
     public static long ExpiresAtMs(Record* record) =>
-        record->HasExpiry
-            ? Unsafe.ReadUnaligned<long>((byte*)record + HeaderBytes + record->_keyLength + record->_valueLength)
-            : 0;
+        record->HasExpiry ? Unsafe.ReadUnaligned<long>(BodyOf(record) + record->_valueLength) : 0;
 
     public static VersionStamp Version(Record* record, IncarnationIds incarnations) =>
         new(record->_clock, incarnations[(int)(record->_startIndexAndFlags >> StartIndexShift)]);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static EntryView View(Record* record, IncarnationIds incarnations) =>
-        new(Version(record, incarnations), record->Kind, ExpiresAtMs(record), Value(record));
+        new(Version(record, incarnations), record->Kind, ExpiresAtMs(record), record->IsPacked ? [] : Body(record));
 
     /// <summary>The record's term in a digest.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -133,60 +111,42 @@ internal unsafe struct Record
     public static void Rehash(Record* record)
     {
         if (record->HasKeptHash)
-            Unsafe.WriteUnaligned(KeptHash(record), ContentHash.OfValue(Value(record)));
+            Unsafe.WriteUnaligned(KeptHash(record), ContentHash.OfValue(Body(record)));
     }
 
-    /// <summary>Writes the key of a new record; <see cref="SetEntry"/> follows, or <see cref="SetBare"/>.</summary>
-    public static void SetKey(Record* record, ReadOnlySpan<byte> key, RecordForm form)
+    /// <summary>The end of a record that has one.</summary>
+    public static KeyHead* Head(Record* record) =>
+        (KeyHead*)(KeptHash(record) + HashBytes(record->_valueLength, record->Form));
+
+    public static PackedHeader* Packed(Record* record) => (PackedHeader*)BodyOf(record);
+
+    /// <summary>The members of a record that is packed.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static PageView Members(Record* record) => new()
+    {
+        Start = BodyOf(record) + sizeof(PackedHeader),
+        End = BodyOf(record) + record->_valueLength,
+        BaseClock = record->_clock,
+        BaseIndex = (int)(record->_startIndexAndFlags >> StartIndexShift),
+        Type = Packed(record)->Type,
+    };
+
+    /// <summary>Writes the key of a new record; <see cref="SetEntry"/> follows.</summary>
+    public static void SetKey(Record* record, ReadOnlySpan<byte> key)
     {
         record->_keyLength = key.Length;
-        record->_startIndexAndFlags = (uint)form;
         record->LastAccess = 0;
         key.CopyTo(new Span<byte>((byte*)record + HeaderBytes, key.Length));
     }
 
-    /// <summary>Has the record hold no entry, only what members hang on.</summary>
-    public static void SetBare(Record* record)
-    {
-        record->_clock = 0;
-        record->_startIndexAndFlags = (uint)(RecordForm.Collection | RecordForm.Bare);
-        record->_valueLength = 0;
-    }
-
-    /// <summary>The end of a collection's record.</summary>
-    public static KeyHead* Head(Record* record) => (KeyHead*)End(record);
-
     /// <summary>
-    /// Writes the entry of a record that is not plain, and the head or sequence number of its old form.
+    /// Writes everything but the key and the head, whose place may be another then. The value may be the record's own.
     /// </summary>
-    public static void SetEntryAndTail(Record* record, in EntryView entry, int startIndex, Record* tailFrom)
+    public static void SetEntry(Record* record, in EntryView entry, int startIndex, RecordForm form)
     {
-        Span<byte> tail = stackalloc byte[KeyHead.SizeBytes];
-        tail = tail[..TailBytes(tailFrom->Form)];
-        new ReadOnlySpan<byte>(End(tailFrom), tail.Length).CopyTo(tail);
-        SetEntry(record, entry, startIndex);
-        tail.CopyTo(new Span<byte>(End(record), tail.Length));
-    }
-
-    /// <summary>A member's place in the order of arrival in its <see cref="MemberSet"/>.</summary>
-    public static uint Sequence(Record* record) => Unsafe.ReadUnaligned<uint>(End(record));
-
-    public static void SetSequence(Record* record, uint sequence) => Unsafe.WriteUnaligned(End(record), sequence);
-
-    private static byte* End(Record* record) => KeptHash(record) + HashBytes(record->_valueLength);
-
-    private static byte* KeptHash(Record* record) =>
-        (byte*)record + HeaderBytes + record->_keyLength + record->_valueLength
-        + (record->HasExpiry ? sizeof(long) : 0);
-
-    /// <summary>
-    /// Writes everything but the key and the tail, whose place may be another then. The value may be the record's own.
-    /// </summary>
-    public static void SetEntry(Record* record, in EntryView entry, int startIndex)
-    {
-        var value = (byte*)record + HeaderBytes + record->_keyLength;
+        var value = BodyOf(record);
         var room = new Span<byte>(value, entry.Value.Length);
-        if (room.Length < LongValueBytes)
+        if (HashBytes(room.Length, form) == 0)
             entry.Value.CopyTo(room);
         else
             SetLongValue(entry.Value, room, value + room.Length + (entry.ExpiresAtMs != 0 ? sizeof(long) : 0));
@@ -195,9 +155,31 @@ internal unsafe struct Record
         record->_clock = entry.Version.Clock;
         record->_startIndexAndFlags =
             ((uint)startIndex << StartIndexShift) | (uint)entry.Kind | (entry.ExpiresAtMs != 0 ? ExpiryFlag : 0)
-            | (record->_startIndexAndFlags & FormMask);
+            | (uint)form;
         record->_valueLength = entry.Value.Length;
     }
+
+    /// <summary>
+    /// Replaces some bytes of a packed record, in place or into a block of the right size that is not in use.
+    /// </summary>
+    public static void Splice(Record* record, byte* at, int oldLength, ReadOnlySpan<byte> bytes, Record* into)
+    {
+        var before = at - (byte*)record;
+        var after = (nuint)(record->Size - before - oldLength);
+        if (into != record)
+            NativeMemory.Copy(record, into, (nuint)before);
+        NativeMemory.Copy(at + oldLength, (byte*)into + before + bytes.Length, after);
+        bytes.CopyTo(new Span<byte>((byte*)into + before, bytes.Length));
+        into->_valueLength += bytes.Length - oldLength;
+    }
+
+    private static int HashBytes(int valueLength, RecordForm form) =>
+        valueLength >= LongValueBytes && (form & RecordForm.Packed) == RecordForm.Plain ? sizeof(ulong) : 0;
+
+    private static byte* BodyOf(Record* record) => (byte*)record + HeaderBytes + record->_keyLength;
+
+    private static byte* KeptHash(Record* record) =>
+        BodyOf(record) + record->_valueLength + (record->HasExpiry ? sizeof(long) : 0);
 
     private static void SetLongValue(ReadOnlySpan<byte> value, Span<byte> room, byte* hash)
     {
@@ -211,40 +193,47 @@ internal unsafe struct Record
     }
 }
 
-/// <summary>A record's role in a collection. The values are flags in its header.</summary>
+/// <summary>What a record has besides a string or a tombstone. The values are flags in its header.</summary>
 [Flags]
 internal enum RecordForm : uint
 {
-    /// <summary>Not part of a collection.</summary>
     Plain = 0,
 
-    /// <summary>A member: it ends with its sequence number.</summary>
-    Member = 0x08,
+    /// <summary>It has the members of a small collection. Its own entry, if any, is a deletion.</summary>
+    Packed = 0x08,
 
-    /// <summary>The key of a collection: it ends with a <see cref="KeyHead"/>.</summary>
-    Collection = 0x10,
+    /// <summary>It ends with a <see cref="KeyHead"/>.</summary>
+    Headed = 0x10,
 
-    /// <summary>The key has no entry of its own: the record is not counted, digested or shown.</summary>
+    /// <summary>The key has no entry of its own, which is therefore not counted, digested or shown.</summary>
     Bare = 0x20,
-
-    /// <summary>With <see cref="Member"/>: the key's expiry entry, which has its whole name and is in no set.</summary>
-    Expiry = 0x40,
 }
 
-/// <summary>The end of the record of a key that has members or an expiry entry. It is not aligned.</summary>
+/// <summary>The start of the members in a packed record.</summary>
+[StructLayout(LayoutKind.Sequential, Pack = 1)]
+internal struct PackedHeader
+{
+    public KeyType Type;
+    public byte Count;
+
+    /// <summary>How many members have a value.</summary>
+    public byte Live;
+
+    /// <summary>How many have a deadline of their own, or have expired.</summary>
+    public byte Extended;
+}
+
+/// <summary>The end of the record of a key that has large sets or an expiry entry. It is not aligned.</summary>
 [StructLayout(LayoutKind.Sequential, Pack = 1)]
 internal unsafe struct KeyHead
 {
-    public const int SizeBytes = 26;
+    public const int SizeBytes = 18;
 
-    /// <summary>The chain of the key's sets, from the highest type down; null if there is none.</summary>
-    public MemberSet* Sets;
+    /// <summary>The chain of the key's large sets, from the highest type down; null in a packed record.</summary>
+    public LargeSet* Sets;
 
-    /// <summary>The expiry entry; null if there is none.</summary>
+    /// <summary>The expiry entry, as a record without a key that is in no bucket; null if there is none.</summary>
     public Record* Expiry;
-
-    /// <summary>A copy of that entry's deadline, so that keys can be counted without following a link.</summary>
-    public long DeadlineMs;
 
     /// <summary>Whether the last sweep found that the expiry entry applies to nothing any more.</summary>
     public bool IsSpent;

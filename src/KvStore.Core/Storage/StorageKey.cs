@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 
 namespace KvStore.Core.Storage;
@@ -24,7 +22,6 @@ public readonly ref struct StorageKey
     private const byte Marker = 0xFF;
     private const byte DatabaseMask = 0x0F;
     private const int TypeShift = 4;
-    private const int CountedTailBytes = 17;
     private const int MaxVarintBytes = 5;
     private const int MaxOverheadBytes = 2 + MaxVarintBytes;
 
@@ -82,11 +79,7 @@ public readonly ref struct StorageKey
         name.Length >= 2 && name[0] == Marker && Parse(name).IsMember;
 
     /// <summary>The hash by which a keyspace with this seed finds an encoded storage key.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static ulong Hash(ReadOnlySpan<byte> name, ulong seed) =>
-        name.Length > CountedTailBytes && name[0] == Marker && TypeOf(name[1]) is KeyType.List or KeyType.Stream
-            ? HashInSequence(name, seed)
-            : ByteHash.Of(name, seed);
+    public static ulong Hash(ReadOnlySpan<byte> name, ulong seed) => ByteHash.Of(name, seed);
 
     /// <summary>The database of an entry, from 0 to 15.</summary>
     public static int DatabaseOf(ReadOnlySpan<byte> name) =>
@@ -137,19 +130,6 @@ public readonly ref struct StorageKey
         name.Length < 2 || name[0] != Marker ? name : Parse(name).Key;
 
     private static KeyType TypeOf(byte tag) => KeyType.String + (byte)(tag >> TypeShift);
-
-    // Elements of lists and streams end in a version stamp, and a stream's have a sequence number before it. The lowest
-    // bytes of both counters are added, not hashed, so that consecutive pushes and pops use neighbouring buckets
-    // instead of missing the cache. Other names only have to get distinct hashes.
-    private static ulong HashInSequence(ReadOnlySpan<byte> name, ulong seed)
-    {
-        var head = ByteHash.Of(name[..^CountedTailBytes], seed);
-        ulong sequence = name[^CountedTailBytes];
-        var clock = BinaryPrimitives.ReadUInt64BigEndian(name[^16..]);
-        var incarnation = BinaryPrimitives.ReadUInt64BigEndian(name[^8..]);
-        var run = ByteHash.Mix(ByteHash.Mix(head ^ (clock >> 8), ~head ^ incarnation) | 1, 0x9e3779b97f4a7c15);
-        return run + (clock & 0xFF) + sequence + (sequence << 56);
-    }
 
     private int WriteMarked(Span<byte> destination)
     {

@@ -1,13 +1,15 @@
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Sets;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Undo;
 
 /// <summary>
-/// One step of an <see cref="UndoLog"/>: an entry as it was, or a dropped set. The entry's storage key and value follow
-/// it. It lies in the keyspace's arena, so deleting many keys reuses their memory for their images.
+/// One step of an <see cref="UndoLog"/>: an entry as it was, the members that a key had packed, or a dropped set. A
+/// storage key and a value follow it. It lies in the keyspace's arena, so deleting many keys reuses their memory for
+/// their images.
 /// </summary>
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct BeforeImage
@@ -15,20 +17,26 @@ internal unsafe struct BeforeImage
     /// <summary>The step before this one; null for the first.</summary>
     public BeforeImage* Previous;
 
-    /// <summary>The set that was dropped; null for the image of an entry.</summary>
-    public MemberSet* Dropped;
+    /// <summary>The set that was dropped; otherwise null.</summary>
+    public LargeSet* Dropped;
 
     /// <summary>None if there was no entry.</summary>
     public VersionStamp Version;
 
+    /// <summary>For a member of a large set: the <see cref="MemberSums.Newest"/> of that set; otherwise None.</summary>
+    public VersionStamp NewestOfSet;
+
+    /// <summary>The same for its <see cref="MemberSums.NewestValueClock"/>.</summary>
+    public ulong NewestValueClockOfSet;
+
     /// <summary>A member's place in the order of arrival.</summary>
     public uint Sequence;
 
-    /// <summary>For a member: the <see cref="MemberSet.Newest"/> of its set; None if there was no set.</summary>
-    public VersionStamp NewestOfSet;
-
-    /// <summary>For a member: the <see cref="MemberSet.NewestValueClock"/> of its set.</summary>
-    public ulong NewestValueClockOfSet;
+    /// <summary>
+    /// The type of packed members, whose page is the value and whose base is the version; otherwise
+    /// <see cref="KeyType.None"/>.
+    /// </summary>
+    public KeyType Packed;
 
     private EntryKind _kind;
     private long _expiresAtMs;
@@ -49,15 +57,14 @@ internal unsafe struct BeforeImage
             _valueLength = entry.Value.Length,
         };
         key.CopyTo(new Span<byte>(image + 1, key.Length));
-        entry.Value.CopyTo(new Span<byte>((byte*)(image + 1) + key.Length, entry.Value.Length));
+        entry.Value.CopyTo(new Span<byte>(ValueOf(image), entry.Value.Length));
         return image;
     }
 
     public static ReadOnlySpan<byte> Key(BeforeImage* image) => new(image + 1, image->_keyLength);
 
-    public static EntryView Entry(BeforeImage* image) => new(
-        image->Version,
-        image->_kind,
-        image->_expiresAtMs,
-        new ReadOnlySpan<byte>((byte*)(image + 1) + image->_keyLength, image->_valueLength));
+    public static byte* ValueOf(BeforeImage* image) => (byte*)(image + 1) + image->_keyLength;
+
+    public static EntryView Entry(BeforeImage* image) =>
+        new(image->Version, image->_kind, image->_expiresAtMs, new(ValueOf(image), image->_valueLength));
 }

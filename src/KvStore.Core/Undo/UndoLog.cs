@@ -1,5 +1,7 @@
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Pages;
+using KvStore.Core.Storage.Sets;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Undo;
@@ -10,12 +12,13 @@ namespace KvStore.Core.Undo;
 /// </summary>
 /// <remarks>
 /// An entry is copied when it is first overwritten, so the log is bounded by what the keyspace had and by the names
-/// that were added. A deleted collection and a flushed keyspace are not copied: they are freed only at the commit.
+/// that were added. A deleted large set and a flushed keyspace are not copied: they are freed only at the commit.
 /// </remarks>
 internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
 {
     private BeforeImage* _last;
     private Keyspace.Flushed? _flushed;
+    private byte[] _name = [];
 
     // A later version was written since Begin.
     private VersionStamp _newestBefore;
@@ -39,7 +42,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         for (; _last != null; RemoveLast())
         {
             if (_last->Dropped != null)
-                Reclaim(_last->Dropped);
+                PartitionOf(BeforeImage.Key(_last)).Large.Drop(_last->Dropped);
         }
     }
 
@@ -52,54 +55,61 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
             keyspace.PutBack(_flushed);
         _flushed = null;
         var owners = new HashSet<byte[]>(BytesComparer.Instance);
-        var buffer = Array.Empty<byte>();
         for (; _last != null; RemoveLast())
         {
+            var name = BeforeImage.Key(_last);
             if (_last->Dropped != null)
-            {
-                PartitionOf(Record.Key(_last->Dropped->Key)).Reattach(_last->Dropped);
-                continue;
-            }
-            Restore(_last);
-            var name = StorageKey.Parse(BeforeImage.Key(_last));
-            if (!name.IsMember)
-                continue;
-            owners.GetAlternateLookup<ReadOnlySpan<byte>>().Add(name.Owner.In(ref buffer));
-            if (_last->NewestOfSet != VersionStamp.None && SetOf(BeforeImage.Key(_last)) is var set && set != null)
-                (set->Newest, set->NewestValueClock) = (_last->NewestOfSet, _last->NewestValueClockOfSet);
+                PartitionOf(name).Reattach(name, _last->Dropped);
+            else if (_last->Packed != KeyType.None)
+                Repack(_last);
+            else
+                Restore(_last);
+            // What a key derives from its expiry entry still reflects the writes that were undone.
+            if (StorageKey.NamesExpiry(name))
+                owners.Add(StorageKey.Parse(name).Owner.ToArray());
         }
         foreach (var owner in owners)
-            Derive(owner, nowMs);
-    }
-
-    void IUndoLog.OnWriting(ReadOnlySpan<byte> key, Record* record)
-    {
-        var entry = record == null || record->IsBare ? default : Record.View(record, keyspace.Incarnations);
-        if (entry.Version > _newestBefore)
-            return;
-        Add(key, entry);
-        if (record != null && record->Form == RecordForm.Member)
-            _last->Sequence = Record.Sequence(record);
-        if (StorageKey.NamesMember(key) && SetOf(key) is var set && set != null)
-            (_last->NewestOfSet, _last->NewestValueClockOfSet) = (set->Newest, set->NewestValueClock);
-    }
-
-    bool IUndoLog.HasImagesOf(MemberSet* set)
-    {
-        if (set->Live > 0 && set->Bounds.OldestClock <= _newestBefore.Clock)
-            return false;
-        for (var walk = MemberWalk.FromLast(set->Tombstones); walk.MoveNext();)
         {
-            if (walk.Current->Clock <= _newestBefore.Clock)
-                return false;
+            if (PartitionOf(owner).Find(owner, Slot.Of(owner)) is var key && key.Key != null)
+                PartitionOf(owner).Expirer.ReviewKey(key, nowMs);
         }
-        return true;
     }
 
-    void IUndoLog.OnDropped(MemberSet* set)
+    void IUndoLog.OnWriting(Partition partition, ReadOnlySpan<byte> name, in EntryPlace place, EntryKind kind)
     {
-        Add([], default);
+        var isPackedMember = place.Exists && place.IsMember && place.Page == null;
+        // A packed member that gains a value moves, and the places of the others count from where it was.
+        var moves = isPackedMember && place.Type < KeyType.SortedSet && kind == EntryKind.Value
+            && place.Header.Kind != EntryKind.Value;
+        if (partition.VersionOf(place) > _newestBefore && !moves)
+            return;
+        Add(name, place.Exists ? partition.Read(place) : default);
+        if (place.Exists && place.IsMember && place.Type < KeyType.SortedSet)
+            _last->Sequence = isPackedMember ? (uint)place.Members.CountBefore(place.Offset, out _) + 1 : place.Header.Sequence;
+        if (place.Set != null)
+            (_last->NewestOfSet, _last->NewestValueClockOfSet) = (place.Set->Sums.Newest, place.Set->Sums.NewestValueClock);
+    }
+
+    void IUndoLog.OnUnpacking(Record* key, in PageView members)
+    {
+        // A script may fill and delete a collection many times.
+        var at = members.Start;
+        while (at < members.End && MemberCodec.HeaderOf(members, at).Clock > _newestBefore.Clock)
+            at = PageView.Next(at);
+        if (at == members.End)
+            return;
+        var page = new ReadOnlySpan<byte>(members.Start, members.Length);
+        Add(Record.Key(key), new(Record.Version(key, keyspace.Incarnations), EntryKind.Value, 0, page));
+        _last->Packed = members.Type;
+    }
+
+    bool IUndoLog.TryKeep(Record* key, LargeSet* set)
+    {
+        if (set->FirstClock > _newestBefore.Clock)
+            return false;
+        Add(Record.Key(key), default);
         _last->Dropped = set;
+        return true;
     }
 
     void IUndoLog.OnFlushed(Keyspace.Flushed contents)
@@ -110,13 +120,6 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
     }
 
     private Partition PartitionOf(ReadOnlySpan<byte> key) => keyspace.PartitionOf(Slot.Of(key));
-
-    // Null if the member's key has no set of its type.
-    private MemberSet* SetOf(ReadOnlySpan<byte> member)
-    {
-        var partition = PartitionOf(member);
-        return partition.MembersOf(partition.FindOwner(member)).OfType(StorageKey.Parse(member).Collection);
-    }
 
     private void Add(ReadOnlySpan<byte> key, in EntryView entry)
     {
@@ -132,40 +135,41 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         keyspace.Arena.Free((byte*)image, image->Size);
     }
 
-    private void Reclaim(MemberSet* set)
-    {
-        var (reclaimer, count) = (PartitionOf(Record.Key(set->Key)).Reclaimer, set->Count);
-        reclaimer.Drop(set);
-        if (count <= Partition.MembersPerStep)
-            reclaimer.FreeDropped(count);
-    }
-
     private void Restore(BeforeImage* image)
     {
-        var key = BeforeImage.Key(image);
-        var (partition, hash, slot) = (PartitionOf(key), keyspace.HashOf(key), Slot.Of(key));
-        var record = partition.Find(key, hash);
-        if (image->Version == VersionStamp.None)
-        {
-            if (record != null)
-                partition.Remove(record);
-            return;
-        }
-        // An expiry entry is removed by a write, and so is a member of a set that was not kept.
-        var entry = BeforeImage.Entry(image);
-        record = record == null
-            ? partition.Insert(key, hash, slot, entry)
-            : partition.Replace(record, hash, slot, entry);
-        if (record->Form == RecordForm.Member && Record.Sequence(record) != image->Sequence)
-            partition.SetSequence(record, image->Sequence);
+        var name = BeforeImage.Key(image);
+        var partition = PartitionOf(name);
+        var place = partition.Find(name, Slot.Of(name));
+        if (image->Version != VersionStamp.None)
+            partition.Write(ref place, name, BeforeImage.Entry(image), new(Sequence: image->Sequence));
+        else if (place.Exists)
+            partition.Remove(ref place);
+        if (image->NewestOfSet != VersionStamp.None
+            && partition.MembersOf(place.Key).OfType(place.Type).Large is var set && set != null)
+            (set->Sums.Newest, set->Sums.NewestValueClock) = (image->NewestOfSet, image->NewestValueClockOfSet);
     }
 
-    // What a key derives from its members and its expiry entry still reflects the writes that were undone.
-    private void Derive(byte[] name, long nowMs)
+    private void Repack(BeforeImage* image)
     {
-        var partition = PartitionOf(name);
-        var key = partition.FindAny(name, keyspace.HashOf(name));
-        if (key != null)
-            partition.Review(key, nowMs);
+        var name = BeforeImage.Key(image);
+        var (partition, slot) = (PartitionOf(name), Slot.Of(name));
+        var key = partition.Find(name, slot);
+        if (partition.MembersOf(key.Key).OfType(image->Packed) is { Exists: true } unpacked)
+            partition.DropWhole(ref key, unpacked.Large, undoLog: null);
+        var page = new PageView
+        {
+            Start = BeforeImage.ValueOf(image),
+            End = BeforeImage.ValueOf(image) + BeforeImage.Entry(image).Value.Length,
+            BaseClock = image->Version.Clock,
+            BaseIndex = keyspace.Incarnations.IndexOf(image->Version.Incarnation),
+            Type = image->Packed,
+        };
+        var owner = StorageKey.Parse(name);
+        for (var at = page.Start; at < page.End; at = PageView.Next(at))
+        {
+            var member = new StorageKey(owner.Database, owner.Key, page.Type, partition.Codec.NameOf(page, at)).In(ref _name);
+            var place = partition.Find(member, slot);
+            partition.Write(ref place, member, partition.Codec.EntryOf(page, MemberCodec.HeaderOf(page, at)));
+        }
     }
 }

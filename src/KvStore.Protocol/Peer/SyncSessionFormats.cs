@@ -220,8 +220,12 @@ internal static class SyncSessionFormats
 
     private static (int Count, ReadOnlyMemory<byte> Entries) ReadListed(ref ByteReader from)
     {
-        var (count, listed) = (from.Count(ListedEntry.SizeBytes), from.Rest());
-        return listed.Length == count * ListedEntry.SizeBytes
+        var (count, listed) = (from.Count(ListedEntry.FixedBytes), from.Rest());
+        var found = 0;
+        var rest = listed.Span;
+        while (ListedEntry.TryRead(ref rest, out _))
+            found++;
+        return found == count && rest.IsEmpty
             ? (count, listed)
             : throw from.Malformed($"a list of {count} entries in {listed.Length} bytes");
     }

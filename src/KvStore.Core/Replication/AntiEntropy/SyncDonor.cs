@@ -123,12 +123,12 @@ internal sealed class SyncDonor(
         || (request.Step == TransferStep.List && cursor >> PartitionBits == Keyspace.AfterMembers);
 
     /// <summary>
-    /// Whether the walk has passed the chunk in which something is wanted. Cursors of a partition compare as
-    /// <see cref="BucketCursor"/> says, though it may have doubled since the chunk was listed.
+    /// Whether the walk has passed the chunk in which something is wanted. A member that has moved beyond it
+    /// since the chunk was listed is in a later list.
     /// </summary>
     private static bool IsBehind(TransferRequest request, ulong cursor) =>
         request is { Step: TransferStep.Wanted, Until: not 0 }
-        && (cursor == 0 || !BucketCursor.HasPassed(request.Until >> PartitionBits, cursor >> PartitionBits));
+        && (cursor == 0 || !Keyspace.IsBefore(cursor >> PartitionBits, request.Until >> PartitionBits));
 
     /// <summary>Writes the entries of one chunk into as many parts as the message size asks for.</summary>
     private struct TransferChunkWriter(
@@ -146,7 +146,7 @@ internal sealed class SyncDonor(
             if (donor.Contents.IsStray(key) || !IsAskedFor(key, entry))
                 return;
             var isListed = request.Step == TransferStep.List;
-            var size = isListed ? ListedEntry.SizeBytes : EntryRecord.MaxSize(key.Length, entry.Value.Length);
+            var size = EntryRecord.MaxSize(key.Length, isListed ? 0 : entry.Value.Length);
             if (_length > 0 && _length + size > donor.Context.Settings.MessageBytes)
                 Close(more: true, next: 0);
             if (donor._buffer.Length - _length < size)
@@ -166,10 +166,11 @@ internal sealed class SyncDonor(
 
         private readonly int List(ReadOnlySpan<byte> key, in EntryView entry)
         {
+            var member = StorageKey.NamesMember(key) ? key : [];
             var listed = new ListedEntry(
-                StorageKey.Hash(key, request.Seed), entry.Version, (uint)ContentHash.OfEntry(entry));
+                StorageKey.Hash(key, request.Seed), entry.Version, (uint)ContentHash.OfEntry(entry), member);
             listed.Write(donor._buffer.AsSpan(_length));
-            return ListedEntry.SizeBytes;
+            return listed.Size;
         }
 
         private readonly int WriteEntry(ReadOnlySpan<byte> key, in EntryView entry)

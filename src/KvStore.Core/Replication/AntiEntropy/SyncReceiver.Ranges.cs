@@ -222,9 +222,8 @@ internal sealed partial class SyncReceiver
         // Asked for twice.
         if (chunk.Part == 0)
             range.Wanted.Clear();
-        for (var listed = chunk.Records.Span; !listed.IsEmpty; listed = listed[ListedEntry.SizeBytes..])
+        for (var listed = chunk.Records.Span; ListedEntry.TryRead(ref listed, out var theirs);)
         {
-            var theirs = ListedEntry.Read(listed);
             if (IsWanted(range.Last, theirs))
                 range.Wanted.Add(theirs.Hash);
         }
@@ -236,7 +235,9 @@ internal sealed partial class SyncReceiver
     {
         if (theirs.Version <= contents.Keyspace.FlushVersion)
             return false;
-        if (contents.Keyspace.TryFind(partition, theirs.Hash, out var mine))
+        if (theirs.Member.IsEmpty
+            ? contents.Keyspace.TryFind(partition, theirs.Hash, out var mine)
+            : contents.Keyspace.TryGet(theirs.Member, out mine))
             return mine.Version < theirs.Version
                 || (mine.Version == theirs.Version && (uint)ContentHash.OfEntry(mine) != theirs.Content);
         if (theirs.Version.Clock > watermark.Clock)

@@ -19,8 +19,8 @@ internal sealed class Contents : IDisposable
     // would find more.
     private const int ScrubPauseTicks = 10;
 
-    // Several milliseconds of a tick. A million members are freed within four seconds.
-    private const int MembersFreedPerTick = 25_000;
+    // A few milliseconds of a tick. A million members are freed within a second, and a million keys moved within four.
+    private const int MembersFreedPerTick = 100_000;
 
     private readonly ReplicaContext _context;
     private readonly Watermark _watermark;

@@ -4,38 +4,61 @@ using KvStore.Core.Versioning;
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>
-/// An entry without its key and its value, by which a receiver tells whether it has it:
+/// An entry without its value, by which a receiver tells whether it has it:
 /// <code>
 ///   hash     8  of the key, under the seed of the receiver's own keyspace, so that it finds its own entry by it
 ///   clock    8  of the version, little-endian like all of it
 ///   start    8  of the version
 ///   content  4  the low half of the content hash: equal versions with unequal contents show
+///   length   4  and as many bytes: the storage key of a member or an expiry entry, which no hash finds; else 0
 /// </code>
 /// </summary>
-/// <param name="Hash">Of the key.</param>
-/// <param name="Version">The version.</param>
-/// <param name="Content">Of kind, expiry and value.</param>
-public readonly record struct ListedEntry(ulong Hash, VersionStamp Version, uint Content)
+public readonly ref struct ListedEntry(ulong hash, VersionStamp version, uint content, ReadOnlySpan<byte> member)
 {
-    /// <summary>What <see cref="Write"/> writes.</summary>
-    public const int SizeBytes = 28;
+    /// <summary>The size without a member's name.</summary>
+    public const int FixedBytes = 32;
 
-    /// <summary>Reads what <see cref="Write"/> wrote.</summary>
-    /// <param name="source">At least <see cref="SizeBytes"/>.</param>
-    public static ListedEntry Read(ReadOnlySpan<byte> source) => new(
-        BinaryPrimitives.ReadUInt64LittleEndian(source),
-        new VersionStamp(
-            BinaryPrimitives.ReadUInt64LittleEndian(source[8..]),
-            new IncarnationId(BinaryPrimitives.ReadUInt64LittleEndian(source[16..]))),
-        BinaryPrimitives.ReadUInt32LittleEndian(source[24..]));
+    /// <summary>Of the storage key.</summary>
+    public ulong Hash { get; } = hash;
+
+    /// <summary>The version.</summary>
+    public VersionStamp Version { get; } = version;
+
+    /// <summary>Of kind, expiry and value.</summary>
+    public uint Content { get; } = content;
+
+    /// <summary>The storage key of a member; empty for a key.</summary>
+    public ReadOnlySpan<byte> Member { get; } = member;
+
+    /// <summary>How many bytes <see cref="Write"/> writes.</summary>
+    public int Size => FixedBytes + Member.Length;
+
+    /// <summary>Reads the first entry of a list, and moves past it; false if it is cut short.</summary>
+    public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out ListedEntry entry)
+    {
+        entry = default;
+        if (source.Length < FixedBytes || BinaryPrimitives.ReadUInt32LittleEndian(source[28..]) > source.Length - FixedBytes)
+            return false;
+        entry = new(
+            BinaryPrimitives.ReadUInt64LittleEndian(source),
+            new VersionStamp(
+                BinaryPrimitives.ReadUInt64LittleEndian(source[8..]),
+                new IncarnationId(BinaryPrimitives.ReadUInt64LittleEndian(source[16..]))),
+            BinaryPrimitives.ReadUInt32LittleEndian(source[24..]),
+            source.Slice(FixedBytes, BinaryPrimitives.ReadInt32LittleEndian(source[28..])));
+        source = source[entry.Size..];
+        return true;
+    }
 
     /// <summary>Writes the entry.</summary>
-    /// <param name="destination">At least <see cref="SizeBytes"/>.</param>
+    /// <param name="destination">At least <see cref="Size"/> bytes.</param>
     public void Write(Span<byte> destination)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(destination, Hash);
         BinaryPrimitives.WriteUInt64LittleEndian(destination[8..], Version.Clock);
         BinaryPrimitives.WriteUInt64LittleEndian(destination[16..], Version.Incarnation.Value);
         BinaryPrimitives.WriteUInt32LittleEndian(destination[24..], Content);
+        BinaryPrimitives.WriteInt32LittleEndian(destination[28..], Member.Length);
+        Member.CopyTo(destination[FixedBytes..]);
     }
 }

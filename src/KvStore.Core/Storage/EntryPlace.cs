@@ -1,0 +1,70 @@
+using System.Runtime.InteropServices;
+using KvStore.Core.Storage.Pages;
+using KvStore.Core.Storage.Sets;
+
+namespace KvStore.Core.Storage;
+
+/// <summary>
+/// Where an entry is in a <see cref="Partition"/>, or where it would be added. Any write to its key, other than through
+/// this place, makes it invalid.
+/// </summary>
+[StructLayout(LayoutKind.Auto)]
+internal unsafe struct EntryPlace
+{
+    /// <summary>The record of the key; null if there is none.</summary>
+    public Record* Key;
+
+    /// <summary>The hash by which the key is found.</summary>
+    public ulong Hash;
+
+    /// <summary>The page of a member of a large set; otherwise null.</summary>
+    public Page* Page;
+
+    /// <summary>Of a member, in its page.</summary>
+    public int Offset;
+
+    public int Slot;
+
+    /// <summary>
+    /// <see cref="KeyType.None"/> for the key's own entry, <see cref="KeyTypes.Expiry"/>, or the type of a member.
+    /// </summary>
+    public KeyType Type;
+
+    public bool Exists;
+
+    public readonly bool IsMember => Type is not (KeyType.None or KeyTypes.Expiry);
+
+    public readonly LargeSet* Set => Page == null ? null : (LargeSet*)Page->Owner;
+
+    /// <summary>The page of a member.</summary>
+    public readonly PageView Members => Page == null ? Record.Members(Key) : Page->View;
+
+    /// <summary>Whether the offset is before the end of the page.</summary>
+    public readonly bool IsInPage => Offset < Members.Length;
+
+    public readonly MemberHeader Header
+    {
+        get
+        {
+            var members = Members;
+            return MemberCodec.HeaderOf(members, members.Start + Offset);
+        }
+    }
+
+    /// <summary>The record of the key's own entry or its expiry entry.</summary>
+    public readonly Record* Whole => Type == KeyType.None ? Key : Record.Head(Key)->Expiry;
+
+    /// <summary>The place of the key's own entry.</summary>
+    public readonly EntryPlace Own => new() { Key = Key, Hash = Hash, Slot = Slot, Exists = Key != null && !Key->IsBare };
+
+    /// <summary>The place of the key's expiry entry.</summary>
+    public readonly EntryPlace Expiry =>
+        Own with { Type = KeyTypes.Expiry, Exists = Key != null && Key->HasHead && Record.Head(Key)->Expiry != null };
+
+    /// <summary>The place of the first member of a page of this key, or of its packed members for null.</summary>
+    public readonly EntryPlace FirstOf(Page* page) =>
+        Own with { Page = page, Type = page == null ? Record.Packed(Key)->Type : page->Type, Exists = true };
+
+    /// <summary>Moves on to the next member of the page.</summary>
+    public void Skip() => Offset += Members.MemberAt(Offset).Length;
+}

@@ -1,0 +1,20 @@
+using KvStore.Core.Storage.Pages;
+using KvStore.Core.Storage.Sets;
+
+namespace KvStore.Core.Storage;
+
+/// <summary>Is given what this replica's own writes are about to destroy, so that they can be undone.</summary>
+internal unsafe interface IUndoLog
+{
+    /// <summary>An entry is about to be written or removed, whether or not it exists.</summary>
+    void OnWriting(Partition partition, ReadOnlySpan<byte> name, in EntryPlace place, EntryKind kind);
+
+    /// <summary>The members in a key's record are about to be removed, or to become a large set.</summary>
+    void OnUnpacking(Record* key, in PageView members);
+
+    /// <summary>A large set was taken from its key. True if the log will reclaim it or give it back.</summary>
+    bool TryKeep(Record* key, LargeSet* set);
+
+    /// <summary>A flush has replaced all contents. The log frees these or puts them back.</summary>
+    void OnFlushed(Keyspace.Flushed contents);
+}

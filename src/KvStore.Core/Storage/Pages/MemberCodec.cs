@@ -1,0 +1,186 @@
+using System.Buffers.Binary;
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using KvStore.Core.Memory;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Storage.Pages;
+
+/// <summary>A member without its name, and with its value still packed.</summary>
+[StructLayout(LayoutKind.Auto)]
+internal unsafe struct MemberHeader
+{
+    public PackedStamp Stamp;
+    public long ExpiresAtMs;
+    public byte* Value;
+    public int ValueLength;
+
+    /// <summary>Its place in the order of arrival, if the page has those.</summary>
+    public uint Sequence;
+
+    public EntryKind Kind;
+    public byte Flags;
+
+    public readonly ulong Clock => Stamp.Clock;
+}
+
+/// <summary>
+/// Packs the members of one keyspace. The format exists only in memory. Numbers are varints.
+/// <code>
+/// member   = size of the rest, head, PackedName, [PackedStamp], [extension], [sequence], value
+/// head     = 80 for a tombstone, 40 with an extension, the value's form (30), the name's form (0F)
+/// extension = kind (1), zigzag(deadline - the base's milliseconds)
+/// value    = 00 its bytes | 10 a PackedInteger, little-endian | 20 a score without its last zeros | 30 PackedFields
+/// </code>
+/// </summary>
+internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
+{
+    private const int ValueMask = 0x30;
+    private const int IntegerValue = 0x10;
+    private const int ScoreValue = 0x20;
+    private const int FieldsValue = 0x30;
+
+    // The size, the head, two stamps, a stream id, an extension and a sequence number, at their longest.
+    private const int MaxOverheadBytes = 128;
+    private const int MaxSizeBytes = 5;
+
+    // One large member must not keep its buffer.
+    private const int MaxKeptBytes = 64 * 1024;
+
+    private byte[] _encoded = [];
+
+    public IncarnationIds Incarnations => incarnations;
+
+    /// <summary>Where names and values are decoded to.</summary>
+    public Scratch Scratch { get; } = new();
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static MemberHeader HeaderOf(in PageView page, byte* member)
+    {
+        var at = PageView.HeadOf(member, out var end);
+        var header = new MemberHeader { Flags = *at, Kind = (EntryKind)(*at >> 7) };
+        header.Stamp = PackedName.ReadVersion(page, ref at);
+        if ((header.Flags & PageView.ExtendedFlag) != 0)
+        {
+            header.Kind = (EntryKind)(*at++);
+            header.ExpiresAtMs = PackedStamp.MillisecondsOf(page.BaseClock) + Varint.UnZigZag(Varint.Read(ref at));
+        }
+        if (page.HasSequences)
+            header.Sequence = (uint)Varint.Read(ref at);
+        header.Value = at;
+        header.ValueLength = (int)(end - at);
+        return header;
+    }
+
+    /// <summary>The number by which a sorted set's member sorts.</summary>
+    public static ulong ScoreOf(in MemberHeader header)
+    {
+        var bytes = new ReadOnlySpan<byte>(header.Value, header.ValueLength);
+        return (header.Flags & ValueMask) == ScoreValue ? SortKey.PrefixOf(bytes) : SortKey.ScoreOf(bytes);
+    }
+
+    public VersionStamp VersionOf(in MemberHeader header) => new(header.Clock, incarnations[header.Stamp.Index]);
+
+    public EntryView EntryOf(scoped in PageView page, scoped in MemberHeader header) =>
+        new(VersionOf(header), header.Kind, header.ExpiresAtMs, ValueOf(page, header));
+
+    public ReadOnlySpan<byte> NameOf(scoped in PageView page, byte* member)
+    {
+        var head = PageView.HeadOf(member, out _);
+        if (!PackedName.IsEncoded(head))
+            return PackedName.Read(page, head, [], incarnations);
+        var name = PackedName.Read(page, head, Scratch.Take(PackedName.MaxDecodedBytes), incarnations);
+        Scratch.Return(PackedName.MaxDecodedBytes - name.Length);
+        return name;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ReadOnlySpan<byte> ValueOf(scoped in PageView page, scoped in MemberHeader header) =>
+        (header.Flags & ValueMask) == 0 ? new(header.Value, header.ValueLength) : Unpack(page, header);
+
+    /// <summary>Packs a member for a page. The result is valid until the next call.</summary>
+    public ReadOnlySpan<byte> Encode(
+        scoped in PageView page, scoped ReadOnlySpan<byte> name, scoped in EntryView entry, uint sequence)
+    {
+        var room = checked(name.Length + entry.Value.Length + MaxOverheadBytes);
+        if (_encoded.Length < room)
+            _encoded = GC.AllocateUninitializedArray<byte>(Math.Max(room, PageView.MaxBytes));
+        fixed (byte* buffer = _encoded)
+        {
+            var head = buffer + MaxSizeBytes;
+            var at = head + 1;
+            var version = new PackedStamp(entry.Version.Clock, incarnations.IndexOf(entry.Version.Incarnation));
+            var flags = PackedName.Write(page, ref at, name, version, incarnations);
+            flags |= entry.Kind == EntryKind.Value ? 0 : PageView.DeadFlag;
+            if (entry.IsLapsed || entry.ExpiresAtMs != 0)
+            {
+                flags |= PageView.ExtendedFlag;
+                *at++ = (byte)entry.Kind;
+                Varint.Write(ref at, Varint.ZigZag(entry.ExpiresAtMs - PackedStamp.MillisecondsOf(page.BaseClock)));
+            }
+            if (page.HasSequences)
+                Varint.Write(ref at, sequence);
+            *head = (byte)(flags | WriteValue(page, ref at, entry.Value));
+            var start = head - 1 - (BitOperations.Log2((ulong)(at - head)) / 7);
+            var member = _encoded.AsSpan((int)(start - buffer), (int)(at - start));
+            Varint.Write(ref start, (ulong)(at - head));
+            return member;
+        }
+    }
+
+    /// <summary>Ends a turn: no span of an earlier one is in use.</summary>
+    public void Reset()
+    {
+        Scratch.Release(0);
+        if (_encoded.Length > MaxKeptBytes)
+            _encoded = [];
+    }
+
+    private static int WriteValue(in PageView page, ref byte* at, ReadOnlySpan<byte> value)
+    {
+        var form = 0;
+        if (page.Type == KeyType.SortedSet)
+        {
+            form = value.Length == sizeof(ulong) ? ScoreValue : 0;
+            value = form == 0 ? value : value[..(value.LastIndexOfAnyExcept((byte)0) + 1)];
+        }
+        else if (PackedInteger.TryParse(value, out var number))
+        {
+            for (; number != 0; number >>= 8)
+                *at++ = (byte)number;
+            return IntegerValue;
+        }
+        else if (page.Template != null && PackedFields.TryWrite(Blob.Bytes(page.Template), ref at, value))
+        {
+            return FieldsValue;
+        }
+        value.CopyTo(new Span<byte>(at, value.Length));
+        at += value.Length;
+        return form;
+    }
+
+    private Span<byte> Unpack(scoped in PageView page, scoped in MemberHeader header)
+    {
+        var form = header.Flags & ValueMask;
+        var room = Scratch.Take(form == FieldsValue ? PackedFields.MaxValueBytes : PackedInteger.MaxTextBytes);
+        var length = sizeof(ulong);
+        if (form == ScoreValue)
+        {
+            BinaryPrimitives.WriteUInt64BigEndian(room, ScoreOf(header));
+        }
+        else if (form == IntegerValue)
+        {
+            var number = 0UL;
+            for (var i = header.ValueLength - 1; i >= 0; i--)
+                number = (number << 8) | header.Value[i];
+            length = PackedInteger.Print(number, room);
+        }
+        else
+        {
+            length = PackedFields.Read(Blob.Bytes(page.Template), header.Value, room);
+        }
+        Scratch.Return(room.Length - length);
+        return room[..length];
+    }
+}

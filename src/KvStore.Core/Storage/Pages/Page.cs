@@ -1,0 +1,150 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using KvStore.Core.Memory;
+
+namespace KvStore.Core.Storage.Pages;
+
+/// <summary>A leaf of a <see cref="PageTree"/>. It stays where it is, while its bytes move as they grow.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal unsafe struct Page
+{
+    public TreeLink Link;
+    public byte* Bytes;
+    public int Length;
+    public int Capacity;
+    public ulong BaseClock;
+    public int BaseIndex;
+
+    /// <summary>The offset of the member that was used last, or of the end. Searches begin there.</summary>
+    public int Hint;
+
+    /// <summary>How many members with a value precede <see cref="Hint"/>.</summary>
+    public short LiveBeforeHint;
+
+    public short Count;
+    public short Live;
+    public KeyType Type;
+    public PageOrder Order;
+
+    /// <summary>The field names that its stream entries leave out; null for none.</summary>
+    public Blob* Template;
+
+    /// <summary>With <see cref="BoundName"/>, the least <see cref="SortKey"/> that belongs in this page.</summary>
+    public ulong BoundNumber;
+
+    public Blob* BoundName;
+
+    /// <summary>The collection that it belongs to.</summary>
+    public void* Owner;
+
+    /// <summary>Its place in the <see cref="PageTable"/>.</summary>
+    public ulong Id;
+
+    /// <summary>The sum of <see cref="ChecksumOf"/> its members.</summary>
+    public ulong Checksum;
+
+    /// <summary>A lower bound of the clocks of its deleted members.</summary>
+    public ulong OldestDeletion;
+
+    public readonly PageView View
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => new()
+        {
+            Start = Bytes,
+            End = Bytes + Length,
+            Template = Template,
+            BaseClock = BaseClock,
+            BaseIndex = BaseIndex,
+            Type = Type,
+            HasSequences = Type < KeyType.SortedSet,
+        };
+    }
+
+    /// <summary>A page in the order of hashes is searched from start to end, so it is shorter.</summary>
+    public readonly int MaxMembers => Order switch
+    {
+        PageOrder.Hash => 48,
+        PageOrder.Score => 64,
+        _ => PageView.MaxMembers,
+    };
+
+    /// <summary>Bytes in the arena.</summary>
+    public readonly int Size => sizeof(Page) + Capacity + Blob.SizeOf(Template) + Blob.SizeOf(BoundName);
+
+    public readonly bool IsOverfull => Count > MaxMembers || (Count > 1 && Length > PageView.MaxBytes);
+
+    public readonly bool HasRoomFor(int bytes) => Count == 0 || (Count < MaxMembers && Length + bytes <= PageView.MaxBytes);
+
+    public readonly ulong ChecksumOf(ReadOnlySpan<byte> member) => ByteHash.Of(member, BaseClock ^ (uint)BaseIndex);
+
+    /// <summary>What <see cref="Checksum"/> should be. It reads nothing beyond the page, even if that is corrupt.</summary>
+    public readonly ulong DeriveChecksum()
+    {
+        var sum = 0UL;
+        for (byte* at = Bytes, end = Bytes + Length, next; at < end; at = next)
+        {
+            next = PageView.Next(at);
+            next = next > at && next < end ? next : end;
+            sum += ChecksumOf(new(at, (int)(next - at)));
+        }
+        return sum;
+    }
+
+    /// <summary>The member with a value that so many others precede.</summary>
+    public byte* AtRank(int rank)
+    {
+        var at = rank >= LiveBeforeHint ? View.SkipLive(Bytes + Hint, rank - LiveBeforeHint) : View.SkipLive(Bytes, rank);
+        (Hint, LiveBeforeHint) = ((int)(at - Bytes), (short)rank);
+        return at;
+    }
+
+    /// <summary>Finds the offset of a key in a page that is in order, or where it would be inserted.</summary>
+    public int Search(in SortKey key, IncarnationIds incarnations, out bool isFound)
+    {
+        var view = View;
+        var hinted = Bytes + Hint;
+        var order = hinted < view.End ? key.CompareMember(view, hinted, incarnations) : 1;
+        isFound = order == 0;
+        if (isFound)
+            return Hint;
+        var at = order < 0
+            ? key.LowerBound(view, PageView.Next(hinted), view.End, incarnations, out isFound)
+            : key.LowerBound(view, Bytes, hinted, incarnations, out isFound);
+        MoveHint((int)(at - Bytes));
+        return Hint;
+    }
+
+    /// <summary>Finds the offset of a name in a page in the order of hashes, or the end.</summary>
+    public int Find(ReadOnlySpan<byte> name, out bool isFound)
+    {
+        var at = PackedName.Find(View, Bytes, Bytes + Length, name);
+        isFound = at < Bytes + Length;
+        return (int)(at - Bytes);
+    }
+
+    private void MoveHint(int offset)
+    {
+        if (offset == Length)
+        {
+            (Hint, LiveBeforeHint) = (offset, Live);
+            return;
+        }
+        var live = offset < Hint ? 0 : LiveBeforeHint;
+        for (var at = Bytes + (offset < Hint ? 0 : Hint); at < Bytes + offset;)
+            live += (*PageView.HeadOf(at, out at) >> 7) ^ 1;
+        (Hint, LiveBeforeHint) = (offset, (short)live);
+    }
+}
+
+/// <summary>What the pages of a tree are ordered by.</summary>
+internal enum PageOrder : byte
+{
+    /// <summary>The hashes of the names. Within a page the members are in no order.</summary>
+    Hash,
+
+    Name,
+
+    /// <summary>A sorted set's scores, then the names. The members are copies without versions.</summary>
+    Score,
+}

@@ -1,0 +1,146 @@
+using System.Runtime.InteropServices;
+using KvStore.Core.Memory;
+
+namespace KvStore.Core.Storage.Pages;
+
+/// <summary>The pages of one partition: allocates them, and changes their bytes.</summary>
+internal sealed unsafe class PageStore(Arena arena)
+{
+    // A page grows by this much, so that few writes move it.
+    private const int GrowthBytes = 64;
+
+    public PageTable Table { get; } = new(arena);
+
+    /// <summary>Adds an empty page to a tree.</summary>
+    /// <param name="tree">The tree.</param>
+    /// <param name="after">The page before it; null for none.</param>
+    /// <param name="like">Has its owner, type, order, base and template.</param>
+    /// <param name="isFresh">True if no member that a running walk must show will be moved into it.</param>
+    public Page* Add(PageTree* tree, Page* after, in Page like, bool isFresh)
+    {
+        var page = (Page*)arena.AllocateFixed(sizeof(Page));
+        *page = new Page
+        {
+            Owner = like.Owner,
+            Type = like.Type,
+            Order = like.Order,
+            BaseClock = like.BaseClock,
+            BaseIndex = like.BaseIndex,
+            Template = Blob.Allocate(Blob.Bytes(like.Template), arena),
+            OldestDeletion = like.OldestDeletion,
+        };
+        tree->Bytes += page->Size;
+        tree->Insert(page, after, arena);
+        if (isFresh)
+            Table.AddFirst(page);
+        else
+            Table.AddLast(page);
+        return page;
+    }
+
+    /// <summary>Frees a page with its members.</summary>
+    public void Remove(PageTree* tree, Page* page)
+    {
+        tree->AddLive(page, -page->Live);
+        tree->Remove(page, arena);
+        tree->Bytes -= page->Size;
+        Table.Remove(page);
+        if (page->Bytes != null)
+            arena.Free(page->Bytes, page->Capacity);
+        Blob.Free(page->Template, arena);
+        Blob.Free(page->BoundName, arena);
+        arena.FreeFixed(page, sizeof(Page));
+    }
+
+    /// <summary>Replaces a member with another. Either may be empty, and the new one lies in no page.</summary>
+    public void Replace(PageTree* tree, Page* page, int offset, int oldLength, ReadOnlySpan<byte> member)
+    {
+        var live = Count(page, member, +1) + Count(page, new(page->Bytes + offset, oldLength), -1);
+        if (live != 0)
+            tree->AddLive(page, live);
+        if (offset < page->Hint)
+            (page->Hint, page->LiveBeforeHint) = (0, 0);
+        var length = page->Length - oldLength + member.Length;
+        var rest = (nuint)(page->Length - offset - oldLength);
+        if (length > page->Capacity)
+            Resize(tree, page, (length + GrowthBytes - 1) & ~(GrowthBytes - 1));
+        if (member.Length != oldLength)
+            NativeMemory.Copy(page->Bytes + offset + oldLength, page->Bytes + offset + member.Length, rest);
+        member.CopyTo(new Span<byte>(page->Bytes + offset, member.Length));
+        page->Length = length;
+        if (length > 0 && length < page->Capacity - Math.Max(2 * GrowthBytes, page->Capacity / 4))
+            Trim(tree, page);
+    }
+
+    /// <summary>Moves the members from an offset on into an empty page with the same base and template.</summary>
+    public void MoveTail(PageTree* tree, Page* page, int offset, Page* into)
+    {
+        Resize(tree, into, Arena.Capacity(page->Length - offset));
+        into->Length = page->Length - offset;
+        NativeMemory.Copy(page->Bytes + offset, into->Bytes, (nuint)into->Length);
+        into->Count = (short)into->View.CountBefore(into->Length, out var live);
+        into->Checksum = into->DeriveChecksum();
+        tree->AddLive(into, live);
+        tree->AddLive(page, -live);
+        page->Count -= into->Count;
+        page->Checksum -= into->Checksum;
+        (page->Length, page->Hint, page->LiveBeforeHint) = (offset, 0, 0);
+        Trim(tree, page);
+    }
+
+    /// <summary>Gives back the room that a page has for growing.</summary>
+    public void Trim(PageTree* tree, Page* page)
+    {
+        if (Arena.Capacity(page->Length) < page->Capacity)
+            Resize(tree, page, Arena.Capacity(page->Length));
+    }
+
+    /// <summary>Gives a page the shortest bound that is above one key and not above another.</summary>
+    public void SetBound(PageTree* tree, Page* page, in SortKey below, in SortKey first)
+    {
+        var name = below.Number != first.Number
+            ? []
+            : first.Name[..Math.Min(below.Name.CommonPrefixLength(first.Name) + 1, first.Name.Length)];
+        Assign(tree, ref page->BoundName, name);
+        page->BoundNumber = first.Number;
+        PageTree.OnBoundChanged(page);
+    }
+
+    /// <summary>Gives a stream's page the template of an entry's value, if that has one.</summary>
+    public void SetTemplate(PageTree* tree, Page* page, ReadOnlySpan<byte> value)
+    {
+        Span<byte> template = stackalloc byte[PackedFields.MaxTemplateBytes];
+        Assign(tree, ref page->Template, template[..PackedFields.WriteTemplate(value, template)]);
+    }
+
+    // Returns the change of the members with a value.
+    private static int Count(Page* page, ReadOnlySpan<byte> member, int by)
+    {
+        if (member.IsEmpty)
+            return 0;
+        page->Count += (short)by;
+        page->Checksum += (ulong)by * page->ChecksumOf(member);
+        return (PageView.FlagsOf(member) & PageView.DeadFlag) == 0 ? by : 0;
+    }
+
+    private void Assign(PageTree* tree, ref Blob* blob, ReadOnlySpan<byte> bytes)
+    {
+        var old = blob;
+        blob = Blob.Allocate(bytes, arena);
+        tree->Bytes += Blob.SizeOf(blob) - Blob.SizeOf(old);
+        Blob.Free(old, arena);
+    }
+
+    private void Resize(PageTree* tree, Page* page, int capacity)
+    {
+        var bytes = arena.Allocate(capacity);
+        if (page->Bytes != null)
+        {
+            NativeMemory.Copy(page->Bytes, bytes, (nuint)page->Length);
+            arena.Free(page->Bytes, page->Capacity);
+        }
+        tree->Bytes += capacity - page->Capacity;
+        page->Bytes = bytes;
+        page->Capacity = capacity;
+    }
+}

@@ -1,0 +1,233 @@
+using System.Runtime.InteropServices;
+using KvStore.Core.Memory;
+using KvStore.Core.Storage.Pages;
+
+namespace KvStore.Core.Storage.Sets;
+
+/// <summary>The members of one type under one key that do not fit in its record. It stays where it is.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal unsafe struct LargeSet
+{
+    /// <summary>The sum of the members' digest terms.</summary>
+    public UInt128 Digest;
+
+    /// <summary>The record of the key; null once the set was dropped, and only waits to be freed.</summary>
+    public Record* Key;
+
+    /// <summary>The key's set of the next lower type.</summary>
+    public LargeSet* Next;
+
+    /// <summary>All members, by name in a list or stream, and otherwise by the hash of the name.</summary>
+    public PageTree Names;
+
+    /// <summary>Of a sorted set: the members with a value once more, by score.</summary>
+    public PageTree Scores;
+
+    public MemberSums Sums;
+
+    /// <summary>No member has had an earlier clock.</summary>
+    public ulong FirstClock;
+
+    /// <summary>The sequence number of the last member that gained its value. It may wrap around.</summary>
+    public uint Sequence;
+
+    public KeyType Type;
+
+    /// <summary>
+    /// True once it was found to have expired as a whole. Its values then count as the tombstones that the sweep will
+    /// make of them, and new members go into another set.
+    /// </summary>
+    public bool IsRetired;
+
+    public readonly long Bytes => sizeof(LargeSet) + Names.Bytes + Scores.Bytes;
+}
+
+/// <summary>The large sets of one partition: writes their members into pages, and frees dropped sets in slices.</summary>
+internal sealed unsafe class LargeSets
+{
+    /// <summary>Up to this many members are freed or expired in one step: well under a millisecond.</summary>
+    public const int MembersPerStep = 1_024;
+
+    private readonly Arena _arena;
+    private readonly MemberCodec _codec;
+    private readonly PageStore _store;
+    private readonly PageWriter _writer;
+    private readonly Queue<nint> _dropped = new();
+    private long _pendingBytes;
+
+    public LargeSets(Arena arena, MemberCodec codec, ulong seed)
+    {
+        (_arena, _codec, _store) = (arena, codec, new PageStore(arena));
+        _writer = new PageWriter(_store, codec, seed);
+    }
+
+    public PageTable Pages => _store.Table;
+
+    /// <summary>Allocates an empty set, which no key has yet.</summary>
+    public LargeSet* Add(KeyType type)
+    {
+        var set = (LargeSet*)_arena.AllocateFixed(sizeof(LargeSet));
+        *set = new LargeSet { Type = type, FirstClock = ulong.MaxValue };
+        return set;
+    }
+
+    /// <summary>Finds a member, or where it would be added. The set must have a member.</summary>
+    public void Find(LargeSet* set, ReadOnlySpan<byte> member, ref EntryPlace place) =>
+        place.Page = _writer.Find(&set->Names, _writer.KeyOf(set->Type, member), out place.Offset, out place.Exists);
+
+    /// <summary>Adds a member to a set that does not have it.</summary>
+    /// <param name="set">The set.</param>
+    /// <param name="place">From <see cref="Find"/>, or without a page.</param>
+    /// <param name="member">Its sequence number is 0 for the next one.</param>
+    /// <param name="isNew">True unless a running walk must show it.</param>
+    public void Insert(LargeSet* set, EntryPlace place, in PageMember member, bool isNew)
+    {
+        var tree = &set->Names;
+        if (place.Page == null && tree->First == null)
+            Open(tree, set, set->Type <= KeyType.SortedSet ? PageOrder.Hash : PageOrder.Name, member);
+        if (place.Page == null)
+            Find(set, member.Name, ref place);
+        if (!isNew)
+            _store.Table.MoveLast(place.Page);
+        Admit(set, member);
+        _writer.Insert(tree, place.Page, place.Offset, Numbered(set, member, kept: 0), isNew);
+    }
+
+    /// <summary>Replaces a member. A tombstone stays at its place.</summary>
+    public void Replace(in EntryPlace place, in MemberHeader old, in PageMember member)
+    {
+        Dismiss(place.Set, old, member.Name);
+        Admit(place.Set, member);
+        var isArrival = member.Entry.Kind == EntryKind.Value && old.Kind != EntryKind.Value;
+        var numbered = Numbered(place.Set, member, isArrival ? 0 : old.Sequence);
+        _writer.Replace(&place.Set->Names, place.Page, place.Offset, numbered);
+    }
+
+    /// <summary>Removes a member. The next one gets its offset, and <see cref="Tidy"/> must follow.</summary>
+    public void Remove(in EntryPlace place, in MemberHeader old, ReadOnlySpan<byte> name)
+    {
+        Dismiss(place.Set, old, name);
+        _writer.Remove(&place.Set->Names, place.Page, place.Offset);
+    }
+
+    /// <inheritdoc cref="PageWriter.Tidy"/>
+    public void Tidy(Page* page, bool mayMerge) => _writer.Tidy(&((LargeSet*)page->Owner)->Names, page, mayMerge);
+
+    /// <summary>Derives the order of scores from the members again, because it is corrupt.</summary>
+    public void Reindex(LargeSet* set)
+    {
+        FreePages(&set->Scores, int.MaxValue);
+        var mark = _codec.Scratch.Mark;
+        for (var walk = new MemberWalk(null, &set->Names, 0, set->Names.Live, step: 1); walk.MoveNext();)
+        {
+            Index(set, _codec.NameOf(walk.Page, walk.Current), _codec.ValueOf(walk.Page, walk.Header));
+            _codec.Scratch.Release(mark);
+        }
+    }
+
+    /// <summary>Takes over a set that no key has, and frees it at once if it is small.</summary>
+    public void Drop(LargeSet* set)
+    {
+        set->Key = null;
+        if (set->Sums.Tally.Count <= MembersPerStep)
+        {
+            Free(set, int.MaxValue);
+            return;
+        }
+        AddPending(set->Bytes);
+        _dropped.Enqueue((nint)set);
+    }
+
+    /// <summary>Frees about so many members of dropped sets, and returns how many.</summary>
+    public int FreeDropped(int budget)
+    {
+        var freed = 0;
+        while (freed < budget && _dropped.TryPeek(out var next))
+        {
+            var set = (LargeSet*)next;
+            AddPending(-set->Bytes);
+            var (count, isGone) = Free(set, budget - freed);
+            freed += count;
+            if (isGone)
+                _dropped.Dequeue();
+            else
+                AddPending(set->Bytes);
+        }
+        return freed;
+    }
+
+    /// <summary>Forgets all sets, without freeing them.</summary>
+    public void Clear()
+    {
+        _store.Table.Clear();
+        _dropped.Clear();
+        AddPending(-_pendingBytes);
+    }
+
+    private static PageMember Numbered(LargeSet* set, in PageMember member, uint kept)
+    {
+        var sequence = member.Sequence != 0 ? member.Sequence : kept != 0 ? kept : set->Sequence + 1;
+        set->Sequence = sequence == set->Sequence + 1 ? sequence : Math.Max(set->Sequence, sequence);
+        return new(member.Name, member.Entry, sequence);
+    }
+
+    private void Admit(LargeSet* set, in PageMember member)
+    {
+        set->Sums.Add(member.Entry.Version, member.Entry.Kind, member.Entry.ExpiresAtMs);
+        set->FirstClock = Math.Min(set->FirstClock, member.Entry.Version.Clock);
+        if (set->Type == KeyType.SortedSet && member.Entry.Kind == EntryKind.Value)
+            Index(set, member.Name, member.Entry.Value);
+    }
+
+    private void Dismiss(LargeSet* set, in MemberHeader old, ReadOnlySpan<byte> name)
+    {
+        set->Sums.Tally.Add(old.Kind, old.ExpiresAtMs, -1);
+        if (set->Type != KeyType.SortedSet || old.Kind != EntryKind.Value || set->Scores.First == null)
+            return;
+        // A corrupt member is not found, and anti-entropy must still be able to replace it.
+        var page = _writer.Find(&set->Scores, new(MemberCodec.ScoreOf(old), name), out var offset, out var isFound);
+        if (!isFound)
+            return;
+        _writer.Remove(&set->Scores, page, offset);
+        _writer.Tidy(&set->Scores, page, mayMerge: true);
+    }
+
+    private void Index(LargeSet* set, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
+    {
+        var copy = new PageMember(name, new(default, EntryKind.Value, 0, value), sequence: 0);
+        if (set->Scores.First == null)
+            Open(&set->Scores, set, PageOrder.Score, copy);
+        var page = _writer.Find(&set->Scores, new(SortKey.ScoreOf(value), name), out var offset, out _);
+        _writer.Insert(&set->Scores, page, offset, copy, isNew: true);
+    }
+
+    private void Open(PageTree* tree, LargeSet* set, PageOrder order, in PageMember first) =>
+        _store.Add(tree, after: null, first.PageFor(set, set->Type, order, _codec), isFresh: false);
+
+    private (int Members, bool IsGone) Free(LargeSet* set, int budget)
+    {
+        var freed = FreePages(&set->Scores, budget);
+        freed += FreePages(&set->Names, budget - freed);
+        var isGone = set->Names.First == null && set->Scores.First == null;
+        if (isGone)
+            _arena.FreeFixed(set, sizeof(LargeSet));
+        return (freed, isGone);
+    }
+
+    private int FreePages(PageTree* tree, int budget)
+    {
+        var freed = 0;
+        for (var page = tree->First; page != null && freed < budget; page = tree->First)
+        {
+            freed += Math.Max((int)page->Count, 1);
+            _store.Remove(tree, page);
+        }
+        return freed;
+    }
+
+    private void AddPending(long bytes)
+    {
+        _pendingBytes += bytes;
+        _arena.PendingBytes += bytes;
+    }
+}

@@ -1,0 +1,66 @@
+using System.Runtime.InteropServices;
+using KvStore.Core.Storage.Pages;
+
+namespace KvStore.Core.Storage.Sets;
+
+/// <summary>
+/// The members of one type under one key, packed in its record or as a <see cref="LargeSet"/>. It is valid until the
+/// next write to the key. The default value is no set.
+/// </summary>
+[StructLayout(LayoutKind.Auto)]
+internal readonly unsafe struct MemberSet(Record* key, LargeSet* large, PackedSets packed)
+{
+    public Record* Key => key;
+
+    /// <summary>Null if it is packed.</summary>
+    public LargeSet* Large => large;
+
+    public MemberCodec Codec => packed.Codec;
+
+    public bool Exists => key != null;
+
+    public KeyType Type => large != null ? large->Type : Record.Packed(key)->Type;
+
+    public int Count => large != null ? large->Sums.Tally.Count : Record.Packed(key)->Count;
+
+    /// <inheritdoc cref="MemberTally.Live"/>
+    public int Live => large != null ? large->Sums.Tally.Live : Record.Packed(key)->Live;
+
+    /// <inheritdoc cref="MemberTally.Expiring"/>
+    public int Expiring => IsPlain ? 0 : Sums.Tally.Expiring;
+
+    /// <inheritdoc cref="MemberTally.Lapsed"/>
+    public int Lapsed => IsPlain ? 0 : Sums.Tally.Lapsed;
+
+    /// <inheritdoc cref="MemberTally.Missing"/>
+    public int Missing => IsPlain ? 0 : Sums.Tally.Missing;
+
+    /// <inheritdoc cref="LargeSet.IsRetired"/>
+    public bool IsRetired => large != null && large->IsRetired;
+
+    /// <summary>Whether it has values that were not found to have expired.</summary>
+    public bool HasValues => !IsRetired && Live > 0;
+
+    /// <summary>Those of a packed set take a walk, and are valid until those of another are asked for.</summary>
+    public ref readonly MemberSums Sums => ref large != null ? ref large->Sums : ref packed.SumsOf(key);
+
+    /// <summary>The key's set of the next lower type, which exists after a conflict or until it is collected.</summary>
+    public MemberSet Next => large == null || large->Next == null ? default : new(key, large->Next, packed);
+
+    private bool IsPlain => large == null && Record.Packed(key)->Extended == 0;
+
+    /// <summary>The members with a value, with their versions, in no promised order.</summary>
+    public MemberWalk Values(int step = 1) =>
+        new(key, large == null ? null : &large->Names, step > 0 ? 0 : Live - 1, Live, step);
+
+    /// <summary>Makes the bounds of a large set exact. The caller takes the key out of the counts meanwhile.</summary>
+    public void Tighten()
+    {
+        if (large == null)
+            return;
+        var bounds = MemberBounds.Empty;
+        for (var walk = Values(); walk.MoveNext();)
+            bounds.Include(walk.Header.Clock, walk.Header.ExpiresAtMs);
+        large->Sums.Bounds = bounds;
+    }
+}

@@ -1,0 +1,238 @@
+using System.Runtime.InteropServices;
+using KvStore.Core.Storage.Pages;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Storage.Sets;
+
+/// <summary>How a member is written, where that is not as usual.</summary>
+/// <param name="UndoLog">Is told if the collection changes its form.</param>
+/// <param name="Sequence">Its place in the order of arrival, from 1; 0 for the usual one.</param>
+/// <param name="WasPaged">
+/// True for a member that was taken out of a large set and is put back. A running walk will then still find it.
+/// </param>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct MemberOptions(IUndoLog? UndoLog = null, uint Sequence = 0, bool WasPaged = false);
+
+/// <summary>
+/// Writes the members of a partition, and keeps its counts and digests for them. A collection is packed in its key's
+/// record while it is small and is all that the key has. It then becomes a large set, and stays one until it is empty.
+/// </summary>
+internal sealed unsafe class MemberStore(Partition partition)
+{
+    // What a member takes in a page beside its name and value, as a rule.
+    private const int OverheadBytes = 8;
+
+    private MemberCodec Codec => partition.Codec;
+
+    /// <summary>Finds a member of the place's type under its key, or where it would be added.</summary>
+    public void Find(ref EntryPlace place, ReadOnlySpan<byte> member)
+    {
+        if (place.Key->IsPacked)
+        {
+            if (Record.Packed(place.Key)->Type == place.Type)
+                partition.Packed.Find(ref place, member);
+            return;
+        }
+        for (var set = partition.MembersOf(place.Key).First.Large; set != null && !place.Exists; set = set->Next)
+        {
+            if (set->Type != place.Type)
+                continue;
+            var found = place;
+            partition.Large.Find(set, member, ref found);
+            if (found.Exists || !set->IsRetired)
+                place = found;
+        }
+    }
+
+    /// <inheritdoc cref="Partition.Write"/>
+    public void Write(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry, in MemberOptions options)
+    {
+        var member = new PageMember(StorageKey.Parse(name).Member, entry, options.Sequence);
+        if (NeedsOtherSet(place, member))
+        {
+            // The value may lie in what is about to be freed.
+            var copy = new EntryView(entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray());
+            var isMoved = Rehome(ref place, name, options.UndoLog);
+            Write(ref place, name, copy, options with { WasPaged = options.WasPaged || isMoved });
+            return;
+        }
+        var key = ContentHash.OfKey(name);
+        var term = ContentHash.Term(key, entry);
+        var old = place.Exists ? place.Header : new MemberHeader { Kind = EntryKind.Deleted };
+        var set = place.Page != null || (place.Key != null && place.Key->IsPacked)
+            ? place.Set
+            : Open(ref place, name, member, mayPack: !options.WasPaged);
+        var isTallied = MayChangeKey(place.Key, set, entry.ExpiresAtMs | old.ExpiresAtMs);
+        if (isTallied)
+            partition.TallyKey(place.Key, -1);
+        if (place.Exists)
+            term -= Dismiss(place, key, old);
+        Count(entry.Kind, entry.ExpiresAtMs, set, +1);
+        AddTerm(place, set, term);
+        if (set == null)
+            partition.Packed.Write(ref place, member, hadValue: old.Kind == EntryKind.Value);
+        else if (place.Exists)
+            partition.Large.Replace(place, old, member);
+        else
+            partition.Large.Insert(set, place, member, isNew: !options.WasPaged);
+        if (entry.IsLapsed && place.Key->HasHead)
+            Record.Head(place.Key)->LapsedAreFinal = false;
+        if (isTallied)
+            partition.TallyKey(place.Key, +1);
+        // So a collection that is replaced again and again is freed faster than it is written.
+        partition.Large.FreeDropped(budget: 1);
+    }
+
+    /// <summary>Removes a member. The next one of its page gets the place, and <see cref="Tidy"/> must follow.</summary>
+    public void Take(ref EntryPlace place)
+    {
+        var name = partition.NameOf(place);
+        var old = place.Header;
+        var isTallied = old.Kind == EntryKind.Value;
+        if (isTallied)
+            partition.TallyKey(place.Key, -1);
+        AddTerm(place, place.Set, -Dismiss(place, ContentHash.OfKey(name), old));
+        if (place.Page == null)
+            partition.Packed.Remove(ref place);
+        else
+            partition.Large.Remove(place, old, old.Kind == EntryKind.Value ? StorageKey.Parse(name).Member : []);
+        if (isTallied)
+            partition.TallyKey(place.Key, +1);
+    }
+
+    /// <summary>Frees the page, the set and the key of a place as far as they are empty. Only its key stays valid.</summary>
+    /// <param name="place">Where members were taken.</param>
+    /// <param name="mayMerge">False to keep all other pages of the set.</param>
+    public void Tidy(ref EntryPlace place, bool mayMerge)
+    {
+        var set = place.Set;
+        if (set != null)
+            partition.Large.Tidy(place.Page, mayMerge);
+        if (set != null && set->Names.First == null)
+            partition.Large.Drop(Unlink(set));
+        place.Page = null;
+        partition.Shrink(ref place);
+    }
+
+    /// <summary>Turns the packed members of a key into a large set. Clients see no change.</summary>
+    public void Unpack(ref EntryPlace place, IUndoLog? undoLog)
+    {
+        var page = Record.Members(place.Key);
+        undoLog?.OnUnpacking(place.Key, page);
+        var set = partition.Large.Add(page.Type);
+        var mark = Codec.Scratch.Mark;
+        for (var member = place.FirstOf(null); member.IsInPage; member.Skip(), Codec.Scratch.Release(mark))
+        {
+            var name = partition.NameOf(member);
+            var entry = partition.Read(member);
+            set->Digest += ContentHash.DigestTerm(name, entry);
+            partition.Large.Insert(set, default, new(StorageKey.Parse(name).Member, entry, sequence: 0), isNew: false);
+        }
+        partition.Counts.AddMembers(set->Sums.Tally, arePaged: false, -1);
+        partition.Counts.AddMembers(set->Sums.Tally, arePaged: true, +1);
+        var form = (place.Key->Form & ~RecordForm.Packed) | RecordForm.Headed;
+        place.Key = partition.Keys.Reshape(place.Key, place.Hash, form);
+        Link(place.Key, set);
+    }
+
+    /// <summary>Puts a large set into its key's chain.</summary>
+    public static void Link(Record* key, LargeSet* set)
+    {
+        var type = set->Type;
+        var link = &Record.Head(key)->Sets;
+        while (*link != null && (*link)->Type > type)
+            link = &(*link)->Next;
+        set->Key = key;
+        set->Next = *link;
+        *link = set;
+    }
+
+    public static LargeSet* Unlink(LargeSet* set)
+    {
+        var link = &Record.Head(set->Key)->Sets;
+        while (*link != set)
+            link = &(*link)->Next;
+        *link = set->Next;
+        return set;
+    }
+
+    // A tombstone takes no more room than it frees, or is soon collected.
+    private static bool NeedsOtherSet(in EntryPlace place, in PageMember member)
+    {
+        var hasValue = member.Entry.Kind == EntryKind.Value;
+        if (place.Page != null)
+            return hasValue && place.Set->IsRetired;
+        return place.Key != null && place.Key->IsPacked && (hasValue || !place.Exists)
+            && (Record.Packed(place.Key)->Type != place.Type
+                || !PackedSets.HasRoom(place.Key, !place.Exists, SizeOf(member)));
+    }
+
+    private static int SizeOf(in PageMember member) => member.Name.Length + member.Entry.Value.Length + OverheadBytes;
+
+    // Whether a write may change how its key is counted.
+    private static bool MayChangeKey(Record* key, LargeSet* set, long deadlines) =>
+        deadlines != 0
+        || (set == null ? Record.Packed(key)->Live : set->Sums.Tally.Live) <= 1
+        || (key->HasHead && Record.Head(key)->Expiry != null);
+
+    // Returns true if the member was taken out of a retired set.
+    private bool Rehome(ref EntryPlace place, ReadOnlySpan<byte> name, IUndoLog? undoLog)
+    {
+        var isRetired = place.Page != null;
+        if (isRetired)
+            partition.Remove(ref place);
+        else
+            Unpack(ref place, undoLog);
+        place = partition.Find(name, place.Slot);
+        return isRetired;
+    }
+
+    // Makes room for the first member of its type. Returns its large set, or null for a packed one.
+    private LargeSet* Open(ref EntryPlace place, ReadOnlySpan<byte> name, in PageMember member, bool mayPack)
+    {
+        var key = place.Key;
+        if (mayPack && SizeOf(member) <= PageView.MaxBytes
+            && (key == null || (!partition.MembersOf(key).First.Exists
+                && (key->IsBare || (key->Kind == EntryKind.Deleted && !key->HasExpiry && Record.Body(key).IsEmpty)))))
+        {
+            // A list's first position has the stamp before its version.
+            var first = member.Entry.Version with { Clock = Math.Max(member.Entry.Version.Clock, 1) - 1 };
+            var start = place.Own.Exists ? partition.VersionOf(place.Own) : first;
+            var empty = new EntryView(start, EntryKind.Deleted, 0, [(byte)place.Type, 0, 0, 0]);
+            if (key == null)
+                partition.AddBare(ref place, name, empty, RecordForm.Packed);
+            else
+                place.Key = partition.Keys.Rewrite(key, place.Hash, empty, key->Form | RecordForm.Packed);
+            place.Offset = 0;
+            return null;
+        }
+        partition.AddHead(ref place, name);
+        var set = partition.Large.Add(place.Type);
+        Link(place.Key, set);
+        return set;
+    }
+
+    // Takes a member out of the counts, and returns its term.
+    private UInt128 Dismiss(in EntryPlace place, ContentHash.KeyHash key, in MemberHeader member)
+    {
+        Count(member.Kind, member.ExpiresAtMs, place.Set, -1);
+        var mark = Codec.Scratch.Mark;
+        var term = ContentHash.Term(key, Codec.EntryOf(place.Members, member));
+        Codec.Scratch.Release(mark);
+        return term;
+    }
+
+    private void Count(EntryKind kind, long expiresAtMs, LargeSet* set, int by)
+    {
+        var one = default(MemberTally);
+        one.Add(kind, expiresAtMs, +1);
+        partition.Counts.AddMembers(one, arePaged: set != null, by);
+    }
+
+    private void AddTerm(in EntryPlace place, LargeSet* set, UInt128 term)
+    {
+        partition.Digests.Add(place.Slot, place.Hash, term);
+        if (set != null)
+            set->Digest += term;
+    }
+}

@@ -1,0 +1,103 @@
+using KvStore.Core.Storage.Pages;
+
+namespace KvStore.Core.Storage.Sets;
+
+/// <summary>
+/// Small collections, each of which is one page in its key's record. Hashes and sets are in the order of arrival, and
+/// the other types in their own order.
+/// </summary>
+internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
+{
+    // A command asks for the sums of its key several times.
+    private Record* _summed;
+    private long _summedAtChange;
+    private MemberSums _sums;
+
+    public MemberCodec Codec => codec;
+
+    /// <summary>Whether a record's page may take one more member of about this size.</summary>
+    public static bool HasRoom(Record* key, bool isNew, int bytes) =>
+        Record.Packed(key)->Count + (isNew ? 1 : 0) <= PageView.MaxMembers
+        && Record.Body(key).Length + bytes <= PageView.MaxBytes;
+
+    public ref readonly MemberSums SumsOf(Record* key)
+    {
+        if (_summed == key && _summedAtChange == keys.Changes)
+            return ref _sums;
+        _summed = key;
+        (_summedAtChange, _sums) = (keys.Changes, default);
+        var page = Record.Members(key);
+        for (var at = page.Start; at < page.End;)
+        {
+            var member = MemberCodec.HeaderOf(page, at);
+            _sums.Add(codec.VersionOf(member), member.Kind, member.ExpiresAtMs);
+            at = member.Value + member.ValueLength;
+        }
+        return ref _sums;
+    }
+
+    /// <summary>Finds a member of the record's type, or where it would be added.</summary>
+    public void Find(ref EntryPlace place, ReadOnlySpan<byte> member)
+    {
+        var page = Record.Members(place.Key);
+        byte* at;
+        if (page.Type <= KeyType.SortedSet)
+        {
+            at = PackedName.Find(page, page.Start, page.End, member);
+            place.Exists = at < page.End;
+        }
+        else
+        {
+            at = SortKey.OfName(member).LowerBound(page, page.Start, page.End, codec.Incarnations, out place.Exists);
+        }
+        place.Offset = (int)(at - page.Start);
+    }
+
+    /// <summary>Writes a member. A tombstone stays at its offset, unless it is given a place in the order.</summary>
+    /// <param name="place">Where it is, or would be added.</param>
+    /// <param name="member">Its sequence number is its place in the order of arrival, from 1; 0 for the usual one.</param>
+    /// <param name="hadValue">Whether it replaces a value.</param>
+    public void Write(ref EntryPlace place, in PageMember member, bool hadValue)
+    {
+        var encoded = codec.Encode(place.Members, member.Name, member.Entry, sequence: 0);
+        var hasValue = member.Entry.Kind == EntryKind.Value;
+        var moves = place.Type == KeyType.SortedSet
+            ? hasValue
+            : place.Type < KeyType.SortedSet && (member.Sequence != 0 || (hasValue && !hadValue));
+        if (moves && place.Exists)
+            Splice(ref place, replaces: true, []);
+        if (moves)
+            place.Offset = OffsetOf(place.Members, member);
+        Splice(ref place, replaces: place.Exists && !moves, encoded);
+    }
+
+    /// <summary>Removes a member. The next one gets its offset.</summary>
+    public void Remove(ref EntryPlace place) => Splice(ref place, replaces: true, []);
+
+    private static void Count(PackedHeader* header, ReadOnlySpan<byte> member, int by)
+    {
+        if (member.IsEmpty)
+            return;
+        var flags = PageView.FlagsOf(member);
+        header->Count += (byte)by;
+        header->Live += (byte)((flags & PageView.DeadFlag) == 0 ? by : 0);
+        header->Extended += (byte)((flags & PageView.ExtendedFlag) != 0 ? by : 0);
+    }
+
+    private int OffsetOf(in PageView page, in PageMember member)
+    {
+        if (page.Type != KeyType.SortedSet)
+            return member.Sequence == 0 ? page.Length : page.OffsetOf((int)Math.Min(member.Sequence - 1, int.MaxValue));
+        var key = new SortKey(SortKey.ScoreOf(member.Entry.Value), member.Name);
+        return (int)(key.LowerBound(page, page.Start, page.End, codec.Incarnations, out _) - page.Start);
+    }
+
+    private void Splice(ref EntryPlace place, bool replaces, ReadOnlySpan<byte> member)
+    {
+        var page = Record.Members(place.Key);
+        var old = replaces ? page.MemberAt(place.Offset) : [];
+        Count(Record.Packed(place.Key), old, -1);
+        Count(Record.Packed(place.Key), member, +1);
+        place.Key = keys.Splice(place.Key, place.Hash, page.Start + place.Offset, old.Length, member);
+    }
+}

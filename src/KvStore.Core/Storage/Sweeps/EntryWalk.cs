@@ -1,0 +1,111 @@
+using KvStore.Core.Slots;
+using KvStore.Core.Storage.Pages;
+using KvStore.Core.Storage.Sets;
+
+namespace KvStore.Core.Storage.Sweeps;
+
+/// <summary>Shows the entries of a partition, a bucket or a page at a time.</summary>
+/// <param name="partition">The partition.</param>
+/// <param name="slots">Only these slots; null for all.</param>
+/// <param name="liveAtMs">Only what clients see at this time; <see cref="Keyspace.Everything"/> for all entries.</param>
+/// <param name="nowMs">
+/// With all entries, a member that has expired by this time follows its key's expiry entry; 0 to show each entry once.
+/// </param>
+internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, long liveAtMs, long nowMs)
+{
+    /// <summary>Visits what is at a cursor, and returns the next one.</summary>
+    /// <param name="cursor">A <see cref="WalkCursor"/>.</param>
+    /// <param name="visitor">Must not change the keyspace.</param>
+    /// <param name="passed">How many entries and keys it has passed, shown or not.</param>
+    public ulong Step<TVisitor>(ulong cursor, ref TVisitor visitor, out int passed)
+        where TVisitor : IEntryVisitor, allows ref struct
+    {
+        var (pass, position) = (WalkCursor.PassOf(cursor), WalkCursor.PositionOf(cursor));
+        passed = 0;
+        if (IsEmpty(pass))
+            return WalkCursor.Next(pass, 0);
+        if (pass == WalkPass.Pages)
+        {
+            var page = partition.Large.Pages.From(position);
+            if (page != null && ((LargeSet*)page->Owner)->Key is var key && key != null && page->Order != PageOrder.Score)
+                passed = VisitPage(key, page, ref visitor);
+            return WalkCursor.Next(pass, page == null ? 0 : page->Id + 1);
+        }
+        ref var buckets = ref partition.Keys.Buckets;
+        buckets.FetchAhead(position);
+        for (var link = buckets[position]; link != 0; link = BucketTable.Next(link))
+        {
+            var key = KeyTable.RecordAt(link);
+            passed += pass == WalkPass.Keys ? VisitOwn(key, ref visitor) : VisitPacked(key, ref visitor);
+        }
+        return WalkCursor.Next(pass, BucketCursor.Next(position, buckets.MaskAt(position)));
+    }
+
+    /// <summary>Whether a pass would show nothing.</summary>
+    public bool IsEmpty(WalkPass pass) => pass switch
+    {
+        WalkPass.Packed => partition.Counts.Entries == partition.Counts.Own + partition.Counts.Paged,
+        WalkPass.Pages => partition.Counts.Paged == 0,
+        _ => partition.Counts.Own == 0,
+    };
+
+    private bool IsWanted(Record* key) => slots is null || slots.Contains(Slot.Of(Record.Key(key)));
+
+    private int VisitOwn<TVisitor>(Record* key, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct
+    {
+        if (key->IsBare || !IsWanted(key))
+            return 1;
+        if (liveAtMs == Keyspace.Everything)
+            visitor.Visit(Record.Key(key), Record.View(key, partition.Codec.Incarnations));
+        else
+            VisitIfLive(new EntryPlace { Key = key, Exists = true }, ref visitor);
+        return 1;
+    }
+
+    private int VisitPacked<TVisitor>(Record* key, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct
+    {
+        if (key->Form == RecordForm.Plain)
+            return 0;
+        if (liveAtMs == Keyspace.Everything && IsWanted(key))
+            VisitExpiry(key, ref visitor);
+        return key->IsPacked ? VisitPage(key, null, ref visitor) : 1;
+    }
+
+    private int VisitPage<TVisitor>(Record* key, Page* page, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct
+    {
+        if (!IsWanted(key))
+            return 1;
+        var member = new EntryPlace { Key = key }.FirstOf(page);
+        // An expired member and its expiry entry may both be collected, so the one must not be shown without the other.
+        if (page != null && nowMs != 0 && new MemberSet(key, member.Set, partition.Packed) is var set
+            && (set.IsRetired || set.Lapsed > 0 || partition.MembersOf(key).MayHaveExpired(set, nowMs)))
+            VisitExpiry(key, ref visitor);
+        var (count, mark) = (0, partition.Codec.Scratch.Mark);
+        for (; member.IsInPage; member.Skip(), count++, partition.Codec.Scratch.Release(mark))
+        {
+            if (liveAtMs == Keyspace.Everything)
+                visitor.Visit(partition.NameOf(member), partition.Read(member));
+            else
+                VisitIfLive(member, ref visitor);
+        }
+        return count;
+    }
+
+    private void VisitExpiry<TVisitor>(Record* key, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct
+    {
+        if (new EntryPlace { Key = key }.Expiry is { Exists: true } expiry)
+            visitor.Visit(partition.NameOf(expiry), partition.Read(expiry));
+    }
+
+    private void VisitIfLive<TVisitor>(in EntryPlace place, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct
+    {
+        var entry = partition.Expirer.Effective(place);
+        if (entry.IsLive(liveAtMs) && !partition.MembersOf(place.Key).Hides(place, liveAtMs))
+            visitor.Visit(partition.NameOf(place), entry);
+    }
+}

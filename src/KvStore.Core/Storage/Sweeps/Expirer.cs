@@ -1,0 +1,199 @@
+using System.Buffers.Binary;
+using KvStore.Core.Storage.Pages;
+using KvStore.Core.Storage.Sets;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Storage.Sweeps;
+
+/// <summary>
+/// The deadlines of a partition. A string or member has the one it was written with, unless its key's
+/// <see cref="ExpiryRule"/> overrides that. An expired value becomes a tombstone, and is marked as missing if a renewal
+/// arrives afterwards, or if the clock was wrong. Each change keeps its place valid.
+/// </summary>
+internal sealed unsafe class Expirer(Partition partition)
+{
+    /// <summary>As <see cref="Keyspace.Observer"/>.</summary>
+    public IKeyspaceObserver? Observer { get; set; }
+
+    /// <summary>How many tombstones were ever marked as missing.</summary>
+    public long Missed { get; private set; }
+
+    /// <summary>No value has expired with a later deadline, unless it is marked as missing.</summary>
+    public long LatestExpiredMs { get; set; }
+
+    /// <summary>Whether an entry is a value that only waits to become a tombstone.</summary>
+    public static bool IsRetired(in EntryPlace place) =>
+        place.Page != null && place.Set->IsRetired && place.Header.Kind == EntryKind.Value;
+
+    public static EntryKind KindOf(in EntryPlace place) => place.IsMember ? place.Header.Kind : place.Whole->Kind;
+
+    /// <summary>The entry of a string or member as clients see it: with its effective deadline.</summary>
+    public EntryView Effective(scoped in EntryPlace place)
+    {
+        const long longAgoMs = 1;
+        var entry = partition.Read(place);
+        if (!place.Key->HasHead)
+            return entry;
+        var deadlineMs = IsRetired(place) ? longAgoMs : RuleOf(place).DeadlineOf(entry.Version, entry.ExpiresAtMs);
+        return new(entry.Version, entry.Kind, deadlineMs, entry.Value);
+    }
+
+    /// <summary>The deadline of a string or member, and the newest clock of the entries that decide it.</summary>
+    public ExpiryBound ExpiryOf(in EntryPlace place)
+    {
+        var (rule, version) = (RuleOf(place), partition.VersionOf(place));
+        var ownMs = place.IsMember ? place.Header.ExpiresAtMs : Record.ExpiresAtMs(place.Key);
+        return new(rule.DeadlineOf(version, ownMs), Math.Max(version.Clock, rule.Version.Clock));
+    }
+
+    /// <summary>Whether the deadline of a string or member is within a bound.</summary>
+    public bool IsDue(in EntryPlace place, ExpiryBound bound) =>
+        IsRetired(place) || (ExpiryOf(place) is { TimeMs: not 0 } expiry && bound.Covers(expiry));
+
+    /// <summary>Turns a value that has expired into a tombstone of the same version.</summary>
+    public void Expire(ref EntryPlace place, long nowMs, ulong upToClock = ulong.MaxValue)
+    {
+        if (place.Page != null && place.Set->Sums.Newest.Clock <= upToClock)
+            TryRetire(place.Set, nowMs);
+        var isRetired = IsRetired(place);
+        Lapse(ref place);
+        // The key may have been renewed since its set was retired.
+        if (isRetired)
+        {
+            ReviewLapsed(ref place, nowMs);
+            return;
+        }
+        LatestExpiredMs = Math.Max(LatestExpiredMs, ExpiryOf(place).TimeMs);
+        Observer?.OnExpired(partition.NameOf(place));
+    }
+
+    /// <summary>
+    /// Turns expired members into tombstones of the same version, and returns how many. A large set that has expired as
+    /// a whole is only retired. The bounds of the other sets become exact.
+    /// </summary>
+    public int ExpireMembers(EntryPlace key, long nowMs)
+    {
+        var (rule, expired) = (RuleOf(key), 0);
+        for (var set = partition.MembersOf(key.Key).First; set.Exists; set = set.Next)
+        {
+            if (!set.HasValues || !set.Sums.MayHaveExpired(rule, nowMs) || TryRetire(set.Large, nowMs))
+                continue;
+            for (var members = new PlaceWalk(key, set.Large); members.MoveNext();)
+            {
+                if (members.Place.Header.Kind != EntryKind.Value || !IsDue(members.Place, new(nowMs, ulong.MaxValue)))
+                    continue;
+                Expire(ref members.Place, nowMs);
+                expired++;
+            }
+            if (set.Large == null)
+                break;
+            partition.TallyKey(key.Key, -1);
+            set.Tighten();
+            partition.TallyKey(key.Key, +1);
+        }
+        return expired;
+    }
+
+    /// <summary>Decides which expired values of a key are missing, after its rule may have changed.</summary>
+    public void ReviewKey(EntryPlace key, long nowMs)
+    {
+        key = key.Own;
+        if (key.Exists && key.Key->IsLapsed)
+            ReviewLapsed(ref key, nowMs);
+        if (key.Key->HasHead && Record.Head(key.Key)->LapsedAreFinal)
+            return;
+        var (fromClock, areFinal) = (RuleOf(key).FromClock, true);
+        for (var set = partition.MembersOf(key.Key).First; set.Exists; set = set.Next)
+        {
+            if (set.Lapsed == 0 || (set.Missing == 0 && set.Sums.NewestValueClock < fromClock))
+                continue;
+            for (var members = new PlaceWalk(key, set.Large, isOfTombstones: true); members.MoveNext();)
+            {
+                if (members.Place.Header is not { Kind: >= EntryKind.Expired } lapsed)
+                    continue;
+                ReviewLapsed(ref members.Place, nowMs);
+                areFinal &= lapsed.Clock < fromClock;
+                key = members.Place.Own;
+            }
+        }
+        if (key.Key->HasHead)
+            Record.Head(key.Key)->LapsedAreFinal = areFinal;
+    }
+
+    /// <summary>Decides whether one expired value is missing.</summary>
+    public void ReviewLapsed(ref EntryPlace place, long nowMs)
+    {
+        var deadlineMs = ExpiryOf(place).TimeMs;
+        // Without a rule, a deadline in the future means that some clock is wrong. EarlySweep decides which.
+        var wasMissing = KindOf(place) == EntryKind.Missing;
+        var isMissing = deadlineMs == 0 || ((RuleOf(place).Exists || wasMissing) && deadlineMs > nowMs);
+        if (!isMissing)
+            LatestExpiredMs = Math.Max(LatestExpiredMs, deadlineMs);
+        if (isMissing != wasMissing)
+            SetKind(ref place, isMissing ? EntryKind.Missing : EntryKind.Expired);
+    }
+
+    /// <summary>The newest clock among a key's expired members, and whether one of them is missing.</summary>
+    public (ulong Clock, bool HasMissing) LapsedMembers(in EntryPlace key)
+    {
+        var (clock, hasMissing) = (0UL, false);
+        for (var set = partition.MembersOf(key.Key).First; set.Exists; set = set.Next)
+        {
+            hasMissing |= set.Missing > 0;
+            if (set.IsRetired)
+            {
+                clock = Math.Max(clock, set.Sums.NewestValueClock);
+                hasMissing |= set.Live > 0 && set.Sums.NewestValueClock >= RuleOf(key).FromClock;
+                continue;
+            }
+            for (var members = new PlaceWalk(key, set.Large, isOfTombstones: true); set.Lapsed > 0 && members.MoveNext();)
+                clock = members.Place.Header is { Kind: >= EntryKind.Expired } one ? Math.Max(clock, one.Clock) : clock;
+        }
+        return (clock, hasMissing);
+    }
+
+    /// <summary>Replaces a value with its hash, and tells nobody.</summary>
+    public void Lapse(ref EntryPlace place)
+    {
+        var mark = partition.Codec.Scratch.Mark;
+        var entry = partition.Read(place);
+        Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(valueHash, ContentHash.OfValue(entry.Value));
+        partition.Codec.Scratch.Release(mark);
+        Rewrite(ref place, new(entry.Version, EntryKind.Expired, entry.ExpiresAtMs, valueHash));
+    }
+
+    /// <summary>Marks the tombstone of an expired value as missing, or no longer.</summary>
+    public void SetKind(ref EntryPlace place, EntryKind kind)
+    {
+        var entry = partition.Read(place);
+        Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
+        entry.Value.CopyTo(valueHash);
+        Rewrite(ref place, new(entry.Version, kind, entry.ExpiresAtMs, valueHash));
+        if (kind == EntryKind.Expired)
+        {
+            Observer?.OnExpired(partition.NameOf(place));
+            return;
+        }
+        Missed++;
+        Observer?.OnMissing(partition.NameOf(place));
+    }
+
+    private void Rewrite(ref EntryPlace place, scoped in EntryView entry) =>
+        partition.Write(ref place, partition.NameOf(place), entry);
+
+    private ExpiryRule RuleOf(in EntryPlace place) => partition.MembersOf(place.Key).Rule;
+
+    private bool TryRetire(LargeSet* set, long nowMs)
+    {
+        if (set == null || set->IsRetired || set->Sums.Tally.Live <= LargeSets.MembersPerStep
+            || !set->Sums.HasExpiredWhole(partition.MembersOf(set->Key).Rule, nowMs))
+            return false;
+        partition.TallyKey(set->Key, -1);
+        set->IsRetired = true;
+        partition.TallyKey(set->Key, +1);
+        LatestExpiredMs = Math.Max(LatestExpiredMs, nowMs);
+        Observer?.OnExpired(Record.Key(set->Key));
+        return true;
+    }
+}

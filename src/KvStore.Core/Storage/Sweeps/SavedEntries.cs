@@ -1,0 +1,70 @@
+using KvStore.Core.Storage.Sets;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Storage.Sweeps;
+
+/// <summary>Copies of entries, which are written again after all others were discarded.</summary>
+internal sealed unsafe class SavedEntries
+{
+    private readonly List<Saved> _entries = [];
+
+    public int Count => _entries.Count;
+
+    /// <summary>The bytes of their names and values.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Copies the entries of a key that a judge lets stay, and returns how many it has not.</summary>
+    public int Add<TJudge>(Partition partition, Record* record, ref TJudge judge)
+        where TJudge : IEntryJudge, allows ref struct
+    {
+        var key = new EntryPlace { Key = record }.Own;
+        var refused = key.Exists ? Add(partition, key, ref judge) : 0;
+        refused += key.Expiry.Exists ? Add(partition, key.Expiry, ref judge) : 0;
+        for (var set = partition.MembersOf(record).First; set.Exists; set = set.Next)
+        {
+            for (var members = new PlaceWalk(key, set.Large); members.MoveNext();)
+                refused += Add(partition, members.Place, ref judge);
+        }
+        return refused;
+    }
+
+    /// <summary>Writes them into a keyspace that has none of their keys, and tells no observer.</summary>
+    public void WriteTo(Keyspace keyspace, long nowMs)
+    {
+        var observer = keyspace.Observer;
+        keyspace.Observer = null;
+        foreach (var (name, version, kind, expiresAtMs, value, options) in _entries)
+        {
+            var partition = keyspace.PartitionOf(Slot.Of(name));
+            var place = partition.Find(name, Slot.Of(name));
+            // Corruption may have given two members one name.
+            if (place.Exists)
+                continue;
+            partition.Write(ref place, name, new(version, kind, expiresAtMs, value), options);
+            keyspace.Touch(name);
+            if (kind >= EntryKind.Expired && partition.Find(name, place.Slot) is var lapsed)
+                partition.Expirer.ReviewLapsed(ref lapsed, nowMs);
+        }
+        keyspace.Observer = observer;
+    }
+
+    private int Add<TJudge>(Partition partition, in EntryPlace place, ref TJudge judge)
+        where TJudge : IEntryJudge, allows ref struct
+    {
+        var mark = partition.Codec.Scratch.Mark;
+        var name = partition.NameOf(place);
+        var entry = partition.Read(place);
+        var stays = judge.MayStay(name, entry);
+        if (stays)
+        {
+            var options = place.Page == null ? default : new MemberOptions(null, place.Header.Sequence, WasPaged: true);
+            _entries.Add(new(name.ToArray(), entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray(), options));
+            Bytes += name.Length + entry.Value.Length;
+        }
+        partition.Codec.Scratch.Release(mark);
+        return stays ? 0 : 1;
+    }
+
+    private sealed record Saved(
+        byte[] Name, VersionStamp Version, EntryKind Kind, long ExpiresAtMs, byte[] Value, MemberOptions Options);
+}
