@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
 
 namespace KvStore.Core.Memory;
@@ -6,6 +7,8 @@ namespace KvStore.Core.Memory;
 internal static unsafe class Varint
 {
     public const int MaxBytes = 10;
+
+    public static int SizeOf(ulong value) => (BitOperations.Log2(value) / 7) + 1;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong Read(ref byte* at)
@@ -29,6 +32,16 @@ internal static unsafe class Varint
         for (; value >= 0x80; value >>= 7)
             *at++ = (byte)(value | 0x80);
         *at++ = (byte)value;
+    }
+
+    /// <summary>Writes a number, and moves past it.</summary>
+    public static void Write(ref Span<byte> rest, ulong value)
+    {
+        var length = 0;
+        for (; value >= 0x80; value >>= 7)
+            rest[length++] = (byte)(value | 0x80);
+        rest[length++] = (byte)value;
+        rest = rest[length..];
     }
 
     /// <summary>Reads a number of up to 63 bits from bytes that may be anything; false unless it is the shortest.</summary>

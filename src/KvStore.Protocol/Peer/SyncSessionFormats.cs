@@ -220,7 +220,7 @@ internal static class SyncSessionFormats
 
     private static (int Count, ReadOnlyMemory<byte> Entries) ReadListed(ref ByteReader from)
     {
-        var (count, listed) = (from.Count(ListedEntry.FixedBytes), from.Rest());
+        var (count, listed) = (from.Count(ListedEntry.MinBytes), from.Rest());
         var found = 0;
         var rest = listed.Span;
         while (ListedEntry.TryRead(ref rest, out _))

@@ -136,7 +136,7 @@ public sealed class StoreReplyTests
             _store.Resp("HSET", "h", $"field{i:d2}", "value");
         Bytes("k").ShouldBeInRange(34, 64);
         Bytes("large").ShouldBeInRange(10_000, 12_500);
-        Bytes("h").ShouldBeInRange(100 * (36 + 8 + 12), 100 * 80);
+        Bytes("h").ShouldBeInRange(100 * 12, 100 * 18);
         _store.Resp("MEMORY", "USAGE", "h", "SAMPLES", "0").ShouldBe(_store.Resp("MEMORY", "USAGE", "h"));
 
         int Bytes(string key) => int.Parse(_store.Send($"MEMORY USAGE {key}\n"), CultureInfo.InvariantCulture);

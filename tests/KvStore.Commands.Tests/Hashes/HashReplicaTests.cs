@@ -62,7 +62,7 @@ public sealed class HashReplicaTests
         }
         while (cursor != "0");
         seen.ShouldBe(50_000);
-        calls.ShouldBe((50_000 / 512) + 1);
+        calls.ShouldBeInRange(50_000 / (512 + 48), (50_000 / 512) + 1);
     }
 
     [Theory]

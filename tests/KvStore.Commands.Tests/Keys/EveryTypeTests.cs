@@ -76,7 +76,7 @@ public sealed class EveryTypeTests : IDisposable
     {
         _store.Send(Add(type, "small", 1) + Add(type, "large", [.. Enumerable.Range(1, 100)]));
         long Usage(string key) => long.Parse(Call(_store, "MEMORY", "USAGE", key).Text!);
-        (Usage("large") - Usage("small")).ShouldBeInRange(99 * 16, 99 * 256);
+        (Usage("large") - Usage("small")).ShouldBeInRange(99 * 4, 99 * 64);
     }
 
     [Theory]

@@ -8,7 +8,7 @@ public sealed class TombstoneSliceTests
     {
         using var nodes = new TestNodes();
         var replica = nodes.Leader.Replica;
-        nodes.Lines(nodes.Leader, "RPUSH k" + string.Concat(Enumerable.Repeat(" x", 25_001)), "LTRIM k 0 0");
+        nodes.Lines(nodes.Leader, "RPUSH k" + string.Concat(Enumerable.Repeat(" x", 45_001)), "LTRIM k 0 0");
         for (var ticks = 0; !replica.HasTombstonesToCollect; ticks++)
         {
             ticks.ShouldBeLessThan(200);
@@ -20,9 +20,9 @@ public sealed class TombstoneSliceTests
             replica.CollectTombstones();
             left.Add(replica.Data.Tombstones);
         }
-        // The tick's walk over the buckets collects some too.
-        left[0].ShouldBeInRange(10_000, 15_000);
-        left[1].ShouldBe(left[0] - 10_000);
+        // The tick's sweep collects a slice too. A slice ends with a page, and each page counts as a member.
+        left[0].ShouldBeInRange(24_500, 35_500);
+        (left[0] - left[1]).ShouldBeInRange(9_800, 10_128);
         left[^1].ShouldBe(0);
     }
 }

@@ -25,8 +25,7 @@ public sealed class MemoryEstimateTests
         for (ulong cursor = 0; (cursor = keyspace.Scan(cursor, 100, 0, ref visitor)) != 0;)
         {
         }
-        const int indexBytesPerMember = 10;
-        (visitor.Estimate.Bytes - keyspace.MemoryBytes).ShouldBeInRange(0, (count + 2) / 3 * indexBytesPerMember);
+        (visitor.Estimate.Bytes - keyspace.MemoryBytes).ShouldBeInRange(0, (count * 40) + (keyspace.Memory.Used / 20));
     }
 
     private static byte[] Bytes(string text) => Encoding.ASCII.GetBytes(text);

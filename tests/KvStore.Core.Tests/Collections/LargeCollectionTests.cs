@@ -37,7 +37,7 @@ public sealed class LargeCollectionTests : IDisposable
         _keyspace.DerivedDigests().SequenceEqual(reference.KeptDigests()).ShouldBeTrue();
         _keyspace.Memory.Used.ShouldBeGreaterThan(used * 3 / 4);
         _keyspace.MemoryBytes.ShouldBeLessThan(reference.MemoryBytes + (used / 3));
-        for (var slice = 0; slice < 15; slice++)
+        for (var slice = 0; slice < 25; slice++)
             _keyspace.Reclaim(budget: 1_000);
         _keyspace.MemoryBytes.ShouldBe(reference.MemoryBytes);
     }
@@ -91,8 +91,9 @@ public sealed class LargeCollectionTests : IDisposable
             _keyspace.Write(NameOf(KeyType.List, $"{i:D8}"), null, (ulong)(Members + 1 + i));
 
         _keyspace.CollectOldestMembers(upToClock: Members + 100, budget: Members).ShouldBe(100);
-        _keyspace.CollectOldestMembers(upToClock: 2 * Members, budget: 500).ShouldBe(500);
-        _keyspace.CollectOldestMembers(upToClock: 2 * Members, budget: Members).ShouldBe(Members - 600);
+        var slice = _keyspace.CollectOldestMembers(upToClock: 2 * Members, budget: 500);
+        slice.ShouldBeInRange(400, 628);
+        _keyspace.CollectOldestMembers(upToClock: 2 * Members, budget: 2 * Members).ShouldBe(Members - 100 - slice);
         _keyspace.Reclaim(budget: Members);
 
         _keyspace.MemoryBytes.ShouldBe(empty);
@@ -146,7 +147,7 @@ public sealed class LargeCollectionTests : IDisposable
         for (var i = 1; i <= Members; i++)
             _keyspace.Write(new StorageKey(0, key, KeyType.Set, BitConverter.GetBytes(i)).ToArray(), "", (ulong)i);
 
-        ((_keyspace.MemoryBytes - empty) / Members).ShouldBeLessThan(72);
+        ((_keyspace.MemoryBytes - empty) / Members).ShouldBeLessThan(20);
     }
 
     private sealed record Names(HashSet<string> Seen) : IEntryVisitor

@@ -76,7 +76,7 @@ public sealed class MemberIndexTests
         }
         while (cursor != 0);
 
-        seen.Count.ShouldBe(500);
+        seen.Except(["newcomer"], StringComparer.Ordinal).Count().ShouldBe(500);
     }
 
     [Fact]

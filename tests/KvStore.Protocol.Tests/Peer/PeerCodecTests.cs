@@ -62,7 +62,7 @@ public sealed class PeerCodecTests
             default,
             Vector,
             2,
-            new byte[2 * ListedEntry.FixedBytes]) { Step = TransferStep.List },
+            new byte[2 * ListedEntry.MinBytes]) { Step = TransferStep.List },
         new RepairInvite(new(3)),
         new TransferChunk(
             new(1),

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using KvStore.Core.Memory;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Messages;
@@ -10,13 +11,15 @@ namespace KvStore.Core.Replication.Messages;
 ///   clock    8  of the version, little-endian like all of it
 ///   start    8  of the version
 ///   content  4  the low half of the content hash: equal versions with unequal contents show
-///   length   4  and as many bytes: the storage key of a member or an expiry entry, which no hash finds; else 0
+///   length      a varint, and as many bytes: the storage key of a member, which no hash finds; 0 for a key
 /// </code>
 /// </summary>
 public readonly ref struct ListedEntry(ulong hash, VersionStamp version, uint content, ReadOnlySpan<byte> member)
 {
-    /// <summary>The size without a member's name.</summary>
-    public const int FixedBytes = 32;
+    /// <summary>The size for a key.</summary>
+    public const int MinBytes = FixedBytes + 1;
+
+    private const int FixedBytes = 28;
 
     /// <summary>Of the storage key.</summary>
     public ulong Hash { get; } = hash;
@@ -31,13 +34,14 @@ public readonly ref struct ListedEntry(ulong hash, VersionStamp version, uint co
     public ReadOnlySpan<byte> Member { get; } = member;
 
     /// <summary>How many bytes <see cref="Write"/> writes.</summary>
-    public int Size => FixedBytes + Member.Length;
+    public int Size => FixedBytes + Varint.SizeOf((ulong)Member.Length) + Member.Length;
 
     /// <summary>Reads the first entry of a list, and moves past it; false if it is cut short.</summary>
     public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out ListedEntry entry)
     {
         entry = default;
-        if (source.Length < FixedBytes || BinaryPrimitives.ReadUInt32LittleEndian(source[28..]) > source.Length - FixedBytes)
+        var rest = source[Math.Min(FixedBytes, source.Length)..];
+        if (!Varint.TryRead(ref rest, out var length) || length > (ulong)rest.Length)
             return false;
         entry = new(
             BinaryPrimitives.ReadUInt64LittleEndian(source),
@@ -45,7 +49,7 @@ public readonly ref struct ListedEntry(ulong hash, VersionStamp version, uint co
                 BinaryPrimitives.ReadUInt64LittleEndian(source[8..]),
                 new IncarnationId(BinaryPrimitives.ReadUInt64LittleEndian(source[16..]))),
             BinaryPrimitives.ReadUInt32LittleEndian(source[24..]),
-            source.Slice(FixedBytes, BinaryPrimitives.ReadInt32LittleEndian(source[28..])));
+            rest[..(int)length]);
         source = source[entry.Size..];
         return true;
     }
@@ -58,7 +62,8 @@ public readonly ref struct ListedEntry(ulong hash, VersionStamp version, uint co
         BinaryPrimitives.WriteUInt64LittleEndian(destination[8..], Version.Clock);
         BinaryPrimitives.WriteUInt64LittleEndian(destination[16..], Version.Incarnation.Value);
         BinaryPrimitives.WriteUInt32LittleEndian(destination[24..], Content);
-        BinaryPrimitives.WriteInt32LittleEndian(destination[28..], Member.Length);
-        Member.CopyTo(destination[FixedBytes..]);
+        var rest = destination[FixedBytes..];
+        Varint.Write(ref rest, (ulong)Member.Length);
+        Member.CopyTo(rest);
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
@@ -122,7 +121,7 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
             if (page.HasSequences)
                 Varint.Write(ref at, sequence);
             *head = (byte)(flags | WriteValue(page, ref at, entry.Value));
-            var start = head - 1 - (BitOperations.Log2((ulong)(at - head)) / 7);
+            var start = head - Varint.SizeOf((ulong)(at - head));
             var member = _encoded.AsSpan((int)(start - buffer), (int)(at - start));
             Varint.Write(ref start, (ulong)(at - head));
             return member;

@@ -70,7 +70,7 @@ internal static unsafe class PackedFields
     {
         var number = BinaryPrimitives.ReadInt64LittleEndian(template) + Varint.UnZigZag(Varint.Read(ref at));
         var rest = value;
-        Append(ref rest, (ulong)number);
+        Varint.Write(ref rest, (ulong)number);
         for (var fields = template[sizeof(ulong)..]; TryTake(ref fields, out var field);)
         {
             Append(ref rest, field);
@@ -97,17 +97,8 @@ internal static unsafe class PackedFields
 
     private static void Append(ref Span<byte> rest, scoped ReadOnlySpan<byte> part)
     {
-        Append(ref rest, (ulong)part.Length);
+        Varint.Write(ref rest, (ulong)part.Length);
         part.CopyTo(rest);
         rest = rest[part.Length..];
-    }
-
-    private static void Append(ref Span<byte> rest, ulong number)
-    {
-        var length = 0;
-        for (; number >= 0x80; number >>= 7)
-            rest[length++] = (byte)(number | 0x80);
-        rest[length++] = (byte)number;
-        rest = rest[length..];
     }
 }

@@ -75,7 +75,7 @@ public sealed class SyncSchedulerTests
         cluster.Tick();
         cluster.DeliverSeen()
             .Count(m => m is TransferRequest request && request.Replica == other.Incarnation)
-            .ShouldBeInRange(1, 3);
+            .ShouldBeInRange(1, 4, "the rest of one partition, and one more at most");
 
         using var gap =
             ReplicaCluster.Filled(

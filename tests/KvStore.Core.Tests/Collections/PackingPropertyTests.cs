@@ -1,0 +1,212 @@
+using KvStore.Core.Storage;
+using KvStore.Core.TestKit;
+using KvStore.Core.Tests.Storage;
+using KvStore.Core.Undo;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Tests.Collections;
+
+/// <summary>
+/// A keyspace shows what a plain dictionary has, while a collection grows from one packed page to a tree and shrinks
+/// again, in any order of writes, deletions, expiries, rollbacks and walks.
+/// </summary>
+public sealed class PackingPropertyTests
+{
+    private static readonly KeyType[] Types =
+        [KeyType.Hash, KeyType.Set, KeyType.SortedSet, KeyType.List, KeyType.Stream];
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(TestSeed.Value, 30)];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Packed_members_equal_plain_ones_under_any_order_of_mutations(int seed)
+    {
+        using var run = new Run(seed);
+        for (var round = 0; round < 60; round++)
+        {
+            run.Change();
+            run.Compare();
+        }
+        run.Clear();
+    }
+
+    private static string Text(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
+        $"{Convert.ToHexString(name)}={Convert.ToHexString(value)}";
+
+    private static List<string> Texts(MemberList.Enumerator members)
+    {
+        var texts = new List<string>();
+        foreach (var member in members)
+            texts.Add(Text(member.Name, member.Value));
+        return texts;
+    }
+
+    private sealed class Run : IDisposable
+    {
+        private readonly Random _random;
+        private readonly MemberSamples _samples;
+        private readonly Keyspace _keyspace;
+        private readonly KeyType _type;
+        private readonly int _size;
+        private readonly HashSet<string> _shown = new(StringComparer.Ordinal);
+        private PlainKey _plain = new();
+        private ulong _clock = 1_800_000_000_000UL << HybridClock.CounterBits;
+
+        // The running walk, and the entries that it has yet to show.
+        private ulong _cursor;
+        private List<PlainKey.Entry> _owed = [];
+
+        public Run(int seed)
+        {
+            (_random, _keyspace) = (new Random(seed), new Keyspace((ulong)seed));
+            _samples = new MemberSamples(_random);
+            _type = Types[(uint)seed % Types.Length];
+            _size = ((uint)seed / Types.Length % 6) switch { 0 => 4, 1 or 2 => 25, 3 or 4 => 80, _ => 500 };
+        }
+
+        private long NowMs => (long)(_clock >> HybridClock.CounterBits);
+
+        public void Change()
+        {
+            _keyspace.Advance(NowMs);
+            switch (_random.Next(12))
+            {
+                case 0:
+                    var upToClock = _clock - (ulong)_random.Next(2_000_000);
+                    _keyspace.CollectAll(upToClock);
+                    _plain.Remove(e => e.Kind != EntryKind.Value && e.Version.Clock <= upToClock);
+                    _owed.RemoveAll(e => !_plain.Entries.ContainsKey(e.Id));
+                    break;
+                case 1 or 2:
+                    RollBack();
+                    break;
+                default:
+                    WriteSome(mayBeLate: true);
+                    break;
+            }
+            _keyspace.ExpireAll(NowMs);
+            _plain.Expire(NowMs);
+            _keyspace.Reclaim(_random.Next(200));
+            _keyspace.Scrub(_random.Next(100));
+            Walk();
+        }
+
+        public void Compare()
+        {
+            var digest = UInt128.Zero;
+            foreach (var expected in _plain.Entries.Values)
+            {
+                _keyspace.TryGet(expected.Name, out var found).ShouldBeTrue();
+                var isSame = found.Version == expected.Version && found.Kind == expected.Kind
+                    && found.ExpiresAtMs == expected.ExpiresAtMs && found.Value.SequenceEqual(expected.Value);
+                isSame.ShouldBeTrue(expected.Id);
+                digest += ContentHash.DigestTerm(expected.Name, expected.View);
+            }
+            var live = _plain.Entries.Values.Count(static e => e.Kind == EntryKind.Value);
+            (_keyspace.Count, _keyspace.Live, _keyspace.CountsOf(0).Keys, _keyspace.SlotDigest(Slot.Of("k"u8)))
+                .ShouldBe((_plain.Entries.Count, live, Math.Min(live, 1), digest));
+            _keyspace.Mismatches.ShouldBe(0);
+            CompareMembers(_keyspace.Open(NowMs), _plain.Members());
+        }
+
+        public void Clear()
+        {
+            _keyspace.Write("k"u8.ToArray(), null, ++_clock);
+            _keyspace.CollectAll(_clock);
+            _keyspace.Reclaim(int.MaxValue);
+            (_keyspace.Count, _keyspace.TombstoneBytes, _keyspace.Expiring, _keyspace.Memory.Used).ShouldBe((0, 0, 0, 0));
+        }
+
+        public void Dispose() => _keyspace.Dispose();
+
+        private void CompareMembers(MemberList members, List<PlainKey.Entry> plain)
+        {
+            var expected = plain.ConvertAll(static e => Text(e.Member, e.Value));
+            var byRank = Texts(members.Forward(0, members.Count));
+            members.Type.ShouldBe(_plain.Type);
+            byRank.Order(StringComparer.Ordinal).SequenceEqual(expected.Order(StringComparer.Ordinal)).ShouldBeTrue();
+            if (members.Type >= KeyType.SortedSet || members.Count <= MemberList.MaxInArrivalOrder)
+                Texts(members.GetEnumerator()).SequenceEqual(expected).ShouldBeTrue("the order");
+            for (var i = 0; i < Math.Min(members.Count, 10); i++)
+            {
+                var rank = _random.Next(members.Count);
+                var count = _random.Next(Math.Min(rank + 2, 300));
+                Text(members[rank].Name, members[rank].Value).ShouldBe(byRank[rank]);
+                Texts(members.Backward(rank, count)).SequenceEqual(byRank.Take(rank + 1).Reverse().Take(count)).ShouldBeTrue();
+                if (members.Type == KeyType.SortedSet)
+                    members.LowerBound(plain[rank].Value, [.. plain[rank].Member, 0]).ShouldBe(rank + 1);
+                else if (members.Type > KeyType.SortedSet)
+                    members.LowerBound(plain[rank].Member).ShouldBe(rank);
+            }
+        }
+
+        private void RollBack()
+        {
+            var (before, undo) = (_plain.Copy(), new UndoLog(_keyspace));
+            undo.Begin();
+            WriteSome(mayBeLate: false);
+            WriteSome(mayBeLate: false);
+            undo.RollBack(NowMs);
+            _plain = before;
+        }
+
+        private void WriteSome(bool mayBeLate)
+        {
+            var deletions = _random.Next(3) * 4;
+            var known = _plain.Entries.Values.Where(static e => e.Type != KeyType.None).ToList();
+            for (var left = _random.Next(_size); left >= 0; left--)
+            {
+                _clock += _random.Next(20) == 0 ? (ulong)_random.Next(1 << 20) + 2 : 2;
+                var lateness = mayBeLate && _random.Next(10) == 0 ? (ulong)(2 * _random.Next(1 << 16)) + 1 : 0;
+                var version = new VersionStamp(_clock - lateness, new(_random.Next(8) == 0 ? 2UL : 1));
+                var entry = Draw(version, _random.Next(10) < deletions, known);
+                known.AddRange(entry.Type == KeyType.None ? [] : [entry]);
+                _keyspace.Apply(entry.Name, entry.View, out _, out var stored);
+                (stored.Version != version || stored.Value.SequenceEqual(entry.Value)).ShouldBeTrue();
+                _plain.Apply(entry);
+            }
+        }
+
+        private PlainKey.Entry Draw(VersionStamp version, bool isDeletion, List<PlainKey.Entry> known)
+        {
+            if (_random.Next(_size * 20) == 0)
+                return new(KeyType.None, [], version, EntryKind.Deleted, 0, []);
+            var type = _random.Next(_size * 40) == 0 ? Types[_random.Next(Types.Length)] : _type;
+            var (owner, name) = known.Count > 0 && (isDeletion || _random.Next(4) == 0)
+                && known[_random.Next(known.Count)] is var old
+                    ? (old.Type, old.Member)
+                    : (type, _samples.Name(type, version, _size * 20));
+            var ownMs = _random.Next(30) == 0 ? NowMs + _random.Next(200) : 0;
+            return isDeletion
+                ? new(owner, name, version, EntryKind.Deleted, 0, [])
+                : new(owner, name, version, EntryKind.Value, ownMs, _samples.Value(owner));
+        }
+
+        // Each entry that was there at the start is shown, or one that replaced it, or its key's own.
+        private void Walk()
+        {
+            if (_cursor == 0)
+            {
+                _owed = [.. _plain.Entries.Values];
+                _shown.Clear();
+            }
+            var (names, slots) = (new Names(_shown), Slots.SlotSet.All);
+            for (var steps = 1 + (_size / 10); steps > 0; steps--)
+            {
+                _cursor = _keyspace.ScanSlots(Slot.Of("k"u8) / Keyspace.SlotsPerPartition, slots, _cursor, 1, ref names);
+                if (_cursor == 0)
+                    break;
+            }
+            var own = Convert.ToHexString("k"u8);
+            var covering = _shown.Contains(own) ? _plain.Entries.GetValueOrDefault(own)?.Version : null;
+            _owed.RemoveAll(e => _shown.Contains(e.Id) || e.Version <= covering);
+            if (_cursor == 0)
+                _owed.ShouldBeEmpty();
+        }
+    }
+
+    private sealed record Names(HashSet<string> Seen) : IEntryVisitor
+    {
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) => Seen.Add(Convert.ToHexString(key));
+    }
+}
