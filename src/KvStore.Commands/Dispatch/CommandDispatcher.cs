@@ -235,11 +235,7 @@ public sealed class CommandDispatcher(CommandParts parts)
                     keyspace.FetchAhead(arguments[3]);
                 continue;
             }
-            // The key of a large collection is in the cache anyway.
-            if (spec.Members.Positions.First is > 0 and var member && member < arguments.Count)
-                keyspace.Collections(spec.Members.Collection).FetchAhead(arguments[1], arguments[member]);
-            else
-                keyspace.FetchAhead(arguments[1]);
+            keyspace.FetchAhead(arguments[1]);
         }
         keyspace.FetchRecordsAhead();
     }

@@ -19,37 +19,19 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     }
 
     /// <inheritdoc/>
-    public void FetchAhead(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member) => data.FetchAhead(Name(key, member));
+    public MemberWriter Open(ReadOnlySpan<byte> key) => new(this, key);
 
     /// <inheritdoc/>
-    public bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry)
-    {
-        if (data.TryGet(Name(key, member), out entry))
-            return true;
-        // Throws for a key of another type.
-        Members(key);
-        return false;
-    }
+    public bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry) =>
+        Open(key).TryGet(member, out entry);
 
     /// <inheritdoc/>
-    public bool Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value)
-    {
-        var name = Name(key, member);
-        if (data.TryGet(name, out var entry))
-        {
-            data.Set(name, value, entry.ExpiresAtMs);
-            return false;
-        }
-        Add(key, member, value);
-        return true;
-    }
+    public bool Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value) =>
+        Open(key).Set(member, value);
 
     /// <inheritdoc/>
-    public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value)
-    {
-        var members = Members(key);
-        data.Set(Name(key, member), value, members.ExpiresAtMs);
-    }
+    public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value) =>
+        Open(key).Add(member, value);
 
     /// <inheritdoc/>
     public bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member)
@@ -79,9 +61,20 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
             data.Set(Name(key, member), value, expiresAtMs);
     }
 
+    /// <summary>Finds a member, whatever the type of its key.</summary>
+    public bool TryRead(ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> member, out EntryView entry) =>
+        data.TryGet(Name(key, member), out entry);
+
+    /// <summary>Writes a member, whatever the type of its key.</summary>
+    public void Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, long expiresAtMs) =>
+        data.Set(Name(key, member), value, expiresAtMs);
+
     // A name is valid until the next one is made.
     private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key) => new StorageKey(database, key).In(ref _name);
 
-    private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member) =>
-        new StorageKey(database, key, type, member).In(ref _name);
+    private ReadOnlySpan<byte> Name(scoped ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> member)
+    {
+        var length = new StorageKey(database, key, type, member).In(ref _name).Length;
+        return _name.AsSpan(0, length);
+    }
 }

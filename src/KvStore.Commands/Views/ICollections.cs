@@ -17,8 +17,8 @@ public interface ICollections
     /// </summary>
     MemberList Members(ReadOnlySpan<byte> key);
 
-    /// <summary>As <see cref="IKeyspace.FetchAhead"/>, for a member.</summary>
-    void FetchAhead(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member);
+    /// <summary>Prepares to set several members.</summary>
+    MemberWriter Open(ReadOnlySpan<byte> key);
 
     /// <summary>Finds a member. Its value is valid until the next write.</summary>
     bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry);

@@ -25,6 +25,9 @@ internal unsafe struct EntryPlace
 
     public int Slot;
 
+    /// <summary>Where a member's own name begins in its storage key, after a lookup; otherwise 0.</summary>
+    public int MemberAt;
+
     /// <summary>
     /// <see cref="KeyType.None"/> for the key's own entry, <see cref="KeyTypes.Expiry"/>, or the type of a member.
     /// </summary>

@@ -116,7 +116,7 @@ public sealed unsafe partial class Keyspace
                 $"An entry of slot {place.Slot} was to be set back, and there is none or the slot is sound.");
         }
         var previous = VersionStamp.None;
-        Store(partition, place, key, entry, ref previous);
+        Store(partition, ref place, key, entry, ref previous);
     }
 
     /// <summary>

@@ -163,12 +163,7 @@ public sealed unsafe partial class Keyspace
     }
 
     /// <summary>The expiry entry of a key, or of the key of a member; the default if there is none.</summary>
-    public ExpiryRule RuleOf(ReadOnlySpan<byte> name)
-    {
-        var slot = Slot.Of(name);
-        var partition = PartitionOf(slot);
-        return partition.Counts.Rules == 0 ? default : partition.MembersOf(partition.FindOwner(name, slot).Key).Rule;
-    }
+    public ExpiryRule RuleOf(ReadOnlySpan<byte> name) => MembersOfOwner(name).Rule;
 
     /// <summary>The state of a storage key's expiry, in constant time.</summary>
     public ExpiryState ExpiryStateOf(ReadOnlySpan<byte> key)
@@ -286,8 +281,8 @@ public sealed unsafe partial class Keyspace
 
     private KeyMembers MembersOf(ReadOnlySpan<byte> key)
     {
-        var partition = PartitionOf(Slot.Of(key));
-        return partition.MembersOf(partition.Keys.Find(key, partition.Keys.HashOf(key)));
+        var record = FindCollection(key, out var partition).Key;
+        return partition.MembersOf(record);
     }
 
     private KeyMembers MembersOfOwner(ReadOnlySpan<byte> member) => MembersOf(StorageKey.Parse(member).Owner.In(ref _owner));

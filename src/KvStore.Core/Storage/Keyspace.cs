@@ -1,36 +1,9 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage.Pages;
-using KvStore.Core.Storage.Sets;
-using KvStore.Core.Storage.Sweeps;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
-
-/// <summary>What became of an entry that was offered to the keyspace.</summary>
-public enum ApplyOutcome
-{
-    /// <summary>It is what the key has now.</summary>
-    Applied,
-
-    /// <summary>The keyspace had it already.</summary>
-    Same,
-
-    /// <summary>The keyspace has a newer one, or the flush version is above it.</summary>
-    Superseded,
-
-    /// <summary>
-    /// The keyspace had other content under the same version, which no sound cluster produces. The greater content hash
-    /// stays, so that replicas agree even so.
-    /// </summary>
-    Diverged,
-
-    /// <summary>
-    /// As <see cref="Diverged"/>, in a slot whose records can't be trusted: what was offered took the place of what had
-    /// rotted.
-    /// </summary>
-    Restored,
-}
 
 /// <summary>
 /// The dictionary: versioned entries and tombstones in 64 partitions, each a range of 256 slots. Last writer wins: an
@@ -38,7 +11,7 @@ public enum ApplyOutcome
 /// thread.
 /// </summary>
 /// <remarks>
-/// By aspect: this file finds and changes one entry; Keys is what clients see of the entries: databases, keys, and the
+/// By aspect: this file finds one entry; Writes merges one; Keys is what clients see of the entries: databases, keys, and the
 /// members of collections; Walks goes over all; Flushes removes all; Digests tells keyspaces apart, and which slots can't
 /// be trusted; Eviction says which key to give up when there is too little memory.
 /// </remarks>
@@ -61,13 +34,10 @@ public sealed unsafe partial class Keyspace : IDisposable
     private const int PartitionBits = 6;
     private const int SlotsPerPartitionShift = 8;
 
-    /// <summary>A member's value up to this size is copied before it is written, and a longer one is looked up after.</summary>
-    private const int CopiedValueBytes = 256;
-
     private readonly MemberCodec _codec = new(new IncarnationIds());
-    private readonly byte[] _written = new byte[CopiedValueBytes];
     private readonly Partition[] _partitions = new Partition[Partitions];
     private readonly KeysAhead _ahead;
+    private readonly RecentKey _recent;
     private readonly ulong _seed;
     private Arena _arena = new();
     private VersionStamp _newest;
@@ -80,6 +50,7 @@ public sealed unsafe partial class Keyspace : IDisposable
     {
         _seed = hashSeed;
         _ahead = new KeysAhead(_partitions);
+        _recent = new RecentKey(hashSeed);
         _random = hashSeed;
         CreatePartitions();
     }
@@ -130,7 +101,7 @@ public sealed unsafe partial class Keyspace : IDisposable
     public (long Now, long Ever) Missing =>
         (Sum(static p => p.Counts.Missing), Sum(static p => p.Expirer.Missed));
 
-    /// <inheritdoc cref="Expirer.LatestExpiredMs"/>
+    /// <inheritdoc cref="Sweeps.Expirer.LatestExpiredMs"/>
     internal long LatestExpiredMs => _partitions.Max(static p => p.Expirer.LatestExpiredMs);
 
     /// <summary>Bytes in records, and bytes held from the system for them.</summary>
@@ -165,122 +136,43 @@ public sealed unsafe partial class Keyspace : IDisposable
         return exists;
     }
 
-    /// <summary>Keeps <paramref name="entry"/> if it is newer than what the key has.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="entry">The entry; its value may be the one that the keyspace has for the key.</param>
-    /// <param name="previous">The version that the key had; <see cref="VersionStamp.None"/> for none.</param>
-    /// <param name="stored">The entry as the keyspace has it now, where the outcome is
-    /// <see cref="ApplyOutcome.Applied"/>.</param>
-    /// <param name="displaced">Is shown the older entry before it is overwritten.</param>
-    public ApplyOutcome Apply(
-        ReadOnlySpan<byte> key, in EntryView entry, out VersionStamp previous, out EntryView stored,
-        DisplacedEntry? displaced = null)
-    {
-        previous = VersionStamp.None;
-        stored = default;
-        if (entry.Version <= FlushVersion)
-            return ApplyOutcome.Superseded;
-        var place = Find(key, out var partition);
-        if (_newest < entry.Version)
-            _newest = entry.Version;
-        // A new member must be newer than what its key was given since.
-        previous = partition.VersionOf(place.Exists || place.Type == KeyType.None ? place : place.Own);
-        if (previous > entry.Version || (previous == entry.Version && !place.Exists))
-            return ApplyOutcome.Superseded;
-        var outcome = ApplyOutcome.Applied;
-        if (previous == entry.Version)
-        {
-            if (!Replaces(partition.Read(place), entry, place.Slot, out outcome))
-                return outcome;
-            previous = outcome == ApplyOutcome.Applied ? VersionStamp.None : previous;
-        }
-        else if (displaced is not null && place.Exists && previous > displaced.Known)
-        {
-            displaced.Keep(partition.Read(place));
-        }
-        stored = Store(partition, place, key, entry, ref previous);
-        return outcome;
-    }
-
-    // Whether an entry takes the place of one with the same version.
-    private bool Replaces(in EntryView local, in EntryView entry, int slot, out ApplyOutcome outcome)
-    {
-        var isMissing = local.Kind == EntryKind.Missing;
-        var mine = ContentHash.OfEntry(
-            isMissing ? new(local.Version, EntryKind.Expired, local.ExpiresAtMs, local.Value) : local);
-        var theirs = ContentHash.OfEntry(entry);
-        outcome = mine != theirs ? IsSuspect(slot) ? ApplyOutcome.Restored : ApplyOutcome.Diverged
-            : (isMissing || (IsRecovering && local.IsLapsed)) && entry.Kind == EntryKind.Value ? ApplyOutcome.Applied
-            : ApplyOutcome.Same;
-        return outcome == ApplyOutcome.Diverged ? theirs > mine : outcome != ApplyOutcome.Same;
-    }
-
-    /// <summary>
-    /// Writes an entry and drops what it covers, and raises <paramref name="previous"/> to the newest version of that.
-    /// </summary>
-    private EntryView Store(
-        Partition partition, EntryPlace place, ReadOnlySpan<byte> key, EntryView entry, scoped ref VersionStamp previous)
-    {
-        // Observers were told that the key has expired, and its deletion changes nothing for them.
-        var isSeen = entry.Kind != EntryKind.Deleted || _observer is null || !HasOnlyLapsed(partition, place);
-        var isCopied = place.IsMember && entry.Value.Length <= CopiedValueBytes;
-        if (place.Type == KeyType.None && place.Key != null && place.Key->Form != RecordForm.Plain)
-        {
-            // The value may lie in the record, which moves when it loses its head or its members.
-            entry = new(entry.Version, entry.Kind, entry.ExpiresAtMs, Detached(entry.Value, place.Key));
-            var newest = partition.DropUpTo(ref place, entry.Version, UndoLog);
-            (place, previous) = (place.Own, newest > previous ? newest : previous);
-        }
-        else if (isCopied)
-        {
-            entry.Value.CopyTo(_written);
-            entry = new(entry.Version, entry.Kind, entry.ExpiresAtMs, _written.AsSpan(0, entry.Value.Length));
-        }
-        UndoLog?.OnWriting(partition, key, place, entry.Kind);
-        partition.Write(ref place, key, entry, new(UndoLog));
-        Partition.Touch(place.Key, _accessTime);
-        if (entry.IsLapsed || (!place.IsMember && place.Key->Form != RecordForm.Plain))
-            place = Review(partition, key, place.Slot);
-        else if (place.IsMember && !isCopied)
-            place = partition.Find(key, place.Slot);
-        var stored = isCopied && !entry.IsLapsed ? entry : partition.Read(place);
-        // The expiry of an absent key is no change that a client could see.
-        if (_observer is not null && isSeen && (place.Type != KeyTypes.Expiry || partition.MembersOf(place.Key).HasValues))
-            _observer.OnChanged(key, stored);
-        return stored;
-    }
-
-    private static bool HasOnlyLapsed(Partition partition, in EntryPlace place) => place.Type == KeyType.None
-        ? partition.MembersOf(place.Key) is { HasLapsed: true, HasValues: false }
-        : place.Exists && Expirer.KindOf(place) >= EntryKind.Expired;
-
-    private static ReadOnlySpan<byte> Detached(ReadOnlySpan<byte> value, Record* key) =>
-        value.Overlaps(new ReadOnlySpan<byte>(key, key->Size)) ? value.ToArray() : value;
-
-    // Decides which expired values are missing, after an entry was written. Returns its place.
-    private EntryPlace Review(Partition partition, ReadOnlySpan<byte> name, int slot)
-    {
-        var place = partition.Find(name, slot);
-        if (place.IsMember)
-        {
-            partition.Expirer.ReviewLapsed(ref place, _nowMs);
-            return place;
-        }
-        partition.Expirer.ReviewKey(place, _nowMs);
-        return partition.Find(name, slot);
-    }
-
     /// <inheritdoc/>
     public void Dispose() => _arena.Dispose();
 
     internal Partition PartitionOf(int slot) => _partitions[slot >> SlotsPerPartitionShift];
 
+    /// <summary>Finds the place of a storage key.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private EntryPlace Find(ReadOnlySpan<byte> name, out Partition partition)
+    internal EntryPlace Find(ReadOnlySpan<byte> name, out Partition partition)
     {
-        var slot = Slot.Of(name);
+        if (StorageKey.IsMarked(name))
+            return FindMarked(name, out partition);
+        var slot = Slot.OfKey(name);
         partition = PartitionOf(slot);
-        return partition.Find(name, slot);
+        return partition.Find(name, StorageKey.Hash(name, _seed), slot);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private EntryPlace FindMarked(ReadOnlySpan<byte> name, out Partition partition)
+    {
+        var parsed = StorageKey.Parse(name);
+        var place = FindCollection(parsed.IsMember ? parsed.Owner.In(ref _owner) : name, out partition);
+        if (parsed.IsExpiry)
+            return place.Expiry;
+        if (parsed.IsMember)
+        {
+            (place.Type, place.MemberAt) = (parsed.Collection, name.Length - parsed.Member.Length);
+            partition.Members.Find(ref place, parsed.Member);
+        }
+        return place;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private EntryPlace FindCollection(ReadOnlySpan<byte> key, out Partition partition)
+    {
+        _recent.Use(key);
+        partition = PartitionOf(_recent.Slot);
+        return partition.Find(key, _recent.Hash, _recent.Slot);
     }
 
     private void CreatePartitions()

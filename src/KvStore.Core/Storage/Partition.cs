@@ -55,14 +55,13 @@ internal sealed unsafe partial class Partition
     /// <summary>The members under a key's record, which may be null.</summary>
     public KeyMembers MembersOf(Record* key) => new(key, Packed);
 
-    /// <summary>Finds the place of a storage key.</summary>
+    /// <summary>Finds the place of a key's own entry.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public EntryPlace Find(ReadOnlySpan<byte> name, int slot) =>
-        StorageKey.IsMarked(name) ? FindMarked(name, slot) : FindKey(name, slot);
-
-    /// <summary>The place of the own entry of a key, or of the key that a member or expiry entry belongs to.</summary>
-    public EntryPlace FindOwner(ReadOnlySpan<byte> name, int slot) =>
-        FindKey(StorageKey.IsMarked(name) ? StorageKey.Parse(name).Owner.In(ref _ownerName) : name, slot);
+    public EntryPlace Find(ReadOnlySpan<byte> key, ulong hash, int slot)
+    {
+        var record = Keys.Find(key, hash);
+        return new() { Key = record, Hash = hash, Slot = slot, Exists = record != null && !record->IsBare };
+    }
 
     /// <summary>The place of the own entry of a key that a walk has come to.</summary>
     public EntryPlace PlaceOf(Record* key) => new()
@@ -101,7 +100,7 @@ internal sealed unsafe partial class Partition
         : Record.Version(place.Whole, _incarnations);
 
     /// <summary>Writes an entry, and keeps the place of its key valid. That of a tombstone stays valid too.</summary>
-    /// <param name="place">From <see cref="Find"/>, or a walk.</param>
+    /// <param name="place">From a lookup or a walk.</param>
     /// <param name="name">The storage key.</param>
     /// <param name="entry">Its value may lie in the keyspace.</param>
     /// <param name="options">For a member.</param>
@@ -110,21 +109,9 @@ internal sealed unsafe partial class Partition
         ref var newest = ref _newestClocks[place.Hash % BucketTable.Stripes];
         newest = Math.Max(newest, entry.Version.Clock);
         if (place.IsMember)
-        {
             Members.Write(ref place, name, entry, options);
-            return;
-        }
-        var key = ContentHash.OfKey(name);
-        var before = place.Exists ? Record.Term(place.Whole, key, _incarnations) : 0;
-        if (place.Key != null)
-            Tally(place, -1);
-        if (place.Type == KeyType.None)
-            WriteOwn(ref place, name, entry);
         else
-            WriteExpiry(ref place, name, entry);
-        place.Exists = true;
-        Tally(place, +1);
-        Digests.Add(place.Slot, place.Hash, Record.Term(place.Whole, key, _incarnations) - before);
+            WriteWhole(ref place, name, entry);
     }
 
     /// <summary>Takes out an entry, and the record of its key if nothing is left. The place then has no key.</summary>
@@ -240,26 +227,19 @@ internal sealed unsafe partial class Partition
         return dropped;
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private EntryPlace FindKey(ReadOnlySpan<byte> key, int slot)
+    private void WriteWhole(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry)
     {
-        var hash = Keys.HashOf(key);
-        var record = Keys.Find(key, hash);
-        return new() { Key = record, Hash = hash, Slot = slot, Exists = record != null && !record->IsBare };
-    }
-
-    private EntryPlace FindMarked(ReadOnlySpan<byte> name, int slot)
-    {
-        var parsed = StorageKey.Parse(name);
-        if (!parsed.IsMember)
-            return FindKey(name, slot);
-        var place = FindKey(parsed.Owner.In(ref _ownerName), slot);
-        if (parsed.IsExpiry)
-            return place.Expiry;
-        (place.Type, place.Exists) = (parsed.Collection, false);
+        var key = ContentHash.OfKey(name);
+        var before = place.Exists ? Record.Term(place.Whole, key, _incarnations) : 0;
         if (place.Key != null)
-            Members.Find(ref place, parsed.Member);
-        return place;
+            Tally(place, -1);
+        if (place.Type == KeyType.None)
+            WriteOwn(ref place, name, entry);
+        else
+            WriteExpiry(ref place, name, entry);
+        place.Exists = true;
+        Tally(place, +1);
+        Digests.Add(place.Slot, place.Hash, Record.Term(place.Whole, key, _incarnations) - before);
     }
 
     private void Tally(in EntryPlace place, int by)

@@ -59,7 +59,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         {
             var name = BeforeImage.Key(_last);
             if (_last->Dropped != null)
-                PartitionOf(name).Reattach(name, _last->Dropped);
+                PartitionOf(name).Reattach(keyspace.Find(name, out _), name, _last->Dropped);
             else if (_last->Packed != KeyType.None)
                 Repack(_last);
             else
@@ -70,8 +70,8 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         }
         foreach (var owner in owners)
         {
-            if (PartitionOf(owner).Find(owner, Slot.Of(owner)) is var key && key.Key != null)
-                PartitionOf(owner).Expirer.ReviewKey(key, nowMs);
+            if (keyspace.Find(owner, out var partition) is var key && key.Key != null)
+                partition.Expirer.ReviewKey(key, nowMs);
         }
     }
 
@@ -138,8 +138,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
     private void Restore(BeforeImage* image)
     {
         var name = BeforeImage.Key(image);
-        var partition = PartitionOf(name);
-        var place = partition.Find(name, Slot.Of(name));
+        var place = keyspace.Find(name, out var partition);
         if (image->Version != VersionStamp.None)
             partition.Write(ref place, name, BeforeImage.Entry(image), new(Sequence: image->Sequence));
         else if (place.Exists)
@@ -152,8 +151,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
     private void Repack(BeforeImage* image)
     {
         var name = BeforeImage.Key(image);
-        var (partition, slot) = (PartitionOf(name), Slot.Of(name));
-        var key = partition.Find(name, slot);
+        var key = keyspace.Find(name, out var partition);
         if (partition.MembersOf(key.Key).OfType(image->Packed) is { Exists: true } unpacked)
             partition.DropWhole(ref key, unpacked.Large, undoLog: null);
         var page = new PageView
@@ -168,7 +166,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         for (var at = page.Start; at < page.End; at = PageView.Next(at))
         {
             var member = new StorageKey(owner.Database, owner.Key, page.Type, partition.Codec.NameOf(page, at)).In(ref _name);
-            var place = partition.Find(member, slot);
+            var place = keyspace.Find(member, out _);
             partition.Write(ref place, member, partition.Codec.EntryOf(page, MemberCodec.HeaderOf(page, at)));
         }
     }

@@ -152,9 +152,10 @@ internal static class HashCommands
         if (!Fit(ref context))
             return false;
         WriteLimit.Check(context[1].Length, (context.Count - 2) / 2);
+        var hash = context.Keyspace.Hashes.Open(context[1]);
         for (var i = 2; i < context.Count; i += 2)
         {
-            if (context.Keyspace.Hashes.Set(context[1], context[i], context[i + 1]))
+            if (hash.Set(context[i], context[i + 1]))
                 added++;
         }
         return true;

@@ -3,6 +3,7 @@ using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Lists;
 
@@ -43,10 +44,7 @@ internal static class ListPushCommands
         if (!context.AreElements(2))
             return;
         WriteLimit.Check(context[1].Length, context.Count - 2);
-        var list = context.List(1);
-        var length = 0;
-        for (var i = 2; i < context.Count; i++)
-            length = list.Push(end, context[i]);
+        var length = context.List(1).Push(end, new Pushed(context.Arguments));
         context.Reply.Integer(length);
     }
 
@@ -84,5 +82,15 @@ internal static class ListPushCommands
         context.Notify(ListType.Pushed(to), context[2]);
         context.Notify(ListType.Popped(from), context[1]);
         return true;
+    }
+
+    /// <summary>The arguments after the key.</summary>
+    private readonly ref struct Pushed(RequestArguments arguments) : IElements
+    {
+        private readonly RequestArguments _arguments = arguments;
+
+        public int Count => _arguments.Count - 2;
+
+        public ReadOnlySpan<byte> this[int index] => _arguments[index + 2];
     }
 }

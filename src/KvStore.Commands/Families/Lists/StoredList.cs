@@ -24,18 +24,29 @@ internal readonly ref struct StoredList(IKeyspace keyspace, ReadOnlySpan<byte> k
         end == ListEnd.Head ? elements.Forward(0, count) : elements.Backward(elements.Count - 1, count);
 
     /// <summary>Adds an element, which may point into the keyspace, and returns the new length.</summary>
-    public int Push(ListEnd end, ReadOnlySpan<byte> element)
+    public int Push(ListEnd end, ReadOnlySpan<byte> element) => Push(end, new OneElement(element));
+
+    /// <summary>Adds elements one after the other, and returns the new length.</summary>
+    public int Push<TElements>(ListEnd end, TElements added)
+        where TElements : IElements, allows ref struct
     {
-        var elements = Elements;
-        var count = elements.Count;
-        Span<byte> position = stackalloc byte[ListPosition.MaxBytes];
-        var outermost = count == 0 ? [] : elements[IndexOf(end, elements)].Name;
-        var length = ListPosition.Beyond(outermost, end, keyspace.NextStamp(), position);
-        if (length > 0)
-            _lists.Add(_key, position[..length], element);
-        else
-            RenameAll(end == ListEnd.Head ? 0 : count, element);
-        return count + 1;
+        var list = _lists.Open(_key);
+        var elements = list.Members();
+        Span<byte> positions = stackalloc byte[2 * ListPosition.MaxBytes];
+        scoped var outermost = elements.Count == 0 ? [] : elements[IndexOf(end, elements)].Name;
+        for (var i = 0; i < added.Count; i++)
+        {
+            var position = positions.Slice(i % 2 * ListPosition.MaxBytes, ListPosition.MaxBytes);
+            outermost = position[..ListPosition.Beyond(outermost, end, keyspace.NextStamp(), position)];
+            if (!outermost.IsEmpty)
+            {
+                list.Add(outermost, added[i]);
+                continue;
+            }
+            RenameAll(end == ListEnd.Head ? 0 : elements.Count + i, added[i]);
+            outermost = Elements[end == ListEnd.Head ? 0 : elements.Count + i].Name;
+        }
+        return elements.Count + added.Count;
     }
 
     /// <summary>Adds an element so that it has this index, from 0 to the length of the list.</summary>
@@ -110,4 +121,21 @@ internal readonly ref struct StoredList(IKeyspace keyspace, ReadOnlySpan<byte> k
         foreach (var position in old)
             Remove(position);
     }
+
+    private readonly ref struct OneElement(ReadOnlySpan<byte> element) : IElements
+    {
+        private readonly ReadOnlySpan<byte> _element = element;
+
+        public int Count => 1;
+
+        public ReadOnlySpan<byte> this[int index] => _element;
+    }
+}
+
+/// <summary>Elements to add to a list.</summary>
+internal interface IElements
+{
+    int Count { get; }
+
+    ReadOnlySpan<byte> this[int index] { get; }
 }

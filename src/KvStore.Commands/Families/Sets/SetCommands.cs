@@ -12,14 +12,14 @@ internal static class SetCommands
     public static void Add(ref CommandContext context)
     {
         WriteLimit.Check(context[1].Length, context.Count - 2);
-        var sets = context.Keyspace.Sets;
+        var set = context.Keyspace.Sets.Open(context[1]);
         var added = 0;
         for (var i = 2; i < context.Count; i++)
         {
             // Writing an existing member again would break WATCH and publish an event.
-            if (sets.TryGet(context[1], context[i], out _))
+            if (set.TryGet(context[i], out _))
                 continue;
-            sets.Add(context[1], context[i], []);
+            set.Add(context[i], []);
             added++;
         }
         context.Reply.Integer(added);

@@ -55,13 +55,13 @@ internal static class AddCommand
         if (!TryCheckPairs(ref context, first, out var score))
             return;
         WriteLimit.Check(context[1].Length, (context.Count - first) / 2);
-        var sets = context.Keyspace.SortedSets;
+        var set = context.Keyspace.SortedSets.Open(context[1]);
         var (count, outcome) = (0, Outcome.Skipped);
         for (var i = first; i < context.Count; i += 2)
         {
             if (i > first)
                 _ = DoubleText.TryParse(context[i], out score);
-            outcome = Apply(sets, context[1], context[i + 1], options, ref score);
+            outcome = Apply(ref set, context[i + 1], options, ref score);
             if (outcome == Outcome.Added || (outcome == Outcome.Updated && options.HasFlag(Options.CountChanged)))
                 count++;
         }
@@ -83,15 +83,14 @@ internal static class AddCommand
             context.Reply.Score(score);
     }
 
-    private static Outcome Apply(
-        ICollections sets, ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, Options options, ref double score)
+    private static Outcome Apply(ref MemberWriter set, scoped ReadOnlySpan<byte> member, Options options, ref double score)
     {
         Span<byte> value = stackalloc byte[Score.Size];
-        if (!sets.TryGet(key, member, out var entry))
+        if (!set.TryGet(member, out var entry))
         {
             if (options.HasFlag(Options.IfPresent))
                 return Outcome.Skipped;
-            sets.Add(key, member, Score.Write(value, score));
+            set.Add(member, Score.Write(value, score));
             return Outcome.Added;
         }
         if (options.HasFlag(Options.IfAbsent))
@@ -106,7 +105,7 @@ internal static class AddCommand
             return Outcome.Skipped;
         if (Score.OrderOf(score) == Score.OrderOf(current))
             return Outcome.Unchanged;
-        sets.Set(key, member, Score.Write(value, score));
+        set.Set(member, Score.Write(value, score));
         return Outcome.Updated;
     }
 

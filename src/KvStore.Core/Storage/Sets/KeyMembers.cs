@@ -29,10 +29,7 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
     public Record* Expiry => key != null && key->HasHead ? Record.Head(key)->Expiry : null;
 
     /// <summary>The key's expiry entry; the default if it has none.</summary>
-    public ExpiryRule Rule => Expiry is var expiry && expiry != null
-        ? ExpiryRule.Read(
-            Record.Version(expiry, packed.Codec.Incarnations), Record.ExpiresAtMs(expiry), Record.Body(expiry))
-        : default;
+    public ExpiryRule Rule => Expiry is var expiry && expiry != null ? RuleOf(expiry) : default;
 
     /// <summary>The highest set whose members have a value, expired or not, if there is any.</summary>
     public MemberSet WithValues
@@ -171,6 +168,9 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
     }
 
     private static bool IsBefore(long nowMs, long deadlineMs) => deadlineMs == 0 || deadlineMs > nowMs;
+
+    private ExpiryRule RuleOf(Record* expiry) =>
+        ExpiryRule.Read(Record.Version(expiry, packed.Codec.Incarnations), Record.ExpiresAtMs(expiry), Record.Body(expiry));
 
     private long DeadlineOf(in MemberHeader member, in ExpiryRule rule) =>
         rule.DeadlineOf(packed.Codec.VersionOf(member), member.ExpiresAtMs);

@@ -56,9 +56,8 @@ internal static unsafe class MemberDrops
     }
 
     /// <summary>Gives a set that an undo log has kept back to its key.</summary>
-    public static void Reattach(this Partition partition, ReadOnlySpan<byte> name, LargeSet* set)
+    public static void Reattach(this Partition partition, EntryPlace key, ReadOnlySpan<byte> name, LargeSet* set)
     {
-        var key = partition.Find(name, Slot.Of(name));
         if (key.Key != null && key.Key->IsPacked)
             partition.Members.Unpack(ref key, undoLog: null);
         partition.AddHead(ref key, name);

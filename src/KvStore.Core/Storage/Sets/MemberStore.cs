@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Storage.Pages;
 using KvStore.Core.Versioning;
@@ -27,33 +28,34 @@ internal sealed unsafe class MemberStore(Partition partition)
     /// <summary>Finds a member of the place's type under its key, or where it would be added.</summary>
     public void Find(ref EntryPlace place, ReadOnlySpan<byte> member)
     {
-        if (place.Key->IsPacked)
-        {
-            if (Record.Packed(place.Key)->Type == place.Type)
-                partition.Packed.Find(ref place, member);
+        place.Exists = false;
+        if (place.Key == null)
             return;
-        }
-        for (var set = partition.MembersOf(place.Key).First.Large; set != null && !place.Exists; set = set->Next)
+        if (place.Key->IsPacked && Record.Packed(place.Key)->Type == place.Type)
+            partition.Packed.Find(ref place, member);
+        for (var set = place.Key->HasHead ? Record.Head(place.Key)->Sets : null; set != null; set = set->Next)
         {
-            if (set->Type != place.Type)
+            if (set->Type != place.Type || place.Exists)
                 continue;
-            var found = place;
-            partition.Large.Find(set, member, ref found);
-            if (found.Exists || !set->IsRetired)
-                place = found;
+            var page = place.Page;
+            var offset = place.Offset;
+            partition.Large.Find(set, member, ref place);
+            if (place.Exists || !set->IsRetired)
+                continue;
+            place.Page = page;
+            place.Offset = offset;
         }
     }
 
     /// <inheritdoc cref="Partition.Write"/>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void Write(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry, in MemberOptions options)
     {
-        var member = new PageMember(StorageKey.Parse(name).Member, entry, options.Sequence);
+        var own = place.MemberAt != 0 ? name[place.MemberAt..] : StorageKey.Parse(name).Member;
+        var member = new PageMember(own, entry, options.Sequence);
         if (NeedsOtherSet(place, member))
         {
-            // The value may lie in what is about to be freed.
-            var copy = new EntryView(entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray());
-            var isMoved = Rehome(ref place, name, options.UndoLog);
-            Write(ref place, name, copy, options with { WasPaged = options.WasPaged || isMoved });
+            WriteElsewhere(ref place, name, member, options);
             return;
         }
         var key = ContentHash.OfKey(name);
@@ -175,19 +177,28 @@ internal sealed unsafe class MemberStore(Partition partition)
         || (set == null ? Record.Packed(key)->Live : set->Sums.Tally.Live) <= 1
         || (key->HasHead && Record.Head(key)->Expiry != null);
 
-    // Returns true if the member was taken out of a retired set.
-    private bool Rehome(ref EntryPlace place, ReadOnlySpan<byte> name, IUndoLog? undoLog)
+    // Takes the member out of a retired set, or unpacks its collection.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void WriteElsewhere(ref EntryPlace place, ReadOnlySpan<byte> name, in PageMember member, MemberOptions options)
     {
-        var isRetired = place.Page != null;
-        if (isRetired)
-            partition.Remove(ref place);
+        // The value may lie in what is about to be freed.
+        var entry = member.Entry;
+        var copy = new EntryView(entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray());
+        if (place.Page == null)
+        {
+            Unpack(ref place, options.UndoLog);
+        }
         else
-            Unpack(ref place, undoLog);
-        place = partition.Find(name, place.Slot);
-        return isRetired;
+        {
+            partition.Remove(ref place);
+            options = options with { WasPaged = true };
+        }
+        Find(ref place, member.Name);
+        Write(ref place, name, copy, options);
     }
 
     // Makes room for the first member of its type. Returns its large set, or null for a packed one.
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private LargeSet* Open(ref EntryPlace place, ReadOnlySpan<byte> name, in PageMember member, bool mayPack)
     {
         var key = place.Key;
@@ -213,6 +224,7 @@ internal sealed unsafe class MemberStore(Partition partition)
     }
 
     // Takes a member out of the counts, and returns its term.
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private UInt128 Dismiss(in EntryPlace place, ContentHash.KeyHash key, in MemberHeader member)
     {
         Count(member.Kind, member.ExpiresAtMs, place.Set, -1);

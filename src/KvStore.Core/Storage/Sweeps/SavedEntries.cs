@@ -35,14 +35,13 @@ internal sealed unsafe class SavedEntries
         keyspace.Observer = null;
         foreach (var (name, version, kind, expiresAtMs, value, options) in _entries)
         {
-            var partition = keyspace.PartitionOf(Slot.Of(name));
-            var place = partition.Find(name, Slot.Of(name));
+            var place = keyspace.Find(name, out var partition);
             // Corruption may have given two members one name.
             if (place.Exists)
                 continue;
             partition.Write(ref place, name, new(version, kind, expiresAtMs, value), options);
             keyspace.Touch(name);
-            if (kind >= EntryKind.Expired && partition.Find(name, place.Slot) is var lapsed)
+            if (kind >= EntryKind.Expired && keyspace.Find(name, out _) is var lapsed)
                 partition.Expirer.ReviewLapsed(ref lapsed, nowMs);
         }
         keyspace.Observer = observer;

@@ -1,0 +1,60 @@
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Views;
+
+/// <summary>
+/// Finds and sets any number of members of one collection, and checks its type and expiry only once. Meanwhile nothing
+/// else may write to the key. Each method throws <see cref="WrongTypeException"/> for a key of another type.
+/// </summary>
+public ref struct MemberWriter
+{
+    private const long Unchecked = -1;
+
+    private readonly CollectionsView _view;
+    private readonly ReadOnlySpan<byte> _key;
+    private long _expiresAtMs = Unchecked;
+
+    internal MemberWriter(CollectionsView view, ReadOnlySpan<byte> key)
+    {
+        _view = view;
+        _key = key;
+    }
+
+    /// <summary>The members. They are valid until the next write.</summary>
+    public MemberList Members()
+    {
+        var members = _view.Members(_key);
+        _expiresAtMs = members.ExpiresAtMs;
+        return members;
+    }
+
+    /// <inheritdoc cref="ICollections.TryGet"/>
+    public bool TryGet(scoped ReadOnlySpan<byte> member, out EntryView entry)
+    {
+        if (_view.TryRead(_key, member, out entry))
+            return true;
+        Check();
+        return false;
+    }
+
+    /// <inheritdoc cref="ICollections.Set"/>
+    public bool Set(scoped ReadOnlySpan<byte> member, scoped ReadOnlySpan<byte> value)
+    {
+        var exists = TryGet(member, out var entry);
+        _view.Write(_key, member, value, exists ? entry.ExpiresAtMs : _expiresAtMs);
+        return !exists;
+    }
+
+    /// <inheritdoc cref="ICollections.Add"/>
+    public void Add(scoped ReadOnlySpan<byte> member, scoped ReadOnlySpan<byte> value)
+    {
+        Check();
+        _view.Write(_key, member, value, _expiresAtMs);
+    }
+
+    private void Check()
+    {
+        if (_expiresAtMs == Unchecked)
+            Members();
+    }
+}

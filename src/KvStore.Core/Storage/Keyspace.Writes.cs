@@ -1,0 +1,175 @@
+using System.Runtime.CompilerServices;
+using KvStore.Core.Storage.Sets;
+using KvStore.Core.Storage.Sweeps;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Storage;
+
+/// <summary>What became of an entry that was offered to the keyspace.</summary>
+public enum ApplyOutcome
+{
+    /// <summary>It is what the key has now.</summary>
+    Applied,
+
+    /// <summary>The keyspace had it already.</summary>
+    Same,
+
+    /// <summary>The keyspace has a newer one, or the flush version is above it.</summary>
+    Superseded,
+
+    /// <summary>
+    /// The keyspace had other content under the same version, which no sound cluster produces. The greater content hash
+    /// stays, so that replicas agree even so.
+    /// </summary>
+    Diverged,
+
+    /// <summary>
+    /// As <see cref="Diverged"/>, in a slot whose records can't be trusted: what was offered took the place of what had
+    /// rotted.
+    /// </summary>
+    Restored,
+}
+
+/// <content>Merges one entry: the last writer wins.</content>
+public sealed unsafe partial class Keyspace
+{
+    /// <summary>A member's value up to this size is copied before it is written, and a longer one is looked up after.</summary>
+    private const int CopiedValueBytes = 256;
+
+    private readonly byte[] _written = new byte[CopiedValueBytes];
+
+    /// <summary>Keeps <paramref name="entry"/> if it is newer than what the key has.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="entry">The entry; its value may be the one that the keyspace has for the key.</param>
+    /// <param name="previous">The version that the key had; <see cref="VersionStamp.None"/> for none.</param>
+    /// <param name="stored">The entry as the keyspace has it now, where the outcome is
+    /// <see cref="ApplyOutcome.Applied"/>.</param>
+    /// <param name="displaced">Is shown the older entry before it is overwritten.</param>
+    public ApplyOutcome Apply(
+        ReadOnlySpan<byte> key, in EntryView entry, out VersionStamp previous, out EntryView stored,
+        DisplacedEntry? displaced = null)
+    {
+        previous = VersionStamp.None;
+        stored = default;
+        if (entry.Version <= FlushVersion)
+            return ApplyOutcome.Superseded;
+        var place = Find(key, out var partition);
+        if (_newest < entry.Version)
+            _newest = entry.Version;
+        // A new member must be newer than what its key was given since.
+        previous = partition.VersionOf(place.Exists || place.Type == KeyType.None ? place : place.Own);
+        if (previous > entry.Version || (previous == entry.Version && !place.Exists))
+            return ApplyOutcome.Superseded;
+        var outcome = ApplyOutcome.Applied;
+        if (previous == entry.Version)
+        {
+            if (!Replaces(partition.Read(place), entry, place.Slot, out outcome))
+                return outcome;
+            previous = outcome == ApplyOutcome.Applied ? VersionStamp.None : previous;
+        }
+        else if (displaced is not null && place.Exists && previous > displaced.Known)
+        {
+            displaced.Keep(partition.Read(place));
+        }
+        stored = Store(partition, ref place, key, entry, ref previous);
+        return outcome;
+    }
+
+    // Whether an entry takes the place of one with the same version.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool Replaces(in EntryView local, in EntryView entry, int slot, out ApplyOutcome outcome)
+    {
+        var isMissing = local.Kind == EntryKind.Missing;
+        var mine = ContentHash.OfEntry(
+            isMissing ? new(local.Version, EntryKind.Expired, local.ExpiresAtMs, local.Value) : local);
+        var theirs = ContentHash.OfEntry(entry);
+        outcome = mine != theirs ? IsSuspect(slot) ? ApplyOutcome.Restored : ApplyOutcome.Diverged
+            : (isMissing || (IsRecovering && local.IsLapsed)) && entry.Kind == EntryKind.Value ? ApplyOutcome.Applied
+            : ApplyOutcome.Same;
+        return outcome == ApplyOutcome.Diverged ? theirs > mine : outcome != ApplyOutcome.Same;
+    }
+
+    /// <summary>
+    /// Writes an entry and drops what it covers, and raises <paramref name="previous"/> to the newest version of that.
+    /// </summary>
+    private EntryView Store(
+        Partition partition,
+        scoped ref EntryPlace place,
+        ReadOnlySpan<byte> key,
+        scoped in EntryView entry,
+        scoped ref VersionStamp previous)
+    {
+        // Observers were told that the key has expired, and its deletion changes nothing for them.
+        var isSeen = _observer is not null && (entry.Kind != EntryKind.Deleted || !HasOnlyLapsed(partition, place));
+        var stored = entry.IsLapsed ? StoreAndReview(partition, ref place, key, entry, ref previous)
+            : place.IsMember ? StoreMember(partition, ref place, key, entry)
+            : place.Type == KeyType.None && (place.Key == null || place.Key->Form == RecordForm.Plain)
+                ? StoreString(partition, ref place, key, entry)
+                : StoreAndReview(partition, ref place, key, entry, ref previous);
+        Partition.Touch(place.Key, _accessTime);
+        // The expiry of an absent key is no change that a client could see.
+        if (isSeen && (place.Type != KeyTypes.Expiry || partition.MembersOf(place.Key).HasValues))
+            _observer!.OnChanged(key, stored);
+        return stored;
+    }
+
+    private EntryView StoreString(
+        Partition partition, scoped ref EntryPlace place, ReadOnlySpan<byte> key, scoped in EntryView entry)
+    {
+        UndoLog?.OnWriting(partition, key, place, entry.Kind);
+        partition.Write(ref place, key, entry);
+        return new(entry.Version, entry.Kind, entry.ExpiresAtMs, Record.Body(place.Key));
+    }
+
+    private EntryView StoreMember(
+        Partition partition, scoped ref EntryPlace place, ReadOnlySpan<byte> key, scoped in EntryView entry)
+    {
+        UndoLog?.OnWriting(partition, key, place, entry.Kind);
+        // The value may lie in a page that the write moves.
+        if (entry.Value.TryCopyTo(_written))
+        {
+            var copy = new EntryView(entry.Version, entry.Kind, entry.ExpiresAtMs, _written.AsSpan(0, entry.Value.Length));
+            partition.Write(ref place, key, copy, new(UndoLog));
+            return copy;
+        }
+        partition.Write(ref place, key, entry, new(UndoLog));
+        return partition.Read(Find(key, out _));
+    }
+
+    // The entry may cover members, or decide which expired values are missing.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private EntryView StoreAndReview(
+        Partition partition,
+        scoped ref EntryPlace place,
+        ReadOnlySpan<byte> key,
+        scoped EntryView entry,
+        scoped ref VersionStamp previous)
+    {
+        if (place.Type == KeyType.None && place.Key != null)
+        {
+            // The value may lie in the record, which moves when it loses its head or its members.
+            if (entry.Value.Overlaps(new ReadOnlySpan<byte>(place.Key, place.Key->Size)))
+                entry = new(entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray());
+            var newest = partition.DropUpTo(ref place, entry.Version, UndoLog);
+            (place, previous) = (place.Own, newest > previous ? newest : previous);
+        }
+        UndoLog?.OnWriting(partition, key, place, entry.Kind);
+        partition.Write(ref place, key, entry, new(UndoLog));
+        if (place.IsMember)
+        {
+            place = Find(key, out _);
+            if (entry.IsLapsed)
+                partition.Expirer.ReviewLapsed(ref place, _nowMs);
+        }
+        else if (place.Key->IsLapsed || partition.MembersOf(place.Key).First.Exists)
+        {
+            partition.Expirer.ReviewKey(place, _nowMs);
+            place = Find(key, out _);
+        }
+        return partition.Read(place);
+    }
+
+    private static bool HasOnlyLapsed(Partition partition, in EntryPlace place) => place.Type == KeyType.None
+        ? partition.MembersOf(place.Key) is { HasLapsed: true, HasValues: false }
+        : place.Exists && Expirer.KindOf(place) >= EntryKind.Expired;
+}

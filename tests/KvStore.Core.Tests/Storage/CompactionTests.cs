@@ -1,0 +1,82 @@
+using System.Text;
+using KvStore.Core.Storage;
+
+namespace KvStore.Core.Tests.Storage;
+
+/// <summary>Memory that deletions have freed goes back to the system, and the entries stay as they are.</summary>
+public sealed class CompactionTests : IDisposable
+{
+    private const int Keys = 100_000;
+
+    private readonly Keyspace _keyspace = new(hashSeed: 9);
+    private ulong _clock;
+
+    public void Dispose() => _keyspace.Dispose();
+
+    [Fact]
+    public void After_most_keys_were_deleted_at_random_the_rest_take_little_more_than_they_need()
+    {
+        var random = new Random(1);
+        for (var i = 0; i < Keys; i++)
+            Write(i);
+        var reserved = _keyspace.Memory.Reserved;
+        foreach (var i in Enumerable.Range(0, Keys).Where(_ => random.Next(10) != 0))
+            _keyspace.Delete($"key{i}", ++_clock);
+        _keyspace.CollectAll(_clock);
+        var digests = _keyspace.KeptDigests();
+
+        for (var tick = 0; tick < 200; tick++)
+            _keyspace.Reclaim(budget: 10_000);
+
+        _keyspace.Memory.Reserved.ShouldBeLessThan(reserved / 4);
+        _keyspace.DerivedDigests().SequenceEqual(digests).ShouldBeTrue();
+    }
+
+    [Fact]
+    public void Writes_between_the_steps_of_a_compaction_are_kept()
+    {
+        var random = new Random(2);
+        for (var step = 0; step < 3 * Keys; step++)
+        {
+            if (step / Keys == 1 || random.Next(20) == 0)
+                _keyspace.Delete($"key{step % Keys}", ++_clock);
+            else if (step < Keys || random.Next(10) == 0)
+                Write(random.Next(Keys));
+            if (step % 20_000 == 0)
+                _keyspace.CollectAll(_clock);
+            if (step % 100 == 0)
+                _keyspace.Reclaim(budget: 1_000);
+        }
+
+        _keyspace.DerivedDigests().SequenceEqual(_keyspace.KeptDigests()).ShouldBeTrue();
+        _keyspace.Scrub(int.MaxValue);
+        _keyspace.Mismatches.ShouldBe(0);
+    }
+
+    [Fact]
+    public void The_memory_of_one_size_of_values_is_used_for_another()
+    {
+        for (var size = 50; size <= 250; size += 50)
+        {
+            for (var i = 0; i < Keys; i++)
+                _keyspace.Put($"key{i}", new string('v', size), ++_clock);
+        }
+
+        _keyspace.Memory.Reserved.ShouldBeLessThan(_keyspace.Memory.Used * 11 / 10);
+    }
+
+    // A string with an expiry entry, a small hash, or now and then a large one.
+    private void Write(int number)
+    {
+        var key = new StorageKey(0, Encoding.ASCII.GetBytes($"key{number}"));
+        if (number % 2 == 0)
+            _keyspace.Put($"key{number}", new string('v', 100), ++_clock);
+        if (number % 4 == 0)
+            _keyspace.Apply(key.Expiry.ToArray(), new(new(++_clock, new(1)), EntryKind.Value, long.MaxValue, []), out _, out _);
+        for (var field = 0; number % 2 == 1 && field < (number % 500 == 1 ? 400 : 3); field++)
+        {
+            var name = new StorageKey(0, key.Key, KeyType.Hash, BitConverter.GetBytes(field)).ToArray();
+            _keyspace.Apply(name, new(new(++_clock, new(1)), EntryKind.Value, 0, new byte[30]), out _, out _);
+        }
+    }
+}
