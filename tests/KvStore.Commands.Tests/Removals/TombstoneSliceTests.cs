@@ -8,7 +8,8 @@ public sealed class TombstoneSliceTests
     {
         using var nodes = new TestNodes();
         var replica = nodes.Leader.Replica;
-        nodes.Lines(nodes.Leader, "RPUSH k" + string.Concat(Enumerable.Repeat(" x", 45_001)), "LTRIM k 0 0");
+        var push = "RPUSH k" + string.Concat(Enumerable.Repeat(" x", 15_000));
+        nodes.Lines(nodes.Leader, push, push, push, "LTRIM k 0 0");
         for (var ticks = 0; !replica.HasTombstonesToCollect; ticks++)
         {
             ticks.ShouldBeLessThan(200);
