@@ -45,7 +45,8 @@ public sealed class MemoryEstimate
             ? Math.Max(parsed.Member.Length - BytesPerMember, 0)
             : parsed.Member.Length;
         var bytes = (long)nameBytes + valueLength + (hasExpiry ? sizeof(long) : 0);
-        Bytes += (bytes + (bytes / BytesPerPageByte) + BytesPerMember) * (parsed.Collection == KeyType.SortedSet ? 2 : 1);
+        var copies = parsed.Collection == KeyType.SortedSet ? 2 : 1;
+        Bytes += copies * (bytes + (bytes / BytesPerPageByte) + BytesPerMember);
         var key = parsed.Owner.In(ref _name);
         if (_collections.Add(ByteHash.Of(key, 0)))
             AddRecord(Record.SizeOf(key.Length, 0, hasExpiry: false, RecordForm.Headed));

@@ -36,7 +36,7 @@ internal sealed unsafe class SlabPool : IDisposable
 
     public static bool IsLeaving(void* block) => ChunkOf(block)->IsLeaving;
 
-    /// <param name="size">A multiple of <see cref="Arena.Granularity"/> up to <see cref="Arena.MaxSmall"/>.</param>
+    /// <summary>A block whose size is a size class of the <see cref="Arena"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public byte* Allocate(int size)
     {
@@ -215,7 +215,9 @@ internal sealed unsafe class SlabPool : IDisposable
             slab->Next->Previous = slab->Previous;
     }
 
-    /// <summary>The start of a chunk. The headers of all its slabs follow, so that they share few cache lines.</summary>
+    /// <summary>
+    /// The start of a chunk. The headers of all its slabs follow, so that they share few cache lines.
+    /// </summary>
     [StructLayout(LayoutKind.Sequential, Size = Arena.Granularity)]
     private struct Chunk
     {

@@ -44,7 +44,9 @@ internal static unsafe class Varint
         rest = rest[length..];
     }
 
-    /// <summary>Reads a number of up to 63 bits from bytes that may be anything; false unless it is the shortest.</summary>
+    /// <summary>
+    /// Reads a number of up to 63 bits from bytes that may be anything; false unless it is the shortest.
+    /// </summary>
     public static bool TryRead(scoped ref ReadOnlySpan<byte> rest, out ulong value)
     {
         value = 0;

@@ -58,7 +58,8 @@ internal unsafe struct EntryPlace
     public readonly Record* Whole => Type == KeyType.None ? Key : Record.Head(Key)->Expiry;
 
     /// <summary>The place of the key's own entry.</summary>
-    public readonly EntryPlace Own => new() { Key = Key, Hash = Hash, Slot = Slot, Exists = Key != null && !Key->IsBare };
+    public readonly EntryPlace Own =>
+        new() { Key = Key, Hash = Hash, Slot = Slot, Exists = Key != null && !Key->IsBare };
 
     /// <summary>The place of the key's expiry entry.</summary>
     public readonly EntryPlace Expiry =>

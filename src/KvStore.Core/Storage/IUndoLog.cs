@@ -7,7 +7,7 @@ namespace KvStore.Core.Storage;
 internal unsafe interface IUndoLog
 {
     /// <summary>An entry is about to be written or removed, whether or not it exists.</summary>
-    void OnWriting(Partition partition, ReadOnlySpan<byte> name, in EntryPlace place, EntryKind kind);
+    void OnWriting(Partition partition, ReadOnlySpan<byte> name, EntryPlace place, EntryKind kind);
 
     /// <summary>The members in a key's record are about to be removed, or to become a large set.</summary>
     void OnUnpacking(Record* key, in PageView members);

@@ -49,7 +49,8 @@ internal sealed unsafe class KeyTable(Arena arena, IncarnationIds incarnations, 
     /// <summary>Allocates a record that is in no bucket. Its head is empty.</summary>
     public Record* Allocate(ReadOnlySpan<byte> key, in EntryView entry, RecordForm form)
     {
-        var record = (Record*)arena.Allocate(Record.SizeOf(key.Length, entry.Value.Length, entry.ExpiresAtMs != 0, form));
+        var size = Record.SizeOf(key.Length, entry.Value.Length, entry.ExpiresAtMs != 0, form);
+        var record = (Record*)arena.Allocate(size);
         Record.SetKey(record, key);
         Record.SetEntry(record, entry, incarnations.IndexOf(entry.Version.Incarnation), form);
         if (record->HasHead)
@@ -66,7 +67,9 @@ internal sealed unsafe class KeyTable(Arena arena, IncarnationIds incarnations, 
         return record;
     }
 
-    /// <summary>Gives a record another entry and form, in place if it fits. It keeps its head if it still has one.</summary>
+    /// <summary>
+    /// Gives a record another entry and form, in place if it fits. It keeps its head if it still has one.
+    /// </summary>
     /// <param name="record">The record.</param>
     /// <param name="hash">Of its key.</param>
     /// <param name="entry">Its value may be the record's own. For a packed form it is the members.</param>

@@ -111,7 +111,8 @@ public sealed unsafe partial class Keyspace
     private static bool TrySave(Partition partition, Record* record, ref NewerEntries newer, SavedEntries survivors)
     {
         var key = partition.MembersOf(record);
-        if (record->Clock < newer.Version.Clock && key.NewestVersion() <= newer.Version && key.Rule.Version <= newer.Version)
+        if (record->Clock < newer.Version.Clock && key.NewestVersion() <= newer.Version
+            && key.Rule.Version <= newer.Version)
             return true;
         for (var set = key.First; set.Exists; set = set.Next)
         {

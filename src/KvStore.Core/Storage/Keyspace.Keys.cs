@@ -110,7 +110,8 @@ public sealed unsafe partial class Keyspace
         var place = Find(name, out var partition);
         // A member that is here is later than anything that covers it.
         var newest = partition.VersionOf(place.Exists ? place : place.Own);
-        if (place.Type == KeyType.None && partition.MembersOf(place.Key).NewestVersion() is var members && members > newest)
+        if (place.Type == KeyType.None && partition.MembersOf(place.Key).NewestVersion() is var members
+            && members > newest)
             newest = members;
         return newest > FlushVersion ? newest : FlushVersion;
     }
@@ -214,7 +215,8 @@ public sealed unsafe partial class Keyspace
             if (set.Large != null && set.Type == KeyType.SortedSet)
                 header = HeaderOf(set, member.Name);
             var version = _codec.VersionOf(header);
-            visitor.Visit(member.Name, new(version, EntryKind.Value, rule.DeadlineOf(version, header.ExpiresAtMs), member.Value));
+            var deadlineMs = rule.DeadlineOf(version, header.ExpiresAtMs);
+            visitor.Visit(member.Name, new(version, EntryKind.Value, deadlineMs, member.Value));
             _codec.Scratch.Release(mark);
         }
         return expired;
@@ -285,7 +287,8 @@ public sealed unsafe partial class Keyspace
         return partition.MembersOf(record);
     }
 
-    private KeyMembers MembersOfOwner(ReadOnlySpan<byte> member) => MembersOf(StorageKey.Parse(member).Owner.In(ref _owner));
+    private KeyMembers MembersOfOwner(ReadOnlySpan<byte> member) =>
+        MembersOf(StorageKey.Parse(member).Owner.In(ref _owner));
 
     private MemberHeader HeaderOf(in MemberSet set, ReadOnlySpan<byte> member)
     {

@@ -1,5 +1,4 @@
 using KvStore.Core.Slots;
-using KvStore.Core.Storage.Sets;
 using KvStore.Core.Storage.Sweeps;
 using KvStore.Core.Versioning;
 
@@ -172,8 +171,8 @@ public sealed unsafe partial class Keyspace
     }
 
     /// <summary>
-    /// Frees about so many members of deleted collections, shrinks tables that have become sparse, and gives memory back
-    /// to the system.
+    /// Frees about so many members of deleted collections, shrinks tables that have become sparse, and gives memory
+    /// back to the system.
     /// </summary>
     public void Reclaim(int budget)
     {

@@ -33,7 +33,9 @@ public enum ApplyOutcome
 /// <content>Merges one entry: the last writer wins.</content>
 public sealed unsafe partial class Keyspace
 {
-    /// <summary>A member's value up to this size is copied before it is written, and a longer one is looked up after.</summary>
+    /// <summary>
+    /// A member's value up to this size is copied before it is written, and a longer one is looked up after.
+    /// </summary>
     private const int CopiedValueBytes = 256;
 
     private readonly byte[] _written = new byte[CopiedValueBytes];
@@ -128,7 +130,8 @@ public sealed unsafe partial class Keyspace
         // The value may lie in a page that the write moves.
         if (entry.Value.TryCopyTo(_written))
         {
-            var copy = new EntryView(entry.Version, entry.Kind, entry.ExpiresAtMs, _written.AsSpan(0, entry.Value.Length));
+            var value = _written.AsSpan(0, entry.Value.Length);
+            var copy = new EntryView(entry.Version, entry.Kind, entry.ExpiresAtMs, value);
             partition.Write(ref place, key, copy, new(UndoLog));
             return copy;
         }
@@ -169,7 +172,7 @@ public sealed unsafe partial class Keyspace
         return partition.Read(place);
     }
 
-    private static bool HasOnlyLapsed(Partition partition, in EntryPlace place) => place.Type == KeyType.None
+    private static bool HasOnlyLapsed(Partition partition, EntryPlace place) => place.Type == KeyType.None
         ? partition.MembersOf(place.Key) is { HasLapsed: true, HasValues: false }
         : place.Exists && Expirer.KindOf(place) >= EntryKind.Expired;
 }

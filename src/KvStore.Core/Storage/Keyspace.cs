@@ -11,9 +11,9 @@ namespace KvStore.Core.Storage;
 /// thread.
 /// </summary>
 /// <remarks>
-/// By aspect: this file finds one entry; Writes merges one; Keys is what clients see of the entries: databases, keys, and the
-/// members of collections; Walks goes over all; Flushes removes all; Digests tells keyspaces apart, and which slots can't
-/// be trusted; Eviction says which key to give up when there is too little memory.
+/// By aspect: this file finds one entry; Writes merges one; Keys is what clients see of the entries: databases, keys,
+/// and the members of collections; Walks goes over all; Flushes removes all; Digests tells keyspaces apart, and which
+/// slots can't be trusted; Eviction says which key to give up when there is too little memory.
 /// </remarks>
 public sealed unsafe partial class Keyspace : IDisposable
 {
@@ -111,8 +111,11 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// Has the processor fetch the bucket of a key that will be looked up soon: for up to <see cref="MaxAhead"/> keys,
     /// and then <see cref="FetchRecordsAhead"/>.
     /// </summary>
-    public void FetchAhead(ReadOnlySpan<byte> key) => _ahead.Add(
-        Slot.Of(key), StorageKey.Hash(StorageKey.IsMarked(key) ? StorageKey.Parse(key).Owner.In(ref _owner) : key, _seed));
+    public void FetchAhead(ReadOnlySpan<byte> key)
+    {
+        var owner = StorageKey.IsMarked(key) ? StorageKey.Parse(key).Owner.In(ref _owner) : key;
+        _ahead.Add(Slot.Of(owner), StorageKey.Hash(owner, _seed));
+    }
 
     /// <summary>Has it fetch the records to which those buckets lead.</summary>
     public void FetchRecordsAhead() => _ahead.FetchRecords();

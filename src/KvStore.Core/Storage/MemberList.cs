@@ -116,7 +116,8 @@ public readonly unsafe struct MemberList
         if (_tree == null)
         {
             var view = Record.Members(_set.Key);
-            view.CountBefore((int)(key.LowerBound(view, view.Start, view.End, incarnations, out _) - view.Start), out var live);
+            var at = key.LowerBound(view, view.Start, view.End, incarnations, out _);
+            view.CountBefore((int)(at - view.Start), out var live);
             return live;
         }
         var page = _tree->Find(key);

@@ -73,7 +73,7 @@ internal sealed unsafe partial class Partition
     };
 
     /// <summary>The storage key of an entry that exists. It is valid until the next call.</summary>
-    public ReadOnlySpan<byte> NameOf(scoped in EntryPlace place)
+    public ReadOnlySpan<byte> NameOf(EntryPlace place)
     {
         if (place.Type == KeyType.None)
             return Record.Key(place.Key);
@@ -89,12 +89,12 @@ internal sealed unsafe partial class Partition
 
     /// <summary>An entry that exists, as it was written.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public EntryView Read(scoped in EntryPlace place) =>
+    public EntryView Read(EntryPlace place) =>
         place.IsMember ? Codec.EntryOf(place.Members, place.Header) : Record.View(place.Whole, _incarnations);
 
     /// <summary>The version of an entry; None if there is none.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public VersionStamp VersionOf(in EntryPlace place) =>
+    public VersionStamp VersionOf(EntryPlace place) =>
         !place.Exists ? VersionStamp.None
         : place.IsMember ? Codec.VersionOf(place.Header)
         : Record.Version(place.Whole, _incarnations);
@@ -104,7 +104,8 @@ internal sealed unsafe partial class Partition
     /// <param name="name">The storage key.</param>
     /// <param name="entry">Its value may lie in the keyspace.</param>
     /// <param name="options">For a member.</param>
-    public void Write(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry, in MemberOptions options = default)
+    public void Write(
+        ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry, in MemberOptions options = default)
     {
         ref var newest = ref _newestClocks[place.Hash % BucketTable.Stripes];
         newest = Math.Max(newest, entry.Version.Clock);
@@ -124,7 +125,7 @@ internal sealed unsafe partial class Partition
             return;
         }
         Digests.Add(place.Slot, place.Hash, -Record.Term(place.Whole, ContentHash.OfKey(NameOf(place)), _incarnations));
-        Tally(place, -1);
+        Tally(ref place, -1);
         place.Exists = false;
         if (place.Type == KeyTypes.Expiry)
         {
@@ -144,7 +145,7 @@ internal sealed unsafe partial class Partition
                 ? Keys.Reshape(place.Key, place.Hash, form)
                 : Keys.Rewrite(place.Key, place.Hash, default, form);
         }
-        Tally(place, +1);
+        Tally(ref place, +1);
         Shrink(ref place);
     }
 
@@ -159,7 +160,8 @@ internal sealed unsafe partial class Partition
 
     /// <summary>Adds a record without an entry for the key that a storage key belongs to.</summary>
     public void AddBare(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView contents, RecordForm form) =>
-        place.Key = Keys.Add(StorageKey.Parse(name).Owner.In(ref _ownerName), place.Hash, contents, form | RecordForm.Bare);
+        place.Key = Keys.Add(
+            StorageKey.Parse(name).Owner.In(ref _ownerName), place.Hash, contents, form | RecordForm.Bare);
 
     /// <summary>Takes from a key's record what has become empty, or removes it if that is everything.</summary>
     public void Shrink(ref EntryPlace place)
@@ -183,7 +185,9 @@ internal sealed unsafe partial class Partition
     /// <summary>Counts a key, or takes it out of the counts before a change.</summary>
     public void TallyKey(Record* key, int by) => Counts.AddKey(MembersOf(key), by);
 
-    /// <summary>The stripes of <see cref="BucketTable"/> in which an entry may have this clock or a later one.</summary>
+    /// <summary>
+    /// The stripes of <see cref="BucketTable"/> in which an entry may have this clock or a later one.
+    /// </summary>
     public ulong StripesFrom(ulong clock)
     {
         var stripes = 0UL;
@@ -200,7 +204,9 @@ internal sealed unsafe partial class Partition
             Keys.Buckets.ForEach(record => Counts.AddPinned(MembersOf((Record*)record)));
     }
 
-    /// <summary>Frees pages of dropped sets and shrinks a sparse table, and returns how much of a budget it used.</summary>
+    /// <summary>
+    /// Frees pages of dropped sets and shrinks a sparse table, and returns how much of a budget it used.
+    /// </summary>
     public int Reclaim(int budget)
     {
         // Merging a bucket, which is empty as a rule, costs a fraction of freeing a member.
@@ -232,17 +238,17 @@ internal sealed unsafe partial class Partition
         var key = ContentHash.OfKey(name);
         var before = place.Exists ? Record.Term(place.Whole, key, _incarnations) : 0;
         if (place.Key != null)
-            Tally(place, -1);
+            Tally(ref place, -1);
         if (place.Type == KeyType.None)
             WriteOwn(ref place, name, entry);
         else
             WriteExpiry(ref place, name, entry);
         place.Exists = true;
-        Tally(place, +1);
+        Tally(ref place, +1);
         Digests.Add(place.Slot, place.Hash, Record.Term(place.Whole, key, _incarnations) - before);
     }
 
-    private void Tally(in EntryPlace place, int by)
+    private void Tally(ref EntryPlace place, int by)
     {
         if (place.Exists)
             Counts.AddRecord(place.Whole, isExpiry: place.Type == KeyTypes.Expiry, by);

@@ -60,7 +60,7 @@ internal sealed unsafe class PartitionCounts
         Missing += record->Kind == EntryKind.Missing ? by : 0;
     }
 
-    public void AddMembers(in MemberTally members, bool arePaged, int by)
+    public void AddMembers(MemberTally members, bool arePaged, int by)
     {
         var tombstones = by * (members.Count - members.Live);
         Entries += by * members.Count;

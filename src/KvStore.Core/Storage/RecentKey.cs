@@ -2,7 +2,9 @@ using System.Runtime.CompilerServices;
 
 namespace KvStore.Core.Storage;
 
-/// <summary>The slot and hash of the collection that was used last. A command looks its key up for each member.</summary>
+/// <summary>
+/// The slot and hash of the collection that was used last. A command looks its key up for each member.
+/// </summary>
 internal sealed class RecentKey(ulong seed)
 {
     // A longer key is not remembered.

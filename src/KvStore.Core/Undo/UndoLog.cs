@@ -75,7 +75,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         }
     }
 
-    void IUndoLog.OnWriting(Partition partition, ReadOnlySpan<byte> name, in EntryPlace place, EntryKind kind)
+    void IUndoLog.OnWriting(Partition partition, ReadOnlySpan<byte> name, EntryPlace place, EntryKind kind)
     {
         var isPackedMember = place.Exists && place.IsMember && place.Page == null;
         // A packed member that gains a value moves, and the places of the others count from where it was.
@@ -85,9 +85,12 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
             return;
         Add(name, place.Exists ? partition.Read(place) : default);
         if (place.Exists && place.IsMember && place.Type < KeyType.SortedSet)
-            _last->Sequence = isPackedMember ? (uint)place.Members.CountBefore(place.Offset, out _) + 1 : place.Header.Sequence;
-        if (place.Set != null)
-            (_last->NewestOfSet, _last->NewestValueClockOfSet) = (place.Set->Sums.Newest, place.Set->Sums.NewestValueClock);
+        {
+            _last->Sequence =
+                isPackedMember ? (uint)place.Members.CountBefore(place.Offset, out _) + 1 : place.Header.Sequence;
+        }
+        if (place.Set is var set && set != null)
+            (_last->NewestOfSet, _last->NewestValueClockOfSet) = (set->Sums.Newest, set->Sums.NewestValueClock);
     }
 
     void IUndoLog.OnUnpacking(Record* key, in PageView members)
@@ -165,7 +168,8 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         var owner = StorageKey.Parse(name);
         for (var at = page.Start; at < page.End; at = PageView.Next(at))
         {
-            var member = new StorageKey(owner.Database, owner.Key, page.Type, partition.Codec.NameOf(page, at)).In(ref _name);
+            var member =
+                new StorageKey(owner.Database, owner.Key, page.Type, partition.Codec.NameOf(page, at)).In(ref _name);
             var place = keyspace.Find(member, out _);
             partition.Write(ref place, member, partition.Codec.EntryOf(page, MemberCodec.HeaderOf(page, at)));
         }

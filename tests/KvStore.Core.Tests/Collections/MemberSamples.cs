@@ -56,7 +56,8 @@ internal sealed class MemberSamples(Random random)
         ? NearIntegers[number]
         : $"{new string('m', number % 7 == 0 ? number % 200 : 1)}{number}");
 
-    private byte[] Short() => random.Next(2) == 0 ? Text(random.Next(40)) : Text($"{random.NextInt64() >> random.Next(64)}");
+    private byte[] Short() =>
+        random.Next(2) == 0 ? Text(random.Next(40)) : Text($"{random.NextInt64() >> random.Next(64)}");
 
     private byte[] Bytes(int length)
     {

@@ -1,5 +1,4 @@
 using KvStore.Core.Storage;
-using KvStore.Core.TestKit;
 using KvStore.Core.Tests.Storage;
 using KvStore.Core.Undo;
 using KvStore.Core.Versioning;
@@ -114,7 +113,8 @@ public sealed class PackingPropertyTests
             _keyspace.Write("k"u8.ToArray(), null, ++_clock);
             _keyspace.CollectAll(_clock);
             _keyspace.Reclaim(int.MaxValue);
-            (_keyspace.Count, _keyspace.TombstoneBytes, _keyspace.Expiring, _keyspace.Memory.Used).ShouldBe((0, 0, 0, 0));
+            (_keyspace.Count, _keyspace.TombstoneBytes, _keyspace.Expiring, _keyspace.Memory.Used)
+                .ShouldBe((0, 0, 0, 0));
         }
 
         public void Dispose() => _keyspace.Dispose();
@@ -132,7 +132,8 @@ public sealed class PackingPropertyTests
                 var rank = _random.Next(members.Count);
                 var count = _random.Next(Math.Min(rank + 2, 300));
                 Text(members[rank].Name, members[rank].Value).ShouldBe(byRank[rank]);
-                Texts(members.Backward(rank, count)).SequenceEqual(byRank.Take(rank + 1).Reverse().Take(count)).ShouldBeTrue();
+                Texts(members.Backward(rank, count)).SequenceEqual(byRank.Take(rank + 1).Reverse().Take(count))
+                    .ShouldBeTrue();
                 if (members.Type == KeyType.SortedSet)
                     members.LowerBound(plain[rank].Value, [.. plain[rank].Member, 0]).ShouldBe(rank + 1);
                 else if (members.Type > KeyType.SortedSet)
@@ -193,7 +194,8 @@ public sealed class PackingPropertyTests
             var (names, slots) = (new Names(_shown), Slots.SlotSet.All);
             for (var steps = 1 + (_size / 10); steps > 0; steps--)
             {
-                _cursor = _keyspace.ScanSlots(Slot.Of("k"u8) / Keyspace.SlotsPerPartition, slots, _cursor, 1, ref names);
+                _cursor = _keyspace.ScanSlots(
+                    Slot.Of("k"u8) / Keyspace.SlotsPerPartition, slots, _cursor, 1, ref names);
                 if (_cursor == 0)
                     break;
             }

@@ -79,7 +79,8 @@ public sealed class PageWalkTests : IDisposable
     {
         var names = _names;
         do
-            _cursor = _keyspace.ScanSlots(Slot.Of("k"u8) / Keyspace.SlotsPerPartition, SlotSet.All, _cursor, 1, ref names);
+            _cursor = _keyspace.ScanSlots(
+                Slot.Of("k"u8) / Keyspace.SlotsPerPartition, SlotSet.All, _cursor, 1, ref names);
         while (_cursor != 0 && --steps > 0);
         return _cursor == 0;
     }

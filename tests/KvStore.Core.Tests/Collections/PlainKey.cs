@@ -4,7 +4,9 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Tests.Collections;
 
-/// <summary>The entries under the key "k" as a plain dictionary: what a keyspace must show, however it packs them.</summary>
+/// <summary>
+/// The entries under the key "k" as a plain dictionary: what a keyspace must show, however it packs them.
+/// </summary>
 internal sealed class PlainKey
 {
     private long _arrivals;
@@ -55,7 +57,8 @@ internal sealed class PlainKey
         ];
     }
 
-    public sealed record Entry(KeyType Type, byte[] Member, VersionStamp Version, EntryKind Kind, long ExpiresAtMs, byte[] Value)
+    public sealed record Entry(
+        KeyType Type, byte[] Member, VersionStamp Version, EntryKind Kind, long ExpiresAtMs, byte[] Value)
     {
         public byte[] Name { get; } = new StorageKey(0, "k"u8, Type, Member).ToArray();
 

@@ -53,7 +53,8 @@ public sealed class LogItemTests
     {
         LogItem[] items = [.. Items().Cast<object[]>().Select(static row => (LogItem)row[0])];
         Convert.ToHexString(SHA256.HashData(Encode(items[..17])))[..16].ShouldBe("7B3EA429F4E0C541");
-        Convert.ToHexString(SHA256.HashData(Encode(items[17..19])))[..16].ShouldBe("2DB443E28B3DC63C", "since format 5");
+        Convert.ToHexString(SHA256.HashData(Encode(items[17..19])))[..16]
+            .ShouldBe("2DB443E28B3DC63C", "since format 5");
         Convert.ToHexString(Encode(items[19])).ShouldBe("13D2040000000000006300000000000000", "since format 6");
     }
 

@@ -71,8 +71,9 @@ public sealed class CompactionTests : IDisposable
         var key = new StorageKey(0, Encoding.ASCII.GetBytes($"key{number}"));
         if (number % 2 == 0)
             _keyspace.Put($"key{number}", new string('v', 100), ++_clock);
+        var expiry = new EntryView(new(++_clock, new(1)), EntryKind.Value, long.MaxValue, []);
         if (number % 4 == 0)
-            _keyspace.Apply(key.Expiry.ToArray(), new(new(++_clock, new(1)), EntryKind.Value, long.MaxValue, []), out _, out _);
+            _keyspace.Apply(key.Expiry.ToArray(), expiry, out _, out _);
         for (var field = 0; number % 2 == 1 && field < (number % 500 == 1 ? 400 : 3); field++)
         {
             var name = new StorageKey(0, key.Key, KeyType.Hash, BitConverter.GetBytes(field)).ToArray();

@@ -83,7 +83,8 @@ internal static class AddCommand
             context.Reply.Score(score);
     }
 
-    private static Outcome Apply(ref MemberWriter set, scoped ReadOnlySpan<byte> member, Options options, ref double score)
+    private static Outcome Apply(
+        ref MemberWriter set, scoped ReadOnlySpan<byte> member, Options options, ref double score)
     {
         Span<byte> value = stackalloc byte[Score.Size];
         if (!set.TryGet(member, out var entry))

@@ -3,7 +3,6 @@ using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
-using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.AntiEntropy;

@@ -8,20 +8,24 @@ namespace KvStore.Core.Storage.Pages;
 
 /// <summary>A member without its name, and with its value still packed.</summary>
 [StructLayout(LayoutKind.Auto)]
-internal unsafe struct MemberHeader
+internal readonly unsafe struct MemberHeader
 {
-    public PackedStamp Stamp;
-    public long ExpiresAtMs;
-    public byte* Value;
-    public int ValueLength;
+    public PackedStamp Stamp { get; init; }
+
+    public long ExpiresAtMs { get; init; }
+
+    public byte* Value { get; init; }
+
+    public int ValueLength { get; init; }
 
     /// <summary>Its place in the order of arrival, if the page has those.</summary>
-    public uint Sequence;
+    public uint Sequence { get; init; }
 
-    public EntryKind Kind;
-    public byte Flags;
+    public EntryKind Kind { get; init; }
 
-    public readonly ulong Clock => Stamp.Clock;
+    public byte Flags { get; init; }
+
+    public ulong Clock => Stamp.Clock;
 }
 
 /// <summary>
@@ -58,18 +62,24 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
     public static MemberHeader HeaderOf(in PageView page, byte* member)
     {
         var at = PageView.HeadOf(member, out var end);
-        var header = new MemberHeader { Flags = *at, Kind = (EntryKind)(*at >> 7) };
-        header.Stamp = PackedName.ReadVersion(page, ref at);
-        if ((header.Flags & PageView.ExtendedFlag) != 0)
+        var flags = *at;
+        var stamp = PackedName.ReadVersion(page, ref at);
+        var (kind, expiresAtMs) = ((EntryKind)(flags >> 7), 0L);
+        if ((flags & PageView.ExtendedFlag) != 0)
         {
-            header.Kind = (EntryKind)(*at++);
-            header.ExpiresAtMs = PackedStamp.MillisecondsOf(page.BaseClock) + Varint.UnZigZag(Varint.Read(ref at));
+            kind = (EntryKind)(*at++);
+            expiresAtMs = PackedStamp.MillisecondsOf(page.BaseClock) + Varint.UnZigZag(Varint.Read(ref at));
         }
-        if (page.HasSequences)
-            header.Sequence = (uint)Varint.Read(ref at);
-        header.Value = at;
-        header.ValueLength = (int)(end - at);
-        return header;
+        return new()
+        {
+            Flags = flags,
+            Stamp = stamp,
+            Kind = kind,
+            ExpiresAtMs = expiresAtMs,
+            Sequence = page.HasSequences ? (uint)Varint.Read(ref at) : 0,
+            Value = at,
+            ValueLength = (int)(end - at),
+        };
     }
 
     /// <summary>The number by which a sorted set's member sorts.</summary>

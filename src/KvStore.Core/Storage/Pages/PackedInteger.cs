@@ -15,8 +15,7 @@ internal static class PackedInteger
     // The zigzag form then has 61 bits at most.
     private const int MaxLength = 18;
 
-    /// <param name="text">Any bytes.</param>
-    /// <param name="number">In zigzag form.</param>
+    /// <summary>Gives the number of such a text, in zigzag form.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out ulong number)
     {
         number = 0;

@@ -74,11 +74,14 @@ internal unsafe struct Page
 
     public readonly bool IsOverfull => Count > MaxMembers || (Count > 1 && Length > PageView.MaxBytes);
 
-    public readonly bool HasRoomFor(int bytes) => Count == 0 || (Count < MaxMembers && Length + bytes <= PageView.MaxBytes);
+    public readonly bool HasRoomFor(int bytes) =>
+        Count == 0 || (Count < MaxMembers && Length + bytes <= PageView.MaxBytes);
 
     public readonly ulong ChecksumOf(ReadOnlySpan<byte> member) => ByteHash.Of(member, BaseClock ^ (uint)BaseIndex);
 
-    /// <summary>What <see cref="Checksum"/> should be. It reads nothing beyond the page, even if that is corrupt.</summary>
+    /// <summary>
+    /// What <see cref="Checksum"/> should be. It reads nothing beyond the page, even if that is corrupt.
+    /// </summary>
     public readonly ulong DeriveChecksum()
     {
         var sum = 0UL;
@@ -94,7 +97,9 @@ internal unsafe struct Page
     /// <summary>The member with a value that so many others precede.</summary>
     public byte* AtRank(int rank)
     {
-        var at = rank >= LiveBeforeHint ? View.SkipLive(Bytes + Hint, rank - LiveBeforeHint) : View.SkipLive(Bytes, rank);
+        var at = rank >= LiveBeforeHint
+            ? View.SkipLive(Bytes + Hint, rank - LiveBeforeHint)
+            : View.SkipLive(Bytes, rank);
         (Hint, LiveBeforeHint) = ((int)(at - Bytes), (short)rank);
         return at;
     }

@@ -16,7 +16,7 @@ internal sealed unsafe class PageStore(Arena arena)
     /// <param name="after">The page before it; null for none.</param>
     /// <param name="like">Has its owner, type, order, base and template.</param>
     /// <param name="isFresh">True if no member that a running walk must show will be moved into it.</param>
-    public Page* Add(PageTree* tree, Page* after, in Page like, bool isFresh)
+    public Page* Add(PageTree* tree, Page* after, Page like, bool isFresh)
     {
         var page = (Page*)arena.AllocateFixed(sizeof(Page));
         *page = new Page

@@ -76,7 +76,7 @@ internal unsafe struct PageTree
                 var middle = (low + high) >> 1;
                 var isAfter = node->Bound[middle] != key.Number
                     ? node->Bound[middle] > key.Number
-                    : Blob.Bytes(FirstBelow(node->Child(middle), height - 1)->BoundName).SequenceCompareTo(key.Name) > 0;
+                    : key.Name.SequenceCompareTo(BoundNameOf(node->Child(middle), height - 1)) < 0;
                 (low, high) = isAfter ? (low, middle) : (middle + 1, high);
             }
             link = node->Child(low - 1);
@@ -168,6 +168,9 @@ internal unsafe struct PageTree
             link = ((Node*)link)->Child(0);
         return (Page*)link;
     }
+
+    private static ReadOnlySpan<byte> BoundNameOf(TreeLink* link, int height) =>
+        Blob.Bytes(FirstBelow(link, height)->BoundName);
 
     private static void SetBound(TreeLink* link, ulong bound)
     {

@@ -6,10 +6,11 @@ namespace KvStore.Core.Storage.Pages;
 
 /// <summary>
 /// The members of a page, one after the other, and what they are encoded against. <see cref="MemberCodec"/> has the
-/// format. No member depends on its neighbours, so one can be replaced, or moved to a page with the same base, as bytes.
+/// format. No member depends on its neighbours, so one can be replaced, or moved to a page with the same base, as
+/// bytes.
 /// </summary>
 [StructLayout(LayoutKind.Auto)]
-internal unsafe struct PageView
+internal readonly unsafe struct PageView
 {
     /// <summary>In a member's head: it is a tombstone.</summary>
     public const byte DeadFlag = 0x80;
@@ -23,23 +24,24 @@ internal unsafe struct PageView
     /// <summary>A page of more bytes is split, unless it has one member. So most pages lie in slabs.</summary>
     public const int MaxBytes = 4_000;
 
-    public byte* Start;
-    public byte* End;
+    public byte* Start { get; init; }
+
+    public byte* End { get; init; }
 
     /// <summary>The field names that the stream entries of the page leave out; null for none.</summary>
-    public Blob* Template;
+    public Blob* Template { get; init; }
 
-    public ulong BaseClock;
+    public ulong BaseClock { get; init; }
 
     /// <summary>In <see cref="IncarnationIds"/>.</summary>
-    public int BaseIndex;
+    public int BaseIndex { get; init; }
 
-    public KeyType Type;
+    public KeyType Type { get; init; }
 
     /// <summary>Whether each member has its place in the order of arrival.</summary>
-    public bool HasSequences;
+    public bool HasSequences { get; init; }
 
-    public readonly int Length => (int)(End - Start);
+    public int Length => (int)(End - Start);
 
     /// <summary>The head byte of the member at an address, and the address of the next member.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -68,10 +70,12 @@ internal unsafe struct PageView
     }
 
     /// <summary>The bytes of the member at an offset.</summary>
-    public readonly ReadOnlySpan<byte> MemberAt(int offset) => new(Start + offset, (int)(Next(Start + offset) - Start) - offset);
+    public ReadOnlySpan<byte> MemberAt(int offset) => new(Start + offset, (int)(Next(Start + offset) - Start) - offset);
 
-    /// <summary>The member with a value that so many others precede from an address on; the end if there is none.</summary>
-    public readonly byte* SkipLive(byte* at, int count)
+    /// <summary>
+    /// The member with a value that so many others precede from an address on; the end if there is none.
+    /// </summary>
+    public byte* SkipLive(byte* at, int count)
     {
         for (byte* next; at < End; at = next)
         {
@@ -82,7 +86,7 @@ internal unsafe struct PageView
     }
 
     /// <summary>The offset of the member, tombstones counted, that so many precede; the end if there is none.</summary>
-    public readonly int OffsetOf(int index)
+    public int OffsetOf(int index)
     {
         var at = Start;
         for (; index > 0 && at < End; index--)
@@ -91,7 +95,7 @@ internal unsafe struct PageView
     }
 
     /// <summary>How many members precede an offset, and how many of them have a value.</summary>
-    public readonly int CountBefore(int offset, out int live)
+    public int CountBefore(int offset, out int live)
     {
         var (count, dead) = (0, 0);
         for (var at = Start; at < Start + offset; count++)

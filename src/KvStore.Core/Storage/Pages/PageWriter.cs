@@ -137,7 +137,9 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
     private bool TryGroupByHash(Page* page, out int offset, out ulong bound)
     {
         var view = page->View;
-        Span<ulong> members = page->Count <= PageView.MaxMembers ? stackalloc ulong[page->Count] : new ulong[page->Count];
+        Span<ulong> members = page->Count <= PageView.MaxMembers
+            ? stackalloc ulong[page->Count]
+            : new ulong[page->Count];
         for (var (i, at) = (0, 0); i < members.Length; i++, at += view.MemberAt(at).Length)
             members[i] = (HashOf(codec.NameOf(view, view.Start + at), seed) << 32) | (uint)at;
         members.Sort();

@@ -106,7 +106,7 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
     public KeyType TypeAt(long nowMs) => VisibleAt(nowMs) is { Exists: true } set ? set.Type : KeyType.None;
 
     /// <summary>Whether a string or a member has lost to members of a higher type.</summary>
-    public bool Hides(in EntryPlace place, long nowMs) =>
+    public bool Hides(EntryPlace place, long nowMs) =>
         (!place.IsMember || First.Large != place.Set) && TypeAt(nowMs) > place.Type;
 
     /// <summary>False if it is certain, without a walk, that no member with a value in a set has expired.</summary>
@@ -170,7 +170,8 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
     private static bool IsBefore(long nowMs, long deadlineMs) => deadlineMs == 0 || deadlineMs > nowMs;
 
     private ExpiryRule RuleOf(Record* expiry) =>
-        ExpiryRule.Read(Record.Version(expiry, packed.Codec.Incarnations), Record.ExpiresAtMs(expiry), Record.Body(expiry));
+        ExpiryRule.Read(
+            Record.Version(expiry, packed.Codec.Incarnations), Record.ExpiresAtMs(expiry), Record.Body(expiry));
 
     private long DeadlineOf(in MemberHeader member, in ExpiryRule rule) =>
         rule.DeadlineOf(packed.Codec.VersionOf(member), member.ExpiresAtMs);

@@ -42,7 +42,9 @@ internal unsafe struct LargeSet
     public readonly long Bytes => sizeof(LargeSet) + Names.Bytes + Scores.Bytes;
 }
 
-/// <summary>The large sets of one partition: writes their members into pages, and frees dropped sets in slices.</summary>
+/// <summary>
+/// The large sets of one partition: writes their members into pages, and frees dropped sets in slices.
+/// </summary>
 internal sealed unsafe class LargeSets
 {
     /// <summary>Up to this many members are freed or expired in one step: well under a millisecond.</summary>
@@ -94,7 +96,7 @@ internal sealed unsafe class LargeSets
     }
 
     /// <summary>Replaces a member. A tombstone stays at its place.</summary>
-    public void Replace(in EntryPlace place, in MemberHeader old, in PageMember member)
+    public void Replace(EntryPlace place, in MemberHeader old, in PageMember member)
     {
         Dismiss(place.Set, old, member.Name);
         Admit(place.Set, member);
@@ -104,7 +106,7 @@ internal sealed unsafe class LargeSets
     }
 
     /// <summary>Removes a member. The next one gets its offset, and <see cref="Tidy"/> must follow.</summary>
-    public void Remove(in EntryPlace place, in MemberHeader old, ReadOnlySpan<byte> name)
+    public void Remove(EntryPlace place, in MemberHeader old, ReadOnlySpan<byte> name)
     {
         Dismiss(place.Set, old, name);
         _writer.Remove(&place.Set->Names, place.Page, place.Offset);

@@ -7,10 +7,11 @@ namespace KvStore.Core.Storage.Sets;
 internal static unsafe class MemberDrops
 {
     /// <summary>
-    /// Removes a key's members and its expiry entry up to a version, and returns the newest member's; None if there were
-    /// none. The place has no key afterwards if nothing is left.
+    /// Removes a key's members and its expiry entry up to a version, and returns the newest member's; None if there
+    /// were none. The place has no key afterwards if nothing is left.
     /// </summary>
-    public static VersionStamp DropUpTo(this Partition partition, ref EntryPlace key, VersionStamp upTo, IUndoLog? undoLog)
+    public static VersionStamp DropUpTo(
+        this Partition partition, ref EntryPlace key, VersionStamp upTo, IUndoLog? undoLog)
     {
         if (key.Expiry is { Exists: true } expiry && partition.VersionOf(expiry) <= upTo)
         {
@@ -77,7 +78,7 @@ internal static unsafe class MemberDrops
         return sum;
     }
 
-    private static void TallyWhole(Partition partition, in EntryPlace key, LargeSet* set, int by)
+    private static void TallyWhole(Partition partition, EntryPlace key, LargeSet* set, int by)
     {
         partition.Counts.AddMembers(set->Sums.Tally, arePaged: true, by);
         partition.Digests.Add(key.Slot, key.Hash, (UInt128)by * set->Digest);

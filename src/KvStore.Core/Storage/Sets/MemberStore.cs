@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Storage.Pages;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage.Sets;
 
@@ -53,7 +52,7 @@ internal sealed unsafe class MemberStore(Partition partition)
     {
         var own = place.MemberAt != 0 ? name[place.MemberAt..] : StorageKey.Parse(name).Member;
         var member = new PageMember(own, entry, options.Sequence);
-        if (NeedsOtherSet(place, member))
+        if (NeedsOtherSet(ref place, member))
         {
             WriteElsewhere(ref place, name, member, options);
             return;
@@ -68,9 +67,9 @@ internal sealed unsafe class MemberStore(Partition partition)
         if (isTallied)
             partition.TallyKey(place.Key, -1);
         if (place.Exists)
-            term -= Dismiss(place, key, old);
+            term -= Dismiss(ref place, key, old);
         Count(entry.Kind, entry.ExpiresAtMs, set, +1);
-        AddTerm(place, set, term);
+        AddTerm(ref place, set, term);
         if (set == null)
             partition.Packed.Write(ref place, member, hadValue: old.Kind == EntryKind.Value);
         else if (place.Exists)
@@ -85,7 +84,9 @@ internal sealed unsafe class MemberStore(Partition partition)
         partition.Large.FreeDropped(budget: 1);
     }
 
-    /// <summary>Removes a member. The next one of its page gets the place, and <see cref="Tidy"/> must follow.</summary>
+    /// <summary>
+    /// Removes a member. The next one of its page gets the place, and <see cref="Tidy"/> must follow.
+    /// </summary>
     public void Take(ref EntryPlace place)
     {
         var name = partition.NameOf(place);
@@ -93,7 +94,7 @@ internal sealed unsafe class MemberStore(Partition partition)
         var isTallied = old.Kind == EntryKind.Value;
         if (isTallied)
             partition.TallyKey(place.Key, -1);
-        AddTerm(place, place.Set, -Dismiss(place, ContentHash.OfKey(name), old));
+        AddTerm(ref place, place.Set, -Dismiss(ref place, ContentHash.OfKey(name), old));
         if (place.Page == null)
             partition.Packed.Remove(ref place);
         else
@@ -102,7 +103,9 @@ internal sealed unsafe class MemberStore(Partition partition)
             partition.TallyKey(place.Key, +1);
     }
 
-    /// <summary>Frees the page, the set and the key of a place as far as they are empty. Only its key stays valid.</summary>
+    /// <summary>
+    /// Frees the page, the set and the key of a place as far as they are empty. Only its key stays valid.
+    /// </summary>
     /// <param name="place">Where members were taken.</param>
     /// <param name="mayMerge">False to keep all other pages of the set.</param>
     public void Tidy(ref EntryPlace place, bool mayMerge)
@@ -159,7 +162,7 @@ internal sealed unsafe class MemberStore(Partition partition)
     }
 
     // A tombstone takes no more room than it frees, or is soon collected.
-    private static bool NeedsOtherSet(in EntryPlace place, in PageMember member)
+    private static bool NeedsOtherSet(ref EntryPlace place, in PageMember member)
     {
         var hasValue = member.Entry.Kind == EntryKind.Value;
         if (place.Page != null)
@@ -179,7 +182,8 @@ internal sealed unsafe class MemberStore(Partition partition)
 
     // Takes the member out of a retired set, or unpacks its collection.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private void WriteElsewhere(ref EntryPlace place, ReadOnlySpan<byte> name, in PageMember member, MemberOptions options)
+    private void WriteElsewhere(
+        ref EntryPlace place, ReadOnlySpan<byte> name, in PageMember member, MemberOptions options)
     {
         // The value may lie in what is about to be freed.
         var entry = member.Entry;
@@ -225,7 +229,7 @@ internal sealed unsafe class MemberStore(Partition partition)
 
     // Takes a member out of the counts, and returns its term.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private UInt128 Dismiss(in EntryPlace place, ContentHash.KeyHash key, in MemberHeader member)
+    private UInt128 Dismiss(ref EntryPlace place, ContentHash.KeyHash key, in MemberHeader member)
     {
         Count(member.Kind, member.ExpiresAtMs, place.Set, -1);
         var mark = Codec.Scratch.Mark;
@@ -241,7 +245,7 @@ internal sealed unsafe class MemberStore(Partition partition)
         partition.Counts.AddMembers(one, arePaged: set != null, by);
     }
 
-    private void AddTerm(in EntryPlace place, LargeSet* set, UInt128 term)
+    private void AddTerm(ref EntryPlace place, LargeSet* set, UInt128 term)
     {
         partition.Digests.Add(place.Slot, place.Hash, term);
         if (set != null)

@@ -4,7 +4,9 @@ using KvStore.Core.Storage.Pages;
 
 namespace KvStore.Core.Storage.Sets;
 
-/// <summary>Walks over a range of ranks among the members with a value. The key must not be written meanwhile.</summary>
+/// <summary>
+/// Walks over a range of ranks among the members with a value. The key must not be written meanwhile.
+/// </summary>
 [StructLayout(LayoutKind.Auto)]
 internal unsafe struct MemberWalk
 {
@@ -21,6 +23,7 @@ internal unsafe struct MemberWalk
     // A page can only be read forwards, so other orders list their members first. The next one is at _leftInPage - 1.
     private (nint Page, nint Member, uint Sequence)[]? _listed;
 
+    /// <summary>Begins before the first member.</summary>
     /// <param name="key">The record, whose packed members are walked if there is no tree.</param>
     /// <param name="tree">The pages of a large set.</param>
     /// <param name="first">The first rank.</param>
@@ -87,7 +90,7 @@ internal unsafe struct MemberWalk
         var first = _step < 0 ? rank + 1 - _leftInPage : rank;
         _at = page == null ? _page.SkipLive(_page.Start, first) : page->AtRank(first);
         if (_at >= _page.End)
-            throw new ArgumentOutOfRangeException(nameof(rank), "The collection has no member of this rank.");
+            throw new InvalidOperationException($"The collection has no member of rank {_rank}.");
         if (_step > 0 || (_listed is null && _left == 1))
             return;
         if (_listed is null || _listed.Length < _leftInPage)

@@ -55,7 +55,8 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
 
     /// <summary>Writes a member. A tombstone stays at its offset, unless it is given a place in the order.</summary>
     /// <param name="place">Where it is, or would be added.</param>
-    /// <param name="member">Its sequence number is its place in the order of arrival, from 1; 0 for the usual one.</param>
+    /// <param name="member">Its sequence number is its place in the order of arrival, from 1; 0 for the usual
+    /// one.</param>
     /// <param name="hadValue">Whether it replaces a value.</param>
     public void Write(ref EntryPlace place, in PageMember member, bool hadValue)
     {

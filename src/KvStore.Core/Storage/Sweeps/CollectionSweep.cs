@@ -78,11 +78,11 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
         return Collected - before;
     }
 
-    private readonly bool IsCollectable(Partition partition, in EntryPlace place, EntryKind kind, ulong clock) =>
+    private readonly bool IsCollectable(Partition partition, EntryPlace place, EntryKind kind, ulong clock) =>
         clock <= upToClock
         && (kind == EntryKind.Deleted || (kind == EntryKind.Expired && partition.Expirer.IsDue(place, expired)));
 
-    private readonly bool IsSpent(Partition partition, in EntryPlace expiry) =>
+    private readonly bool IsSpent(Partition partition, EntryPlace expiry) =>
         expiry.Whole->Clock <= Math.Min(upToClock, expired.Clock)
         && Record.Head(expiry.Key)->IsSpent
         && partition.MembersOf(expiry.Key).IsSpent(expired.TimeMs);

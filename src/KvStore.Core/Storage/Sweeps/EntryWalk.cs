@@ -7,7 +7,8 @@ namespace KvStore.Core.Storage.Sweeps;
 /// <summary>Shows the entries of a partition, a bucket or a page at a time.</summary>
 /// <param name="partition">The partition.</param>
 /// <param name="slots">Only these slots; null for all.</param>
-/// <param name="liveAtMs">Only what clients see at this time; <see cref="Keyspace.Everything"/> for all entries.</param>
+/// <param name="liveAtMs">Only what clients see at this time; <see cref="Keyspace.Everything"/> for all
+/// entries.</param>
 /// <param name="nowMs">
 /// With all entries, a member that has expired by this time follows its key's expiry entry; 0 to show each entry once.
 /// </param>
@@ -27,7 +28,8 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
         if (pass == WalkPass.Pages)
         {
             var page = partition.Large.Pages.From(position);
-            if (page != null && ((LargeSet*)page->Owner)->Key is var key && key != null && page->Order != PageOrder.Score)
+            if (page != null && ((LargeSet*)page->Owner)->Key is var key && key != null
+                && page->Order != PageOrder.Score)
                 passed = VisitPage(key, page, ref visitor);
             return WalkCursor.Next(pass, page == null ? 0 : page->Id + 1);
         }
@@ -101,7 +103,7 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
             visitor.Visit(partition.NameOf(expiry), partition.Read(expiry));
     }
 
-    private void VisitIfLive<TVisitor>(in EntryPlace place, ref TVisitor visitor)
+    private void VisitIfLive<TVisitor>(EntryPlace place, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct
     {
         var entry = partition.Expirer.Effective(place);

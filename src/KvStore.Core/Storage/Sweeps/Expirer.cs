@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using KvStore.Core.Storage.Pages;
 using KvStore.Core.Storage.Sets;
 using KvStore.Core.Versioning;
 
@@ -22,13 +21,13 @@ internal sealed unsafe class Expirer(Partition partition)
     public long LatestExpiredMs { get; set; }
 
     /// <summary>Whether an entry is a value that only waits to become a tombstone.</summary>
-    public static bool IsRetired(in EntryPlace place) =>
+    public static bool IsRetired(EntryPlace place) =>
         place.Page != null && place.Set->IsRetired && place.Header.Kind == EntryKind.Value;
 
-    public static EntryKind KindOf(in EntryPlace place) => place.IsMember ? place.Header.Kind : place.Whole->Kind;
+    public static EntryKind KindOf(EntryPlace place) => place.IsMember ? place.Header.Kind : place.Whole->Kind;
 
     /// <summary>The entry of a string or member as clients see it: with its effective deadline.</summary>
-    public EntryView Effective(scoped in EntryPlace place)
+    public EntryView Effective(EntryPlace place)
     {
         const long longAgoMs = 1;
         var entry = partition.Read(place);
@@ -39,7 +38,7 @@ internal sealed unsafe class Expirer(Partition partition)
     }
 
     /// <summary>The deadline of a string or member, and the newest clock of the entries that decide it.</summary>
-    public ExpiryBound ExpiryOf(in EntryPlace place)
+    public ExpiryBound ExpiryOf(EntryPlace place)
     {
         var (rule, version) = (RuleOf(place), partition.VersionOf(place));
         var ownMs = place.IsMember ? place.Header.ExpiresAtMs : Record.ExpiresAtMs(place.Key);
@@ -47,7 +46,7 @@ internal sealed unsafe class Expirer(Partition partition)
     }
 
     /// <summary>Whether the deadline of a string or member is within a bound.</summary>
-    public bool IsDue(in EntryPlace place, ExpiryBound bound) =>
+    public bool IsDue(EntryPlace place, ExpiryBound bound) =>
         IsRetired(place) || (ExpiryOf(place) is { TimeMs: not 0 } expiry && bound.Covers(expiry));
 
     /// <summary>Turns a value that has expired into a tombstone of the same version.</summary>
@@ -134,7 +133,7 @@ internal sealed unsafe class Expirer(Partition partition)
     }
 
     /// <summary>The newest clock among a key's expired members, and whether one of them is missing.</summary>
-    public (ulong Clock, bool HasMissing) LapsedMembers(in EntryPlace key)
+    public (ulong Clock, bool HasMissing) LapsedMembers(EntryPlace key)
     {
         var (clock, hasMissing) = (0UL, false);
         for (var set = partition.MembersOf(key.Key).First; set.Exists; set = set.Next)
@@ -146,7 +145,9 @@ internal sealed unsafe class Expirer(Partition partition)
                 hasMissing |= set.Live > 0 && set.Sums.NewestValueClock >= RuleOf(key).FromClock;
                 continue;
             }
-            for (var members = new PlaceWalk(key, set.Large, isOfTombstones: true); set.Lapsed > 0 && members.MoveNext();)
+            if (set.Lapsed == 0)
+                continue;
+            for (var members = new PlaceWalk(key, set.Large, isOfTombstones: true); members.MoveNext();)
                 clock = members.Place.Header is { Kind: >= EntryKind.Expired } one ? Math.Max(clock, one.Clock) : clock;
         }
         return (clock, hasMissing);
@@ -182,7 +183,7 @@ internal sealed unsafe class Expirer(Partition partition)
     private void Rewrite(ref EntryPlace place, scoped in EntryView entry) =>
         partition.Write(ref place, partition.NameOf(place), entry);
 
-    private ExpiryRule RuleOf(in EntryPlace place) => partition.MembersOf(place.Key).Rule;
+    private ExpiryRule RuleOf(EntryPlace place) => partition.MembersOf(place.Key).Rule;
 
     private bool TryRetire(LargeSet* set, long nowMs)
     {

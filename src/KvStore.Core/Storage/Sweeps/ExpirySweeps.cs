@@ -53,9 +53,10 @@ internal unsafe struct ExpirySweep(ExpiryBound bound) : ISweep
     }
 
     private readonly bool MayBeDue(Partition partition, in MemberSet set) =>
-        set.IsRetired || set.Missing > 0 || (set.Live > 0 && partition.MembersOf(set.Key).MayHaveExpired(set, bound.TimeMs));
+        set.IsRetired || set.Missing > 0
+        || (set.Live > 0 && partition.MembersOf(set.Key).MayHaveExpired(set, bound.TimeMs));
 
-    private readonly bool IsDue(Partition partition, in EntryPlace place) =>
+    private readonly bool IsDue(Partition partition, EntryPlace place) =>
         Expirer.KindOf(place) is EntryKind.Value or EntryKind.Missing && partition.Expirer.IsDue(place, bound);
 
     private int ExpireMembers(Partition partition, ref EntryPlace member)
@@ -98,8 +99,8 @@ internal readonly unsafe struct EarlySweep(long nowMs, IReadOnlyList<ExpiryBound
 
     public int OnKey(Partition partition, Record* key)
     {
-        if (key->IsPacked)
-            return partition.MembersOf(key).HasLapsed ? MarkMembers(partition, partition.PlaceOf(key).FirstOf(null)) : 0;
+        if (key->IsPacked && partition.MembersOf(key).HasLapsed)
+            return MarkMembers(partition, partition.PlaceOf(key).FirstOf(null));
         if (key->IsLapsed && partition.PlaceOf(key) is var own)
             Mark(partition, ref own);
         return 0;

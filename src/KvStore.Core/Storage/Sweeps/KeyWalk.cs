@@ -44,7 +44,8 @@ internal readonly unsafe struct KeyWalk(Partition partition, int database, ulong
         var collection = key.TypeAt(nowMs);
         if (collection == KeyType.None && !key.HasLiveString(nowMs) && !(nowMs == Keyspace.Everything && key.HasLapsed))
             return false;
-        visitor.Visit(StorageKey.ClientKey(Record.Key(record)), collection == KeyType.None ? KeyType.String : collection);
+        var type = collection == KeyType.None ? KeyType.String : collection;
+        visitor.Visit(StorageKey.ClientKey(Record.Key(record)), type);
         return true;
     }
 }

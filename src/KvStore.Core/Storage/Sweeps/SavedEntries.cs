@@ -47,7 +47,7 @@ internal sealed unsafe class SavedEntries
         keyspace.Observer = observer;
     }
 
-    private int Add<TJudge>(Partition partition, in EntryPlace place, ref TJudge judge)
+    private int Add<TJudge>(Partition partition, EntryPlace place, ref TJudge judge)
         where TJudge : IEntryJudge, allows ref struct
     {
         var mark = partition.Codec.Scratch.Mark;
@@ -57,7 +57,8 @@ internal sealed unsafe class SavedEntries
         if (stays)
         {
             var options = place.Page == null ? default : new MemberOptions(null, place.Header.Sequence, WasPaged: true);
-            _entries.Add(new(name.ToArray(), entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray(), options));
+            _entries.Add(
+                new(name.ToArray(), entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray(), options));
             Bytes += name.Length + entry.Value.Length;
         }
         partition.Codec.Scratch.Release(mark);

@@ -18,13 +18,16 @@ internal enum WalkPass
     Keys,
 }
 
-/// <summary>A cursor within a partition: the pass in its two lowest bits, and the position above. 0 is both ends.</summary>
+/// <summary>
+/// A cursor within a partition: the pass in its two lowest bits, and the position above. 0 is both ends.
+/// </summary>
 internal static class WalkCursor
 {
     private const int PassBits = 2;
 
     /// <summary>A client's cursor may have any bits, so the fourth value is the last pass too.</summary>
-    public static WalkPass PassOf(ulong cursor) => (WalkPass)Math.Min(cursor & ((1 << PassBits) - 1), (ulong)WalkPass.Keys);
+    public static WalkPass PassOf(ulong cursor) =>
+        (WalkPass)Math.Min(cursor & ((1 << PassBits) - 1), (ulong)WalkPass.Keys);
 
     public static ulong PositionOf(ulong cursor) => cursor >> PassBits;
 

@@ -61,7 +61,8 @@ public sealed class FinalExpiryTests : IDisposable
     public void A_value_is_not_collected_until_every_replica_knows_that_its_expiry_is_final()
     {
         _cluster.Receives = (replica, message) =>
-            replica.Receive(replica == Third && message is ReplicaStatus s ? s with { FinalExpiry = default } : message);
+            replica.Receive(
+                replica == Third && message is ReplicaStatus s ? s with { FinalExpiry = default } : message);
         Third.Data.SweepsExpired = false;
         _cluster.Run(15_000);
         First.Data.Tombstones.ShouldBe(1);
