@@ -83,6 +83,7 @@ internal sealed class Rounds
         // The replies leave first, so that their clients can join this round.
         var hasAnswered = _hasAnswered;
         _hasAnswered = false;
+        DropClosed();
         if (hasAnswered || _open is not null || !HasWork || !MayBegin())
             return;
         var hearsAll = _sequencer.HearsVoters(ConsistencyLevel.All);
@@ -115,8 +116,9 @@ internal sealed class Rounds
     public void Tick()
     {
         var dueMs = NowMs - _replica.Administration.Settings.QuorumTimeoutMs;
-        foreach (var (session, _) in Take(_waiting, w => w.SinceMs <= dueMs || w.Session.Session.Closing))
+        foreach (var (session, _) in Take(_waiting, w => w.SinceMs <= dueMs))
             Fail(session, mayHaveRun: session.Request!.Value.IsRepeat);
+        DropClosed();
         foreach (var held in Take(_awaitingAll, held => held.SinceMs <= dueMs))
             Fail(held.Session, mayHaveRun: true);
         if (_open is { } open && open.SinceMs <= dueMs)
@@ -127,6 +129,16 @@ internal sealed class Rounds
 
         // A voter that has missed a round acknowledges it with a later one.
         _asksAll = _awaitingAll.Count > 0;
+    }
+
+    // In a round such a request would get a receipt without replies, and its repeat could no longer run.
+    private void DropClosed()
+    {
+        while (_waiting.Find(static w => w.Session.Session.Closing).Session is { } session)
+        {
+            _waiting.RemoveAll(w => w.Session == session);
+            session.Abandon(error: null);
+        }
     }
 
     private bool MayWrite() =>
