@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Storage.Pages;
 using KvStore.Core.Storage.Sets;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 
@@ -69,6 +71,36 @@ internal unsafe struct EntryPlace
     public readonly EntryPlace FirstOf(Page* page) =>
         Own with { Page = page, Type = page == null ? Record.Packed(Key)->Type : page->Type, Exists = true };
 
+    /// <summary>The entry, which must exist, as it was written.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public readonly EntryView Read(MemberCodec codec) =>
+        IsMember ? ReadMember(codec) : Record.View(Whole, codec.Incarnations);
+
+    /// <summary>The version of the entry; None if there is none.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public readonly VersionStamp Version(MemberCodec codec) =>
+        !Exists ? VersionStamp.None : IsMember ? VersionOfMember(codec) : Record.Version(Whole, codec.Incarnations);
+
+    /// <summary>The version of the key's own entry; None if there is none.</summary>
+    public readonly VersionStamp OwnVersion(MemberCodec codec) =>
+        Key == null || Key->IsBare ? VersionStamp.None : Record.Version(Key, codec.Incarnations);
+
     /// <summary>Moves on to the next member of the page.</summary>
     public void Skip() => Offset += Members.MemberAt(Offset).Length;
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private readonly EntryView ReadMember(MemberCodec codec)
+    {
+        var members = Members;
+        return codec.EntryOf(members, MemberCodec.HeaderOf(members, members.Start + Offset));
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private readonly VersionStamp VersionOfMember(MemberCodec codec)
+    {
+        var members = Members;
+        var at = PageView.HeadOf(members.Start + Offset, out _);
+        var stamp = PackedName.ReadVersion(members, ref at);
+        return new(stamp.Clock, codec.Incarnations[stamp.Index]);
+    }
 }

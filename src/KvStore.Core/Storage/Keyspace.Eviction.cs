@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Slots;
 
@@ -74,7 +75,7 @@ public sealed unsafe partial class Keyspace
     /// <param name="hasMembers">Whether it has members instead; expired ones count until they are found.</param>
     public bool TryRead(ReadOnlySpan<byte> key, out EntryView entry, out bool hasMembers)
     {
-        var place = Find(key, out var partition);
+        var partition = Locate(key, out var place);
         hasMembers = false;
         entry = default;
         if (place.Key == null || (place.Type != KeyType.None && !place.Exists))
@@ -86,11 +87,22 @@ public sealed unsafe partial class Keyspace
             entry = Record.View(place.Key, Incarnations);
             return true;
         }
+        return TryRead(partition, ref place, out entry, out hasMembers);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool TryRead(Partition partition, scoped ref EntryPlace place, out EntryView entry, out bool hasMembers)
+    {
         var members = partition.MembersOf(place.Key);
         hasMembers = place.Type == KeyType.None && members.WithValues.Exists;
-        if (hasMembers || !place.Exists || members.Hides(place, _nowMs))
+        entry = default;
+        // The member of a key's only set, without an expiry entry, is as it was written.
+        if (place.IsMember && members.Expiry == null && !members.First.Next.Exists && !members.First.IsRetired)
+            entry = place.Read(_codec);
+        else if (hasMembers || !place.Exists || members.Hides(place, _nowMs))
             return false;
-        entry = partition.Expirer.Effective(place);
+        else
+            entry = partition.Expirer.Effective(place);
         return true;
     }
 

@@ -157,7 +157,7 @@ public sealed unsafe partial class Keyspace
             if (partition.Keys.Find(Record.Key(key), place.Hash) != key)
                 return 0;
             partition.DropUpTo(ref place, upTo, undoLog: null);
-            if ((place = place.Own).Exists && partition.VersionOf(place) <= upTo)
+            if ((place = place.Own).Exists && place.Version(partition.Codec) <= upTo)
                 partition.Remove(ref place);
             // Its expiry entry may be gone, and its members not.
             if (place.Key != null)

@@ -109,7 +109,7 @@ public sealed unsafe partial class Keyspace
     {
         var place = Find(name, out var partition);
         // A member that is here is later than anything that covers it.
-        var newest = partition.VersionOf(place.Exists ? place : place.Own);
+        var newest = place.Exists ? place.Version(_codec) : place.OwnVersion(_codec);
         if (place.Type == KeyType.None && partition.MembersOf(place.Key).NewestVersion() is var members
             && members > newest)
             newest = members;
@@ -164,7 +164,12 @@ public sealed unsafe partial class Keyspace
     }
 
     /// <summary>The expiry entry of a key, or of the key of a member; the default if there is none.</summary>
-    public ExpiryRule RuleOf(ReadOnlySpan<byte> name) => MembersOfOwner(name).Rule;
+    public ExpiryRule RuleOf(ReadOnlySpan<byte> name)
+    {
+        var key = StorageKey.Parse(name).Owner.In(ref _owner);
+        _recent.Use(key);
+        return PartitionOf(_recent.Slot).Counts.Rules == 0 ? default : MembersOf(key).Rule;
+    }
 
     /// <summary>The state of a storage key's expiry, in constant time.</summary>
     public ExpiryState ExpiryStateOf(ReadOnlySpan<byte> key)
@@ -283,8 +288,9 @@ public sealed unsafe partial class Keyspace
 
     private KeyMembers MembersOf(ReadOnlySpan<byte> key)
     {
-        var record = FindCollection(key, out var partition).Key;
-        return partition.MembersOf(record);
+        _recent.Use(key);
+        var partition = PartitionOf(_recent.Slot);
+        return partition.MembersOf(partition.Keys.Find(key, _recent.Hash));
     }
 
     private KeyMembers MembersOfOwner(ReadOnlySpan<byte> member) =>

@@ -55,23 +55,23 @@ public sealed unsafe partial class Keyspace
         stored = default;
         if (entry.Version <= FlushVersion)
             return ApplyOutcome.Superseded;
-        var place = Find(key, out var partition);
+        var partition = Locate(key, out var place);
         if (_newest < entry.Version)
             _newest = entry.Version;
         // A new member must be newer than what its key was given since.
-        previous = partition.VersionOf(place.Exists || place.Type == KeyType.None ? place : place.Own);
+        previous = place.Exists ? place.Version(_codec) : place.OwnVersion(_codec);
         if (previous > entry.Version || (previous == entry.Version && !place.Exists))
             return ApplyOutcome.Superseded;
         var outcome = ApplyOutcome.Applied;
         if (previous == entry.Version)
         {
-            if (!Replaces(partition.Read(place), entry, place.Slot, out outcome))
+            if (!Replaces(ref place, entry, out outcome))
                 return outcome;
             previous = outcome == ApplyOutcome.Applied ? VersionStamp.None : previous;
         }
         else if (displaced is not null && place.Exists && previous > displaced.Known)
         {
-            displaced.Keep(partition.Read(place));
+            displaced.Keep(place.Read(_codec));
         }
         stored = Store(partition, ref place, key, entry, ref previous);
         return outcome;
@@ -79,13 +79,14 @@ public sealed unsafe partial class Keyspace
 
     // Whether an entry takes the place of one with the same version.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private bool Replaces(in EntryView local, in EntryView entry, int slot, out ApplyOutcome outcome)
+    private bool Replaces(ref EntryPlace place, in EntryView entry, out ApplyOutcome outcome)
     {
+        var local = place.Read(_codec);
         var isMissing = local.Kind == EntryKind.Missing;
         var mine = ContentHash.OfEntry(
             isMissing ? new(local.Version, EntryKind.Expired, local.ExpiresAtMs, local.Value) : local);
         var theirs = ContentHash.OfEntry(entry);
-        outcome = mine != theirs ? IsSuspect(slot) ? ApplyOutcome.Restored : ApplyOutcome.Diverged
+        outcome = mine != theirs ? IsSuspect(place.Slot) ? ApplyOutcome.Restored : ApplyOutcome.Diverged
             : (isMissing || (IsRecovering && local.IsLapsed)) && entry.Kind == EntryKind.Value ? ApplyOutcome.Applied
             : ApplyOutcome.Same;
         return outcome == ApplyOutcome.Diverged ? theirs > mine : outcome != ApplyOutcome.Same;
@@ -123,6 +124,7 @@ public sealed unsafe partial class Keyspace
         return new(entry.Version, entry.Kind, entry.ExpiresAtMs, Record.Body(place.Key));
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private EntryView StoreMember(
         Partition partition, scoped ref EntryPlace place, ReadOnlySpan<byte> key, scoped in EntryView entry)
     {
@@ -136,7 +138,7 @@ public sealed unsafe partial class Keyspace
             return copy;
         }
         partition.Write(ref place, key, entry, new(UndoLog));
-        return partition.Read(Find(key, out _));
+        return Find(key, out _).Read(_codec);
     }
 
     // The entry may cover members, or decide which expired values are missing.
@@ -169,9 +171,10 @@ public sealed unsafe partial class Keyspace
             partition.Expirer.ReviewKey(place, _nowMs);
             place = Find(key, out _);
         }
-        return partition.Read(place);
+        return place.Read(_codec);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static bool HasOnlyLapsed(Partition partition, EntryPlace place) => place.Type == KeyType.None
         ? partition.MembersOf(place.Key) is { HasLapsed: true, HasValues: false }
         : place.Exists && Expirer.KindOf(place) >= EntryKind.Expired;

@@ -124,7 +124,7 @@ public sealed unsafe partial class Keyspace : IDisposable
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry)
     {
         var place = Find(key, out var partition);
-        entry = place.Exists ? partition.Read(place) : default;
+        entry = place.Exists ? place.Read(_codec) : default;
         return place.Exists;
     }
 
@@ -145,37 +145,47 @@ public sealed unsafe partial class Keyspace : IDisposable
     internal Partition PartitionOf(int slot) => _partitions[slot >> SlotsPerPartitionShift];
 
     /// <summary>Finds the place of a storage key.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal EntryPlace Find(ReadOnlySpan<byte> name, out Partition partition)
     {
-        if (StorageKey.IsMarked(name))
-            return FindMarked(name, out partition);
-        var slot = Slot.OfKey(name);
-        partition = PartitionOf(slot);
-        return partition.Find(name, StorageKey.Hash(name, _seed), slot);
+        partition = Locate(name, out var place);
+        return place;
     }
 
+    // For the paths of every command. Copying a struct whose fields were just written stalls the processor.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Partition Locate(ReadOnlySpan<byte> name, out EntryPlace place) => StorageKey.IsMarked(name)
+        ? LocateMarked(name, out place)
+        : LocateKey(name, StorageKey.Hash(name, _seed), Slot.OfKey(name), out place);
+
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private EntryPlace FindMarked(ReadOnlySpan<byte> name, out Partition partition)
+    private Partition LocateMarked(ReadOnlySpan<byte> name, out EntryPlace place)
     {
         var parsed = StorageKey.Parse(name);
-        var place = FindCollection(parsed.IsMember ? parsed.Owner.In(ref _owner) : name, out partition);
+        var owner = parsed.IsMember ? parsed.Owner.In(ref _owner) : name;
+        _recent.Use(owner);
+        var partition = LocateKey(owner, _recent.Hash, _recent.Slot, out place);
         if (parsed.IsExpiry)
-            return place.Expiry;
-        if (parsed.IsMember)
+        {
+            place.Type = KeyTypes.Expiry;
+            place.Exists = partition.MembersOf(place.Key).Expiry != null;
+        }
+        else if (parsed.IsMember)
         {
             (place.Type, place.MemberAt) = (parsed.Collection, name.Length - parsed.Member.Length);
             partition.Members.Find(ref place, parsed.Member);
         }
-        return place;
+        return partition;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private EntryPlace FindCollection(ReadOnlySpan<byte> key, out Partition partition)
+    private Partition LocateKey(ReadOnlySpan<byte> key, ulong hash, int slot, out EntryPlace place)
     {
-        _recent.Use(key);
-        partition = PartitionOf(_recent.Slot);
-        return partition.Find(key, _recent.Hash, _recent.Slot);
+        var partition = PartitionOf(slot);
+        var record = partition.Keys.Find(key, hash);
+        place = default;
+        place.Key = record;
+        (place.Hash, place.Slot, place.Exists) = (hash, slot, record != null && !record->IsBare);
+        return partition;
     }
 
     private void CreatePartitions()

@@ -55,14 +55,6 @@ internal sealed unsafe partial class Partition
     /// <summary>The members under a key's record, which may be null.</summary>
     public KeyMembers MembersOf(Record* key) => new(key, Packed);
 
-    /// <summary>Finds the place of a key's own entry.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public EntryPlace Find(ReadOnlySpan<byte> key, ulong hash, int slot)
-    {
-        var record = Keys.Find(key, hash);
-        return new() { Key = record, Hash = hash, Slot = slot, Exists = record != null && !record->IsBare };
-    }
-
     /// <summary>The place of the own entry of a key that a walk has come to.</summary>
     public EntryPlace PlaceOf(Record* key) => new()
     {
@@ -86,18 +78,6 @@ internal sealed unsafe partial class Partition
         Codec.Scratch.Release(mark);
         return name;
     }
-
-    /// <summary>An entry that exists, as it was written.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public EntryView Read(EntryPlace place) =>
-        place.IsMember ? Codec.EntryOf(place.Members, place.Header) : Record.View(place.Whole, _incarnations);
-
-    /// <summary>The version of an entry; None if there is none.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public VersionStamp VersionOf(EntryPlace place) =>
-        !place.Exists ? VersionStamp.None
-        : place.IsMember ? Codec.VersionOf(place.Header)
-        : Record.Version(place.Whole, _incarnations);
 
     /// <summary>Writes an entry, and keeps the place of its key valid. That of a tombstone stays valid too.</summary>
     /// <param name="place">From a lookup or a walk.</param>

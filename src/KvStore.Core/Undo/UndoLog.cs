@@ -81,9 +81,9 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         // A packed member that gains a value moves, and the places of the others count from where it was.
         var moves = isPackedMember && place.Type < KeyType.SortedSet && kind == EntryKind.Value
             && place.Header.Kind != EntryKind.Value;
-        if (partition.VersionOf(place) > _newestBefore && !moves)
+        if (place.Version(partition.Codec) > _newestBefore && !moves)
             return;
-        Add(name, place.Exists ? partition.Read(place) : default);
+        Add(name, place.Exists ? place.Read(partition.Codec) : default);
         if (place.Exists && place.IsMember && place.Type < KeyType.SortedSet)
         {
             _last->Sequence =

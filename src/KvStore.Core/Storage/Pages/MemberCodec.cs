@@ -109,6 +109,7 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
         (header.Flags & ValueMask) == 0 ? new(header.Value, header.ValueLength) : Unpack(page, header);
 
     /// <summary>Packs a member for a page. The result is valid until the next call.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public ReadOnlySpan<byte> Encode(
         scoped in PageView page, scoped ReadOnlySpan<byte> name, scoped in EntryView entry, uint sequence)
     {

@@ -122,7 +122,9 @@ internal static unsafe class PackedName
     /// </summary>
     public static byte* Find(in PageView page, byte* from, byte* end, ReadOnlySpan<byte> name)
     {
-        var prefix = stackalloc byte[Varint.MaxBytes];
+        // Room for a varint. A stackalloc would keep the runtime from optimising this method by its profile.
+        var room = default(UInt128);
+        var prefix = (byte*)&room;
         var prefixEnd = prefix;
         var form = WritePrefix(page.Type, ref prefixEnd, ref name);
         var prefixBytes = new ReadOnlySpan<byte>(prefix, (int)(prefixEnd - prefix));

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
 
@@ -131,6 +132,7 @@ internal sealed unsafe class PageStore(Arena arena)
         Blob.Free(old, arena);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void Resize(PageTree* tree, Page* page, int capacity)
     {
         var bytes = arena.Allocate(capacity);

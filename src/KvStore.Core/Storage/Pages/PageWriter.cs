@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 
 namespace KvStore.Core.Storage.Pages;
@@ -81,6 +82,7 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
         return codec.Encode(page->View, member.Name, member.Entry, member.Sequence);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private Page* OpenBefore(PageTree* tree, Page* first, in PageMember member)
     {
         var page = Open(tree, after: null, first, member);
@@ -89,6 +91,7 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
     }
 
     // Otherwise keys that descend towards a full page would each get a page.
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private Page* OpenAfter(PageTree* tree, Page* full, in PageMember member, int bytes)
     {
         var page = PageTree.Neighbour(full);
@@ -104,6 +107,7 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
         store.Add(tree, after, member.PageFor(like->Owner, like->Type, like->Order, codec), isFresh: true);
 
     // Cuts after a member that was inserted, because the next insertion probably follows it; otherwise in the middle.
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void Split(PageTree* tree, Page* page, int preferred)
     {
         var mark = codec.Scratch.Mark;

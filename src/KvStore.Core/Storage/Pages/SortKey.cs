@@ -53,9 +53,10 @@ internal readonly unsafe ref struct SortKey(ulong number, ReadOnlySpan<byte> nam
     /// sorted set are in no order, and are passed.
     /// </summary>
     [SkipLocalsInit]
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public byte* LowerBound(in PageView page, byte* from, byte* end, IncarnationIds incarnations, out bool isEqual)
     {
-        Span<int> offsets = stackalloc int[PageView.MaxMembers + 1];
+        Unsafe.SkipInit(out Offsets offsets);
         var (high, ignored) = (0, page.Type == KeyType.SortedSet ? PageView.DeadFlag : 0);
         for (byte* at = from, next; at < end; at = next)
         {
@@ -77,6 +78,12 @@ internal readonly unsafe ref struct SortKey(ulong number, ReadOnlySpan<byte> nam
             end = from + offsets[middle];
         }
         return end;
+    }
+
+    [InlineArray(PageView.MaxMembers + 1)]
+    private struct Offsets
+    {
+        private int _first;
     }
 
     [InlineArray(PackedName.MaxDecodedBytes)]

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage.Pages;
@@ -82,7 +83,8 @@ internal sealed unsafe class LargeSets
     /// <param name="place">From <see cref="Find"/>, or without a page.</param>
     /// <param name="member">Its sequence number is 0 for the next one.</param>
     /// <param name="isNew">True unless a running walk must show it.</param>
-    public void Insert(LargeSet* set, EntryPlace place, in PageMember member, bool isNew)
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public void Insert(LargeSet* set, ref EntryPlace place, in PageMember member, bool isNew)
     {
         var tree = &set->Names;
         if (place.Page == null && tree->First == null)
@@ -96,7 +98,8 @@ internal sealed unsafe class LargeSets
     }
 
     /// <summary>Replaces a member. A tombstone stays at its place.</summary>
-    public void Replace(EntryPlace place, in MemberHeader old, in PageMember member)
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public void Replace(ref EntryPlace place, in MemberHeader old, in PageMember member)
     {
         Dismiss(place.Set, old, member.Name);
         Admit(place.Set, member);
@@ -194,6 +197,7 @@ internal sealed unsafe class LargeSets
         _writer.Tidy(&set->Scores, page, mayMerge: true);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void Index(LargeSet* set, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         var copy = new PageMember(name, new(default, EntryKind.Value, 0, value), sequence: 0);

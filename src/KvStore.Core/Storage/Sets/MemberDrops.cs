@@ -13,7 +13,7 @@ internal static unsafe class MemberDrops
     public static VersionStamp DropUpTo(
         this Partition partition, ref EntryPlace key, VersionStamp upTo, IUndoLog? undoLog)
     {
-        if (key.Expiry is { Exists: true } expiry && partition.VersionOf(expiry) <= upTo)
+        if (key.Expiry is { Exists: true } expiry && expiry.Version(partition.Codec) <= upTo)
         {
             undoLog?.OnWriting(partition, partition.NameOf(expiry), expiry, EntryKind.Deleted);
             partition.Remove(ref expiry);
@@ -74,7 +74,7 @@ internal static unsafe class MemberDrops
     {
         var (sum, mark) = (UInt128.Zero, partition.Codec.Scratch.Mark);
         for (; member.IsInPage; member.Skip(), partition.Codec.Scratch.Release(mark))
-            sum += ContentHash.DigestTerm(partition.NameOf(member), partition.Read(member));
+            sum += ContentHash.DigestTerm(partition.NameOf(member), member.Read(partition.Codec));
         return sum;
     }
 
@@ -96,7 +96,7 @@ internal static unsafe class MemberDrops
             page = page == null ? null : PageTree.Neighbour(page);
             while (member.IsInPage)
             {
-                var version = partition.VersionOf(member);
+                var version = member.Version(partition.Codec);
                 if (version > upTo)
                 {
                     member.Skip();

@@ -73,9 +73,9 @@ internal sealed unsafe class MemberStore(Partition partition)
         if (set == null)
             partition.Packed.Write(ref place, member, hadValue: old.Kind == EntryKind.Value);
         else if (place.Exists)
-            partition.Large.Replace(place, old, member);
+            partition.Large.Replace(ref place, old, member);
         else
-            partition.Large.Insert(set, place, member, isNew: !options.WasPaged);
+            partition.Large.Insert(set, ref place, member, isNew: !options.WasPaged);
         if (entry.IsLapsed && place.Key->HasHead)
             Record.Head(place.Key)->LapsedAreFinal = false;
         if (isTallied)
@@ -129,9 +129,10 @@ internal sealed unsafe class MemberStore(Partition partition)
         for (var member = place.FirstOf(null); member.IsInPage; member.Skip(), Codec.Scratch.Release(mark))
         {
             var name = partition.NameOf(member);
-            var entry = partition.Read(member);
+            var entry = member.Read(Codec);
             set->Digest += ContentHash.DigestTerm(name, entry);
-            partition.Large.Insert(set, default, new(StorageKey.Parse(name).Member, entry, sequence: 0), isNew: false);
+            var (unknown, own) = (default(EntryPlace), name.Length - StorageKey.Parse(name).Member.Length);
+            partition.Large.Insert(set, ref unknown, new(name[own..], entry, sequence: 0), isNew: false);
         }
         partition.Counts.AddMembers(set->Sums.Tally, arePaged: false, -1);
         partition.Counts.AddMembers(set->Sums.Tally, arePaged: true, +1);
@@ -212,7 +213,7 @@ internal sealed unsafe class MemberStore(Partition partition)
         {
             // A list's first position has the stamp before its version.
             var first = member.Entry.Version with { Clock = Math.Max(member.Entry.Version.Clock, 1) - 1 };
-            var start = place.Own.Exists ? partition.VersionOf(place.Own) : first;
+            var start = place.Own.Exists ? place.OwnVersion(Codec) : first;
             var empty = new EntryView(start, EntryKind.Deleted, 0, [(byte)place.Type, 0, 0, 0]);
             if (key == null)
                 partition.AddBare(ref place, name, empty, RecordForm.Packed);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Storage.Pages;
 
 namespace KvStore.Core.Storage.Sets;
@@ -58,6 +59,7 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
     /// <param name="member">Its sequence number is its place in the order of arrival, from 1; 0 for the usual
     /// one.</param>
     /// <param name="hadValue">Whether it replaces a value.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void Write(ref EntryPlace place, in PageMember member, bool hadValue)
     {
         var encoded = codec.Encode(place.Members, member.Name, member.Entry, sequence: 0);

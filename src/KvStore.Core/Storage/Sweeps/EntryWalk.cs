@@ -89,7 +89,7 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
         for (; member.IsInPage; member.Skip(), count++, partition.Codec.Scratch.Release(mark))
         {
             if (liveAtMs == Keyspace.Everything)
-                visitor.Visit(partition.NameOf(member), partition.Read(member));
+                visitor.Visit(partition.NameOf(member), member.Read(partition.Codec));
             else
                 VisitIfLive(member, ref visitor);
         }
@@ -100,7 +100,7 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
         where TVisitor : IEntryVisitor, allows ref struct
     {
         if (new EntryPlace { Key = key }.Expiry is { Exists: true } expiry)
-            visitor.Visit(partition.NameOf(expiry), partition.Read(expiry));
+            visitor.Visit(partition.NameOf(expiry), expiry.Read(partition.Codec));
     }
 
     private void VisitIfLive<TVisitor>(EntryPlace place, ref TVisitor visitor)

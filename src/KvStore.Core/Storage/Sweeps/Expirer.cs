@@ -30,7 +30,7 @@ internal sealed unsafe class Expirer(Partition partition)
     public EntryView Effective(EntryPlace place)
     {
         const long longAgoMs = 1;
-        var entry = partition.Read(place);
+        var entry = place.Read(partition.Codec);
         if (!place.Key->HasHead)
             return entry;
         var deadlineMs = IsRetired(place) ? longAgoMs : RuleOf(place).DeadlineOf(entry.Version, entry.ExpiresAtMs);
@@ -40,7 +40,7 @@ internal sealed unsafe class Expirer(Partition partition)
     /// <summary>The deadline of a string or member, and the newest clock of the entries that decide it.</summary>
     public ExpiryBound ExpiryOf(EntryPlace place)
     {
-        var (rule, version) = (RuleOf(place), partition.VersionOf(place));
+        var (rule, version) = (RuleOf(place), place.Version(partition.Codec));
         var ownMs = place.IsMember ? place.Header.ExpiresAtMs : Record.ExpiresAtMs(place.Key);
         return new(rule.DeadlineOf(version, ownMs), Math.Max(version.Clock, rule.Version.Clock));
     }
@@ -157,7 +157,7 @@ internal sealed unsafe class Expirer(Partition partition)
     public void Lapse(ref EntryPlace place)
     {
         var mark = partition.Codec.Scratch.Mark;
-        var entry = partition.Read(place);
+        var entry = place.Read(partition.Codec);
         Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(valueHash, ContentHash.OfValue(entry.Value));
         partition.Codec.Scratch.Release(mark);
@@ -167,7 +167,7 @@ internal sealed unsafe class Expirer(Partition partition)
     /// <summary>Marks the tombstone of an expired value as missing, or no longer.</summary>
     public void SetKind(ref EntryPlace place, EntryKind kind)
     {
-        var entry = partition.Read(place);
+        var entry = place.Read(partition.Codec);
         Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
         entry.Value.CopyTo(valueHash);
         Rewrite(ref place, new(entry.Version, kind, entry.ExpiresAtMs, valueHash));

@@ -52,7 +52,7 @@ internal sealed unsafe class SavedEntries
     {
         var mark = partition.Codec.Scratch.Mark;
         var name = partition.NameOf(place);
-        var entry = partition.Read(place);
+        var entry = place.Read(partition.Codec);
         var stays = judge.MayStay(name, entry);
         if (stays)
         {
