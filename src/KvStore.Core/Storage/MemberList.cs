@@ -53,9 +53,15 @@ public readonly unsafe struct MemberList
         get
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)rank, (uint)Count, nameof(rank));
-            var page = _tree == null ? null : _tree->AtRank(ref rank);
-            var view = page == null ? Record.Members(_set.Key) : page->View;
-            return MemberOf(_set.Codec, view, page == null ? view.SkipLive(view.Start, rank) : page->AtRank(rank));
+            if (_tree == null)
+            {
+                var packed = Record.Members(_set.Key);
+                return MemberOf(_set.Codec, packed, packed.SkipLive(packed.Start, rank));
+            }
+            var page = _tree->AtRank(ref rank);
+            var member = page->AtRank(rank);
+            _tree->Remember(page, (int)(member - page->Bytes));
+            return MemberOf(_set.Codec, page->View, member);
         }
     }
 
@@ -116,8 +122,7 @@ public readonly unsafe struct MemberList
         if (_tree == null)
         {
             var view = Record.Members(_set.Key);
-            var at = key.LowerBound(view, view.Start, view.End, incarnations, out _);
-            view.CountBefore((int)(at - view.Start), out var live);
+            key.LowerBound(view, view.Start, view.End, incarnations, out _, out var live);
             return live;
         }
         var page = _tree->Find(key);

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 using KvStore.Core.Memory;
 
 namespace KvStore.Core.Storage.Pages;
@@ -15,7 +16,7 @@ internal unsafe struct Page
     public ulong BaseClock;
     public int BaseIndex;
 
-    /// <summary>The offset of the member that was used last, or of the end. Searches begin there.</summary>
+    /// <summary>The offset of a member near the one that was used last, or of the end. Searches begin there.</summary>
     public int Hint;
 
     /// <summary>How many members with a value precede <see cref="Hint"/>.</summary>
@@ -97,48 +98,59 @@ internal unsafe struct Page
     /// <summary>The member with a value that so many others precede.</summary>
     public byte* AtRank(int rank)
     {
-        var at = rank >= LiveBeforeHint
-            ? View.SkipLive(Bytes + Hint, rank - LiveBeforeHint)
-            : View.SkipLive(Bytes, rank);
-        (Hint, LiveBeforeHint) = ((int)(at - Bytes), (short)rank);
+        // A page is read forwards. So pops from the tail find the next few members after the hint.
+        const int lookBehind = 12;
+        var view = View;
+        if (rank < LiveBeforeHint)
+        {
+            LiveBeforeHint = (short)Math.Max(rank - lookBehind, 0);
+            Hint = (int)(view.SkipLive(Bytes, LiveBeforeHint) - Bytes);
+        }
+        var at = view.SkipLive(Bytes + Hint, rank - LiveBeforeHint);
+        if (rank - LiveBeforeHint > lookBehind)
+            (Hint, LiveBeforeHint) = ((int)(at - Bytes), (short)rank);
         return at;
     }
+
+    public readonly bool HasNameAt(int offset, ReadOnlySpan<byte> name, IncarnationIds incarnations) =>
+        SortKey.CompareName(View, Bytes + offset, name, incarnations) == 0;
 
     /// <summary>Finds the offset of a key in a page that is in order, or where it would be inserted.</summary>
     public int Search(in SortKey key, IncarnationIds incarnations, out bool isFound)
     {
         var view = View;
+        if (Order == PageOrder.Score)
+        {
+            FetchAhead();
+            (Hint, LiveBeforeHint) = (0, 0);
+        }
         var hinted = Bytes + Hint;
         var order = hinted < view.End ? key.CompareMember(view, hinted, incarnations) : 1;
         isFound = order == 0;
-        if (isFound)
+        if (isFound || (order > 0 && Hint == 0))
             return Hint;
         var at = order < 0
-            ? key.LowerBound(view, PageView.Next(hinted), view.End, incarnations, out isFound)
-            : key.LowerBound(view, Bytes, hinted, incarnations, out isFound);
-        MoveHint((int)(at - Bytes));
+            ? key.LowerBound(view, hinted, view.End, incarnations, out isFound, out var live)
+            : key.LowerBound(view, Bytes, hinted, incarnations, out isFound, out live);
+        (Hint, LiveBeforeHint) = ((int)(at - Bytes), (short)(order < 0 ? LiveBeforeHint + live : live));
         return Hint;
     }
 
     /// <summary>Finds the offset of a name in a page in the order of hashes, or the end.</summary>
-    public int Find(ReadOnlySpan<byte> name, out bool isFound)
+    public readonly int Find(ReadOnlySpan<byte> name, out bool isFound)
     {
+        FetchAhead();
         var at = PackedName.Find(View, Bytes, Bytes + Length, name);
         isFound = at < Bytes + Length;
         return (int)(at - Bytes);
     }
 
-    private void MoveHint(int offset)
+    // Each member leads to the next, so a search would wait for one cache line after the other.
+    private readonly void FetchAhead()
     {
-        if (offset == Length)
-        {
-            (Hint, LiveBeforeHint) = (offset, Live);
-            return;
-        }
-        var live = offset < Hint ? 0 : LiveBeforeHint;
-        for (var at = Bytes + (offset < Hint ? 0 : Hint); at < Bytes + offset;)
-            live += (*PageView.HeadOf(at, out at) >> 7) ^ 1;
-        (Hint, LiveBeforeHint) = (offset, (short)live);
+        const int cacheLineBytes = 64;
+        for (var at = 0; Sse.IsSupported && at < Math.Min(Length, PageView.MaxBytes / 2); at += cacheLineBytes)
+            Sse.Prefetch0(Bytes + at);
     }
 }
 

@@ -59,6 +59,7 @@ internal sealed unsafe class PageStore(Arena arena)
         var live = Count(page, member, +1) + Count(page, new(page->Bytes + offset, oldLength), -1);
         if (live != 0)
             tree->AddLive(page, live);
+        tree->Remember(page, offset);
         if (offset < page->Hint)
             (page->Hint, page->LiveBeforeHint) = (0, 0);
         var length = page->Length - oldLength + member.Length;
@@ -76,6 +77,7 @@ internal sealed unsafe class PageStore(Arena arena)
     /// <summary>Moves the members from an offset on into an empty page with the same base and template.</summary>
     public void MoveTail(PageTree* tree, Page* page, int offset, Page* into)
     {
+        tree->Recent = null;
         Resize(tree, into, Arena.Capacity(page->Length - offset));
         into->Length = page->Length - offset;
         NativeMemory.Copy(page->Bytes + offset, into->Bytes, (nuint)into->Length);

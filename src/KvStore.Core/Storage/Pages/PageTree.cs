@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
 
@@ -19,6 +20,12 @@ internal unsafe struct TreeLink
 internal unsafe struct PageTree
 {
     private const int Fanout = 32;
+
+    /// <summary>The page of the member that was used last, which a command tends to look up again; or null.</summary>
+    public Page* Recent;
+
+    /// <summary>The offset of that member, or of the end of its page.</summary>
+    public int RecentOffset;
 
     private TreeLink* _root;
 
@@ -70,16 +77,10 @@ internal unsafe struct PageTree
         for (var height = _height; height > 0; height--)
         {
             var node = (Node*)link;
-            var (low, high) = (1, node->Count);
-            while (low < high)
-            {
-                var middle = (low + high) >> 1;
-                var isAfter = node->Bound[middle] != key.Number
-                    ? node->Bound[middle] > key.Number
-                    : key.Name.SequenceCompareTo(BoundNameOf(node->Child(middle), height - 1)) < 0;
-                (low, high) = isAfter ? (low, middle) : (middle + 1, high);
-            }
-            link = node->Child(low - 1);
+            var at = LastNotAbove(node, key.Number);
+            if (node->Bound[at] == key.Number)
+                at = BreakTie(node, at, height, key);
+            link = node->Child(at);
         }
         return (Page*)link;
     }
@@ -113,6 +114,12 @@ internal unsafe struct PageTree
         return (Page*)link;
     }
 
+    public void Remember(Page* page, int offset)
+    {
+        Recent = page;
+        RecentOffset = offset;
+    }
+
     public void AddLive(Page* page, int by)
     {
         Live += by;
@@ -134,6 +141,7 @@ internal unsafe struct PageTree
     public void Remove(Page* page, Arena arena)
     {
         var link = page->Link;
+        Recent = null;
         while (link.Parent != null && ((Node*)link.Parent)->Count == 1)
         {
             var empty = (Node*)link.Parent;
@@ -167,6 +175,36 @@ internal unsafe struct PageTree
         for (; height > 0; height--)
             link = ((Node*)link)->Child(0);
         return (Page*)link;
+    }
+
+    // The last branch whose bound is not above a number, or else the first.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int LastNotAbove(Node* node, ulong number)
+    {
+        var last = node->Count - 1;
+        if (node->Bound[last] <= number || last == 0)
+            return last;
+        if (node->Bound[1] > number)
+            return 0;
+        // Without branches, which could not be predicted.
+        var at = 1;
+        for (var i = 2; i < last; i++)
+            at += node->Bound[i] <= number ? 1 : 0;
+        return at;
+    }
+
+    // Searches by name among the branches up to one whose bound has the key's number.
+    private static int BreakTie(Node* node, int last, int height, in SortKey key)
+    {
+        var (low, high) = (1, last + 1);
+        while (low < high)
+        {
+            var middle = (low + high) >> 1;
+            var isAfter = node->Bound[middle] == key.Number
+                && key.Name.SequenceCompareTo(BoundNameOf(node->Child(middle), height - 1)) < 0;
+            (low, high) = isAfter ? (low, middle) : (middle + 1, high);
+        }
+        return low - 1;
     }
 
     private static ReadOnlySpan<byte> BoundNameOf(TreeLink* link, int height) =>

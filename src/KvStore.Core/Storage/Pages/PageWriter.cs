@@ -9,21 +9,36 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
     /// <summary>The hash by which a name is ordered. It has 32 bits, so that it fits in the cursor of a scan.</summary>
     public static ulong HashOf(ReadOnlySpan<byte> name, ulong seed) => ByteHash.Of(name, seed) >> 32;
 
-    /// <summary>The key of a name in a tree that is not in the order of scores.</summary>
-    public SortKey KeyOf(KeyType type, ReadOnlySpan<byte> name) =>
-        type <= KeyType.SortedSet ? new(HashOf(name, seed), name) : SortKey.OfName(name);
-
-    /// <summary>Finds the page and offset of a key, or where it would be inserted.</summary>
-    public Page* Find(PageTree* tree, in SortKey key, out int offset, out bool isFound)
+    /// <summary>Finds the page and offset of a name, or where it would be inserted. Not in the order of scores.</summary>
+    public Page* Find(PageTree* tree, KeyType type, ReadOnlySpan<byte> name, out int offset, out bool isFound)
     {
-        var page = tree->Find(key);
-        offset = page->Order == PageOrder.Hash
-            ? page->Find(key.Name, out isFound)
-            : page->Search(key, codec.Incarnations, out isFound);
+        var page = tree->Recent;
+        offset = tree->RecentOffset;
+        isFound = page != null && offset < page->Length && page->HasNameAt(offset, name, codec.Incarnations);
+        if (isFound)
+            return page;
+        if (type > KeyType.SortedSet)
+        {
+            page = Find(tree, SortKey.OfName(name), out offset, out isFound);
+        }
+        else
+        {
+            page = tree->Find(new(HashOf(name, seed), name));
+            offset = page->Find(name, out isFound);
+        }
+        tree->Remember(page, offset);
         return page;
     }
 
-    /// <summary>Adds a member where <see cref="Find"/> has led to. Any page may change.</summary>
+    /// <summary>The same for a key, in a tree whose pages are in order.</summary>
+    public Page* Find(PageTree* tree, in SortKey key, out int offset, out bool isFound)
+    {
+        var page = tree->Find(key);
+        offset = page->Search(key, codec.Incarnations, out isFound);
+        return page;
+    }
+
+    /// <summary>Adds a member where a search has led to. Any page may change.</summary>
     /// <param name="tree">The tree.</param>
     /// <param name="page">Where it belongs.</param>
     /// <param name="offset">Where in that page.</param>

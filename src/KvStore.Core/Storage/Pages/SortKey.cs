@@ -37,53 +37,60 @@ internal readonly unsafe ref struct SortKey(ulong number, ReadOnlySpan<byte> nam
             ? new(MemberCodec.ScoreOf(MemberCodec.HeaderOf(page, member)), codec.NameOf(page, member))
             : OfName(codec.NameOf(page, member));
 
-    /// <summary>Negative if a member sorts before this key, and 0 if it has this key.</summary>
+    /// <summary>Negative if a member's name sorts before another, and 0 if they are equal.</summary>
     [SkipLocalsInit]
-    public int CompareMember(in PageView page, byte* member, IncarnationIds incarnations)
+    public static int CompareName(in PageView page, byte* member, ReadOnlySpan<byte> name, IncarnationIds incarnations)
     {
-        if (page.Type == KeyType.SortedSet
-            && MemberCodec.ScoreOf(MemberCodec.HeaderOf(page, member)) is var score && score != Number)
-            return score < Number ? -1 : 1;
-        var buffer = default(NameBuffer);
-        return PackedName.Read(page, PageView.HeadOf(member, out _), buffer, incarnations).SequenceCompareTo(Name);
+        Unsafe.SkipInit(out NameBuffer buffer);
+        return PackedName.Read(page, PageView.HeadOf(member, out _), buffer, incarnations).SequenceCompareTo(name);
     }
+
+    /// <summary>Negative if a member sorts before this key, and 0 if it has this key.</summary>
+    public int CompareMember(in PageView page, byte* member, IncarnationIds incarnations) =>
+        page.Type == KeyType.SortedSet && MemberCodec.ScoreOf(MemberCodec.HeaderOf(page, member)) is var score
+        && score != Number
+            ? score < Number ? -1 : 1
+            : CompareName(page, member, Name, incarnations);
 
     /// <summary>
     /// Finds the first member between two addresses that does not sort before this key, or the end. The tombstones of a
-    /// sorted set are in no order, and are passed.
+    /// sorted set are in no order, and are passed. Also counts the members with a value before it.
     /// </summary>
     [SkipLocalsInit]
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public byte* LowerBound(in PageView page, byte* from, byte* end, IncarnationIds incarnations, out bool isEqual)
+    public byte* LowerBound(
+        in PageView page, byte* from, byte* end, IncarnationIds incarnations, out bool isEqual, out int live)
     {
-        Unsafe.SkipInit(out Offsets offsets);
-        var (high, ignored) = (0, page.Type == KeyType.SortedSet ? PageView.DeadFlag : 0);
+        Unsafe.SkipInit(out Candidates members);
+        var (high, passed, ignored) = (0, 0, page.Type == KeyType.SortedSet ? 1 : 2);
         for (byte* at = from, next; at < end; at = next)
         {
-            if ((*PageView.HeadOf(at, out next) & ignored) == 0)
-                offsets[high++] = (int)(at - from);
+            var dead = *PageView.HeadOf(at, out next) >> 7;
+            members[high] = ((int)(at - from), passed);
+            high += dead == ignored ? 0 : 1;
+            passed += dead ^ 1;
         }
-        isEqual = false;
+        (isEqual, live) = (false, passed);
         // Pushes and pops are at the ends.
         for (int low = 0, middle = high - 1; low < high && !isEqual; middle = (low + high) >> 1)
         {
-            var order = CompareMember(page, from + offsets[middle], incarnations);
+            var order = CompareMember(page, from + members[middle].Offset, incarnations);
             isEqual = order == 0;
             if (order < 0)
             {
                 low = middle + 1;
                 continue;
             }
-            high = middle;
-            end = from + offsets[middle];
+            (high, live) = (middle, members[middle].Live);
+            end = from + members[middle].Offset;
         }
         return end;
     }
 
     [InlineArray(PageView.MaxMembers + 1)]
-    private struct Offsets
+    private struct Candidates
     {
-        private int _first;
+        private (int Offset, int Live) _first;
     }
 
     [InlineArray(PackedName.MaxDecodedBytes)]

@@ -76,7 +76,7 @@ internal sealed unsafe class LargeSets
 
     /// <summary>Finds a member, or where it would be added. The set must have a member.</summary>
     public void Find(LargeSet* set, ReadOnlySpan<byte> member, ref EntryPlace place) =>
-        place.Page = _writer.Find(&set->Names, _writer.KeyOf(set->Type, member), out place.Offset, out place.Exists);
+        place.Page = _writer.Find(&set->Names, set->Type, member, out place.Offset, out place.Exists);
 
     /// <summary>Adds a member to a set that does not have it.</summary>
     /// <param name="set">The set.</param>

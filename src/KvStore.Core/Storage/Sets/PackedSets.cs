@@ -49,7 +49,8 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
         }
         else
         {
-            at = SortKey.OfName(member).LowerBound(page, page.Start, page.End, codec.Incarnations, out place.Exists);
+            at = SortKey.OfName(member)
+                .LowerBound(page, page.Start, page.End, codec.Incarnations, out place.Exists, out _);
         }
         place.Offset = (int)(at - page.Start);
     }
@@ -92,7 +93,7 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
         if (page.Type != KeyType.SortedSet)
             return member.Sequence == 0 ? page.Length : page.OffsetOf((int)Math.Min(member.Sequence - 1, int.MaxValue));
         var key = new SortKey(SortKey.ScoreOf(member.Entry.Value), member.Name);
-        return (int)(key.LowerBound(page, page.Start, page.End, codec.Incarnations, out _) - page.Start);
+        return (int)(key.LowerBound(page, page.Start, page.End, codec.Incarnations, out _, out _) - page.Start);
     }
 
     private void Splice(ref EntryPlace place, bool replaces, ReadOnlySpan<byte> member)
