@@ -28,7 +28,7 @@ internal static class ScriptedCommand
             : operation.Arguments;
 
     private static bool HasOneKey(string[] command) =>
-        Find(command[0]) is { Members.Positions.First: 0 } spec && spec.Keys.Count(command.Length) == 1;
+        Find(command[0]) is { } spec && spec.Keys.Count(command.Length) == 1;
 
     private static bool IsForScripts(string name) =>
         Find(name) is { Subcommands.Count: 0 } spec

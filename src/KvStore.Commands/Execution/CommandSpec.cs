@@ -93,15 +93,6 @@ public sealed class CommandSpec : CommandShape
     /// <summary>False if its arguments name exactly one key.</summary>
     internal bool MayUseSeveralKeys => Keys.First == 0 || Keys.Last != Keys.First || MovableKeys is not null;
 
-    /// <summary>
-    /// Which arguments name members of the collection under its key, and the type of that collection. The voters are
-    /// asked about these members.
-    /// </summary>
-    public (KeyPositions Positions, KeyType Collection) Members { get; init; }
-
-    /// <summary>Finds the members where options shift them from the positions in <see cref="Members"/>.</summary>
-    internal Func<RequestArguments, KeyPositions>? MovableMembers { get; init; }
-
     /// <summary>Its arguments as help prints them.</summary>
     public string Syntax { get; init; } = "";
 
@@ -169,10 +160,6 @@ public sealed class CommandSpec : CommandShape
     /// <summary>The fixed and movable keys of a call that satisfies the arity.</summary>
     internal CommandKeys KeysIn(RequestArguments arguments) =>
         new(Keys, MovableKeys?.Invoke(arguments) ?? KeyPositions.NoKey, arguments.Count);
-
-    /// <summary>The arguments of a call that name members.</summary>
-    internal KeyPositions MembersIn(RequestArguments arguments) =>
-        MovableMembers?.Invoke(arguments) ?? Members.Positions;
 
     /// <summary>True when any of these flags holds for it.</summary>
     public bool Has(CommandFlags any) => (Flags & any) != CommandFlags.None;

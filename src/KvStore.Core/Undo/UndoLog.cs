@@ -23,9 +23,12 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
     // A later version was written since Begin.
     private VersionStamp _newestBefore;
 
+    // An image has an older member's place in a packed page, which means nothing without the others.
+    private bool _hasPlaces;
+
     public void Begin()
     {
-        _newestBefore = keyspace.Newest;
+        (_newestBefore, _hasPlaces) = (keyspace.Newest, false);
         keyspace.UndoLog = this;
     }
 
@@ -88,8 +91,10 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         {
             _last->Sequence =
                 isPackedMember ? (uint)place.Members.CountBefore(place.Offset, out _) + 1 : place.Header.Sequence;
+            _hasPlaces |= isPackedMember && _last->Version <= _newestBefore;
         }
-        if (place.Set is var set && set != null)
+        // A retired set gets no write, and the member comes back into the other.
+        if (place.Page != null && partition.MembersOf(place.Key).OfType(place.Type).Large is var set && set != null)
             (_last->NewestOfSet, _last->NewestValueClockOfSet) = (set->Sums.Newest, set->Sums.NewestValueClock);
     }
 
@@ -99,7 +104,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         var at = members.Start;
         while (at < members.End && MemberCodec.HeaderOf(members, at).Clock > _newestBefore.Clock)
             at = PageView.Next(at);
-        if (at == members.End)
+        if (at == members.End && !_hasPlaces)
             return;
         var page = new ReadOnlySpan<byte>(members.Start, members.Length);
         Add(Record.Key(key), new(Record.Version(key, keyspace.Incarnations), EntryKind.Value, 0, page));

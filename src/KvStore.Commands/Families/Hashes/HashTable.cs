@@ -11,17 +11,12 @@ internal static class HashTable
     private const string Group = "hash";
     private const string Since2 = "2.0.0";
 
-    private static readonly (KeyPositions, KeyType) OneField = (new(2, 2, 1), KeyType.Hash);
-    private static readonly (KeyPositions, KeyType) AllFields = (new(2, -1, 1), KeyType.Hash);
-    private static readonly (KeyPositions, KeyType) FieldsAndValues = (new(2, -1, 2), KeyType.Hash);
-
     public static CommandSpec[] Commands { get; } = [.. OnFields(), .. OnNumbers(), .. OnWholes()];
 
     private static CommandSpec[] OnFields() =>
     [
         new(Group, "hset", -4, Write | DenyOom | Fast | Blind, OneKey, HashCommands.Set)
         {
-            Members = FieldsAndValues,
             Syntax = "key field value [field value ...]",
             Summary = "Set the string value of a hash field",
             Since = Since2,
@@ -29,7 +24,6 @@ internal static class HashTable
         },
         new(Group, "hmset", -4, Write | DenyOom | Fast | Blind, OneKey, HashCommands.MultiSet)
         {
-            Members = FieldsAndValues,
             Syntax = "key field value [field value ...]",
             Summary = "Set multiple hash fields to multiple values",
             Since = Since2,
@@ -37,21 +31,18 @@ internal static class HashTable
         },
         new(Group, "hsetnx", 4, Write | DenyOom | Fast, OneKey, HashCommands.SetIfAbsent)
         {
-            Members = OneField,
             Syntax = "key field value",
             Summary = "Set the value of a hash field, only if the field does not exist",
             Since = Since2,
         },
         new(Group, "hget", 3, ReadOnly | Fast | CountsKeys, OneKey, HashCommands.Get)
         {
-            Members = OneField,
             Syntax = "key field",
             Summary = "Get the value of a hash field",
             Since = Since2,
         },
         new(Group, "hmget", -3, ReadOnly | Fast, OneKey, HashCommands.MultiGet)
         {
-            Members = AllFields,
             Syntax = "key field [field ...]",
             Summary = "Get the values of all the given hash fields",
             Since = Since2,
@@ -59,7 +50,6 @@ internal static class HashTable
         },
         new(Group, "hexists", 3, ReadOnly | Fast, OneKey, HashCommands.Exists)
         {
-            Members = OneField,
             Syntax = "key field",
             Summary = "Determine if a hash field exists",
             Since = Since2,
@@ -67,7 +57,6 @@ internal static class HashTable
         new(Group, "hdel", -3, Write | Fast | Blind, OneKey, HashCommands.Delete)
         {
             IsDelete = true,
-            Members = AllFields,
             Syntax = "key field [field ...]",
             Summary = "Delete one or more hash fields",
             Since = Since2,
@@ -75,7 +64,6 @@ internal static class HashTable
         },
         new(Group, "hstrlen", 3, ReadOnly | Fast, OneKey, HashCommands.StringLength)
         {
-            Members = OneField,
             Syntax = "key field",
             Summary = "Get the length of the value of a hash field",
             Since = "3.2.0",
@@ -86,14 +74,12 @@ internal static class HashTable
     [
         new(Group, "hincrby", 4, Write | DenyOom | Fast, OneKey, HashCommands.IncrementBy)
         {
-            Members = OneField,
             Syntax = "key field increment",
             Summary = "Increment the integer value of a hash field by the given number",
             Since = Since2,
         },
         new(Group, "hincrbyfloat", 4, Write | DenyOom | Fast, OneKey, HashCommands.IncrementByFloat)
         {
-            Members = OneField,
             Syntax = "key field increment",
             Summary = "Increment the float value of a hash field by the given amount",
             Since = "2.6.0",

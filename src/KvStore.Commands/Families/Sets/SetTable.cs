@@ -10,16 +10,12 @@ internal static class SetTable
 {
     private const string Group = "set";
 
-    private static readonly (KeyPositions, KeyType) OneMember = (new(2, 2, 1), KeyType.Set);
-    private static readonly (KeyPositions, KeyType) AllMembers = (new(2, -1, 1), KeyType.Set);
-
     public static CommandSpec[] Commands { get; } = [.. OnNamedMembers(), .. OnOneSet(), .. OnSeveralSets()];
 
     private static CommandSpec[] OnNamedMembers() =>
     [
         new(Group, "sadd", -3, Write | DenyOom | Fast | Blind | Leader, OneKey, SetCommands.Add)
         {
-            Members = AllMembers,
             Difference = "Adding an existing member writes nothing, so it does not outlast a removal on the other side of a partition.",
             Syntax = "key member [member ...]",
             Summary = "Add members to a set",
@@ -27,20 +23,17 @@ internal static class SetTable
         },
         new(Group, "srem", -3, Write | Fast | Blind | Leader, OneKey, SetCommands.Remove)
         {
-            Members = AllMembers,
             Syntax = "key member [member ...]",
             Summary = "Remove members from a set",
             Complexity = "O(M log N) for M members named and a set of N.",
         },
         new(Group, "sismember", 3, ReadOnly | Fast, OneKey, SetCommands.IsMember)
         {
-            Members = OneMember,
             Syntax = "key member",
             Summary = "Test whether a set has a member",
         },
         new(Group, "smismember", -3, ReadOnly | Fast, OneKey, SetCommands.AreMembers)
         {
-            Members = AllMembers,
             Syntax = "key member [member ...]",
             Summary = "Test which of several members a set has",
             Since = "6.2.0",

@@ -37,13 +37,6 @@ internal static class AddCommand
     /// <summary>Whether ZADD has an option, and so reads before it writes.</summary>
     public static bool IsConditional(RequestArguments arguments) => OptionOf(arguments[2]) != Options.None;
 
-    /// <summary>The members of ZADD, which follow its options.</summary>
-    public static KeyPositions FindMembers(RequestArguments arguments)
-    {
-        ReadOptions(arguments, out var firstScore);
-        return new(firstScore + 1, -1, 2);
-    }
-
     private static void Run(ref CommandContext context, Options options)
     {
         options |= ReadOptions(context.Arguments, out var first);

@@ -17,8 +17,6 @@ internal static partial class SortedSetTable
     private const CommandFlags Shrinks = Write | Leader;
     private const CommandFlags Waits = Shrinks | CommandFlags.Blocking;
 
-    private static readonly (KeyPositions, KeyType) AllMembers = (new(2, -1, 1), KeyType.SortedSet);
-
     public static CommandSpec[] Commands { get; } =
         [.. OnMembers(), .. OnWholes(), .. Pops(), .. Ranges(), .. CountsAndRemovals(), .. Combinations()];
 
@@ -26,8 +24,6 @@ internal static partial class SortedSetTable
     [
         new(Group, "zadd", -4, Grows | Fast | Blind, OneKey, AddCommand.Add)
         {
-            Members = (new(3, -1, 2), KeyType.SortedSet),
-            MovableMembers = AddCommand.FindMembers,
             IsConditional = AddCommand.IsConditional,
             Difference = "A score of -0 is stored as 0, as Redis does only in small sorted sets.",
             Syntax = "key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...]",
@@ -37,7 +33,6 @@ internal static partial class SortedSetTable
         },
         new(Group, "zincrby", 4, Grows | Fast, OneKey, AddCommand.IncrementBy)
         {
-            Members = (new(3, 3, 1), KeyType.SortedSet),
             Syntax = "key increment member",
             Summary = "Add a number to a member's score",
             Since = "1.2.0",
@@ -45,7 +40,6 @@ internal static partial class SortedSetTable
         },
         new(Group, "zrem", -3, Shrinks | Fast | Blind, OneKey, MemberCommands.Remove)
         {
-            Members = AllMembers,
             Syntax = "key member [member ...]",
             Summary = "Remove members from a sorted set",
             Since = "1.2.0",
@@ -53,14 +47,12 @@ internal static partial class SortedSetTable
         },
         new(Group, "zscore", 3, ReadOnly | Fast | CountsKeys, OneKey, MemberCommands.GetScore)
         {
-            Members = AllMembers,
             Syntax = "key member",
             Summary = "Get the score of a member",
             Since = "1.2.0",
         },
         new(Group, "zmscore", -3, ReadOnly | Fast, OneKey, MemberCommands.GetScores)
         {
-            Members = AllMembers,
             Syntax = "key member [member ...]",
             Summary = "Get the scores of several members",
             Since = "6.2.0",

@@ -51,10 +51,12 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
             && (offset == page->Length || (offset == 0 && PageTree.Neighbour(page, -1) == null)))
         {
             // A sequence that grows at an end leaves full pages behind.
+            var next = offset == 0 ? OpenBefore(tree, page, member) : OpenAfter(tree, page, member, encoded.Length);
+            encoded = Encode(tree, next, member);
+            // Only now, because the value may lie in the full page.
             store.Trim(tree, page);
-            page = offset == 0 ? OpenBefore(tree, page, member) : OpenAfter(tree, page, member, encoded.Length);
+            page = next;
             offset = 0;
-            encoded = Encode(tree, page, member);
         }
         store.Replace(tree, page, offset, oldLength: 0, encoded);
         if (page->IsOverfull)

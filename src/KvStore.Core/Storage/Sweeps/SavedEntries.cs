@@ -18,8 +18,9 @@ internal sealed unsafe class SavedEntries
         where TJudge : IEntryJudge, allows ref struct
     {
         var key = new EntryPlace { Key = record }.Own;
-        var refused = key.Exists ? Add(partition, key, ref judge) : 0;
-        refused += key.Expiry.Exists ? Add(partition, key.Expiry, ref judge) : 0;
+        // First, because it decides whether an expired value is missing.
+        var refused = key.Expiry.Exists ? Add(partition, key.Expiry, ref judge) : 0;
+        refused += key.Exists ? Add(partition, key, ref judge) : 0;
         for (var set = partition.MembersOf(record).First; set.Exists; set = set.Next)
         {
             for (var members = new PlaceWalk(key, set.Large); members.MoveNext();)
