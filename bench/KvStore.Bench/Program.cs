@@ -7,7 +7,7 @@ using KvStore.Bench.Servers;
 Part[] all =
 [
     .. Throughput.Parts, .. Lifecycle.Parts, Growth.Part, .. Collections.Parts, Patterns.Part, Sharding.Part,
-    Importing.Part,
+    Importing.Part, .. Footprint.Parts, .. Resting.Parts,
 ];
 var names = new Argument<string[]>("PART")
 {
@@ -25,6 +25,11 @@ var scale = new Option<double>("--scale")
 {
     Description = "Multiplies the requests, keys and times. Figures below 1 are less reliable.",
     DefaultValueFactory = static _ => 1,
+};
+var rows = new Option<string?>("--rows")
+{
+    Description = "Measures only the loads and data shapes whose row contains this text.",
+    HelpName = "TEXT",
 };
 var output = new Option<DirectoryInfo?>("--output")
 {
@@ -45,7 +50,7 @@ var root = new RootCommand(
       PATH=$PATH:~/peers/bin    # last, because Valkey's package also has a redis-server
     """)
 {
-    names, rounds, scale, output, other,
+    names, rounds, scale, rows, output, other,
 };
 root.SetAction(RunAsync);
 try
@@ -73,6 +78,8 @@ async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
     }
     var noise = new Noise();
     var command = string.Join(' ', ["bench/run", .. asked, $"--rounds {roundCount} --scale {factor}"]);
+    if (parsed.GetValue(rows) is { } text)
+        command += $" --rows '{text}'";
     var page = new ResultsPage(command + (program is null ? "" : " --base …"), roundCount, noise);
     var failed = new List<string>();
     foreach (var part in narrowed.Concat(all.Where(p => asked.Length == 0 || IsAsked(p.Name))))
@@ -82,7 +89,11 @@ async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
         await using var onInterrupt = interrupted.Register(launcher.Dispose);
         try
         {
-            var bench = new Bench(launcher, noise, roundCount, factor) { Base = program?.FullName };
+            var bench = new Bench(launcher, noise, roundCount, factor)
+            {
+                Base = program?.FullName,
+                RowText = parsed.GetValue(rows) ?? "",
+            };
             if (await part.RunAsync(bench) is { Count: > 0 } figures)
                 Console.Write(await page.AddAsync(heading, figures));
             await Console.Error.WriteLineAsync($"{part.Name} took {clock.Elapsed.TotalSeconds:0} s\n");

@@ -17,6 +17,9 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
     /// <summary>Narrows a part to these workloads' rows and KvStore contenders; null for all.</summary>
     public IReadOnlyList<Workload>? Only { get; init; }
 
+    /// <summary>Narrows a part to the rows that contain this text.</summary>
+    public string RowText { get; init; } = "";
+
     /// <summary>Sizes samples by time; null for each load's own number of requests.</summary>
     public Pacing? Pacing { get; init; }
 
@@ -25,6 +28,12 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
         Pacing is null ? this : this with { Pacing = Pacing with { SampleSeconds = 2 * Pacing.SampleSeconds } };
 
     public int Scaled(int count) => Math.Max(1000, (int)(count * Scale));
+
+    /// <summary>Lets time pass; less of it in a run that is scaled down.</summary>
+    public Task WaitAsync(TimeSpan time) => Task.Delay(time * Math.Min(1, Scale));
+
+    public bool Wants(string row) =>
+        row.Contains(RowText, StringComparison.Ordinal) && (Only?.Any(w => w.CoversRow(row)) ?? true);
 
     /// <summary>
     /// Gives the same loads to all servers in turns, so that they meet the same noise. A server that is not installed
@@ -41,18 +50,8 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
     public async Task<List<Figure>> CompareAsync(
         string part, IEnumerable<Contender> contenders, params (string Row, Func<string, ILoad> LoadOf)[] rows)
     {
-        var servers = new List<Server>();
-        try
-        {
-            foreach (var contender in Admit(contenders))
-                servers.Add(await contender.StartAsync(Launcher));
-            return await CompareRunningAsync(part, servers, rows);
-        }
-        finally
-        {
-            foreach (var server in servers)
-                await server.DisposeAsync();
-        }
+        await using var running = new RunningServers();
+        return await CompareRunningAsync(part, await running.StartAsync(Launcher, Admit(contenders)), rows);
     }
 
     /// <summary>As above, with servers that are already running.</summary>
@@ -60,7 +59,7 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
         string part, IReadOnlyList<Server> servers, params (string Row, Func<string, ILoad> LoadOf)[] rows)
     {
         var figures = new List<Figure>();
-        foreach (var (row, loadOf) in rows.Where(r => Only?.Any(w => w.CoversRow(r.Row)) ?? true))
+        foreach (var (row, loadOf) in rows.Where(r => Wants(r.Row)))
         {
             var warm = new List<(Server Server, ILoad Load)>();
             foreach (var server in servers)

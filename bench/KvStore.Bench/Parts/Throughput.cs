@@ -61,6 +61,7 @@ internal static class Throughput
             "pipelined-levels", Levels, new RedisLoad("set") { Pipeline = 16 })),
         Consensus.Part,
         new("leader", "INCR on three nodes: through the leader, a follower, and at linearizable", CompareRolesAsync),
+        new("replicated", "Queues, and one client, on three nodes; only KvStore logs", CompareReplicatedAsync),
     ];
 
     private static IEnumerable<Contender> InMemory =>
@@ -174,6 +175,28 @@ internal static class Throughput
             [Cluster(leader, "leader"), Cluster("through a follower", "leader"), Cluster(linearizable, linearizable)],
             At(1, 150_000),
             At(16, 1_000_000));
+    }
+
+    private static Task<List<Results.Figure>> CompareReplicatedAsync(Bench bench)
+    {
+        const string ours = "KvStore × 3";
+        // Redis and Valkey take writes only at the primary.
+        (string Row, Func<string, ILoad> LoadOf) Of(RedisLoad load, bool toLeader)
+        {
+            load = load with { Requests = bench.Scaled(load.Requests) };
+            return (
+                $"{load.Name}, {(toLeader ? "at the leader" : "through a follower")}",
+                server => server.StartsWith(ours, StringComparison.Ordinal) ? new RoleLoad(load, toLeader) : load);
+        }
+        var incr = new RedisLoad("incr") { Clients = 1, Requests = 30_000 };
+        // Order matters: RPOP takes what LPUSH has left.
+        return bench.CompareAsync(
+            "replicated",
+            [.. Contender.RedisAndValkey(" and 2 replicas", 2), Contender.KvStore(ours, 3)],
+            Of(new RedisLoad("lpush") { Pipeline = 16 }, toLeader: true),
+            Of(new RedisLoad("rpop") { Pipeline = 16 }, toLeader: true),
+            Of(incr, toLeader: true),
+            Of(incr, toLeader: false));
     }
 
     private static RedisLoad[] AtDepths(string command) =>

@@ -55,6 +55,9 @@ internal sealed record Server(string Name, int Port, IReadOnlyList<Process> Proc
     /// <summary>Resident memory of the first process, in bytes.</summary>
     public long ResidentBytes() => Field(Processes[0], "status", "VmRSS:") * 1024;
 
+    /// <summary>Resident memory of the largest of its processes and its replicas', in bytes.</summary>
+    public long LargestResidentBytes() => All.Max(static process => Field(process, "status", "VmRSS:")) * 1024;
+
     /// <summary>The most resident memory that a process has had, in bytes; 0 if it has ended.</summary>
     public static long PeakResidentBytes(Process process) => Field(process, "status", "VmHWM:") * 1024;
 
