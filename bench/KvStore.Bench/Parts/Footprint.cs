@@ -51,8 +51,11 @@ internal static class Footprint
             // All servers run together, so that they share the waits.
             await using var running = new RunningServers();
             var servers = await running.StartAsync(bench.Launcher, subjects.Select(static s => s.contender));
+            var baselines = new List<Server>();
+            foreach (var (server, (contender, variant)) in servers.Zip(subjects))
+                baselines.Add(variant == Variant.Joined ? await JoinEmptyAsync(bench, running, contender) : server);
             await bench.WaitAsync(Quiet);
-            var empty = servers.ConvertAll(static server => server.LargestResidentBytes());
+            var empty = baselines.ConvertAll(static s => (Resident: s.LargestResidentBytes(), Own: s.LargestPrivateBytes()));
             var loaded = new List<(Server Server, double Seconds)>();
             foreach (var (server, (_, variant)) in servers.Zip(subjects))
                 loaded.Add(await FillAsync(bench, running, server, shape, variant));
@@ -64,14 +67,20 @@ internal static class Footprint
                 var resident = server.LargestResidentBytes();
                 var details = new Dictionary<string, IReadOnlyList<double>>(StringComparer.Ordinal)
                 {
+                    ["MB without libraries"] = [(server.LargestPrivateBytes() - before.Own) / 1e6],
                     [Figure.Resident] = [resident / 1e6],
                     ["s to load"] = [seconds],
                 };
-                figures.Add(new Figure(part, shape.Row, server.Name, "MB", [(resident - before) / 1e6], details));
+                var growth = (resident - before.Resident) / 1e6;
+                figures.Add(new Figure(part, shape.Row, server.Name, "MB", [growth], details));
             }
         }
         return figures;
     }
+
+    // An empty member of a cluster is larger than a node that is alone.
+    private static async Task<Server> JoinEmptyAsync(Bench bench, RunningServers running, Contender contender) =>
+        running.Add(await running.Add(await contender.StartAsync(bench.Launcher)).AddReplicaAsync!());
 
     // Returns the server that is to be measured, and the time of the load.
     private static async Task<(Server Server, double Seconds)> FillAsync(

@@ -30,7 +30,7 @@ internal static class Resting
             Contender.KvStore("KvStore × 3", 3, WithWeb),
         ]));
         await bench.WaitAsync(AfterStart);
-        var samples = servers.ConvertAll(static _ => new List<(double Cpu, double Switches, double Resident)>());
+        var samples = servers.ConvertAll(static _ => new List<(double Cpu, double Switches, long All, long Own)>());
         for (var round = 0; round < bench.Rounds; round++)
         {
             bench.Noise.Sample();
@@ -40,7 +40,8 @@ internal static class Resting
             {
                 var seconds = clock.Elapsed.TotalSeconds * (server.Replicas.Count + 1);
                 var (cpu, switches) = server.Usage() - usage;
-                own.Add((100 * cpu.TotalSeconds / seconds, switches / seconds, server.LargestResidentBytes()));
+                var percent = 100 * cpu.TotalSeconds / seconds;
+                own.Add((percent, switches / seconds, server.LargestResidentBytes(), server.LargestPrivateBytes()));
             }
         }
         return
@@ -50,9 +51,10 @@ internal static class Resting
                 "each node",
                 server.Name,
                 Figure.Resident,
-                own.ConvertAll(static s => s.Resident / 1e6),
+                own.ConvertAll(static s => s.All / 1e6),
                 new Dictionary<string, IReadOnlyList<double>>(StringComparer.Ordinal)
                 {
+                    ["MB without libraries"] = own.ConvertAll(static s => s.Own / 1e6),
                     ["% of a core"] = own.ConvertAll(static s => s.Cpu),
                     ["switches a second"] = own.ConvertAll(static s => s.Switches),
                 })),

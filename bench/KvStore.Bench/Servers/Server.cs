@@ -58,6 +58,10 @@ internal sealed record Server(string Name, int Port, IReadOnlyList<Process> Proc
     /// <summary>Resident memory of the largest of its processes and its replicas', in bytes.</summary>
     public long LargestResidentBytes() => All.Max(static process => Field(process, "status", "VmRSS:")) * 1024;
 
+    /// <summary>The same without the pages of programs and libraries, which processes share.</summary>
+    public long LargestPrivateBytes() =>
+        All.Max(static process => Field(process, "status", "VmRSS:") - Field(process, "status", "RssFile:")) * 1024;
+
     /// <summary>The most resident memory that a process has had, in bytes; 0 if it has ended.</summary>
     public static long PeakResidentBytes(Process process) => Field(process, "status", "VmHWM:") * 1024;
 
