@@ -8,9 +8,14 @@ namespace KvStore.Core.Log;
 /// </content>
 public sealed partial class LogWriter
 {
+    /// <summary>A buffer that has held more is replaced after <see cref="IdleTicks"/> without such a record.</summary>
+    private const int SmallRecordBytes = 64 * 1024;
+    private const int IdleTicks = 10;
+
     private readonly Queue<(ByteWriter Record, long Items)> _full = new();
     private ByteWriter _buffer = new();
     private long _fullBytes;
+    private int _ticksUntilShrink;
 
     /// <summary>Bytes of items that wait for <see cref="Write"/>.</summary>
     public long BufferedBytes => _fullBytes + _buffer.Length - LogRecord.HeadBytes;
@@ -23,11 +28,21 @@ public sealed partial class LogWriter
         {
             _full.Enqueue((_buffer, ItemsAppended));
             _fullBytes += _buffer.Length;
-            _buffer = new ByteWriter();
+            // The next record is likely to fill too, and growing to that size would copy and clear as much again.
+            _buffer = new ByteWriter(_settings.RecordBytes + (_settings.RecordBytes / 4));
             LogRecord.Begin(_buffer);
         }
         item.Write(_buffer);
         ItemsAppended++;
+    }
+
+    /// <summary>Frees the buffer that a load has grown, once the load is over. Call it ten times a second.</summary>
+    public void Tick()
+    {
+        if (_ticksUntilShrink == 0 || BufferedBytes > 0 || --_ticksUntilShrink > 0)
+            return;
+        _buffer = new ByteWriter();
+        LogRecord.Begin(_buffer);
     }
 
     /// <summary>Writes all that waits, the last record as one of this kind; false when the disk refused one.</summary>
@@ -52,6 +67,8 @@ public sealed partial class LogWriter
             return false;
         Written = Written with { Offset = Written.Offset + record.Length };
         ItemsWritten = upTo;
+        if (record.Length > SmallRecordBytes)
+            _ticksUntilShrink = IdleTicks;
         return true;
     }
 

@@ -110,7 +110,11 @@ internal sealed class StoreDisk : IStoreLog
 
     public void SnapshotIfDue() => _snapshots?.BeginIfDue();
 
-    public void Tick() => _setAside.Tick();
+    public void Tick()
+    {
+        _setAside.Tick();
+        Log.Writer?.Tick();
+    }
 
     public string? StartSnapshot()
     {

@@ -40,6 +40,27 @@ public sealed class LogWriterTests
     }
 
     [Fact]
+    public void Freeing_the_buffer_after_a_load_loses_no_item()
+    {
+        var log = TestLog.Open(_disk, new LogSettings());
+        log.Write(TestLog.Mutation(1, valueBytes: 100_000));
+        for (var number = 2; number <= 3; number++)
+        {
+            log.Append(TestLog.Mutation(number));
+            Tick();
+            log.Writer.Write();
+            Tick();
+        }
+        TestLog.Recover(_disk.Killed()).Items.ShouldBe(log.Items);
+
+        void Tick()
+        {
+            for (var i = 0; i < 20; i++)
+                log.Writer.Tick();
+        }
+    }
+
+    [Fact]
     public void A_sync_covers_what_was_written_when_it_began_and_no_more()
     {
         var log = TestLog.Open(_disk);
