@@ -1,6 +1,8 @@
 using System.Runtime.InteropServices;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
+using KvStore.Core.TestKit;
 
 namespace KvStore.Core.Tests.Replication;
 
@@ -61,6 +63,74 @@ public sealed class BacklogTests
         backlog.Add(Message(new(1), 11, 10, 1_000));
         backlog.From(new(1), 1).Select(m => m.First).ShouldBe([1L]);
         backlog.From(new(1), 11).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_trim_keeps_the_newest_and_the_uncovered_messages_and_the_ring_fills_again()
+    {
+        var (random, origin) = (new Random(1), new IncarnationId(1));
+        var backlog = new Backlog(maxBytes: 32_000);
+        var added = new List<Mutations>();
+        for (var round = 0; round < 200; round++)
+        {
+            for (var count = random.Next(1, 200); count > 0; count--)
+            {
+                added.Add(Message(origin, added.Count + 1, 1, random.Next(1, 100)));
+                random.NextBytes(MemoryMarshal.AsMemory(added[^1].Records).Span);
+                backlog.Add(added[^1]);
+            }
+            var covered = Math.Max(0, added.Count - (round % 2 * random.Next(50)));
+            var newest = backlog.From(origin, covered + 1).Count();
+            backlog.Trim(new VersionVector([new(origin, new OriginMark(covered, 1))]));
+
+            var kept = backlog.NewestFirst(static (_, _) => true).Reverse().ToList();
+            kept.Count.ShouldBeGreaterThanOrEqualTo(Math.Max(1, newest));
+            kept.Select(static m => m.Records.ToArray())
+                .ShouldBe(added.TakeLast(kept.Count).Select(static m => m.Records.ToArray()));
+            if (covered == added.Count)
+                backlog.Bytes.ShouldBeLessThanOrEqualTo(1_000);
+        }
+    }
+
+    [Fact]
+    public void A_quiet_replica_drops_what_all_have_synced()
+    {
+        using var cluster = Started();
+        Write(cluster);
+        cluster.Replicas.ShouldAllBe(static r => r.Status.BacklogBytes > 20_000);
+        cluster.Run(5_000);
+        cluster.Replicas.ShouldAllBe(static r => r.Status.BacklogBytes > 0 && r.Status.BacklogBytes <= 2_000);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_quiet_replica_keeps_what_a_peer_has_missed_or_not_synced(bool hasMissed)
+    {
+        using var cluster = Started();
+        var (origin, peer) = (cluster.Replicas[0], cluster.Replicas[2]);
+        if (hasMissed)
+            cluster.Crash(peer);
+        else
+            cluster.Stalled = peer;
+        Write(cluster);
+        var bytes = origin.Status.BacklogBytes;
+        cluster.Run(10_000);
+        origin.Status.BacklogBytes.ShouldBe(bytes);
+    }
+
+    private static ReplicaCluster Started()
+    {
+        var cluster = new ReplicaCluster(3, new ReplicaSettings { Durable = true, BacklogBytes = 64_000 });
+        cluster.Run(3_000);
+        return cluster;
+    }
+
+    private static void Write(ReplicaCluster cluster)
+    {
+        for (var i = 0; i < 200; i++)
+            cluster.Turn(cluster.Replicas[0], r => ReplicaCluster.Set(r, "key:" + i, new string('v', 100)));
+        cluster.DeliverAll();
     }
 
     private static Mutations Message(IncarnationId origin, long first, int count, int bytes) =>

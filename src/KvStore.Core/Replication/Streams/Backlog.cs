@@ -12,10 +12,13 @@ namespace KvStore.Core.Replication.Streams;
 /// A ring, and no queue of messages: a node that answers one command at a time makes a message of each, and a hundred
 /// thousand small objects that live for a minute are what a garbage collector is slowest with.
 /// </remarks>
-/// <param name="maxBytes">The size of the ring, which is made when the first message comes.</param>
+/// <param name="maxBytes">The full size of the ring. It has a sixteenth of that while little is kept.</param>
 public sealed class Backlog(long maxBytes)
 {
     private static readonly int HeaderBytes = Marshal.SizeOf<Header>();
+
+    /// <summary><see cref="Trim"/> keeps this fraction of the ring, for commands that a new leader repeats.</summary>
+    private const int KeptDivisor = 32;
 
     private readonly int _capacity = (int)Math.Min(maxBytes, Array.MaxLength);
     private byte[] _ring = [];
@@ -25,20 +28,40 @@ public sealed class Backlog(long maxBytes)
     /// <summary>Bytes held.</summary>
     public long Bytes => _length;
 
+    /// <summary>The number of messages that were ever added.</summary>
+    public long Added { get; private set; }
+
+    /// <summary>False while there is too little to be worth a <see cref="Trim"/>.</summary>
+    public bool IsLarge => _length > SmallBytes;
+
+    private int SmallBytes => 2 * (_capacity / KeptDivisor);
+
     /// <summary>Keeps a copy of a message; none of one that is longer than the ring.</summary>
     public void Add(Mutations message)
     {
         var size = SizeOf(message.Records.Length);
         if (size > _capacity)
             return;
-        if (_ring.Length == 0)
-            _ring = GC.AllocateUninitializedArray<byte>(_capacity);
+        Added++;
+        if (_ring.Length < _capacity && _ring.Length - _length < size)
+            Resize(size <= SmallBytes - _length ? SmallBytes : _capacity);
         while (_capacity - _length < size)
             RemoveOldest();
         var header = new Header(message.Origin, message.First, message.Count, message.Records.Length);
         Append(MemoryMarshal.AsBytes(new ReadOnlySpan<Header>(in header)));
         Append(message.Records.Span);
         Append(MemoryMarshal.AsBytes(new ReadOnlySpan<int>(in size)));
+    }
+
+    /// <summary>Removes the oldest messages that a vector covers, and frees the ring if few are left.</summary>
+    public void Trim(VersionVector covered)
+    {
+        while (_length > _capacity / KeptDivisor
+            && HeaderAt(0) is var oldest
+            && oldest.First + oldest.Count - 1 <= covered[oldest.Origin].Number)
+            RemoveOldest();
+        if (!IsLarge)
+            Resize(SmallBytes);
     }
 
     /// <summary>
@@ -88,6 +111,14 @@ public sealed class Backlog(long maxBytes)
         return size;
     }
 
+    private void Resize(int size)
+    {
+        var ring = GC.AllocateUninitializedArray<byte>(size);
+        if (_length > 0)
+            Read(0, ring.AsSpan(0, _length));
+        (_ring, _oldest) = (ring, 0);
+    }
+
     private void RemoveOldest()
     {
         var size = SizeOf(HeaderAt(0).Length);
@@ -105,7 +136,7 @@ public sealed class Backlog(long maxBytes)
     private void Append(ReadOnlySpan<byte> bytes)
     {
         var position = PositionOf(_length);
-        var untilEnd = Math.Min(bytes.Length, _capacity - position);
+        var untilEnd = Math.Min(bytes.Length, _ring.Length - position);
         bytes[..untilEnd].CopyTo(_ring.AsSpan(position));
         bytes[untilEnd..].CopyTo(_ring);
         _length += bytes.Length;
@@ -114,12 +145,12 @@ public sealed class Backlog(long maxBytes)
     private void Read(int offset, Span<byte> bytes)
     {
         var position = PositionOf(offset);
-        var untilEnd = Math.Min(bytes.Length, _capacity - position);
+        var untilEnd = Math.Min(bytes.Length, _ring.Length - position);
         _ring.AsSpan(position, untilEnd).CopyTo(bytes);
         _ring.AsSpan(0, bytes.Length - untilEnd).CopyTo(bytes[untilEnd..]);
     }
 
-    private int PositionOf(int offset) => (int)(((long)_oldest + offset) % _capacity);
+    private int PositionOf(int offset) => (int)(((long)_oldest + offset) % _ring.Length);
 
     /// <summary>What stands before the records of a message.</summary>
     private readonly record struct Header(IncarnationId Origin, long First, int Count, int Length);

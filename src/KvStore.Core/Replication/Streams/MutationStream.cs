@@ -27,6 +27,9 @@ internal sealed partial class MutationStream(
     /// </summary>
     private const long AcknowledgeIntervalMs = 100;
 
+    /// <summary>After so long without a mutation, the backlog drops what no replica can ask for.</summary>
+    private const long BacklogQuietMs = 2_000;
+
     /// <summary>What a message of a backfill costs beside its records, roughly: the objects that hold it.</summary>
     private const int MessageOverheadBytes = 160;
 
@@ -39,6 +42,7 @@ internal sealed partial class MutationStream(
     private PendingMutations.Savepoint? _savepoint;
     private long _compactAtBytes;
     private long _acknowledgeAtMs;
+    private (long Added, long AtMs) _backlogCheck;
     private bool _isAsked;
     private bool _asks;
 
@@ -136,7 +140,14 @@ internal sealed partial class MutationStream(
     }
 
     /// <summary>Time has passed.</summary>
-    public void Tick() => _parts.DiscardOverdue();
+    public void Tick()
+    {
+        _parts.DiscardOverdue();
+        if (_backlog.Added != _backlogCheck.Added)
+            _backlogCheck = (_backlog.Added, context.ElapsedMs + BacklogQuietMs);
+        else if (_backlog.IsLarge && context.ElapsedMs >= _backlogCheck.AtMs)
+            TrimBacklog();
+    }
 
     /// <summary>
     /// Puts what has collected into the outbox: pending mutations as one message, and one acknowledgement for each
@@ -224,6 +235,14 @@ internal sealed partial class MutationStream(
         _acknowledge.Clear();
         backfills.Clear();
         _backlog = new Backlog(context.Settings.BacklogBytes);
+    }
+
+    // What is not synced may be lost in a crash, and asked for again. A replica that is away counts by its last report.
+    private void TrimBacklog()
+    {
+        _backlogCheck.AtMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
+        if (registrations.AgreedReports() is { } reports)
+            _backlog.Trim(reports.Select(static r => r.Status.Synced).Aggregate(origins.Synced, VersionVector.Min));
     }
 
     private void MakeRoom(int recordBytes)
