@@ -5,6 +5,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
+using KvStore.Host.Memory;
 using KvStore.Host.Web;
 using KvStore.Node;
 using KvStore.Node.Disk;
@@ -92,6 +93,7 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
         await node.StartAsync();
         signal.Reload = () => Reload(node);
         using var instruments = new NodeInstruments(() => node.Endpoints.Status);
+        using var trimmer = new MemoryTrimmer(() => node.Endpoints.Status, TimeProvider.System);
         using var durations =
             collector is null ? null : new DurationSamples(() => node.Endpoints.Status, TimeProvider.System);
         using var export = collector is null ? null : MetricsExport.Start(collector, config.GetString("kv.node.name"));
