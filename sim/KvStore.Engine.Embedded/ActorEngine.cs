@@ -69,6 +69,13 @@ public static class ActorEngine
     /// <inheritdoc cref="LoopDispatcher.SendDeferred"/>
     public static void SendDeferred() => LoopDispatcher.SendDeferred();
 
+    /// <summary>Has no effect: this engine sends every message at once.</summary>
+    public static void LetSendsWait(bool mayWait) => _ = mayWait;
+
+    /// <summary>Runs an action periodically, outside any actor. It must neither block nor throw.</summary>
+    public static IDisposable Repeat(TimeSpan period, Action action) =>
+        TimeProvider.System.CreateTimer(_ => action(), state: null, period, period);
+
     private static HoconObject Resource(Type inAssembly, string name)
     {
         using var reader = new StreamReader(inAssembly.Assembly.GetManifestResourceStream(name)!);

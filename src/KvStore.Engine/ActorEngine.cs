@@ -101,6 +101,13 @@ public static class ActorEngine
     /// <summary>Writes what this turn has sent to peers now, instead of at its end.</summary>
     public static void SendDeferred() => LoopTurns.Current?.SendDeferred();
 
+    /// <summary>Says whether this turn's next messages to peers may wait for more; see <see cref="Cork"/>.</summary>
+    public static void LetSendsWait(bool mayWait) => LoopTurns.Current?.SendsMayWait = mayWait;
+
+    /// <summary>Runs an action periodically, outside any actor. It must neither block nor throw.</summary>
+    public static IDisposable Repeat(TimeSpan period, Action action) =>
+        TimerThread.Shared.Start(period, period, action);
+
     private static bool IsOwnTransport(string type) =>
         type.Split(',')[0].Trim() == typeof(PeerTransport).FullName;
 }

@@ -14,6 +14,9 @@ public sealed class PollLoop
     /// </summary>
     private static readonly TimeSpan MaxRound = TimeSpan.FromMicroseconds(500);
 
+    /// <summary>How long <see cref="AtPause"/> waits for a busy loop: a few round trips of a client.</summary>
+    internal static readonly TimeSpan MaxWithoutPause = TimeSpan.FromMicroseconds(250);
+
     [ThreadStatic]
     private static PollLoop? t_current;
 
@@ -23,6 +26,7 @@ public sealed class PollLoop
     // A mailbox or a connection posts itself a few times at most before it is served, so their number bounds it.
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _posted = new();
     private readonly List<IThreadPoolWorkItem> _ends = [];
+    private readonly List<IThreadPoolWorkItem> _atPause = [];
     private readonly TimeProvider _time;
     private readonly Action<Exception> _onError;
     private readonly Spin _spin;
@@ -30,6 +34,7 @@ public sealed class PollLoop
     private readonly Func<bool> _look;
     private long _lastName;
     private long _roundBegan;
+    private long _pauseAwaitedAt;
     private bool _isRoundExtended;
     private int _found;
 
@@ -68,6 +73,8 @@ public sealed class PollLoop
 
     /// <summary>True while the work of <see cref="AtEndOfRound"/> runs. Read on the loop.</summary>
     public bool IsEndingRound { get; private set; }
+
+    internal TimeProvider Time => _time;
 
     private bool IsHeld => Volatile.Read(ref _holders) > 0;
 
@@ -133,6 +140,17 @@ public sealed class PollLoop
             _epoll.Remove(file);
     }
 
+    /// <summary>
+    /// Has something done before the loop sleeps, or after <see cref="MaxWithoutPause"/>. Called on the loop, at most
+    /// once for each socket until then.
+    /// </summary>
+    internal void AtPause(IThreadPoolWorkItem work)
+    {
+        if (_atPause.Count == 0)
+            _pauseAwaitedAt = _time.GetTimestamp();
+        _atPause.Add(work);
+    }
+
     private void Run()
     {
         t_current = this;
@@ -166,10 +184,18 @@ public sealed class PollLoop
     {
         if (Spins && _spin.Until(_look))
             return _found;
+        Pause();
         Interlocked.Exchange(ref _isAsleep, 1);
         var ready = _posted.IsEmpty && IsHeld ? _epoll.Wait(timeoutMs: -1) : 0;
         Interlocked.Exchange(ref _isAsleep, 0);
         return ready;
+    }
+
+    private void Pause()
+    {
+        foreach (var work in _atPause)
+            Execute(work);
+        _atPause.Clear();
     }
 
     private void Serve(IPolled polled, PollEvents events)
@@ -186,6 +212,8 @@ public sealed class PollLoop
 
     private void EndRound(bool isForced)
     {
+        if (_atPause.Count > 0 && _time.GetElapsedTime(_pauseAwaitedAt) >= MaxWithoutPause)
+            Pause();
         if (_ends.Count == 0 || (!isForced && _time.GetElapsedTime(_roundBegan) < MaxRound))
             return;
         Rounds++;

@@ -26,6 +26,8 @@ internal sealed class Spin(TimeProvider time)
         var began = time.GetTimestamp();
         do
         {
+            // The process that has to answer may be waiting for this very processor.
+            Thread.Yield();
             if (!isReady())
                 continue;
             _misses = 0;

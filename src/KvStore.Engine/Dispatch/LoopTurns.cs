@@ -33,6 +33,9 @@ internal sealed class LoopTurns : IThreadPoolWorkItem
 
     public PollLoop Loop { get; }
 
+    /// <summary>Whether what is sent to peers now may wait for more. Used on the loop.</summary>
+    public bool SendsMayWait { get; set; }
+
     /// <summary>Runs a resident: at once when called on an idle loop, else as soon as possible. Any thread.</summary>
     public void RunResident(IRunnable mailbox)
     {

@@ -4,18 +4,13 @@ using Akka.Dispatch;
 namespace KvStore.Engine.Dispatch;
 
 /// <summary>
-/// An Akka.NET scheduler on .NET timers. The stock one wakes up every 10 ms whether anything is due or not, and rounds
-/// delays up to that tick.
+/// An Akka.NET scheduler that sleeps until something is due. The stock one wakes up every 10 ms, and rounds delays
+/// up to that tick. As there, actions run on the scheduler's thread and must not block.
 /// </summary>
 public sealed class TimerScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
 {
-    private static readonly TimeSpan Never = Timeout.InfiniteTimeSpan;
-
-    // The limit of a .NET timer. Akka.NET uses longer delays to mean "never".
+    // Akka.NET uses longer delays to mean "never".
     private static readonly TimeSpan LongestDelay = TimeSpan.FromDays(49);
-
-    // A .NET timer whose period rounds down to 0 ms fires only once.
-    private static readonly TimeSpan ShortestPeriod = TimeSpan.FromMilliseconds(1);
 
     private readonly long _startedAt = TimeProvider.System.GetTimestamp();
     private readonly ConcurrentDictionary<Entry, bool> _entries = new();
@@ -26,6 +21,9 @@ public sealed class TimerScheduler(Config config, ILoggingAdapter log) : Schedul
 
     /// <inheritdoc/>
     public override TimeSpan HighResMonotonicClock => MonotonicClock;
+
+    /// <summary>Slows nothing down until it is told of the cluster's changes.</summary>
+    internal GossipPace Gossip { get; } = new(TimeProvider.System);
 
     /// <inheritdoc/>
     protected override DateTimeOffset TimeNow => TimeProvider.System.GetUtcNow();
@@ -41,7 +39,7 @@ public sealed class TimerScheduler(Config config, ILoggingAdapter log) : Schedul
     /// <inheritdoc/>
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        Schedule(delay, Never, () => receiver.Tell(message, sender), cancelable);
+        Schedule(delay, period: null, () => receiver.Tell(message, sender), cancelable);
 
     /// <inheritdoc/>
     protected override void InternalScheduleTellRepeatedly(
@@ -50,16 +48,20 @@ public sealed class TimerScheduler(Config config, ILoggingAdapter log) : Schedul
         ICanTell receiver,
         object message,
         IActorRef sender,
-        ICancelable cancelable) =>
-        Schedule(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
+        ICancelable cancelable)
+    {
+        void Tell() => receiver.Tell(message, sender);
+        var action = GossipPace.Applies(receiver, message) ? Gossip.Pace(interval, Tell) : Tell;
+        Schedule(initialDelay, interval, action, cancelable);
+    }
 
     /// <inheritdoc/>
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>
-        Schedule(delay, Never, action, cancelable);
+        Schedule(delay, period: null, action, cancelable);
 
     /// <inheritdoc/>
     protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable cancelable) =>
-        Schedule(delay, Never, action.Run, cancelable);
+        Schedule(delay, period: null, action.Run, cancelable);
 
     /// <inheritdoc/>
     protected override void InternalScheduleRepeatedly(
@@ -71,60 +73,55 @@ public sealed class TimerScheduler(Config config, ILoggingAdapter log) : Schedul
         TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
         Schedule(initialDelay, interval, action.Run, cancelable);
 
-    private void Schedule(TimeSpan delay, TimeSpan period, Action action, ICancelable? cancelable)
+    private void Schedule(TimeSpan delay, TimeSpan? period, Action action, ICancelable? cancelable)
     {
         if (_isDisposed)
             throw new SchedulerException("the actor system has terminated");
         if (delay >= LongestDelay)
             return;
-        if (period >= LongestDelay)
-            period = Never;
-        else if (period != Never && period < ShortestPeriod)
-            period = ShortestPeriod;
-        new Entry(this, period, action, cancelable?.Token ?? CancellationToken.None).Start(delay);
+        var cancellation = cancelable?.Token ?? CancellationToken.None;
+        new Entry(this, period < LongestDelay ? period : null, action, cancellation).Start(delay);
     }
 
-    private sealed class Entry
+    private sealed class Entry(TimerScheduler owner, TimeSpan? period, Action action, CancellationToken cancellation)
     {
-        private readonly TimerScheduler _owner;
-        private readonly TimeSpan _period;
-        private readonly Action _action;
-        private readonly CancellationToken _cancellation;
-        private readonly ITimer _timer;
+        // The timer may fire, and any thread may cancel, before Start has returned.
+        private readonly Lock _gate = new();
+        private IDisposable? _timer;
         private CancellationTokenRegistration _registration;
-
-        public Entry(TimerScheduler owner, TimeSpan period, Action action, CancellationToken cancellation)
-        {
-            (_owner, _period, _action, _cancellation) = (owner, period, action, cancellation);
-            _timer = TimeProvider.System.CreateTimer(static entry => ((Entry)entry!).Fire(), this, Never, Never);
-        }
 
         public void Start(TimeSpan delay)
         {
-            _owner._entries[this] = true;
-            _registration = _cancellation.UnsafeRegister(static entry => ((Entry)entry!).Cancel(), this);
-            _timer.Change(delay, _period);
+            lock (_gate)
+            {
+                _timer = TimerThread.Shared.Start(delay, period, Fire);
+                owner._entries[this] = true;
+                _registration = cancellation.UnsafeRegister(static entry => ((Entry)entry!).Cancel(), this);
+            }
         }
 
         public void Cancel()
         {
-            _timer.Dispose();
-            _registration.Unregister();
-            _owner._entries.TryRemove(this, out _);
+            lock (_gate)
+            {
+                _timer!.Dispose();
+                _registration.Unregister();
+                owner._entries.TryRemove(this, out _);
+            }
         }
 
         private void Fire()
         {
-            if (_period == Never || _owner._isDisposed)
+            if (period is null || owner._isDisposed)
                 Cancel();
             try
             {
-                if (!_cancellation.IsCancellationRequested)
-                    _action();
+                if (!cancellation.IsCancellationRequested)
+                    action();
             }
             catch (Exception error)
             {
-                _owner.Log.Error(error, "a scheduled action failed");
+                owner.Log.Error(error, "a scheduled action failed");
             }
         }
     }

@@ -1,5 +1,6 @@
 using Akka.Actor.Setup;
 using Akka.Cluster.Tools.PublishSubscribe;
+using KvStore.Engine.Dispatch;
 using KvStore.Engine.Seam;
 
 namespace KvStore.Engine.Membership;
@@ -59,6 +60,8 @@ internal sealed class MemberSystem
             var member = new MemberSystem(new ClusterMembership(system, await proxy.Task), plan);
             Action<ClusterEvent.IMemberEvent> onMember = change => member.OnMember(change, onRemoved);
             system.ActorOf(Props.Create(() => new ExclusionWatch(onMember)), ExclusionWatch.Name);
+            if (system.Scheduler is TimerScheduler { Gossip: var pace })
+                system.ActorOf(Props.Create(() => new StabilityWatch(pace)), StabilityWatch.Name);
             // Akka's first seed never asks again a node that has answered, though that may be in a cluster by now.
             if (plan.AwaitsAllAnswers)
                 system.Scheduler.Advanced.ScheduleRepeatedly(AskingRound, AskingRound, member.AskAgain);

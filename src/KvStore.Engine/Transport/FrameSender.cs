@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net.Sockets;
 using KvStore.Engine.Dispatch;
 using KvStore.Engine.Wire;
+using KvStore.Loop;
 
 namespace KvStore.Engine.Transport;
 
@@ -10,7 +11,8 @@ namespace KvStore.Engine.Transport;
 /// writes it in one call. A message that does not fit is dropped: Akka.Remote delivers at most once, and a replica asks
 /// for the mutations that it missed.
 /// </summary>
-internal sealed class FrameSender(Stream stream, long maxQueuedBytes, TransportCounters counters) : IThreadPoolWorkItem
+internal sealed class FrameSender(Stream stream, Cork cork, long maxQueuedBytes, TransportCounters counters)
+    : IThreadPoolWorkItem
 {
     /// <summary>A frame's length, kind and checksum.</summary>
     public const int FrameOverheadBytes = Frames.LengthBytes + 1 + FrameChecksum.Bytes;
@@ -18,11 +20,15 @@ internal sealed class FrameSender(Stream stream, long maxQueuedBytes, TransportC
     /// <summary>Larger writes save no time; a larger message is written alone.</summary>
     private const int MaxWriteBytes = 256 * 1024;
 
+    /// <summary>A larger write is worth a wake-up of its own.</summary>
+    private const int MaxCorkedBytes = 1024;
+
     private readonly Lock _gate = new();
     private readonly Queue<ReadOnlyMemory<byte>> _queue = new();
     private readonly List<ReadOnlyMemory<byte>> _batch = [];
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _queuedBytes;
+    private bool _isUrgentQueued;
     private bool _isWriting;
     private bool _isClosed;
 
@@ -43,6 +49,7 @@ internal sealed class FrameSender(Stream stream, long maxQueuedBytes, TransportC
             }
             _queue.Enqueue(message);
             _queuedBytes += message.Length;
+            _isUrgentQueued |= turns is not { SendsMayWait: true };
             if (_isWriting)
                 return;
             _isWriting = true;
@@ -69,11 +76,15 @@ internal sealed class FrameSender(Stream stream, long maxQueuedBytes, TransportC
     {
         try
         {
-            while (TakeBatch() is > 0 and var bytes)
+            while (TakeBatch(out var mayWait) is > 0 and var bytes)
             {
                 var buffer = ArrayPool<byte>.Shared.Rent(bytes);
                 Frame(buffer);
+                if (mayWait)
+                    cork.Hold();
                 await stream.WriteAsync(buffer.AsMemory(0, bytes));
+                if (!mayWait)
+                    cork.Release();
                 ArrayPool<byte>.Shared.Return(buffer);
                 counters.AddOut(_batch.Count, bytes);
             }
@@ -91,7 +102,7 @@ internal sealed class FrameSender(Stream stream, long maxQueuedBytes, TransportC
     }
 
     // Returns the size of the batch as frames. With 0 the writer has ended, and the next message starts another.
-    private int TakeBatch()
+    private int TakeBatch(out bool mayWait)
     {
         _batch.Clear();
         var bytes = 0;
@@ -103,6 +114,8 @@ internal sealed class FrameSender(Stream stream, long maxQueuedBytes, TransportC
                 _queuedBytes -= next.Length;
                 bytes += FrameOverheadBytes + next.Length;
             }
+            mayWait = !_isUrgentQueued && bytes <= MaxCorkedBytes;
+            _isUrgentQueued &= _queue.Count > 0;
             _isWriting = bytes > 0;
             if (!_isWriting && _isClosed)
                 _ended.TrySetResult();

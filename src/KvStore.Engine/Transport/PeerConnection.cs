@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using KvStore.Engine.Dispatch;
 using KvStore.Engine.Wire;
+using KvStore.Loop;
 
 namespace KvStore.Engine.Transport;
 
@@ -11,7 +12,7 @@ internal sealed class PeerConnection(Socket socket, Stream stream, FrameReader r
     // The bytes by which the reader's buffer has grown, and which it has claimed from the shared budget.
     private int _claimedBytes;
 
-    public FrameSender Sender { get; } = new(stream, context.MaxQueuedBytes, context.Counters);
+    public FrameSender Sender { get; } = new(stream, new Cork(socket), context.MaxQueuedBytes, context.Counters);
 
     /// <summary>Passes each message to <paramref name="onMessage"/> until the connection ends.</summary>
     /// <param name="peer">For the log.</param>

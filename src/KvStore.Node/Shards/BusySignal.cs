@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
+using KvStore.Engine;
 
 namespace KvStore.Node.Shards;
 
@@ -13,7 +14,7 @@ internal sealed class BusySignal(PeerDirectory peers, TimeProvider time, TimeSpa
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    private ITimer? _timer;
+    private IDisposable? _timer;
 
     // Written on the store's turn, and read by the timer.
     private long _turnStartedAt = NoTurn;
@@ -26,7 +27,7 @@ internal sealed class BusySignal(PeerDirectory peers, TimeProvider time, TimeSpa
     {
         // In virtual time a turn takes none.
         if (time == TimeProvider.System)
-            _timer = time.CreateTimer(_ => Check(), state: null, Interval, Interval);
+            _timer = ActorEngine.Repeat(Interval, Check);
     }
 
     public void BeginTurn(long timestamp, IncarnationId self)

@@ -163,7 +163,10 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         {
             case EffectKind.Publish:
                 var message = effect.Message is Mutations mutations ? AttachEvents(mutations) : effect.Message;
+                // Whoever waits for these sends another message after them, which does not wait.
+                ActorEngine.LetSendsWait((effect.Message as Mutations)?.Origin == replica.Incarnation);
                 link.Publish(GroupTopic, message, PeerCodec.SizeOf(message));
+                ActorEngine.LetSendsWait(mayWait: false);
                 break;
             case EffectKind.Send:
                 Peers.Send(effect.Replica, effect.Message);

@@ -77,6 +77,24 @@ public sealed class TimerSchedulerTests : TestKit
     }
 
     [Fact]
+    public async Task An_earlier_timer_does_not_wait_for_a_later_one()
+    {
+        Scheduler.ScheduleTellOnce(TimeSpan.FromDays(1), TestActor, "tomorrow", TestActor);
+        await ExpectNothingElseAsync();
+        await ExpectNothingElseAsync();
+    }
+
+    [Theory]
+    [InlineData(1030, 100, 1030, 1100)]
+    [InlineData(1070, 100, 1070, 1200)]
+    [InlineData(1100, 100, 1103, 1200)]
+    [InlineData(1100, 100, 1750, 1800)]
+    [InlineData(1400, 60_000, 1400, 61_000)]
+    [InlineData(1030, 150, 1030, 1180)]
+    public void Periodic_timers_share_wake_ups_and_skip_missed_periods(long due, long period, long now, long next) =>
+        TimerThread.NextDueMs(due, period, now).ShouldBe(next);
+
+    [Fact]
     public void A_disposed_scheduler_refuses_new_work()
     {
         _timers.Dispose();

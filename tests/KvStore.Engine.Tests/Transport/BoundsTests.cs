@@ -14,7 +14,8 @@ public sealed class BoundsTests
         // The first write completes only when the test reads.
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
         var counters = new TransportCounters();
-        var sender = new FrameSender(pipe.Writer.AsStream(), maxQueuedBytes: 3, counters);
+        using var unused = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        var sender = new FrameSender(pipe.Writer.AsStream(), new(unused), maxQueuedBytes: 3, counters);
         for (byte i = 0; i < 10; i++)
             sender.Send(new[] { i });
         counters.Dropped.ShouldBe(6);
