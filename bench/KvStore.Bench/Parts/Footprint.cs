@@ -55,7 +55,8 @@ internal static class Footprint
             foreach (var (server, (contender, variant)) in servers.Zip(subjects))
                 baselines.Add(variant == Variant.Joined ? await JoinEmptyAsync(bench, running, contender) : server);
             await bench.WaitAsync(Quiet);
-            var empty = baselines.ConvertAll(static s => (Resident: s.LargestResidentBytes(), Own: s.LargestPrivateBytes()));
+            var empty = baselines.ConvertAll(
+                static s => (Resident: s.LargestResidentBytes(), Own: s.LargestPrivateBytes()));
             var loaded = new List<(Server Server, double Seconds)>();
             foreach (var (server, (_, variant)) in servers.Zip(subjects))
                 loaded.Add(await FillAsync(bench, running, server, shape, variant));
