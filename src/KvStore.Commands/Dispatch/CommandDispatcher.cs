@@ -24,6 +24,7 @@ public sealed class CommandDispatcher(CommandParts parts)
     private readonly RequestLimits _limits = parts.Limits;
     private readonly CommandCounters _counters = parts.Statistics.Counters;
     private readonly Admission _admission = parts.Admission;
+    private readonly BatchBudget _budget = parts.Budget;
     private readonly BlockedClients _blockedClients = parts.Blocked;
     private readonly TrackedCommands _tracked = new(parts.Executor, parts.Tracking);
     private readonly BlockedCommands _blocked = new(parts.Blocked, parts.Views.Replica);
@@ -43,14 +44,19 @@ public sealed class CommandDispatcher(CommandParts parts)
     public bool ServeWaiters() => _waiters.Serve();
 
     /// <summary>
-    /// Runs the batch from where it stopped, until it ends, its output is full, the connection must close or a command
-    /// waits. A command that throws is answered with an error, and the batch goes on.
+    /// Runs the batch from where it stopped, until it ends, its output is full, its budget is spent, the connection
+    /// must close or a command waits. A command that throws is answered with an error, and the batch goes on.
     /// </summary>
     public BatchStatus Run(CommandBatch batch, ClientSession session)
     {
         ArgumentNullException.ThrowIfNull(batch);
         ArgumentNullException.ThrowIfNull(session);
         session.LastActiveAtMs = _views.Databases[0].NowMs;
+        if (session.Waiting is BatchYield)
+            session.Waiting = null;
+        // The requests of a round share one budget.
+        if (!_views.Replica.Data.IsDrafting)
+            _budget.Renew();
         if (session.Closing)
         {
             _blockedClients.Check(session);
@@ -81,7 +87,7 @@ public sealed class CommandDispatcher(CommandParts parts)
                 context.IsSuspended = false;
                 _executor.Recover(ref context, error);
                 if (session.Replies != ReplyMode.Sent)
-                    Silence(batch.Reply, session);
+                    Silence(batch, session);
             }
         }
     }
@@ -95,6 +101,12 @@ public sealed class CommandDispatcher(CommandParts parts)
         {
             if (batch.Output.Length >= _limits.MaxOutputBytes)
                 return BatchStatus.OutputFull;
+            // A remote session is handed back instead. After a LOADING, the rest must be refused in this run.
+            if (_budget.IsSpent && session.Remote is null && state.Closed is null)
+            {
+                session.Waiting = new BatchYield();
+                return BatchStatus.OutputFull;
+            }
             if (batch.Next % Keyspace.MaxAhead == 0 && batch.Count - batch.Next > 1)
                 FetchAhead(batch, _views.Databases[session.Database]);
             ref readonly var request = ref batch[batch.Next++];
@@ -119,7 +131,7 @@ public sealed class CommandDispatcher(CommandParts parts)
                 isResumed = false;
             }
             if (session.Replies != ReplyMode.Sent)
-                Silence(batch.Reply, session);
+                Silence(batch, session);
             if (session.Closing)
                 return Close(batch);
         }
@@ -269,14 +281,16 @@ public sealed class CommandDispatcher(CommandParts parts)
     }
 
     // CLIENT REPLY.
-    private static void Silence(ReplyWriter reply, ClientSession session)
+    private void Silence(CommandBatch batch, ClientSession session)
     {
         if (session.Replies == ReplyMode.SkipsNext)
         {
             session.Replies = ReplyMode.Skips;
             return;
         }
-        reply.Rollback();
+        var length = batch.Output.Length;
+        batch.Reply.Rollback();
+        _budget.SpendBytes(length - batch.Output.Length);
         if (session.Replies == ReplyMode.Skips)
             session.Replies = ReplyMode.Sent;
     }

@@ -21,7 +21,8 @@ internal sealed class Admission(
     RemovalQueue removals,
     Placement placement,
     CommandCounters counters,
-    RunningTransaction running)
+    RunningTransaction running,
+    BatchBudget budget)
 {
     private readonly Groups _groups = views.Replica.Groups;
     private readonly Sequencer _sequencer = views.Replica.Quorum.Sequencer;
@@ -163,7 +164,7 @@ internal sealed class Admission(
     private bool IsRouted(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         (_groups.IsActive && !placement.RunsHere(spec, arguments, session))
         || (session.Remote is { } remote
-            ? (remote.IsFull && session.Waiting is null) || (spec.MayWrite && !remote.HasLease)
+            ? ((remote.IsFull || budget.IsSpent) && session.Waiting is null) || (spec.MayWrite && !remote.HasLease)
             : placement.NeedsOthers(spec, arguments, session));
 
     private bool WaitsForRemoval(CommandSpec spec, ref CommandContext context)

@@ -10,7 +10,8 @@ public enum BatchStatus
 
     /// <summary>
     /// The output is full, or the next command has to wait: send and clear it, do the work in
-    /// <see cref="ClientSession.Waiting"/> if it is <see cref="IOutsideWork"/>, and run the batch again.
+    /// <see cref="ClientSession.Waiting"/> if it is <see cref="IOutsideWork"/>, and run the batch again. If it is a
+    /// <see cref="Slices.BatchYield"/>, serve the other clients first.
     /// </summary>
     OutputFull,
 

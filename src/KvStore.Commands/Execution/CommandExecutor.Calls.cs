@@ -83,6 +83,8 @@ public sealed partial class CommandExecutor
             PassTime(microseconds);
         var isSampled = spec.IsConstantTime && !_statistics.SlowLog.TimesAll && statistics.Calls >= FirstCalls;
         statistics.AddTime(microseconds, isSampled ? CallsPerSample : 1);
+        if (!context.IsNested)
+            _parts.Budget.SpendTime(microseconds * (isSampled ? CallsPerSample : 1));
         // What a transaction executes is there by itself.
         if (_statistics.SlowLog.Takes(microseconds) && spec.Name != "exec")
             _statistics.SlowLog.Add(SlowCommand.Describe(ref context, (long)microseconds));

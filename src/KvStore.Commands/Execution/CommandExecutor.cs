@@ -12,7 +12,7 @@ namespace KvStore.Commands.Execution;
 /// </summary>
 public sealed partial class CommandExecutor
 {
-    // Only for the contexts of commands.
+    // For the contexts of commands, and their budget.
     private readonly CommandParts _parts;
     private readonly CommandViews _views;
     private readonly CallStatistics _statistics;

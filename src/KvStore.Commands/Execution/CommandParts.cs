@@ -36,7 +36,8 @@ public sealed class CommandParts
         Connections = new(views, Watched, Tracking);
         Pause = new(views.Time);
         Placement = new(table, views.Replica, views.Server);
-        Admission = new(views, limits, Pause, Removals, Placement, Statistics.Counters, Running);
+        Budget = new(views.Replica);
+        Admission = new(views, limits, Pause, Removals, Placement, Statistics.Counters, Running, Budget);
         Settings = new(
         [
             .. CommonSettings.Of(Statistics.SlowLog), .. Encodings.Settings, Tracking.Setting, .. views.Settings,
@@ -80,6 +81,8 @@ public sealed class CommandParts
     internal EncodingLimits Encodings { get; } = new();
 
     internal Admission Admission { get; }
+
+    internal BatchBudget Budget { get; }
 
     internal Placement Placement { get; }
 

@@ -86,14 +86,14 @@ internal sealed class ReplyGate
     }
 
     /// <summary>
-    /// Has the long command go on that has waited longest for its next slice of the store's time; false where none
-    /// waits.
+    /// Has the long command or batch go on that has waited longest for its next slice of the store's time; false where
+    /// none waits.
     /// </summary>
     public bool GrantSlice()
     {
         foreach (var batch in _suspended)
         {
-            if (batch.Session.Waiting is not SlicedReply { IsOver: false } command)
+            if (batch.Session.Waiting is not SliceWait { IsOver: false } command)
                 continue;
             command.GoOn();
             return true;

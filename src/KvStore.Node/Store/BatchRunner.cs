@@ -124,10 +124,20 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
 
     private void Admit(ClientBatch batch)
     {
-        if (_gate.Admits(batch, shard.AwaitsClockReservation))
+        // Its connection may return it within the same round, before any other socket was read.
+        if (batch.Session is { Waiting: BatchYield { IsOver: false }, Closing: false })
+        {
+            _gate.Return(batch, BatchStatus.Suspended, isReadOnly: false, awaited: 0, answerable: 0);
+            QueueSlice();
+        }
+        else if (_gate.Admits(batch, shard.AwaitsClockReservation))
+        {
             Execute(batch);
+        }
         else
+        {
             ExtendClockReservation();
+        }
     }
 
     private void ExtendClockReservation()

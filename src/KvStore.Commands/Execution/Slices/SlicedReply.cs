@@ -1,4 +1,3 @@
-using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Slices;
@@ -7,16 +6,13 @@ namespace KvStore.Commands.Execution.Slices;
 /// What a long command has found when its slice of the store's time is over: the others have theirs, and the command
 /// goes on in the next round. Its reply leaves as a whole. Used on the store's turn only.
 /// </summary>
-public sealed class SlicedReply : ISuspension
+public sealed class SlicedReply : SliceWait
 {
     private readonly List<byte[]> _parts = [];
     private long _bytes;
 
-    /// <summary>True once it may go on.</summary>
-    public bool IsOver { get; private set; }
-
     /// <inheritdoc/>
-    public bool HasRead => true;
+    public override bool HasRead => true;
 
     /// <summary>Where the command goes on, in its own terms.</summary>
     internal ulong Next { get; private set; }
@@ -39,9 +35,6 @@ public sealed class SlicedReply : ISuspension
         _parts.Clear();
         (_bytes, Count) = (0, 0);
     }
-
-    /// <summary>Has the command go on when the store looks at what it holds.</summary>
-    public void GoOn() => IsOver = true;
 
     /// <summary>
     /// Keeps the values that the command wrote behind <paramref name="mark"/>, and suspends it.

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Facets;
@@ -10,7 +11,7 @@ namespace KvStore.Commands.Remote.Callee;
 internal delegate BatchStatus BatchExecutor(CommandBatch batch, ClientSession session);
 
 /// <summary>Runs the requests of a round in its draft, each at most once in all rounds of all leaders.</summary>
-internal sealed class DraftRunner(Sequencer sequencer, Receipts receipts, BatchExecutor execute)
+internal sealed class DraftRunner(Sequencer sequencer, Receipts receipts, BatchExecutor execute, BatchBudget budget)
 {
     /// <summary>The requests in the draft. One without an outcome is blocked.</summary>
     public List<(RemoteSession Session, RunOutcome? Outcome)> Ran { get; private set; } = [];
@@ -19,7 +20,7 @@ internal sealed class DraftRunner(Sequencer sequencer, Receipts receipts, BatchE
     public bool HasRepeats { get; private set; }
 
     /// <summary>True once no further request should begin.</summary>
-    public bool IsFull => sequencer.IsFull || receipts.Drafted.Length >= sequencer.RoomBytes / 2;
+    public bool IsFull => sequencer.IsFull || budget.IsSpent || receipts.Drafted.Length >= sequencer.RoomBytes / 2;
 
     /// <summary>True if the writes do not fit into one entry.</summary>
     public bool IsOverfull => sequencer.RoomBytes < receipts.Drafted.Length;
@@ -27,6 +28,7 @@ internal sealed class DraftRunner(Sequencer sequencer, Receipts receipts, BatchE
     public void Begin(bool mayWrite)
     {
         receipts.Begin();
+        budget.Renew();
         sequencer.BeginDraft(mayWrite);
         (Ran, HasRepeats) = ([], false);
     }

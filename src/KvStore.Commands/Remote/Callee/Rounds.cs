@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
@@ -32,12 +33,13 @@ internal sealed class Rounds
     private bool _hasAnswered;
 
     public Rounds(
-        Replica replica, LinkTransport transport, RoundEffects effects, WaiterRunner waiters, BatchExecutor execute)
+        Replica replica, LinkTransport transport, RoundEffects effects, WaiterRunner waiters, BatchExecutor execute,
+        BatchBudget budget)
     {
         (_replica, _transport, _effects, _waiters) = (replica, transport, effects, waiters);
         _sequencer = replica.Quorum.Sequencer;
         _receipts = new(_sequencer);
-        _draft = new(_sequencer, _receipts, execute);
+        _draft = new(_sequencer, _receipts, execute, budget);
     }
 
     /// <summary>True if the last round had several requests, whose clients may be about to send their next.</summary>

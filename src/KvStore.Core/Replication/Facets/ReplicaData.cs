@@ -68,6 +68,9 @@ public sealed class ReplicaData
     /// <summary>True while such writes are applied by the leader that has drafted them.</summary>
     public bool IsApplyingDraft => _draft.IsApplying;
 
+    /// <summary>About how many bytes clients have written here, including writes that were undone.</summary>
+    public long WrittenBytes => _writes.WrittenBytes;
+
     /// <summary>Entries with a value, including expired ones that have not been found yet.</summary>
     public long Count => _contents.Keyspace.Live;
 

@@ -41,10 +41,15 @@ internal sealed class ClientWrites(
     // Names in memory at a time while a database is flushed.
     private const int KeysPerWalk = 1_000;
 
+    // What a mutation takes beside its key and value, roughly.
+    private const int RecordOverheadBytes = 24;
+
     private readonly ExpiryPlanner _planner = new(context, contents);
     private byte[] _evicted = [];
     private byte[] _owner = [];
     private byte[] _expiry = [];
+
+    public long WrittenBytes { get; private set; }
 
     public bool MayStamp => clock.MayStamp;
 
@@ -190,6 +195,7 @@ internal sealed class ClientWrites(
 
     private void Queue(in EntryRecord record)
     {
+        WrittenBytes += record.Key.Length + record.Value.Length + RecordOverheadBytes;
         if (draft.IsOpen)
             draft.Add(record);
         else
