@@ -73,7 +73,7 @@ internal sealed class MemoryTrimmer : IDisposable
                 GC.Collect(0);
             else
                 return;
-            NativePages.TrimHeap();
+            NativeHeap.Trim();
             _ownAllocatedBytes += GC.GetAllocatedBytesForCurrentThread() - before;
             _allocatedAtCollection = activity.AllocatedBytes;
         }
@@ -92,7 +92,6 @@ internal sealed class MemoryTrimmer : IDisposable
         }
         if (isSmall)
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        NativePages.UnmapLibraries();
         _hasCollectedInBackground = false;
         _schedule.OnTrimmed();
     }

@@ -40,29 +40,4 @@ public sealed class TrimTests
         MemoryTrimmer.Empty(pool);
         buffers.Select(buffer => pool.Rent(buffer.Length)).Intersect(buffers).ShouldBeEmpty();
     }
-
-    [Theory]
-    [InlineData("r-xp", "/lib/a library.so", 0, 0, true)]
-    [InlineData("r--s", "/app/Akka.dll", 0, 0, true)]
-    [InlineData("r-xp", "/lib/patched.so", 4, 0, false)]
-    [InlineData("r-xp", "/lib/patched.so", 0, 40, false)]
-    [InlineData("r--p", "/lib/relocated.so", 0, 0, false)]
-    [InlineData("rw-p", "/lib/data.so", 0, 0, false)]
-    [InlineData("r--s", "/memfd:doublemapper (deleted)", 0, 0, false)]
-    [InlineData("r-xp", "[vdso]", 0, 0, false)]
-    [InlineData("r-xp", "", 0, 0, false)]
-    public void Only_pages_that_their_file_can_restore_are_unmapped(
-        string permissions, string path, int anonymousKb, int swapKb, bool isUnmapped)
-    {
-        string[] smaps =
-        [
-            $"a0001000-a0004000 {permissions} 00000000 fe:00 350922          {path}",
-            "Rss:                  12 kB",
-            $"Anonymous:             {anonymousKb} kB",
-            "AnonHugePages:         0 kB",
-            $"Swap:                  {swapKb} kB",
-            "SwapPss:               0 kB",
-        ];
-        NativePages.UnchangedFileMappings(smaps).ShouldBe(isUnmapped ? [(0xa0001000, 0x3000)] : []);
-    }
 }
