@@ -15,6 +15,7 @@ internal sealed class ExpiryHorizon(
     ReplicaContext context, Registrations registrations, Origins origins, Tail tail, FinalExpiry final)
 {
     private Candidate? _candidate;
+    private ExpiryBound _own;
 
     /// <summary>The expiries that are final on the disk of every replica, so that their tombstones may go.</summary>
     public ExpiryBound Collectable { get; private set; }
@@ -24,14 +25,16 @@ internal sealed class ExpiryHorizon(
     /// <param name="commonClock">The watermark that these statuses give.</param>
     public void Advance(List<ReplicaReport> reports, ulong commonClock)
     {
-        Collectable = reports.Aggregate(final.Synced, static (all, report) => all.Within(report.Status.FinalExpiry));
+        var logged = reports.Aggregate(final.Synced, static (all, report) => all.Within(report.Status.FinalExpiry));
         // Replicas report the bound with the highest clock, so a later one must not have a lower clock.
         if (_candidate?.Registry != registrations.Registry.Hash || TryAdopt(_candidate))
-            Propose(reports, Math.Max(commonClock, Collectable.Clock));
+            Propose(reports, Math.Max(commonClock, logged.Clock));
+        // A peer's horizon does not say that the renewals before it have arrived here.
+        Collectable = logged.Within(_own);
     }
 
     /// <summary>Forgets the horizon, because the keyspace was discarded.</summary>
-    public void Clear() => (_candidate, Collectable) = (null, default);
+    public void Clear() => (_candidate, _own, Collectable) = (null, default, default);
 
     private void Propose(List<ReplicaReport> reports, ulong commonClock)
     {
@@ -50,7 +53,8 @@ internal sealed class ExpiryHorizon(
     {
         if (candidate.Written.Any(written => origins.AppliedOf(written.Origin) < written.Number))
             return false;
-        final.Adopt(new(candidate.TimeMs, candidate.Clock));
+        _own = new(candidate.TimeMs, candidate.Clock);
+        final.Adopt(_own);
         return true;
     }
 

@@ -72,6 +72,22 @@ public sealed class FinalExpiryTests : IDisposable
         First.Data.EntryCount.ShouldBe(0);
     }
 
+    [Fact]
+    public void A_replica_that_lacks_a_renewal_does_not_collect_by_the_horizon_of_its_peers()
+    {
+        // The peers compute a horizon only while they have tombstones.
+        _cluster.Turn(First, r => ReplicaCluster.Set(r, "other", "v", r.NowMs + TimeToLiveMs));
+        _cluster.Run(1_000);
+        _cluster.Loses = (_, to, message) => to == Third.Incarnation && message is not ReplicaStatus;
+        _cluster.Turn(First, static r => r.Data.SetExpiry("k"u8, 0));
+        _cluster.Run(15_000);
+
+        _cluster.Loses = static (_, _, _) => false;
+        _cluster.Run(15_000);
+
+        _cluster.Replicas.Select(static r => ReplicaCluster.Get(r, "k")).ShouldBe(["v", "v", "v"]);
+    }
+
     private void SetClocksBack()
     {
         foreach (var replica in _cluster.Replicas)
