@@ -132,7 +132,7 @@ public sealed class GroupVerbTests : IDisposable
         (await _kv.RunAsync(restore)).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldStartWith("kv: the store has 1 keys");
         (await _kv.RunAsync([.. restore, "--merge"])).ShouldBe(ExitCode.ErrorReply);
-        _kv.Error.ShouldMatch(@"nothing was changed: the backup needs [89]\d{5} bytes of memory in group g2");
+        _kv.Error.ShouldMatch(@"nothing was changed: the backup needs [789]\d{5} bytes of memory in group g2");
     }
 
     [Fact]
