@@ -19,7 +19,4 @@ internal enum CollectionKind
     Set,
     SortedSet,
     Stream,
-
-    /// <summary>A string that is too long for one command. Its items are its parts.</summary>
-    String,
 }
