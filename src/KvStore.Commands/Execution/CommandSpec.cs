@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;

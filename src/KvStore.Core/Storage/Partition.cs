@@ -1,10 +1,8 @@
-using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage.Pages;
 using KvStore.Core.Storage.Sets;
 using KvStore.Core.Storage.Sweeps;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 

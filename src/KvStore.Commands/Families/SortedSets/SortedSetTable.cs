@@ -1,6 +1,5 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
-using KvStore.Core.Storage;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
 
