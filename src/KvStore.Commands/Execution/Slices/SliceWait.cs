@@ -2,7 +2,7 @@ using KvStore.Commands.Sessions;
 
 namespace KvStore.Commands.Execution.Slices;
 
-/// <summary>A wait for the next slice of the store's time, which the store grants after a round of the others.</summary>
+/// <summary>A wait for the next slice of the store's time, granted after a round of the others.</summary>
 public abstract class SliceWait : ISuspension
 {
     /// <summary>True once it may go on.</summary>

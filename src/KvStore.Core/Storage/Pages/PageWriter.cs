@@ -9,7 +9,7 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
     /// <summary>The hash by which a name is ordered. It has 32 bits, so that it fits in the cursor of a scan.</summary>
     public static ulong HashOf(ReadOnlySpan<byte> name, ulong seed) => ByteHash.Of(name, seed) >> 32;
 
-    /// <summary>Finds the page and offset of a name, or where it would be inserted. Not in the order of scores.</summary>
+    /// <summary>Finds the page and offset of a name, or where it would go. Not in the order of scores.</summary>
     public Page* Find(PageTree* tree, KeyType type, ReadOnlySpan<byte> name, out int offset, out bool isFound)
     {
         var page = tree->Recent;
