@@ -51,6 +51,9 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
     /// <summary>When its last death or isolation as the leader ends; null if there was none.</summary>
     public TimeSpan? FailedUntil { get; set; }
 
+    /// <summary>When the last pause of an earlier process ended, if only with its death.</summary>
+    public TimeSpan EarlierPauseEnd { get; set; }
+
     /// <summary>How many bits of the disk have changed by themselves.</summary>
     public int RottenBits { get; set; }
 

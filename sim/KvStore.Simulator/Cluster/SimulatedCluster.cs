@@ -230,6 +230,8 @@ internal sealed class SimulatedCluster
     // The process may end in the middle of a turn, which Watch has not seen.
     private void End(Machine machine)
     {
+        if (machine.Process!.Lifetime.PausedUntil is var paused && paused > TimeSpan.Zero)
+            machine.EarlierPauseEnd = paused < _queue.Now ? paused : _queue.Now;
         var process = machine.Process!;
         while (process.HasAccepted(out var incarnation))
             Accepted(machine, incarnation);

@@ -90,6 +90,7 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
         var (cluster, machine) = (View.Cluster, View.Cluster.Machines[operation.Machine]);
         return !_hasSlowDisks
             && machine.Process!.Lifetime.PausedUntil < operation.Call
+            && machine.EarlierPauseEnd < operation.Call
             && cluster.Machines.All(
                 other => other == machine || cluster.Network.CutSince(other.Name, machine.Name) <= operation.Call);
     }
