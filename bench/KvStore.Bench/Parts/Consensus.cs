@@ -23,6 +23,8 @@ internal static class Consensus
 
     private static async Task<List<Figure>> RunAsync(Bench bench)
     {
+        // The code that runs once a round needs about 150,000 requests until the JIT has optimised it.
+        bench = bench with { Pacing = new(SampleSeconds: 3, MaxWarmUpSeconds: 25) };
         var set = new RedisLoad("set") { Requests = bench.Scaled(100_000) };
         var (put, few) = (new EtcdLoad("put") { Requests = bench.Scaled(20_000) }, bench.Scaled(2_000));
         var figures = await bench.CompareAsync(

@@ -7,6 +7,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Core;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -107,7 +108,7 @@ public sealed class CommandDispatcher(CommandParts parts)
                 session.Waiting = new BatchYield();
                 return BatchStatus.OutputFull;
             }
-            if (batch.Next % Keyspace.MaxAhead == 0 && batch.Count - batch.Next > 1)
+            if (batch.Next % Keyspace.MaxAhead == 0 && batch.Count - batch.Next > 1 && UsesLocalKeys(session))
                 FetchAhead(batch, _views.Databases[session.Database]);
             ref readonly var request = ref batch[batch.Next++];
             batch.Reply.Begin(request.IsText ? ReplyFormat.Text : session.Format);
@@ -228,6 +229,10 @@ public sealed class CommandDispatcher(CommandParts parts)
         context.Reply.Error(error);
         context.Statistics.CountError(context.Reply);
     }
+
+    // Above level leader, a client's own batch only sends its commands and relays their replies.
+    private static bool UsesLocalKeys(ClientSession session) =>
+        session.Levels.Read <= ConsistencyLevel.Leader || session.Remote is not null;
 
     // Prefetches the keys of the next commands into the processor's cache.
     private void FetchAhead(CommandBatch batch, IKeyspace keyspace)
