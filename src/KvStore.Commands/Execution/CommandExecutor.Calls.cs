@@ -36,7 +36,7 @@ public sealed partial class CommandExecutor
     internal void Call(CommandSpec spec, ref CommandContext context)
     {
         var statistics = _statistics.Commands[spec.Ordinal];
-        if (statistics.Calls < statistics.NextTimed)
+        if (statistics.Calls < statistics.NextTimed && context.Count <= spec.MaxQuickArguments)
             Invoke(spec, ref context);
         else
             CallTimed(spec, statistics, ref context);
@@ -81,7 +81,8 @@ public sealed partial class CommandExecutor
         var microseconds = (_views.Time.GetTimestamp() - context.StartedAt) * 1e6 / _views.Time.TimestampFrequency;
         if (!context.IsNested)
             PassTime(microseconds);
-        var isSampled = spec.IsConstantTime && !_statistics.SlowLog.TimesAll && statistics.Calls >= FirstCalls;
+        var isSampled = context.Count <= spec.MaxQuickArguments
+            && !_statistics.SlowLog.TimesAll && statistics.Calls >= FirstCalls;
         statistics.AddTime(microseconds, isSampled ? CallsPerSample : 1);
         if (!context.IsNested)
             _parts.Budget.SpendTime(microseconds * (isSampled ? CallsPerSample : 1));

@@ -143,9 +143,10 @@ public sealed class CommandSpec : CommandShape
     internal int Ordinal { get; private set; }
 
     /// <summary>
-    /// False for a command that may take long by what it does. What operators send may, whatever it says of itself.
+    /// A call with up to this many arguments takes constant time, as a push of one element does. An operator's command
+    /// may take long, whatever it says of itself.
     /// </summary>
-    internal bool IsConstantTime { get; private set; }
+    internal int MaxQuickArguments { get; private set; }
 
     internal bool IsAnsweredWhileLoading => Has(CommandFlags.Loading);
 
@@ -186,7 +187,10 @@ public sealed class CommandSpec : CommandShape
     internal void Enter(int ordinal)
     {
         Ordinal = ordinal;
-        IsConstantTime = Complexity == "O(1)" && !Has(CommandFlags.Admin);
+        MaxQuickArguments = Has(CommandFlags.Admin) ? 0
+            : Complexity == "O(1)" ? int.MaxValue
+            : Writes && Has(CommandFlags.Fast) && !MayUseSeveralKeys && Arity < 0 ? -Arity
+            : 0;
     }
 
     internal CommandSpec? FindSubcommand(ReadOnlySpan<byte> name)

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Streams;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Views;
@@ -20,6 +21,10 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
 
     /// <inheritdoc/>
     public MemberWriter Open(ReadOnlySpan<byte> key) => new(this, key);
+
+    /// <inheritdoc/>
+    public NewCollection? Create(ReadOnlySpan<byte> key, int members) =>
+        members > 1 ? data.Create(new(database, key), type) : null;
 
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry) =>

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Streams;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Views;
@@ -19,6 +20,9 @@ public interface ICollections
 
     /// <summary>Prepares to set several members.</summary>
     MemberWriter Open(ReadOnlySpan<byte> key);
+
+    /// <summary>A faster way to set the first of so many members under an unused key; null if there is none.</summary>
+    NewCollection? Create(ReadOnlySpan<byte> key, int members);
 
     /// <summary>Finds a member. Its value is valid until the next write.</summary>
     bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry);

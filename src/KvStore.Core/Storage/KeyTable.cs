@@ -64,6 +64,7 @@ internal sealed unsafe class KeyTable(Arena arena, IncarnationIds incarnations, 
     {
         var record = Allocate(key, entry, form);
         _buckets.Add((nint)record, hash, this);
+        Changes++;
         return record;
     }
 

@@ -77,6 +77,25 @@ public sealed unsafe partial class Keyspace
         return outcome;
     }
 
+    internal PackedBuilder CreateBuilder() => new(_codec);
+
+    /// <summary>Whether a key has no entry of any kind, and nobody needs to see its members one by one.</summary>
+    internal bool MayAddWhole(ReadOnlySpan<byte> key) =>
+        _observer is null && UndoLog is null && MembersOf(key).Key == null;
+
+    /// <summary>Stores a client's new collection under a key for which <see cref="MayAddWhole"/> is true.</summary>
+    internal void Add(ReadOnlySpan<byte> key, PackedBuilder members)
+    {
+        _recent.Use(key);
+        var partition = LocateKey(key, _recent.Hash, _recent.Slot, out var place);
+        CorruptStateException.ThrowUnless(
+            place.Key == null && members.Newest > FlushVersion, "A key was written while its collection was built.");
+        members.Store(partition, ref place, key);
+        Partition.Touch(place.Key, _accessTime);
+        if (_newest < members.Newest)
+            _newest = members.Newest;
+    }
+
     // Whether an entry takes the place of one with the same version.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private bool Replaces(ref EntryPlace place, in EntryView entry, out ApplyOutcome outcome)

@@ -65,6 +65,15 @@ public readonly unsafe struct MemberList
         }
     }
 
+    /// <summary>The name of the member of a rank, without the cost of unpacking its value.</summary>
+    public ReadOnlySpan<byte> NameAt(int rank)
+    {
+        if (_tree == null)
+            return this[rank].Name;
+        var page = _tree->AtRank(ref rank);
+        return _set.Codec.NameOf(page->View, page->AtRank(rank));
+    }
+
     /// <summary>In a list or stream: how many members have a name below this one.</summary>
     public int LowerBound(scoped ReadOnlySpan<byte> name) => RankOf(SortKey.OfName(name));
 

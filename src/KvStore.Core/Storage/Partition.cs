@@ -85,12 +85,18 @@ internal sealed unsafe partial class Partition
     public void Write(
         ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry, in MemberOptions options = default)
     {
-        ref var newest = ref _newestClocks[place.Hash % BucketTable.Stripes];
-        newest = Math.Max(newest, entry.Version.Clock);
+        NoteClock(place.Hash, entry.Version.Clock);
         if (place.IsMember)
             Members.Write(ref place, name, entry, options);
         else
             WriteWhole(ref place, name, entry);
+    }
+
+    /// <summary>Notes the clock of an entry that is written under the key with this hash.</summary>
+    public void NoteClock(ulong hash, ulong clock)
+    {
+        ref var newest = ref _newestClocks[hash % BucketTable.Stripes];
+        newest = Math.Max(newest, clock);
     }
 
     /// <summary>Takes out an entry, and the record of its key if nothing is left. The place then has no key.</summary>

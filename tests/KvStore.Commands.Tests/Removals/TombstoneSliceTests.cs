@@ -23,7 +23,7 @@ public sealed class TombstoneSliceTests
         }
         // The tick's sweep collects a slice too. A slice ends with a page, and each page counts as a member.
         left[0].ShouldBeInRange(24_500, 35_500);
-        (left[0] - left[1]).ShouldBeInRange(9_800, 10_128);
+        (left[0] - left[1]).ShouldBeInRange(980, 1_128);
         left[^1].ShouldBe(0);
     }
 }

@@ -152,8 +152,13 @@ internal static class HashCommands
         if (!Fit(ref context))
             return false;
         WriteLimit.Check(context[1].Length, (context.Count - 2) / 2);
-        var hash = context.Keyspace.Hashes.Open(context[1]);
-        for (var i = 2; i < context.Count; i += 2)
+        var i = 2;
+        using (var created = context.Keyspace.Hashes.Create(context[1], (context.Count - 2) / 2))
+        {
+            for (; i < context.Count && created?.TryAdd(context[i], context[i + 1]) == true; i += 2)
+                added++;
+        }
+        for (var hash = context.Keyspace.Hashes.Open(context[1]); i < context.Count; i += 2)
         {
             if (hash.Set(context[i], context[i + 1]))
                 added++;

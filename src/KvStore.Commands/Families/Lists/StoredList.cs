@@ -30,11 +30,15 @@ internal readonly ref struct StoredList(IKeyspace keyspace, ReadOnlySpan<byte> k
     public int Push<TElements>(ListEnd end, TElements added)
         where TElements : IElements, allows ref struct
     {
+        var created = added.Count > 1 ? Create(end, added) : 0;
+        if (created == added.Count)
+            return created;
         var list = _lists.Open(_key);
         var elements = list.Members();
         Span<byte> positions = stackalloc byte[2 * ListPosition.MaxBytes];
-        scoped var outermost = elements.Count == 0 ? [] : elements[IndexOf(end, elements)].Name;
-        for (var i = 0; i < added.Count; i++)
+        scoped var outermost = elements.Count == 0 ? [] : elements.NameAt(IndexOf(end, elements));
+        var before = elements.Count - created;
+        for (var i = created; i < added.Count; i++)
         {
             var position = positions.Slice(i % 2 * ListPosition.MaxBytes, ListPosition.MaxBytes);
             outermost = position[..ListPosition.Beyond(outermost, end, keyspace.NextStamp(), position)];
@@ -43,10 +47,10 @@ internal readonly ref struct StoredList(IKeyspace keyspace, ReadOnlySpan<byte> k
                 list.Add(outermost, added[i]);
                 continue;
             }
-            RenameAll(end == ListEnd.Head ? 0 : elements.Count + i, added[i]);
-            outermost = Elements[end == ListEnd.Head ? 0 : elements.Count + i].Name;
+            RenameAll(end == ListEnd.Head ? 0 : before + i, added[i]);
+            outermost = Elements[end == ListEnd.Head ? 0 : before + i].Name;
         }
-        return elements.Count + added.Count;
+        return before + added.Count;
     }
 
     /// <summary>Adds an element so that it has this index, from 0 to the length of the list.</summary>
@@ -75,6 +79,19 @@ internal readonly ref struct StoredList(IKeyspace keyspace, ReadOnlySpan<byte> k
             var elements = Elements;
             Remove(elements[IndexOf(end, elements)].Name);
         }
+    }
+
+    // Returns how many of the elements a new list has taken. Stamps grow, so each position is beyond the last.
+    private int Create<TElements>(ListEnd end, TElements added)
+        where TElements : IElements, allows ref struct
+    {
+        using var created = _lists.Create(_key, added.Count);
+        Span<byte> position = stackalloc byte[ListPosition.MaxBytes];
+        var count = 0;
+        while (created is not null && count < added.Count
+            && created.TryAdd(position[..ListPosition.Beyond([], end, keyspace.NextStamp(), position)], added[count]))
+            count++;
+        return count;
     }
 
     // Doubles a window around the index until its elements can be spread out, as in the list-labeling problem.

@@ -12,9 +12,14 @@ internal static class SetCommands
     public static void Add(ref CommandContext context)
     {
         WriteLimit.Check(context[1].Length, context.Count - 2);
-        var set = context.Keyspace.Sets.Open(context[1]);
         var added = 0;
-        for (var i = 2; i < context.Count; i++)
+        using (var created = context.Keyspace.Sets.Create(context[1], context.Count - 2))
+        {
+            while (2 + added < context.Count && created?.TryAdd(context[2 + added], []) == true)
+                added++;
+        }
+        var set = context.Keyspace.Sets.Open(context[1]);
+        for (var i = 2 + added; i < context.Count; i++)
         {
             // Writing an existing member again would break WATCH and publish an event.
             if (set.TryGet(context[i], out _))

@@ -49,8 +49,8 @@ internal static class AddCommand
             return;
         WriteLimit.Check(context[1].Length, (context.Count - first) / 2);
         var set = context.Keyspace.SortedSets.Open(context[1]);
-        var (count, outcome) = (0, Outcome.Skipped);
-        for (var i = first; i < context.Count; i += 2)
+        var (count, outcome) = (options == Options.None ? Create(in context, first) : 0, Outcome.Skipped);
+        for (var i = first + (2 * count); i < context.Count; i += 2)
         {
             if (i > first)
                 _ = DoubleText.TryParse(context[i], out score);
@@ -62,6 +62,18 @@ internal static class AddCommand
             EndIncrement(ref context, outcome, score);
         else
             context.Reply.Integer(count);
+    }
+
+    // Returns how many of the pairs a new sorted set has taken.
+    private static int Create(ref readonly CommandContext context, int first)
+    {
+        using var created = context.Keyspace.SortedSets.Create(context[1], (context.Count - first) / 2);
+        Span<byte> value = stackalloc byte[Score.Size];
+        var i = first;
+        while (created is not null && i < context.Count && DoubleText.TryParse(context[i], out var score)
+            && created.TryAdd(context[i + 1], Score.Write(value, score)))
+            i += 2;
+        return (i - first) / 2;
     }
 
     private static void EndIncrement(ref CommandContext context, Outcome outcome, double score)

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams;
@@ -18,8 +19,8 @@ internal static class AddCommand
         var request = default(Request);
         if (!request.TryRead(ref context))
             return;
-        var stream = new StoredStream(ref context, 1);
-        var members = stream.Members;
+        var stream = context.Keyspace.Collections(KeyType.Stream).Open(context[1]);
+        var members = stream.Members();
         if (members.Count == 0 && request.NeedsStream)
         {
             context.Reply.Null();
@@ -49,7 +50,7 @@ internal static class AddCommand
         };
 
     private static bool TryAppend(
-        ref CommandContext context, scoped StoredStream stream, StreamId id, long number, int firstField)
+        ref CommandContext context, scoped MemberWriter stream, StreamId id, long number, int firstField)
     {
         long size = StreamEntry.SizeOf(number);
         for (var i = firstField; i < context.Count; i++)

@@ -219,6 +219,9 @@ public sealed class ReplicaData
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0) =>
         _writes.Set(key, value, expiresAtMs);
 
+    /// <summary>Begins a collection under an unused key; null if its members must be set one by one.</summary>
+    public NewCollection? Create(StorageKey key, KeyType type) => _writes.Create(key, type);
+
     /// <summary>Deletes a key. False if it is absent; then it writes a tombstone only over an expired key.</summary>
     public bool Delete(ReadOnlySpan<byte> key) => _writes.Delete(key);
 

@@ -45,6 +45,7 @@ internal sealed class ClientWrites(
     private const int RecordOverheadBytes = 24;
 
     private readonly ExpiryPlanner _planner = new(context, contents);
+    private NewCollection? _created;
     private byte[] _evicted = [];
     private byte[] _owner = [];
     private byte[] _expiry = [];
@@ -146,6 +147,20 @@ internal sealed class ClientWrites(
             || (context.Settings.Eviction == EvictionPolicy.AllKeysLru && Evict(limit));
     }
 
+    /// <summary>Queues the mutation of an entry that was written here.</summary>
+    public void Publish(ReadOnlySpan<byte> key, in EntryView entry, VersionStamp replaced)
+    {
+        if (peers.HasMembers && !draft.IsOpen)
+            conflicts.Remember(key, entry.Version, replaced);
+        Queue(new EntryRecord((RecordKind)entry.Kind, entry.Version, replaced, entry.ExpiresAtMs, key, entry.Value));
+    }
+
+    // Drafts and transactions look their queued mutations up in the keyspace.
+    public NewCollection? Create(StorageKey key, KeyType type) =>
+        !draft.IsOpen && !stream.MayRollBack && (_created ??= new(contents, this)).TryBegin(key, type)
+            ? _created
+            : null;
+
     private void SetMember(ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, long expiresAtMs, in ExpiryRule rule)
     {
         var isReset = ResetIfEmpty(member, rule);
@@ -188,9 +203,7 @@ internal sealed class ClientWrites(
         if (outcome != ApplyOutcome.Applied)
             throw new CorruptStateException(
                 $"The clock stamped {entry.Version}, and the keyspace or its flush version is above it: {outcome}.");
-        if (peers.HasMembers && !draft.IsOpen)
-            conflicts.Remember(key, entry.Version, replaced);
-        Queue(new EntryRecord((RecordKind)entry.Kind, entry.Version, replaced, entry.ExpiresAtMs, key, stored.Value));
+        Publish(key, stored, replaced);
     }
 
     private void Queue(in EntryRecord record)

@@ -106,6 +106,9 @@ internal sealed partial class MutationStream(
         _compactAtBytes = context.Settings.LongestMessageBytes;
     }
 
+    /// <summary>Whether <see cref="RollBack"/> may end the open transaction.</summary>
+    public bool MayRollBack => _savepoint is not null;
+
     /// <summary>The open transaction will not be rolled back.</summary>
     public void ReleaseSavepoint() => _savepoint = null;
 

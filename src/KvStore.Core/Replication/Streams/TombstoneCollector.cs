@@ -36,8 +36,11 @@ internal sealed class TombstoneCollector(
     /// </summary>
     private const int BucketsPerTick = 10_000;
 
-    /// <summary>A few milliseconds of work. Further slices follow between other turns while more are due.</summary>
-    private const int MembersPerSlice = 10_000;
+    /// <summary>About 0.1 ms of work. Further slices follow between other turns while more are due.</summary>
+    private const int MembersPerSlice = 1_000;
+
+    /// <summary>The slice of a tick must also pass the pages without tombstones.</summary>
+    private const int MembersPerTick = 10_000;
 
     /// <summary>A slice grows by the tombstones made since the last one, to keep up with deep pipelines.</summary>
     private const int MaxExtraMembers = 40_000;
@@ -68,7 +71,7 @@ internal sealed class TombstoneCollector(
             ComputeWatermark();
         }
         var isWalkDue = RaiseWalkClock();
-        var collected = CollectMembers(MembersPerSlice);
+        var collected = CollectMembers(MembersPerTick);
         if (isWalkDue || _walkCursor != 0)
         {
             var (timeMs, clock) = _horizon.Collectable;

@@ -65,7 +65,7 @@ internal sealed unsafe class PageStore(Arena arena)
         var length = page->Length - oldLength + member.Length;
         var rest = (nuint)(page->Length - offset - oldLength);
         if (length > page->Capacity)
-            Resize(tree, page, (length + GrowthBytes - 1) & ~(GrowthBytes - 1));
+            Resize(tree, page, CapacityFor(page, length));
         if (member.Length != oldLength)
             NativeMemory.Copy(page->Bytes + offset + oldLength, page->Bytes + offset + member.Length, rest);
         member.CopyTo(new Span<byte>(page->Bytes + offset, member.Length));
@@ -114,6 +114,14 @@ internal sealed unsafe class PageStore(Arena arena)
     {
         Span<byte> template = stackalloc byte[PackedFields.MaxTemplateBytes];
         Assign(tree, ref page->Template, template[..PackedFields.WriteTemplate(value, template)]);
+    }
+
+    // Lists and streams grow at their ends, and a page is trimmed when the next one begins.
+    private static int CapacityFor(Page* page, int length)
+    {
+        if (page->Order == PageOrder.Name && length < PageView.MaxBytes)
+            length = Math.Min(length + (length / 4), PageView.MaxBytes);
+        return (length + GrowthBytes - 1) & ~(GrowthBytes - 1);
     }
 
     // Returns the change of the members with a value.

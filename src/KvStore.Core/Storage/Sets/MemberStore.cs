@@ -19,8 +19,8 @@ internal readonly record struct MemberOptions(IUndoLog? UndoLog = null, uint Seq
 /// </summary>
 internal sealed unsafe class MemberStore(Partition partition)
 {
-    // What a member takes in a page beside its name and value, as a rule.
-    private const int OverheadBytes = 8;
+    /// <summary>The bytes that a member takes in a page beside its name and value, as a rule.</summary>
+    public const int OverheadBytes = 8;
 
     private MemberCodec Codec => partition.Codec;
 
@@ -101,6 +101,20 @@ internal sealed unsafe class MemberStore(Partition partition)
             partition.Large.Remove(place, old, old.Kind == EntryKind.Value ? StorageKey.Parse(name).Member : []);
         if (isTallied)
             partition.TallyKey(place.Key, +1);
+    }
+
+    /// <summary>
+    /// Removes all members of a page that has only deletions, as pops leave them. <see cref="Tidy"/> must follow.
+    /// </summary>
+    public void TakeDeletions(EntryPlace first)
+    {
+        var (terms, count) = (UInt128.Zero, first.Page->Count);
+        for (var member = first; member.IsInPage; member.Skip())
+            terms += ContentHash.DigestTerm(partition.NameOf(member), member.Read(Codec));
+        AddTerm(ref first, first.Set, -terms);
+        Count(EntryKind.Deleted, expiresAtMs: 0, first.Set, -count);
+        first.Set->Sums.Tally.Add(EntryKind.Deleted, expiresAtMs: 0, -count);
+        (first.Page->Count, first.Page->Length) = (0, 0);
     }
 
     /// <summary>

@@ -60,6 +60,11 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
     private int CollectMembers(Partition partition, ref EntryPlace member)
     {
         var (before, oldest) = (Collected, ulong.MaxValue);
+        if (member.Page != null && HasOnlyDueDeletions(member.Page))
+        {
+            Collected += member.Page->Count;
+            partition.Members.TakeDeletions(member);
+        }
         while (member.IsInPage)
         {
             var header = member.Header;
@@ -76,6 +81,16 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
             member.Page->OldestDeletion = oldest;
         partition.Members.Tidy(ref member, mayMerge: true);
         return Collected - before;
+    }
+
+    private readonly bool HasOnlyDueDeletions(Page* page)
+    {
+        var view = page->View;
+        var at = view.Start;
+        while (at < view.End && MemberCodec.HeaderOf(view, at) is { Kind: EntryKind.Deleted } header
+            && header.Clock <= upToClock)
+            at = header.Value + header.ValueLength;
+        return at == view.End && page->Live == 0;
     }
 
     private readonly bool IsCollectable(Partition partition, EntryPlace place, EntryKind kind, ulong clock) =>

@@ -91,8 +91,7 @@ internal readonly record struct StreamState(StreamId LastId, StreamId MaxDeleted
     {
         if (members.Count == 0)
             return default;
-        var first = members[0];
-        var state = first.Name.SequenceEqual(StreamNames.State) ? Read(first.Value) : default;
+        var state = members.NameAt(0).SequenceEqual(StreamNames.State) ? Read(members[0].Value) : default;
         var last = members[members.Count - 1];
         if (last.Name is not [StreamNames.EntryTag, ..])
             return state;
