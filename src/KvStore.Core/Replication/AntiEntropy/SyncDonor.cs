@@ -30,6 +30,9 @@ internal sealed class SyncDonor(
     /// </summary>
     private const int MaxStepsPerChunk = 20_000;
 
+    /// <summary>The same for the entries that it passes without sending them, since a step may show a page.</summary>
+    private const int MaxSkippedPerChunk = 20_000;
+
     private long _answers;
     private byte[] _buffer = [];
 
@@ -103,6 +106,7 @@ internal sealed class SyncDonor(
             cursor = contents.Keyspace.ScanSlots(cursor, request.Last, request.Slots, budget: 1, ref writer);
         while (!IsComplete(request, cursor)
             && writer.Bytes < context.Settings.MessageBytes
+            && writer.Skipped < MaxSkippedPerChunk
             && ++steps < MaxStepsPerChunk);
         // The receiver goes on with the list where that ended, however far the last step went.
         writer.Close(more: false, IsBehind(request, cursor) ? request.Until : cursor);
@@ -140,10 +144,15 @@ internal sealed class SyncDonor(
 
         public int Bytes { get; private set; }
 
+        public int Skipped { get; private set; }
+
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
             if (donor.Contents.IsStray(key) || !IsAskedFor(key, entry))
+            {
+                Skipped++;
                 return;
+            }
             var isListed = request.Step == TransferStep.List;
             var size = EntryRecord.MaxSize(key.Length, isListed ? 0 : entry.Value.Length);
             if (_length > 0 && _length + size > donor.Context.Settings.MessageBytes)
