@@ -112,8 +112,21 @@ internal unsafe struct Page
         return at;
     }
 
-    public readonly bool HasNameAt(int offset, ReadOnlySpan<byte> name, IncarnationIds incarnations) =>
-        SortKey.CompareName(View, Bytes + offset, name, incarnations) == 0;
+    /// <summary>
+    /// Whether a name is at an offset. If that has a tombstone, this also tries the member that the next pop would
+    /// take, and moves the offset there.
+    /// </summary>
+    public bool HasNameNear(ref int offset, ReadOnlySpan<byte> name, IncarnationIds incarnations)
+    {
+        var view = View;
+        var order = SortKey.CompareName(view, Bytes + offset, name, incarnations);
+        if (order == 0 || Order != PageOrder.Name || Live == 0
+            || (*PageView.HeadOf(Bytes + offset, out var next) & PageView.DeadFlag) == 0)
+            return order == 0;
+        next = order > 0 ? AtRank(Live - 1) : next;
+        offset = (int)(next - Bytes);
+        return offset < Length && SortKey.CompareName(view, next, name, incarnations) == 0;
+    }
 
     /// <summary>Finds the offset of a key in a page that is in order, or where it would be inserted.</summary>
     public int Search(in SortKey key, IncarnationIds incarnations, out bool isFound)

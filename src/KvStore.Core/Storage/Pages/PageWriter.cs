@@ -14,7 +14,7 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
     {
         var page = tree->Recent;
         offset = tree->RecentOffset;
-        isFound = page != null && offset < page->Length && page->HasNameAt(offset, name, codec.Incarnations);
+        isFound = page != null && offset < page->Length && page->HasNameNear(ref offset, name, codec.Incarnations);
         if (isFound)
             return page;
         if (type > KeyType.SortedSet)
