@@ -11,6 +11,11 @@ internal sealed class DatabaseExport
     /// <summary>The size of the keys whose first pages are read together. A larger key is read alone.</summary>
     private const long BytesAtOnce = 8 * 1024 * 1024;
 
+    /// <summary>A longer string is read in parts, each of which becomes a line.</summary>
+    private const long LongestWholeBytes = 8 * 1024 * 1024;
+
+    private const int PartBytes = 1024 * 1024;
+
     private readonly NodeConnection _connection;
     private readonly RecordWriter _writer;
     private readonly Action _onProgress;
@@ -53,9 +58,10 @@ internal sealed class DatabaseExport
             var sizes = Task.WhenAll(names.Select(SizeOfAsync));
             var types = await Task.WhenAll(names.Select(name => _reader.AskAsync("TYPE", name)));
             var keys = names.Zip(types, (name, type) => new ExportedKey(database, name, $"{type}", ExpiresAtMs: -1));
-            foreach (var some in RecordWriter.Split(keys.Zip(await sizes), static key => key.Second, BytesAtOnce))
+            var measured = await Task.WhenAll(keys.Zip(await sizes, MeasureAsync));
+            foreach (var some in RecordWriter.Split(measured, static key => key.Bytes, BytesAtOnce))
             {
-                foreach (var start in await Task.WhenAll(some.Select(key => ReadStartAsync(key.First))))
+                foreach (var start in await Task.WhenAll(some.Select(ReadStartAsync)))
                     await WriteAsync(start.Key, start.Text, start.Page);
                 _onProgress();
             }
@@ -70,13 +76,39 @@ internal sealed class DatabaseExport
         return usage.IsError ? BytesAtOnce : usage.Integer;
     }
 
+    // A sparse string takes much less memory than its reply.
+    private async Task<ExportedKey> MeasureAsync(ExportedKey key, long memoryBytes)
+    {
+        var length = key.Type == "string" ? await _connection.SendAsync([KeyReader.Ascii("STRLEN"), key.Name]) : null;
+        return key with { Bytes = length is null ? memoryBytes : length.IsError ? LongestWholeBytes : length.Integer };
+    }
+
     private async Task<(ExportedKey Key, Reply? Text, MemberPage? Page)> ReadStartAsync(ExportedKey key)
     {
-        var text = key.Type == "string" ? _reader.AskAsync("GET", key.Name) : null;
+        var text = key is { Type: "string", Bytes: <= LongestWholeBytes } ? _reader.AskAsync("GET", key.Name) : null;
         var page = key.Type is "hash" or "list" or "set" or "zset" ? _members.ReadAsync(key.Name, key.Type, "0") : null;
         var expiry = await _reader.AskAsync("PEXPIRETIME", key.Name);
         key = key with { ExpiresAtMs = expiry!.Integer };
         return (key, text is null ? null : await text, page is null ? null : await page);
+    }
+
+    private async Task WritePartsAsync(ExportedKey key)
+    {
+        for (var at = 0L; at < key.Bytes; at += PartBytes)
+        {
+            var end = Math.Min(at + PartBytes, key.Bytes);
+            var part = await _reader.AskAsync("GETRANGE", key.Name, $"{at}", $"{end - 1}");
+            // Only a deletion or a new value makes a string shorter.
+            if (part is null || part.Bytes.Length < end - at)
+            {
+                _writer.WriteDeleted(key);
+                return;
+            }
+            _writer.Begin(key);
+            _writer.WriteBytes(part);
+            _writer.End(hasMore: end < key.Bytes);
+            _onProgress();
+        }
     }
 
     private async Task WriteAsync(ExportedKey key, Reply? text, MemberPage? page)
@@ -90,6 +122,9 @@ internal sealed class DatabaseExport
                 _writer.Begin(key);
                 _writer.WriteBytes(text);
                 _writer.End(hasMore: false);
+                break;
+            case "string" when key.Bytes > LongestWholeBytes:
+                await WritePartsAsync(key);
                 break;
             case "hash" or "list" or "set" or "zset":
                 await _members.WriteAsync(key, page);

@@ -11,7 +11,11 @@ namespace KvStore.Cli.Export;
 /// <param name="Name">Its name.</param>
 /// <param name="Type">Its type, as TYPE gives it.</param>
 /// <param name="ExpiresAtMs">As PEXPIRETIME gives it: negative if it does not expire.</param>
-internal sealed record ExportedKey(int Database, byte[] Name, string Type, long ExpiresAtMs);
+internal sealed record ExportedKey(int Database, byte[] Name, string Type, long ExpiresAtMs)
+{
+    /// <summary>The length of a string, or the memory of a collection.</summary>
+    public long Bytes { get; init; }
+}
 
 /// <summary>Writes the lines of an export. The format is in docs/operations/import-export.md.</summary>
 internal sealed class RecordWriter : IDisposable

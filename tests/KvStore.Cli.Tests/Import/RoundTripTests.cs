@@ -49,6 +49,25 @@ public sealed class RoundTripTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_string_beyond_the_limit_on_values_comes_back_in_parts()
+    {
+        const int limit = 8 * 1024 * 1024;
+        using StoreServer source = new(limit), target = new(limit);
+        foreach (var offset in (int[])[0, (1024 * 1024) - 2, limit + 5])
+            source.Call("SETRANGE", "k", $"{offset}", "\u00ffpart");
+        source.Call("PEXPIREAT", "k", "9000000000000");
+
+        (await source.RunAsync("export", FilePath)).ShouldBe(0, source.Kv.Error);
+        (await target.RunAsync("import", FilePath)).ShouldBe(0, target.Kv.Error);
+        (await _target.RunAsync("import", FilePath)).ShouldBe(1, "its limit is lower");
+
+        target.Kv.Output.ShouldBe("1 key imported, 0 skipped\n");
+        target.Contents().SequenceEqual(source.Contents(), StringComparer.Ordinal).ShouldBeTrue();
+        _target.Contents().ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task Pending_entries_that_exceed_a_payload_are_claimed_and_those_of_deleted_entries_are_counted()
     {
         for (var i = 1; i <= 600; i++)

@@ -17,16 +17,15 @@ internal sealed class StoreServer : IDisposable
     public const int MaxValueBytes = 32 * 1024;
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly TestStore _store =
-        new(RequestLimits.Default with { MaxKeyBytes = MaxKeyBytes, MaxValueBytes = MaxValueBytes });
-
+    private readonly TestStore _store;
     private readonly Lock _gate = new();
 
     // An import blocks a thread of the pool that also serves it here, and the pool adds threads slowly.
     static StoreServer() => ThreadPool.SetMinThreads(Math.Max(16, Environment.ProcessorCount), 1);
 
-    public StoreServer()
+    public StoreServer(int maxValueBytes = MaxValueBytes)
     {
+        _store = new(RequestLimits.Default with { MaxKeyBytes = MaxKeyBytes, MaxValueBytes = maxValueBytes });
         _listener.Start();
         _ = ServeAsync();
     }

@@ -1,3 +1,5 @@
+using KvStore.Protocol.Resp;
+
 namespace KvStore.Cli.Import.Records;
 
 /// <summary>
@@ -17,6 +19,9 @@ internal interface IRecordSink
     /// </summary>
     int MaxValueBytes { get; }
 
+    /// <summary>The target's limit for a string, which the sink writes in parts if it must.</summary>
+    int MaxStringBytes => new RequestLimits { MaxValueBytes = MaxValueBytes }.MaxStringBytes;
+
     /// <summary>A string.</summary>
     void String(RecordKey key, ReadOnlySpan<byte> value);
 
@@ -29,7 +34,7 @@ internal interface IRecordSink
     /// <summary>Starts a collection.</summary>
     void Begin(RecordKey key, CollectionKind kind);
 
-    /// <summary>The next element of a list, or a member of a set.</summary>
+    /// <summary>The next element of a list, a member of a set, or the next part of a string.</summary>
     void Item(ReadOnlySpan<byte> value);
 
     /// <summary>A field of a hash.</summary>

@@ -19,4 +19,7 @@ internal enum CollectionKind
     Set,
     SortedSet,
     Stream,
+
+    /// <summary>A string that is too long for one command. Its items are its parts.</summary>
+    String,
 }

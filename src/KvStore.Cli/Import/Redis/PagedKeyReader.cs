@@ -56,12 +56,31 @@ internal sealed partial class PagedKeyReader(
 
     private async Task ReadStringAsync(long length)
     {
-        if (length > sink.MaxValueBytes)
+        if (length > sink.MaxStringBytes)
             throw new SkippedException(SkipReason.ValueTooLong);
+        if (length > sink.MaxValueBytes)
+        {
+            await ReadLongStringAsync(length);
+            return;
+        }
         var value = await AskAsync("GET", name);
         if (value.Kind == ReplyKind.Null)
             throw new SkippedException(SkipReason.Deleted);
         sink.String(Key, value.Bytes.Span);
+    }
+
+    private async Task ReadLongStringAsync(long length)
+    {
+        Begin(CollectionKind.String);
+        for (var at = 0L; at < length; at += PageBytes)
+        {
+            var end = Math.Min(at + PageBytes, length);
+            var part = await AskAsync("GETRANGE", name, at, end - 1);
+            if (part.Bytes.Length < end - at)
+                throw new SkippedException(SkipReason.Deleted);
+            sink.Item(part.Bytes.Span);
+        }
+        sink.End();
     }
 
     private async Task ReadCollectionAsync(string type, long length)

@@ -20,6 +20,7 @@ internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
 
     private readonly int _maxLength = Math.Min(sink.MaxValueBytes, MaxStringBytes) + PackingBytes;
     private DumpBudget? _budget;
+    private DumpBudget? _strings;
 
     /// <summary>Whether the format is that of a type which this store has.</summary>
     public static bool CanRead(DumpFormat format) =>
@@ -31,16 +32,17 @@ internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
     /// <summary>Reads a value for which <see cref="CanRead"/> is true.</summary>
     public void Read(scoped RecordKey key, DumpFormat format, ref ByteCursor input)
     {
-        var budget = NextBudget();
         if (format.Type == DumpPayload.StringType)
         {
-            var value = RdbText.Read(ref input, budget);
-            if (budget.IsTooLong)
+            _strings = _strings is { IsTooLong: false } ? _strings : new(Math.Max(_maxLength, sink.MaxStringBytes));
+            var value = RdbText.Read(ref input, _strings);
+            if (_strings.IsTooLong)
                 sink.Skip(key, SkipReason.ValueTooLong);
             else
                 sink.String(key, value);
             return;
         }
+        var budget = NextBudget();
         var kind = KindOf(format)!.Value;
         sink.Begin(key, kind);
         if (!TryReadMembers(kind, format, ref input, budget))

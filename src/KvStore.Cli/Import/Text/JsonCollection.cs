@@ -8,6 +8,7 @@ namespace KvStore.Cli.Import.Text;
 /// <summary>
 /// Reads the values of one collection's lines. Invalid ones throw <see cref="FormatException"/>.
 /// <code>
+/// string     = bytes
 /// list, set  = [ bytes, ... ]
 /// hash, zset = { name: value, ... } | [ [ name, value ], ... ]
 /// stream     = { entries: [ { id, fields: like a hash } ], lastId, entriesAdded, maxDeletedId, groups: [ group ] }
@@ -32,7 +33,8 @@ internal sealed class JsonCollection(RecordKey key, CollectionKind kind, IRecord
     private delegate void PairHandler(ReadOnlySpan<byte> name, JsonElement value);
 
     public bool IsContinuedBy(JsonLine line) =>
-        line.Kind == kind && line.Key.Database == _database && line.Key.Name.SequenceEqual(_key);
+        (line.Kind ?? CollectionKind.String) == kind
+        && line.Key.Database == _database && line.Key.Name.SequenceEqual(_key);
 
     public void Read(ReadOnlyMemory<byte> json)
     {
@@ -45,6 +47,9 @@ internal sealed class JsonCollection(RecordKey key, CollectionKind kind, IRecord
                 break;
             case CollectionKind.SortedSet:
                 ReadPairs(root, (member, score) => sink.Scored(member, ScoreOf(score)));
+                break;
+            case CollectionKind.String:
+                sink.Item(JsonBytes.Read(root, _value));
                 break;
             case CollectionKind.Stream:
                 ReadStream(root);

@@ -48,10 +48,10 @@ internal sealed class JsonLine
     /// <summary>The value of a string.</summary>
     public ReadOnlySpan<byte> Text => _text.WrittenSpan;
 
-    /// <summary>Whether the next line continues this collection.</summary>
+    /// <summary>Whether the next line continues this key.</summary>
     public bool HasMore { get; private set; }
 
-    /// <summary>Whether the collection disappeared while it was exported.</summary>
+    /// <summary>Whether the key disappeared while it was exported.</summary>
     public bool IsDeleted { get; private set; }
 
     public bool IsHeader => _seen == (Property.Format | Property.Version);
@@ -181,9 +181,7 @@ internal sealed class JsonLine
             throw new FormatException("\"value\" is missing");
         if (Kind is not null)
             return;
-        if (HasMore || IsDeleted)
-            throw new FormatException("only a collection can continue on another line");
-        if (!_isDecoded && !JsonBytes.TryRead(Value.Span, _text))
+        if (!IsDeleted && !_isDecoded && !JsonBytes.TryRead(Value.Span, _text))
             throw new FormatException($"\"value\" must be {JsonBytes.Forms}; a collection needs a \"type\"");
     }
 }

@@ -101,9 +101,9 @@ internal sealed class JsonLinesSource(TextFile file) : IImportSource
                 throw new FormatException($"the export had {_line.Keys} keys, but the file has {_keys}; {Edited}");
             (_awaitsEnd, _keys) = (_line.IsHeader, 0);
         }
-        else if (_line.Kind is { } kind)
+        else if (_line.Kind is not null || _line.HasMore || _line.IsDeleted || _continued is not null)
         {
-            ReadCollection(kind, sink);
+            ReadCollection(_line.Kind ?? CollectionKind.String, sink);
         }
         else
         {

@@ -29,7 +29,13 @@ internal sealed partial class KeyWriter
     }
 
     /// <inheritdoc/>
-    public void Item(ReadOnlySpan<byte> value) => AddMember(value, [], score: 0, value.Length);
+    public void Item(ReadOnlySpan<byte> value)
+    {
+        var max = _key.Kind == CollectionKind.String ? Math.Max(_target.ChunkBytes, 1) : int.MaxValue;
+        for (; value.Length > max; value = value[max..])
+            AddMember(value[..max], [], score: 0, max);
+        AddMember(value, [], score: 0, value.Length);
+    }
 
     /// <inheritdoc/>
     public void Field(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>

@@ -42,6 +42,13 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
     /// <inheritdoc/>
     public void String(RecordKey key, ReadOnlySpan<byte> value)
     {
+        if (value.Length > MaxValueBytes && value.Length <= ((IRecordSink)this).MaxStringBytes)
+        {
+            Begin(key, CollectionKind.String);
+            Item(value);
+            End();
+            return;
+        }
         if (!ShouldWrite(key, value.Length))
             return;
         _pipeline.Begin("SET"u8, key.Name, (key.ExpiresAtMs is null ? 1 : 3) + (_options.Replaces ? 0 : 1), _onWritten);

@@ -31,6 +31,7 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
         CollectionKind.Set => "SCARD"u8,
         CollectionKind.Hash => "HLEN"u8,
         CollectionKind.SortedSet => "ZCARD"u8,
+        CollectionKind.String => "STRLEN"u8,
         _ => "XLEN"u8,
     };
 
@@ -61,7 +62,7 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
         if (Refusal is not null)
             return;
         // A source may repeat a name, so only the replies tell how much a hash or a set grows.
-        var isCounted = members < 0 || kind is CollectionKind.List or CollectionKind.Stream;
+        var isCounted = members < 0 || kind is CollectionKind.List or CollectionKind.Stream or CollectionKind.String;
         _added += isCounted ? members : 0;
         pipeline.Begin(command, key, words.Count, isCounted ? OnWritten : OnAdded);
         foreach (var word in words)

@@ -8,7 +8,7 @@ using KvStore.Core.Memory;
 
 namespace KvStore.Cli.Import.Writing;
 
-/// <summary>The members of a hash, list, set or sorted set that have not been sent yet.</summary>
+/// <summary>The members of a hash, list, set or sorted set, or parts of a string, that were not sent yet.</summary>
 internal sealed class MemberBuffer(CollectionKind kind)
 {
     /// <summary>The most that the encoding of a member adds, in a payload or in a request.</summary>
@@ -35,6 +35,8 @@ internal sealed class MemberBuffer(CollectionKind kind)
     /// <summary>The members as a payload of RESTORE: a count, then names, each with its value or score.</summary>
     public ReadOnlySpan<byte> ToPayload()
     {
+        if (kind == CollectionKind.String)
+            return DumpPayload.OfString(Joined());
         // RESTORE refuses a repeated name. The last one wins, as it would with commands.
         var members = kind == CollectionKind.List
             ? _members
@@ -58,6 +60,12 @@ internal sealed class MemberBuffer(CollectionKind kind)
     /// <summary>Adds the members to a key with one command.</summary>
     public void WriteTo(LargeKey key)
     {
+        if (kind == CollectionKind.String)
+        {
+            var bytes = Joined();
+            key.Write("APPEND"u8, [bytes], bytes.Length);
+            return;
+        }
         var words = new List<byte[]>(2 * _members.Count);
         foreach (var (name, value, score) in _members)
         {
@@ -86,6 +94,8 @@ internal sealed class MemberBuffer(CollectionKind kind)
 
     private static string ScoreText(double score) =>
         double.IsFinite(score) ? score.ToString("R", CultureInfo.InvariantCulture) : score > 0 ? "inf" : "-inf";
+
+    private byte[] Joined() => [.. _members.SelectMany(static part => part.Name)];
 
     private byte RdbType() => kind switch
     {

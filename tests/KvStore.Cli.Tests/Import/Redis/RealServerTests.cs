@@ -33,6 +33,7 @@ public sealed class RealServerTests(ITestOutputHelper output)
             foreach (var writes in Writes(database == 0 ? Sizes : Sizes[..2]).Chunk(10_000))
                 await Task.WhenAll(writes.Select(write => source.ExecuteAsync(write)));
         }
+        await source.ExecuteAsync(["SETRANGE", "beyond the limit on values", 10_000_000, "x"]);
         await source.ExecuteAsync(["SAVE"]);
         var expected = await ContentsAsync(source);
 
