@@ -18,8 +18,8 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
     /// <summary>Says that the encoding was assumed; null if it is certain.</summary>
     public string? Warning { get; private init; }
 
-    /// <summary>Whether it has sets, sorted sets, lists or streams.</summary>
-    public bool HasLaterTypes { get; private init; }
+    /// <summary>The oldest backup format that a node must know to store its entries.</summary>
+    public uint FormatNeeded { get; private init; }
 
     /// <summary>The key of an entry for an error message.</summary>
     public static string Shown(ReadOnlySpan<byte> name)
@@ -45,14 +45,14 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         var keys = new BackupKeys(version);
         var entries = 0L;
         var counter = new KeyCounter();
-        var hasLaterTypes = false;
+        var needed = BackupFormat.HashesOnlyVersion;
         while (file.TryRead(out var record))
         {
             if (record.Kind != RecordKind.Value)
                 throw new BackupException($"{file.FileName} has a record that is not a value ({record.Kind})");
             keys.Add(record.Key);
             counter.Add(record.Key);
-            hasLaterTypes |= BackupFormat.VersionNeededBy(record.Key) > BackupFormat.HashesOnlyVersion;
+            needed = Math.Max(needed, BackupFormat.VersionNeededBy(record.Key));
             if (++entries % KeysPerUpdate == 0)
                 report(counter.Count);
         }
@@ -66,7 +66,7 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         }
         return new RestorePlan(file, encoding == KeyEncoding.Plain ? entries : counter.Count, encoding)
         {
-            HasLaterTypes = hasLaterTypes && encoding == KeyEncoding.Encoded,
+            FormatNeeded = encoding == KeyEncoding.Encoded ? needed : BackupFormat.HashesOnlyVersion,
             Warning = (keys.Encoding ?? given) is null
                 ? $"{file.FileName} has format 1 and names that begin with the byte 0xFF. They are read as hashes and "
                     + "keys of other databases; if its release had neither, restore it again with --plain-keys"

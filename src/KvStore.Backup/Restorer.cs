@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Client;
 using KvStore.Core.Backup;
+using KvStore.Core.Storage;
 
 namespace KvStore.Backup;
 
@@ -24,6 +25,7 @@ public sealed class Restorer
     private readonly KeyCounter _restored = new();
     private readonly KeyCounter _skipped = new();
     private readonly KeyCounter _expired = new();
+    private readonly KeyCounter _chunked = new();
     private byte[] _name = [];
     private bool _isAtEnd;
 
@@ -57,6 +59,13 @@ public sealed class Restorer
         var commands = new List<byte[][]>();
         for (var bytes = 0; commands.Count < CommandsAtOnce && bytes < BytesAtOnce && NextCommand() is { } command;)
         {
+            // The chunks that a backup lacks are zeros, so the node's string must not show through.
+            if (!_onlyNewer && BeginsChunkedString(command[2]))
+            {
+                var key = StorageKey.Parse(command[2]).Owner.ToArray();
+                commands.Add([command[0], command[1], key, [], command[4]]);
+                _unanswered.Enqueue(command[2]);
+            }
             commands.Add(command);
             _unanswered.Enqueue(command[2]);
             bytes += command.Sum(static word => word.Length);
@@ -79,6 +88,14 @@ public sealed class Restorer
     }
 
     private static byte[] Ascii(string text) => Encoding.ASCII.GetBytes(text);
+
+    private bool BeginsChunkedString(byte[] name)
+    {
+        var before = _chunked.Count;
+        if (StorageKey.Parse(name).Collection == KeyType.Chunks)
+            _chunked.Add(name);
+        return _chunked.Count > before;
+    }
 
     private byte[][]? NextCommand()
     {

@@ -48,6 +48,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
         _ingredients.NowMs = nowMs;
         if (plan.FlushRarity > 0 && !_ingredients.IsInOneSlot && random.Next(plan.FlushRarity * 2) == 0)
             return [random.Next(4) == 0 ? "FLUSHDB" : "FLUSHALL"];
+        if (plan.Chunks && random.Next(2) == 0)
+            return ChunkCommands.Draw(_ingredients);
         if (plan.Fields && random.Next(4) > 0)
             return FieldCommands.Draw(_ingredients);
         if (plan.UsesLeader)

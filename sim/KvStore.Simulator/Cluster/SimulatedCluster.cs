@@ -244,7 +244,7 @@ internal sealed class SimulatedCluster
 
     private NodeSettings SettingsOf(Machine machine)
     {
-        var replica = _plan.Replica with { Name = machine.Name };
+        var replica = _plan.Replica with { Name = machine.Name, ChunkedAboveBytes = RunPlan.ChunkedAboveBytes };
         if (machine.IsSpare)
             replica = replica with { Group = replica.Group with { ReplicationFactor = _plan.GroupSize } };
         var durability = machine.Disk is null ? null : _plan.Durability! with { AcceptDamage = machine.AcceptsDamage };

@@ -22,6 +22,8 @@ internal sealed class PlanOptions
         new("--leader") { Description = "Clients of all nodes at level leader, with transactions and scripts." };
     private readonly Option<bool> _collections =
         new("--collections") { Description = "As --leader, on lists, sets, sorted sets and streams, with blocking." };
+    private readonly Option<bool> _chunks =
+        new("--chunks") { Description = "Also large strings that are changed in place, and batches that yield." };
     private readonly Option<bool> _groups =
         new("--groups") { Description = "Two or three groups, and an operator who keeps moving slots between them." };
     private readonly Option<bool> _pins =
@@ -46,6 +48,7 @@ internal sealed class PlanOptions
         command.Options.Add(_linearizable);
         command.Options.Add(_leader);
         command.Options.Add(_collections);
+        command.Options.Add(_chunks);
         command.Options.Add(_groups);
         command.Options.Add(_pins);
         command.Options.Add(_disasters);
@@ -81,6 +84,8 @@ internal sealed class PlanOptions
             plan = ConsensusPlan.Of(plan, level);
         if (parsed.GetValue(_calm))
             plan = CalmPlan.Of(plan);
+        if (parsed.GetValue(_chunks))
+            plan = PlanGenerator.WithChunks(plan);
         plan = parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
         return parsed.GetValue(_pins) ? GroupPlan.WithPins(plan) : plan;
     }
@@ -94,7 +99,8 @@ internal sealed class PlanOptions
             if (parsed.GetValue(option) is { } value)
                 arguments.Add(string.Create(CultureInfo.InvariantCulture, $" {option.Name} {value}"));
         }
-        Option<bool>[] switches = [_groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _calm];
+        Option<bool>[] switches =
+            [_groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _calm];
         foreach (var option in switches)
         {
             if (parsed.GetValue(option))

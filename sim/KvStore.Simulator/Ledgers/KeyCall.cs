@@ -45,6 +45,8 @@ internal sealed record KeyCall(int Client, string[] Arguments, TimeSpan Call, Ti
     public static IEnumerable<KeyCall> Of(ClientOperation operation)
     {
         var arguments = operation.Arguments;
+        if (arguments.Length > 1 && ChunkCommands.Uses(arguments[1]))
+            return OfPlaces(operation);
         switch (operation.Command)
         {
             case "GET" or "STRLEN" or "TTL" or "PTTL" or "EXPIRETIME" or "PEXPIRETIME":
@@ -96,6 +98,18 @@ internal sealed record KeyCall(int Client, string[] Arguments, TimeSpan Call, Ti
     /// <summary>What a flush did to one key.</summary>
     public static IEnumerable<KeyCall> OfFlush(ClientOperation flush, string key) =>
         Is(flush, [flush.Command, key], KeyReply.Ok);
+
+    // As OfFields, for the places of a chunked string.
+    private static IEnumerable<KeyCall> OfPlaces(ClientOperation operation) => operation.Arguments switch
+    {
+        ["SETRANGE", var key, var place, var text] => Is(operation, ["SET", $"{key}/{place}", text], KeyReply.Ok),
+        ["GETRANGE", var key, var place, _] => Is(
+            operation,
+            ["GET", $"{key}/{place}"],
+            operation.Reply is { } read && !ChunkCommands.IsBlank($"{read}") ? KeyReply.From(read) : KeyReply.Null),
+        _ => ChunkCommands.Places.SelectMany(
+            place => Is(operation, ["FLUSHALL", $"{operation.Arguments[1]}/{place}"], KeyReply.Ok)),
+    };
 
     // Where several keys share a count, it says of each only when it is that of none, or of all.
     private static IEnumerable<KeyCall> IsOneOf(ClientOperation operation, string[] arguments)

@@ -61,6 +61,8 @@ internal sealed class ValueLedger(ClientHistory history)
                 else
                     Count(key, value);
             }
+            if (operation.Command == "SETRANGE")
+                _keys.Add(operation.Arguments[1]);
             if (operation.Command is "INCR" or "DECR" or "INCRBY" or "DECRBY" && operation.Arguments.Length > 1)
                 Count(operation.Arguments[1], operation.Arguments.ElementAtOrDefault(2) ?? "1");
             else if (operation.Arguments is ["HINCRBY", var hash, var field, var step])

@@ -22,6 +22,13 @@ internal sealed class PlanGenerator(long seed)
     public static RunPlan Draw(long seed) =>
         ClockPlan.Of(HazardPlan.Of(WithMishaps(new PlanGenerator(seed).Draw())));
 
+    /// <summary>Adds chunked strings, and has a batch yield after each of their writes.</summary>
+    public static RunPlan WithChunks(RunPlan plan) => plan with
+    {
+        Workload = plan.Workload with { Chunks = true },
+        Replica = plan.Replica with { BatchBytes = 1_000 },
+    };
+
     // These faults are sequences of several steps, which single faults would rarely line up for.
     private static RunPlan WithMishaps(RunPlan plan)
     {

@@ -13,6 +13,9 @@ namespace KvStore.Simulator.Plans;
 /// </summary>
 internal sealed record RunPlan
 {
+    /// <summary>The threshold in all runs: the checks of APPEND need the whole value in each mutation.</summary>
+    public const int ChunkedAboveBytes = 1 << 20;
+
     /// <summary>The seed.</summary>
     public required long Seed { get; init; }
 
@@ -137,6 +140,9 @@ internal sealed record WorkloadPlan
 
     /// <summary>True if clients use the other collections; with <see cref="Fields"/>, large ones.</summary>
     public bool Collections { get; init; }
+
+    /// <summary>True if half of the commands on strings change large ones in place.</summary>
+    public bool Chunks { get; init; }
 
     /// <summary>True for <see cref="RunPlan.LockClients"/>.</summary>
     [JsonIgnore]

@@ -4,6 +4,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
+using KvStore.Core.Backup;
 using KvStore.Core.Slots;
 
 namespace KvStore.Cli.Backup;
@@ -100,10 +101,13 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         if (isOld && _onlyNewer)
             throw new FailedException("the node's release does not support --newer");
         // It would store each member as a string.
-        if (plan.HasLaterTypes && (isOld || (!limits.IsError && limits.Find("backup-format") is null)))
+        var known = limits.IsError ? null : limits.Find("backup-format")?.Integer;
+        if ((isOld || !limits.IsError) && plan.FormatNeeded > (known ?? BackupFormat.HashesOnlyVersion))
         {
-            throw new FailedException(
-                "nothing was changed: the backup has sets, sorted sets, lists or streams; upgrade the node first");
+            var what = plan.FormatNeeded > BackupFormat.CollectionsVersion
+                ? "strings in chunks"
+                : "sets, sorted sets, lists or streams";
+            throw new FailedException($"nothing was changed: the backup has {what}; upgrade the node first");
         }
         var warning = isOld ? "the node's release does not report its limits, so entries are not checked against them"
             : limits.IsError ? throw new RefusedException(limits)

@@ -55,6 +55,7 @@ internal sealed class ConflictsCommand(CommandLine line, Terminal terminal)
         "zset" => KeyType.SortedSet,
         "list" => KeyType.List,
         "stream" => KeyType.Stream,
+        "string" => KeyType.Chunks,
         _ => KeyType.Hash,
     };
 

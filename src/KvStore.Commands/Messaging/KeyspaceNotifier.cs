@@ -184,8 +184,8 @@ public sealed class KeyspaceNotifier(
 
     private KeyEvent EventOf(bool isWritten, KeyType collection) => (isWritten, collection) switch
     {
-        (true, KeyType.None) => KeyEvent.Set,
-        (false, KeyType.None) => KeyEvent.Delete,
+        (true, KeyType.None or KeyType.Chunks) => KeyEvent.Set,
+        (false, KeyType.None or KeyType.Chunks) => KeyEvent.Delete,
         (_, KeyTypes.Expiry) => KeyEvent.Expire,
         (true, _) => _types[collection].MemberWritten,
         (false, _) => _types[collection].MemberRemoved,

@@ -15,7 +15,7 @@ namespace KvStore.Commands.Values;
 internal readonly partial struct ExtendedFloat
 {
     /// <summary>Where Redis's buffer ends.</summary>
-    private const int MaxTextBytes = (5 * 1024) - 1;
+    internal const int MaxTextBytes = (5 * 1024) - 1;
 
     /// <summary>Exponents beyond this give zero or nothing, however many digits stand before them.</summary>
     private const int MaxPower = 100_000;

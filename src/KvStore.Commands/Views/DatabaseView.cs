@@ -38,6 +38,12 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     public long MemoryBytes => data.MemoryBytes;
 
     /// <inheritdoc/>
+    public int LongestPlainBytes => data.LongestPlainBytes;
+
+    /// <inheritdoc/>
+    public int ChunkedAboveBytes => data.ChunkedAboveBytes;
+
+    /// <inheritdoc/>
     public ICollections Collections(KeyType type) =>
         _collections[(int)type] ?? throw new ArgumentOutOfRangeException(nameof(type), type, "Not a collection.");
 
@@ -50,33 +56,74 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     /// <inheritdoc/>
     public KeyType TypeOf(ReadOnlySpan<byte> key)
     {
-        TryGet(key, out _, out var type);
-        return type;
+        data.TryGet(Name(key), out _, out var type);
+        return type.ForClients();
     }
 
     /// <inheritdoc/>
-    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry)
+    public bool TryGet(ReadOnlySpan<byte> key, out StoredString value)
     {
-        if (data.TryGet(Name(key), out entry, out var type))
+        if (TryGet(key, out value, out var type))
             return true;
         return type != KeyType.None ? throw new WrongTypeException() : false;
     }
 
     /// <inheritdoc/>
-    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type) =>
-        data.TryGet(Name(key), out entry, out type);
+    public bool TryGet(ReadOnlySpan<byte> key, out StoredString value, out KeyType type)
+    {
+        var name = Name(key);
+        if (data.TryGet(name, out var entry, out type))
+        {
+            value = new(entry.Value, entry.ExpiresAtMs);
+            return true;
+        }
+        value = type == KeyType.Chunks ? data.ChunkedString(name) : default;
+        type = type.ForClients();
+        return type == KeyType.String;
+    }
+
+    /// <inheritdoc/>
+    public VersionStamp VersionOf(ReadOnlySpan<byte> key) =>
+        data.TryGet(Name(key), out var entry, out var type) ? entry.Version
+        : type == KeyType.Chunks ? data.NewestVersion(Name(key))
+        : default;
 
     /// <inheritdoc/>
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0) =>
         data.Set(Name(key), value, expiresAtMs);
 
     /// <inheritdoc/>
+    public void SetChunks(
+        ReadOnlySpan<byte> key, Dictionary<int, byte[]> chunks, int length, long expiresAtMs, bool replaces)
+    {
+        ArgumentNullException.ThrowIfNull(chunks);
+        WriteLimit.Check(key.Length, chunks.Count);
+        var hasBegun = data.TryBeginCommand();
+        if (replaces)
+            Delete(key);
+        Span<byte> buffer = stackalloc byte[Chunks.NameBytes];
+        foreach (var (number, chunk) in chunks)
+        {
+            var stored = Chunks.Trim(chunk, number, length);
+            if (replaces && stored.IsEmpty)
+                continue;
+            var name = new StorageKey(database, key, KeyType.Chunks, Chunks.NameOf(number, buffer));
+            data.Set(name.In(ref _name), stored, expiresAtMs);
+        }
+        if (hasBegun)
+            data.EndTransaction();
+    }
+
+    /// <inheritdoc/>
     public bool CopyTo(ReadOnlySpan<byte> source, IKeyspace target, ReadOnlySpan<byte> destination)
     {
         ArgumentNullException.ThrowIfNull(target);
-        if (data.TryGet(Name(source), out var entry, out var type))
+        if (TryGet(source, out var value, out var type))
         {
-            target.Set(destination, entry.Value, entry.ExpiresAtMs);
+            if (target.CopiesPlain(destination, value))
+                target.Set(destination, value.Value, value.ExpiresAtMs);
+            else
+                target.Store(destination, KeyType.Chunks, value.CopyChunks(), value.ExpiresAtMs);
             return true;
         }
         if (type == KeyType.None)

@@ -28,6 +28,12 @@ public interface IKeyspace
     /// <summary>Bytes that the entries of all databases take, as the limit of memory counts them.</summary>
     long MemoryBytes { get; }
 
+    /// <summary>The longest string that <see cref="Set"/> may be given.</summary>
+    int LongestPlainBytes { get; }
+
+    /// <summary>The length above which a write in place converts a plain string to chunks.</summary>
+    int ChunkedAboveBytes { get; }
+
     /// <summary>The keys of one type of collection.</summary>
     ICollections Collections(KeyType type);
 
@@ -48,16 +54,27 @@ public interface IKeyspace
     /// keyspace, and is valid until the next write.
     /// </summary>
     /// <exception cref="WrongTypeException">The key has a value of another type.</exception>
-    bool TryGet(ReadOnlySpan<byte> key, out EntryView entry);
+    bool TryGet(ReadOnlySpan<byte> key, out StoredString value);
 
     /// <summary>As above, of a key that may have any type; only a string is shown.</summary>
-    bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type);
+    bool TryGet(ReadOnlySpan<byte> key, out StoredString value, out KeyType type);
+
+    /// <summary>The version of the last write to a string; the default if the key has none.</summary>
+    VersionStamp VersionOf(ReadOnlySpan<byte> key);
 
     /// <summary>Sets a key to a string, whatever it was.</summary>
     /// <param name="key">The key.</param>
     /// <param name="value">The value; it may be the one that the keyspace has for the key.</param>
     /// <param name="expiresAtMs">Unix milliseconds from which it reads as absent; 0 for never.</param>
     void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0);
+
+    /// <summary>Writes chunks of a string, which the log and peers get as one write.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="chunks">Whole chunks by number. They include the last one if the length is new.</param>
+    /// <param name="length">The length of the string.</param>
+    /// <param name="expiresAtMs">When it expires, in Unix milliseconds; 0 for never.</param>
+    /// <param name="replaces">True to delete the key first. Otherwise it must be a chunked string.</param>
+    void SetChunks(ReadOnlySpan<byte> key, Dictionary<int, byte[]> chunks, int length, long expiresAtMs, bool replaces);
 
     /// <summary>
     /// Gives another key a copy of what this one has, of whatever type, with its expiry; false, and nothing is written,

@@ -23,7 +23,10 @@ public static class BackupFormat
     public const string Extension = ".kvb";
 
     /// <summary>The format that is written. Its keys are storage keys (<see cref="StorageKey"/>).</summary>
-    public const uint Version = 3;
+    public const uint Version = 4;
+
+    /// <summary>The last format without chunked strings. It has the same layout.</summary>
+    public const uint CollectionsVersion = 3;
 
     /// <summary>The last format whose only collections are hashes. It has the same layout.</summary>
     public const uint HashesOnlyVersion = 2;
@@ -47,8 +50,12 @@ public static class BackupFormat
     public static ReadOnlySpan<byte> Magic => "KVBACKUP"u8;
 
     /// <summary>The oldest format in which a storage key keeps its meaning.</summary>
-    public static uint VersionNeededBy(ReadOnlySpan<byte> name) =>
-        StorageKey.Parse(name).Collection is KeyType.None or KeyType.Hash ? HashesOnlyVersion : Version;
+    public static uint VersionNeededBy(ReadOnlySpan<byte> name) => StorageKey.Parse(name).Collection switch
+    {
+        KeyType.None or KeyType.Hash => HashesOnlyVersion,
+        KeyType.Chunks => Version,
+        _ => CollectionsVersion,
+    };
 
     /// <summary>The checksum of the header's bytes before it.</summary>
     internal static uint HeaderChecksum(ReadOnlySpan<byte> header) => Crc32c.Of(header);

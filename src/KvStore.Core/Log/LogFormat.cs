@@ -16,7 +16,7 @@ public static class LogFormat
     /// A folder that was written under a greater one is refused. Version 2 added an item, of what has expired, and its
     /// entries are named by storage keys instead of the keys that clients gave. Version 3 added expiry entries,
     /// version 4 sets, sorted sets, lists, streams and the slot map, version 5 promises, tails, receipts and pins, and
-    /// version 6 final expiries.
+    /// version 6 final expiries and chunked strings.
     /// </summary>
     public const int Version = 6;
 

@@ -204,6 +204,9 @@ public enum KeyType : byte
 
     /// <summary>A stream, ordered by name: entries, groups, consumers and pending entries are all members.</summary>
     Stream = 6,
+
+    /// <summary>A large string in <see cref="Storage.Chunks"/>, ordered by name. Clients see a string.</summary>
+    Chunks = 7,
 }
 
 /// <summary>Questions about a <see cref="KeyType"/>.</summary>
@@ -216,4 +219,7 @@ public static class KeyTypes
 
     /// <summary>Whether this is a known type whose keys have members.</summary>
     public static bool IsCollection(this KeyType type) => type > KeyType.String && type <= Last;
+
+    /// <summary>The type that clients see for a stored one.</summary>
+    public static KeyType ForClients(this KeyType type) => type == KeyType.Chunks ? KeyType.String : type;
 }

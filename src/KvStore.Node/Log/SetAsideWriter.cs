@@ -24,18 +24,18 @@ internal sealed class SetAsideWriter : IEntryVisitor
     private const int BucketsPerStep = 16 * 1024;
 
     private readonly IDisk _disk;
-    private readonly Replica _replica;
+    private readonly BackupWalk _walk;
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly BackupEncoder _backup;
     private DiskRequest? _request;
     private IDiskFile? _file;
     private long _offset;
-    private ulong _cursor;
 
     /// <summary>Starts by creating the temporary file.</summary>
     public SetAsideWriter(IDisk disk, Replica replica, string name)
     {
-        (_disk, _replica, Name) = (disk, replica, name);
+        (_disk, Name) = (disk, name);
+        _walk = new BackupWalk(replica.Data, this, BackupFormat.Version);
         _backup = new BackupEncoder(_buffer, replica.NowMs);
         Submit(new CreateFile(TemporaryName, ReadOnlyMemory<byte>.Empty, ReserveBytes: 0));
     }
@@ -60,12 +60,9 @@ internal sealed class SetAsideWriter : IEntryVisitor
     {
         if (_file is not { } file || !CanStep)
             return;
-        var visitor = this;
-        var buckets = 0;
-        do
-            _cursor = _replica.Data.Scan(_cursor, budget: 1, ref visitor);
-        while (_cursor != 0 && _buffer.WrittenCount < BytesPerStep && ++buckets < BucketsPerStep);
-        if (_cursor == 0)
+        for (var buckets = 0; !_walk.IsOver && _buffer.WrittenCount < BytesPerStep && buckets < BucketsPerStep;)
+            buckets += _walk.Step();
+        if (_walk.IsOver)
             _backup.Complete();
         try
         {
@@ -78,7 +75,7 @@ internal sealed class SetAsideWriter : IEntryVisitor
         }
         _offset += _buffer.WrittenCount;
         _buffer.ResetWrittenCount();
-        if (_cursor == 0)
+        if (_walk.IsOver)
             Submit(new PublishFile(file, Name));
     }
 

@@ -176,6 +176,18 @@ public sealed partial class ReplyWriter
         _buffer.Advance(at);
     }
 
+    /// <summary>A byte string that the caller must fill before it writes more. Not for the text format.</summary>
+    public Span<byte> BulkToFill(int length)
+    {
+        var room = _buffer.Reserve(length + AsciiInteger.MaxLength + 5);
+        room[0] = (byte)'$';
+        var at = 1 + AsciiInteger.Write(room[1..], length);
+        "\r\n"u8.CopyTo(room[at..]);
+        "\r\n"u8.CopyTo(room[(at + 2 + length)..]);
+        _buffer.Advance(at + length + 4);
+        return room.Slice(at + 2, length);
+    }
+
     /// <summary>A byte string, given as text and sent as UTF-8.</summary>
     public void Bulk(string value)
     {

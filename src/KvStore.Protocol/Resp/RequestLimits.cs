@@ -37,6 +37,12 @@ public sealed record RequestLimits
     /// <summary><c>kv.limits.value</c>: the longest value or other argument.</summary>
     public int MaxValueBytes { get; init; } = 8 * 1024 * 1024;
 
+    /// <summary>
+    /// The longest string that writes in place may make. No message carries it whole, so only a
+    /// <see cref="MaxValueBytes"/> that was set below its default bounds it.
+    /// </summary>
+    public int MaxStringBytes => MaxValueBytes < Default.MaxValueBytes ? MaxValueBytes : (int)MaxBulkBytes;
+
     /// <summary><c>kv.limits.request</c>: the longest request as it stands on the wire, framing included.</summary>
     public int MaxRequestBytes { get; init; } = 64 * 1024 * 1024;
 

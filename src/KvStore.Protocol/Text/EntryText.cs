@@ -32,6 +32,7 @@ public static class EntryText
         KeyType.Stream when name.Length > 2 * sizeof(ulong) && name[0] == 0xFF =>
             $"entry {ReadUInt64BigEndian(name[1..])}-{ReadUInt64BigEndian(name[(1 + sizeof(ulong))..])}",
         KeyType.Stream => $"metadata {Quoted(name)}",
+        KeyType.Chunks when Chunks.IsValid(name, valueLength: 0) => $"at byte {Chunks.NumberOf(name) * Chunks.Bytes}",
         _ => $"field {Quoted(name)}",
     };
 

@@ -11,7 +11,7 @@ public sealed class LargeEntryTests : RoundSpec
     public LargeEntryTests()
         : base(new ReplicaSettings { MessageBytes = 4_000, LongestMessageBytes = 15_000, LongestAtomicBytes = 55_000 })
     {
-        Client.Lines("SETRANGE a 9999 x");
+        Client.Lines("SETRANGE a 9999 x", "BITOP NOT a a");
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class LargeEntryTests : RoundSpec
         var waiter = Connect("n2").Begin("BLPOP q 0");
         Nodes.Run(100);
 
-        Client.Lines("RPUSH q undone", "SETRANGE b 60000 x").ShouldContain("ERR the writes exceed");
+        Client.Lines("RPUSH q undone", $"SET b {new string('v', 60_000)}").ShouldContain("ERR the writes exceed");
 
         Connect("n3").Lines("RPUSH q kept");
         waiter.AwaitLines().ShouldBe("q kept");

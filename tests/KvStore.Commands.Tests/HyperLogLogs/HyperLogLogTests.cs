@@ -19,6 +19,20 @@ public sealed class HyperLogLogTests
     }
 
     [Fact]
+    public void Elements_that_are_added_one_by_one_give_the_registers_of_one_command()
+    {
+        using var store = new TestStore();
+        for (var first = 0; first < 4_000; first += 100)
+        {
+            string[] elements = [.. Enumerable.Range(first, 100).Select(static i => $"{TestSeed.Value}.{i}")];
+            store.Resp(["PFADD", "together", .. elements]);
+            Array.ForEach(elements, element => store.Resp("PFADD", "single", element));
+            store.Resp("PFDEBUG", "GETREG", "single").ShouldBe(store.Resp("PFDEBUG", "GETREG", "together"));
+        }
+        store.Resp("GET", "single").ShouldBe(store.Resp("GET", "together"));
+    }
+
+    [Fact]
     public void A_sparse_value_has_the_bytes_that_Redis_writes()
     {
         using var store = new TestStore();

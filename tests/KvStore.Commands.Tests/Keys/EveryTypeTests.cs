@@ -29,7 +29,7 @@ public sealed class EveryTypeTests : IDisposable
 
     [Fact]
     public void Every_type_of_collection_has_a_sample() =>
-        Samples.Count.ShouldBe(Enum.GetValues<KeyType>().Count(static type => type.IsCollection()));
+        Samples.Count.ShouldBe(Enum.GetValues<KeyType>().Count(static type => type.ForClients().IsCollection()));
 
     [Theory]
     [MemberData(nameof(Types))]

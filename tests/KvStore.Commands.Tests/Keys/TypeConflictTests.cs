@@ -70,6 +70,64 @@ public sealed class TypeConflictTests : IDisposable
         Heal("SMEMBERS k").ShouldBe("1\n2");
     }
 
+    [Fact]
+    public void Writes_to_different_chunks_both_survive_although_the_later_string_is_shorter()
+    {
+        Send(0, "SETRANGE k 5000 a");
+        Heal("STRLEN k");
+
+        Send(0, "SETRANGE k 90000 b");
+        Send(1, "SETRANGE k 20000 c");
+
+        Heal("STRLEN k\nGETRANGE k 5000 5000\nGETRANGE k 20000 20000\nGETRANGE k -1 -1").ShouldBe("90001\na\nc\nb");
+    }
+
+    [Fact]
+    public void A_chunk_lies_on_top_of_an_earlier_SET_that_it_had_not_seen_and_a_renewal_keeps_both()
+    {
+        Send(0, "SETRANGE k 5000 a");
+        Heal("STRLEN k");
+
+        Send(0, "SET k new");
+        Send(1, "SETRANGE k 9000 b");
+
+        const string read = "STRLEN k\nGETRANGE k 0 2\nGETBIT k 40001\nGETRANGE k -1 -1";
+        Heal(read).ShouldBe("9001\nnew\n0\nb");
+        Send(0, "CONFLICTS").ShouldContain("k at byte 8192");
+        Send(1, "PEXPIRE k 60000");
+        Heal(read).ShouldBe("9001\nnew\n0\nb");
+        Send(0, "SETRANGE k 1 o\nCOPY k copy");
+        Heal("GETRANGE copy 0 2").ShouldBe("now");
+        _cluster.NowMs += 60_000;
+        Send(0, "EXISTS k").ShouldBe("0");
+    }
+
+    [Theory]
+    [InlineData("SET k new", "new")]
+    [InlineData("DEL k", "(nil)")]
+    public void A_later_SET_or_DEL_removes_all_chunks(string later, string value)
+    {
+        Send(0, "SETRANGE k 5000 a");
+        Heal("STRLEN k");
+
+        Send(0, "SETRANGE k 9000 b");
+        Send(1, later);
+
+        Heal("GET k").ShouldBe(value);
+    }
+
+    [Fact]
+    public void A_dense_sketch_that_outlives_a_DEL_is_valid()
+    {
+        Send(0, "PFADD k a\nPFDEBUG TODENSE k\nPFADD k b");
+        Heal("PFCOUNT k").ShouldBe("2");
+
+        Send(0, "DEL k");
+        Send(1, "PFADD k c");
+
+        Heal("PFCOUNT k").ShouldBe("1");
+    }
+
     private TestStore Start()
     {
         var store = new TestStore(replica: _cluster.Start());

@@ -42,6 +42,17 @@ public sealed class NamedEventTests : IDisposable
     }
 
     [Fact]
+    public void A_write_to_a_chunked_string_has_one_event_also_if_it_converts_the_string()
+    {
+        Link();
+        _writer.Send("SET a v\nSETRANGE a 5119 xy\nSETBIT a 0 1\nAPPEND a z\nSET a w\n");
+
+        Published().ForEach(message => Receive(message));
+
+        Events().ShouldBe(["0 new a", "0 set a", "0 setrange a", "0 setbit a", "0 append a", "0 set a"]);
+    }
+
+    [Fact]
     public void A_write_that_has_already_arrived_gets_no_second_event()
     {
         Link();

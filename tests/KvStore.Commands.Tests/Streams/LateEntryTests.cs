@@ -57,7 +57,7 @@ public sealed class LateEntryTests : IDisposable
     [InlineData("XAUTOCLAIM s g d 3600000 0\nXPENDING s g", "0-0 2-0 f late 3-0 f late 3-0 f b 2 2-0 3-0 d 2")]
     [InlineData("XREADGROUP GROUP g c NOACK STREAMS s s > >\nXPENDING s g - + 9", "s 2-0 f late 3-0 f late")]
     [InlineData("RENAME s t\nXREADGROUP GROUP g c STREAMS t >\nRENAME t s", "OK t 2-0 f late 3-0 f late OK")]
-    [InlineData($"MULTI\n{Read}\nSETRANGE k 9000000 x\nEXEC\n{Read}", "s 2-0 f late 3-0 f late")]
+    [InlineData($"MULTI\n{Read}\nSETRANGE k 600000000 x\nEXEC\n{Read}", "s 2-0 f late 3-0 f late")]
     [InlineData("XGROUP SETID s g $", "OK")]
     public void Late_entries_are_taken_once_also_if_one_shares_its_id(string commands, string expected)
     {

@@ -181,12 +181,14 @@ public sealed class TransactionTests
     public void Many_changes_of_a_large_string_all_apply_and_only_the_last_values_are_published()
     {
         using var store = new TestStore();
-        store.Send("SETBIT b 24000000 1\n");
+        // A string under so long a key stays plain.
+        var b = new string('b', 2_000);
+        store.Send($"SETBIT {b} 24000000 1\n");
         store.Replica.Flush();
         store.Replica.Outbox.Clear();
-        var changes = string.Concat(Enumerable.Range(0, 6).Select(static i => $"SETBIT b {i} 1\n"));
+        var changes = string.Concat(Enumerable.Range(0, 6).Select(i => $"SETBIT {b} {i} 1\n"));
 
-        store.Send($"MULTI\n{changes}EXEC\nBITCOUNT b\n").ShouldEndWith("QUEUED\n0\n0\n0\n0\n0\n0\n\n7\n");
+        store.Send($"MULTI\n{changes}EXEC\nBITCOUNT {b}\n").ShouldEndWith("QUEUED\n0\n0\n0\n0\n0\n0\n\n7\n");
 
         Published(store).ShouldBe([(2, 1)]);
     }

@@ -18,7 +18,7 @@ public sealed partial class SettingPageTests
         ["kv.clients.password-file"] = "A file that contains only the password of the user `default`.",
         ["kv.web.enabled"] = "Whether the node opens its web port.",
         ["kv.limits.key"] = "The maximum size of a key.",
-        ["kv.limits.value"] = "The maximum size of a value.",
+        ["kv.limits.value"] = "The maximum size of a value. Unless it is below its default, a string can grow in place to 512 MiB.",
         ["kv.limits.request"] = "The maximum size of one request.",
         ["kv.limits.line"] = "The maximum length of a text or inline command.",
         ["kv.limits.reply"] = "The maximum size of one reply.",

@@ -120,10 +120,10 @@ public sealed class ClientCommandTests : NodeSpec
     {
         await using var fixture = await StartNodeAsync();
         var replies = await fixture.TalkAsync(
-            "SETRANGE b 1100000 x\nSET a 1\nCONFIG SET maxmemory 1mb\nSET a 2\nGET a\nDEL a\n"
+            "SETRANGE b 1100000 x\nBITOP NOT b b\nSET a 1\nCONFIG SET maxmemory 1mb\nSET a 2\nGET a\nDEL a\n"
                 + "CONFIG SET maxmemory 0\nSET a 3\n");
         replies.ShouldBe(
-            "1100001\nOK\nOK\nERR OOM command not allowed when used memory > 'maxmemory'.\n1\n1\nOK\nOK\n");
+            "1100001\n1100001\nOK\nOK\nERR OOM command not allowed when used memory > 'maxmemory'.\n1\n1\nOK\nOK\n");
     }
 
     private static async Task<string> AskAsync(TcpClient client, string line)

@@ -43,6 +43,16 @@ public sealed partial class StoreActorTests : NodeSpec
         next.Origin.ShouldNotBe(fromPeer.Origin);
     }
 
+    [Fact]
+    public async Task A_batch_that_yields_gets_further_slices_until_all_its_commands_have_run()
+    {
+        await using var node = await StartNodeAsync();
+        var commands = string.Concat(Enumerable.Repeat("BITOP NOT b b\nINCR n\n", 5));
+
+        (await node.TalkAsync("SETRANGE b 1999999 x\n" + commands))
+            .ShouldBe("2000000\n" + string.Concat(Enumerable.Range(1, 5).Select(static i => $"2000000\n{i}\n")));
+    }
+
     private static IActorRef MediatorOf(NodeFixture node) => DistributedPubSub.Get(node.Node.Cluster.System).Mediator;
 
     private static string[] KeysOf(Mutations mutations) =>

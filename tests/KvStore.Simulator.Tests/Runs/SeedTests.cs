@@ -43,6 +43,10 @@ public sealed class SeedTests
         Pass(Sweep, static seed => CalmPlan.Of(WithLeader(seed)), " --leader --calm");
 
     [Fact]
+    public void Chunked_strings_without_faults_are_linearizable() => Pass(
+        Sweep, static seed => PlanGenerator.WithChunks(CalmPlan.Of(WithLeader(seed))), " --leader --chunks --calm");
+
+    [Fact]
     public void Slots_move_between_groups_under_faults() => Pass(
         new SweepSettings(2, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
         static seed => WithGroups(seed, static plan => plan),

@@ -86,7 +86,7 @@ public sealed class SlowDiskTests : IDisposable
         _cluster.Logged = lines.Add;
 
         machine.Disk!.Capacity = machine.Disk.UsedBytes;
-        machine.Process.Tell(_queue, "SETRANGE longer-than-the-segment 600000 x\n");
+        machine.Process.Tell(_queue, "SETRANGE zeros 600000 x\nBITOP NOT longer-than-the-segment zeros\n");
         while (machine.Disk.Counters.FullWrites == 0)
             _queue.RunNext(TimeSpan.FromMinutes(1)).ShouldBeTrue("no write has found the disk full");
         // As when a snapshot fails beside the log, and gives its space back. Any message has the log tried again.

@@ -46,8 +46,10 @@ public sealed class SnapshotCrashTests : IDisposable
     public void A_snapshot_does_not_claim_writes_that_ran_while_it_was_taken()
     {
         Start();
+        Node.Tell(_queue, "SETRANGE zeros 30000 x\n");
+        Run(TimeSpan.FromSeconds(1));
         // Enough data for several chunks, so that some keys change after their chunk was written.
-        WriteAll(static key => $"SETRANGE {key} 30000 x\n");
+        WriteAll(static key => $"BITOP NOT {key} zeros\n");
         var (origin, lastBefore) = (Node.Replica!.Incarnation, Node.Replica.Status.LastNumber);
         Node.Tell(_queue, "BGSAVE\n");
         RunUntil(() => Node.Disk!.IsSnapshotting);

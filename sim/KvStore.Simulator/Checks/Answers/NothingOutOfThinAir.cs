@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Clients;
+using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Ledgers;
 using KvStore.Simulator.Linearizability;
 
@@ -48,8 +49,8 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
 
     private void Look(string key, string value, object where)
     {
-        // ElementsAreDeliveredOnce checks the other collections.
-        if (StorageKey.Parse(Encoding.Latin1.GetBytes(key)).Collection
+        // ElementsAreDeliveredOnce checks the other collections, and linearizability the chunked strings.
+        if (ChunkCommands.Uses(Covering.KeyOf(key)) || StorageKey.Parse(Encoding.Latin1.GetBytes(key)).Collection
             is KeyType.Set or KeyType.SortedSet or KeyType.List or KeyType.Stream)
             return;
         Checked();

@@ -12,11 +12,8 @@ internal sealed class BatchBudget(Replica replica)
     /// <summary>Several times what a full batch of cheap commands takes, so those do not yield.</summary>
     private const double MaxMicroseconds = 5_000;
 
-    /// <summary>A run may write this many messages to peers: 1 MiB by default.</summary>
-    private const int MaxMessages = 4;
-
     private readonly ReplicaData _data = replica.Data;
-    private readonly long _maxBytes = (long)MaxMessages * replica.Administration.Settings.MessageBytes;
+    private readonly long _maxBytes = replica.Administration.Settings.BatchBytes;
     private long _spentAtBytes;
     private double _microseconds;
 

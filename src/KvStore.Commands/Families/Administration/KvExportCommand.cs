@@ -1,6 +1,6 @@
 using System.Buffers;
+using System.Globalization;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Keys;
 using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Facets;
@@ -39,24 +39,28 @@ internal static class KvExportCommand
 
     public static void Export(ref CommandContext context)
     {
-        if (!TryReadOptions(ref context, out var format, out var range, out var division)
-            || !ScanCursor.TryRead(ref context, 2, out var cursor)
-            || !IsServed(ref context, range, division))
+        if (!TryReadOptions(ref context, out var format, out var range, out var division))
+            return;
+        if (!UInt128.TryParse(context[2], NumberStyles.None, CultureInfo.InvariantCulture, out var cursor))
+        {
+            context.Reply.Error(Errors.InvalidCursor);
+            return;
+        }
+        if (!IsServed(ref context, range, division))
             return;
         var page = new Page(range, context.Replica.Groups);
         try
         {
-            var steps = 0;
-            do
-                cursor = Step(context.Replica.Data, cursor, range, page);
-            while (cursor != 0 && page.Length < PageBytes && ++steps < EntriesPerCall);
+            var walk = new BackupWalk(context.Replica.Data, page, format, range) { Cursor = cursor };
+            for (var steps = 0; !walk.IsOver && page.Length < PageBytes && steps < EntriesPerCall;)
+                steps += walk.Step();
             if (page.FormatNeeded > format)
             {
                 context.Reply.Error($"ERR the data needs backup format {page.FormatNeeded}; use the node's own kv");
                 return;
             }
             context.Reply.Array(3);
-            context.Reply.Bulk($"{cursor}");
+            context.Reply.Bulk($"{walk.Cursor}");
             context.Reply.Bulk(page.Records);
             context.Reply.Integer(page.Count);
         }
@@ -64,15 +68,6 @@ internal static class KvExportCommand
         {
             page.Dispose();
         }
-    }
-
-    // A cursor of the whole keyspace has the range in its low bits; one of a range is the rest.
-    private static ulong Step(ReplicaData data, ulong cursor, int? range, Page page)
-    {
-        if (range is not { } only)
-            return data.Scan(cursor, budget: 1, ref page);
-        var next = data.Scan((cursor * RangeSet.Ranges) + (uint)only, budget: 1, ref page);
-        return next % RangeSet.Ranges == (uint)only ? next / RangeSet.Ranges : 0;
     }
 
     private static bool IsServed(ref CommandContext context, int? range, long division)
@@ -134,8 +129,7 @@ internal static class KvExportCommand
 
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
-            // The last step of a range may run on into the next.
-            if (range is { } only && (Slot.Of(key) / RangeSet.SlotsPerRange != only || !groups.Owns(key)))
+            if (range is not null && !groups.Owns(key))
                 return;
             var needed = Length + EntryRecord.MaxSize(key.Length, entry.Value.Length);
             if (needed > _records.Length)

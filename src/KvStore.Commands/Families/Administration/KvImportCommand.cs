@@ -30,6 +30,8 @@ public static class KvImportCommand
         var parsed = StorageKey.Parse(name);
         if (parsed.IsExpiry)
             return "ERR an expiry entry cannot be imported";
+        if (parsed.Collection == KeyType.Chunks && !Chunks.IsValid(parsed.Member, valueLength))
+            return "ERR the chunk of a string has an invalid number or length";
         var withMember = (long)parsed.Member.Length + valueLength;
         var request = (long)name.Length + valueLength + FramingBytes;
         var error = parsed.Key.Length > limits.MaxKeyBytes ? RequestError.KeyTooLong(parsed.Key.Length, limits)

@@ -29,18 +29,18 @@ internal static class KvVersionCommand
         var (data, reply) = (context.Replica.Data, context.Reply);
         var name = new StorageKey(context.Session.Database, context[2]).ToArray();
         var members = data.Members(name, out var type);
-        var isString = data.TryGet(name, out var entry);
+        var isString = context.Keyspace.TryGet(context[2], out var value, out _);
         var version = data.NewestVersion(name);
         var isKnown = version > data.FlushVersion;
-        var expiresAtMs = isString ? entry.ExpiresAtMs : members.ExpiresAtMs;
-        var digest = isString ? DigestOf(entry.Value) : DigestOf(members);
+        var expiresAtMs = isString ? value.ExpiresAtMs : members.ExpiresAtMs;
+        var digest = isString ? DigestOf(value) : DigestOf(members);
         reply.Map(8);
         reply.Field("type", type == KeyType.None && isKnown
             ? "deleted"
             : Encoding.ASCII.GetString(context.Table.Types.NameOf(type)));
         WriteVersion(in context, isKnown ? version : null);
         reply.Field("expires", expiresAtMs == 0 ? -1 : expiresAtMs);
-        reply.Field("members", type == KeyType.Stream ? new EntryList(members).Count : members.Count);
+        reply.Field("members", isString ? 0 : type == KeyType.Stream ? new EntryList(members).Count : members.Count);
         if (digest is { } hash)
             reply.Field("digest", $"{hash:x16}");
         else
@@ -69,8 +69,8 @@ internal static class KvVersionCommand
         reply.Null();
     }
 
-    private static ulong? DigestOf(ReadOnlySpan<byte> value) =>
-        value.Length <= MaxBytes ? ContentHash.OfValue(value) : null;
+    private static ulong? DigestOf(in StoredString value) =>
+        value.Length <= MaxBytes ? ContentHash.OfValue(value.Value) : null;
 
     // A sum, because the members of hashes and sets are in another order on each replica.
     private static ulong? DigestOf(MemberList members)

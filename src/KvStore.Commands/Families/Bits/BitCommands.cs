@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Strings;
 using KvStore.Commands.Values;
+using KvStore.Commands.Views.Types;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Bits;
@@ -17,29 +17,30 @@ internal static class BitCommands
             context.Reply.Error("ERR bit is not an integer or out of range"u8);
             return;
         }
-        if (!context.Keyspace.TryGet(context[1], out var entry))
-            entry = default;
-        if (offset >> 3 >= context.Limits.MaxValueBytes)
+        context.Keyspace.TryGet(context[1], out var entry);
+        if (offset >> 3 >= context.Limits.MaxStringBytes)
         {
             context.ExceedLimit(Errors.StringTooLong);
             return;
         }
-        var old = BitString.Get(entry.Value, offset);
-        if (old != (bit == 1) || offset >> 3 >= entry.Value.Length)
+        var (at, mask) = ((int)(offset >> 3), BitString.MaskOf(offset));
+        var old = BitString.ByteAt(entry, at);
+        var changed = (byte)(bit == 1 ? old | mask : old & ~mask);
+        if (changed != old || at >= entry.Length)
         {
-            using var value = new ValueCopy(entry.Value, (int)(offset >> 3) + 1);
-            BitString.Set(value.Bytes, offset, bit == 1);
-            context.Keyspace.Set(context[1], value.Bytes, entry.ExpiresAtMs);
+            using var edit = new StringEdit(context.Keyspace, context[1], entry, at + 1);
+            edit.Write(at, [changed]);
+            edit.Commit();
         }
-        context.Reply.Integer(old ? 1 : 0);
+        context.Reply.Integer((old & mask) != 0 ? 1 : 0);
     }
 
     public static void GetBit(ref CommandContext context)
     {
         if (!BitOffset.TryRead(ref context, 2, out var offset))
             return;
-        var bit = context.Keyspace.TryGet(context[1], out var entry) && BitString.Get(entry.Value, offset);
-        context.Reply.Integer(bit ? 1 : 0);
+        context.Keyspace.TryGet(context[1], out var entry);
+        context.Reply.Integer((BitString.ByteAt(entry, (int)(offset >> 3)) & BitString.MaskOf(offset)) != 0 ? 1 : 0);
     }
 
     /// <summary>
@@ -52,7 +53,7 @@ internal static class BitCommands
             context.Reply.Integer(0);
             return;
         }
-        var range = new IndexRange(0, (entry.Value.Length * 8L) - 1);
+        var range = new IndexRange(0, (entry.Length * 8L) - 1);
         if (context.Count is 3 or > 5)
         {
             context.Reply.Error(Errors.Syntax);
@@ -66,9 +67,9 @@ internal static class BitCommands
             var isBits = false;
             if (!isEmpty && context.Count == 5 && !TryUnit(ref context, 4, out isBits))
                 return;
-            range = Resolve(first, last, entry.Value.Length, isBits, cutsFirst: false);
+            range = Resolve(first, last, entry.Length, isBits, cutsFirst: false);
         }
-        context.Reply.Integer(range.IsEmpty ? 0 : BitString.Count(entry.Value, range.First, range.Last));
+        context.Reply.Integer(range.IsEmpty ? 0 : BitString.Count(entry, range.First, range.Last));
     }
 
     /// <summary><c>BITPOS key bit [start [end [BYTE | BIT]]]</c>. Without an end, zeros follow the value.</summary>
@@ -98,10 +99,10 @@ internal static class BitCommands
             || (context.Count > 5 && !TryUnit(ref context, 5, out isBits))
             || (context.Count > 4 && !context.TryInteger(4, out last)))
             return;
-        var range = Resolve(first, last, entry.Value.Length, isBits, cutsFirst: true);
-        var found = range.IsEmpty ? -1 : BitString.Find(entry.Value, bit == 1, range.First, range.Last);
+        var range = Resolve(first, last, entry.Length, isBits, cutsFirst: true);
+        var found = range.IsEmpty ? -1 : BitString.Find(entry, bit == 1, range.First, range.Last);
         if (found < 0 && bit == 0 && !range.IsEmpty && context.Count < 5)
-            found = entry.Value.Length * 8L;
+            found = entry.Length * 8L;
         context.Reply.Integer(found);
     }
 

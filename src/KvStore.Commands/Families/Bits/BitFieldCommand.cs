@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Strings;
+using KvStore.Commands.Views.Types;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Bits;
@@ -41,9 +41,8 @@ internal static class BitFieldCommand
             context.Reply.Error("ERR BITFIELD_RO only supports the GET subcommand"u8);
             return;
         }
-        if (!context.Keyspace.TryGet(context[1], out var entry))
-            entry = default;
-        if (length > context.Limits.MaxValueBytes)
+        context.Keyspace.TryGet(context[1], out var entry);
+        if (length > context.Limits.MaxStringBytes)
         {
             context.ExceedLimit(Errors.StringTooLong);
             return;
@@ -51,24 +50,34 @@ internal static class BitFieldCommand
         context.Reply.Array(operations.Count);
         if (length == 0)
         {
+            Span<byte> window = stackalloc byte[BitInteger.WindowBytes];
             foreach (var operation in operations)
-                context.Reply.Integer(operation.Type.Read(entry.Value, operation.Offset));
+            {
+                entry.CopyTo((int)(operation.Offset >> 3), window);
+                context.Reply.Integer(operation.Type.Read(window, operation.Offset & 7));
+            }
             return;
         }
-        using var value = new ValueCopy(entry.Value, (int)length);
+        using var edit = new StringEdit(context.Keyspace, context[1], entry, (int)length);
+        var isChanged = edit.Length > entry.Length;
         foreach (var operation in operations)
-            Execute(context.Reply, operation, value.Bytes);
-        if (!value.Bytes.SequenceEqual(entry.Value))
-            context.Keyspace.Set(context[1], value.Bytes, entry.ExpiresAtMs);
+            isChanged |= Execute(context.Reply, operation, edit);
+        if (isChanged)
+            edit.Commit();
     }
 
-    private static void Execute(ReplyWriter reply, Operation operation, Span<byte> value)
+    // True if it has changed the value.
+    private static bool Execute(ReplyWriter reply, Operation operation, in StringEdit edit)
     {
-        var old = operation.Type.Read(value, operation.Offset);
+        var (at, offset) = ((int)(operation.Offset >> 3), operation.Offset & 7);
+        // A GET may reach beyond the end.
+        Span<byte> value = stackalloc byte[Math.Clamp(edit.Length - at, 0, operation.Type.BytesAt(offset))];
+        edit.Read(at, value);
+        var old = operation.Type.Read(value, offset);
         if (operation.Kind == Kind.Get)
         {
             reply.Integer(old);
-            return;
+            return false;
         }
         // What is set to an unsigned number is taken for one, so that -1 is too large for it, and not too small.
         var wanted = operation.Kind == Kind.Increment ? (Int128)old + operation.Argument
@@ -77,10 +86,14 @@ internal static class BitFieldCommand
         if (!operation.Type.TryFit(wanted, operation.Overflow, out var number))
         {
             reply.Null();
-            return;
+            return false;
         }
-        operation.Type.Write(value, operation.Offset, number);
         reply.Integer(operation.Kind == Kind.Set ? old : number);
+        if (number == old)
+            return false;
+        operation.Type.Write(value, offset, number);
+        edit.Write(at, value);
+        return true;
     }
 
     private static bool TryRead(ref CommandContext context, List<Operation> operations)

@@ -20,12 +20,15 @@ internal enum Overflow
 /// <param name="Bits">How many it has: up to 64 signed, up to 63 unsigned.</param>
 internal readonly record struct BitInteger(bool IsSigned, int Bits)
 {
-    // 64 bits that begin within a byte reach into a ninth.
-    private const int WindowBytes = 9;
+    /// <summary>64 bits that begin within a byte reach into a ninth.</summary>
+    public const int WindowBytes = 9;
 
     private Int128 Min => IsSigned ? -(Int128.One << (Bits - 1)) : 0;
 
     private Int128 Max => (Int128.One << (IsSigned ? Bits - 1 : Bits)) - 1;
+
+    /// <summary>How many bytes have a part of the number at an offset.</summary>
+    public int BytesAt(long offset) => ((int)(offset & 7) + Bits + 7) / 8;
 
     /// <summary>Reads the number at an offset; bits beyond the end are zeros.</summary>
     public long Read(ReadOnlySpan<byte> value, long offset) =>

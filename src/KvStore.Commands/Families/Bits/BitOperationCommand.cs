@@ -2,6 +2,7 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Strings;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Bits;
 
@@ -12,6 +13,9 @@ namespace KvStore.Commands.Families.Bits;
 internal static class BitOperationCommand
 {
     private const int FirstSource = 3;
+
+    /// <summary>A result that is too long for one entry is computed in windows of this size.</summary>
+    private const int WindowBytes = 256 * Chunks.Bytes;
 
     private enum Operation
     {
@@ -30,7 +34,7 @@ internal static class BitOperationCommand
         for (var i = FirstSource; i < context.Count; i++)
         {
             if (context.Keyspace.TryGet(context[i], out var entry))
-                length = Math.Max(length, entry.Value.Length);
+                length = Math.Max(length, entry.Length);
         }
         if (length == 0)
         {
@@ -38,13 +42,55 @@ internal static class BitOperationCommand
             context.Reply.Integer(0);
             return;
         }
-        using var result = new ValueCopy(Read(ref context, FirstSource), length);
-        if (operation == Operation.Not)
-            Invert(result.Bytes);
-        for (var i = FirstSource + 1; i < context.Count; i++)
-            Combine(result.Bytes, Read(ref context, i), operation);
-        context.Keyspace.Set(context[2], result.Bytes);
+        if (length <= context.Keyspace.LongestPlainBytes)
+        {
+            using var result = new ValueCopy([], length);
+            Compute(in context, operation, 0, result.Bytes);
+            context.Keyspace.Set(context[2], result.Bytes);
+        }
+        else
+        {
+            var chunks = ComputeChunks(in context, operation, length);
+            context.Keyspace.SetChunks(context[2], chunks, length, expiresAtMs: 0, replaces: true);
+        }
         context.Reply.Integer(length);
+    }
+
+    private static Dictionary<int, byte[]> ComputeChunks(
+        ref readonly CommandContext context, Operation operation, int length)
+    {
+        var chunks = new Dictionary<int, byte[]>();
+        using var window = new ValueCopy([], WindowBytes);
+        for (var offset = 0; offset < length; offset += Chunks.Bytes)
+        {
+            if (offset % WindowBytes == 0)
+                Compute(in context, operation, offset, window.Bytes);
+            var chunk = window.Bytes.Slice(offset % WindowBytes, Chunks.Bytes);
+            if (offset + Chunks.Bytes >= length || chunk.ContainsAnyExcept((byte)0))
+                chunks[offset / Chunks.Bytes] = chunk.ToArray();
+        }
+        return chunks;
+    }
+
+    private static void Compute(ref readonly CommandContext context, Operation operation, int offset, Span<byte> result)
+    {
+        context.Keyspace.TryGet(context[FirstSource], out var value);
+        value.CopyTo(offset, result);
+        if (operation == Operation.Not)
+            Invert(result);
+        for (var i = FirstSource + 1; i < context.Count; i++)
+        {
+            context.Keyspace.TryGet(context[i], out value);
+            var done = 0;
+            while (done < result.Length && offset + done < value.Length)
+            {
+                var run = value.RunAt(offset + done, result.Length - done);
+                Combine(result[done..], run, operation);
+                done += run.Length;
+            }
+            if (operation == Operation.And)
+                result[done..].Clear();
+        }
     }
 
     private static bool TryOperation(ref CommandContext context, out Operation operation)
@@ -62,13 +108,8 @@ internal static class BitOperationCommand
         return false;
     }
 
-    private static ReadOnlySpan<byte> Read(ref CommandContext context, int index) =>
-        context.Keyspace.TryGet(context[index], out var entry) ? entry.Value : [];
-
     private static void Combine(Span<byte> result, ReadOnlySpan<byte> value, Operation operation)
     {
-        if (operation == Operation.And)
-            result[value.Length..].Clear();
         var mine = MemoryMarshal.Cast<byte, Vector<byte>>(result[..value.Length]);
         var theirs = MemoryMarshal.Cast<byte, Vector<byte>>(value);
         for (var i = 0; i < mine.Length; i++)

@@ -1,24 +1,50 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Bits;
 
 /// <summary>Values as strings of bits: bit 0 is the most significant one of the first byte.</summary>
 internal static class BitString
 {
-    /// <summary>One bit; zero beyond the end.</summary>
-    public static bool Get(ReadOnlySpan<byte> value, long offset) =>
-        offset >> 3 < value.Length && (value[(int)(offset >> 3)] & MaskOf(offset)) != 0;
+    /// <summary>One byte; zero beyond the end.</summary>
+    public static byte ByteAt(in StoredString value, int at) => at < value.Length ? value.RunAt(at, 1)[0] : (byte)0;
 
-    /// <summary>Sets or clears a bit, which must be there.</summary>
-    public static void Set(Span<byte> value, long offset, bool bit)
-    {
-        ref var target = ref value[(int)(offset >> 3)];
-        target = (byte)(bit ? target | MaskOf(offset) : target & ~MaskOf(offset));
-    }
+    /// <summary>The bit of its byte that an offset names.</summary>
+    public static int MaskOf(long offset) => 0x80 >> (int)(offset & 7);
 
     /// <summary>How many bits are one from the first to the last, which must be there.</summary>
-    public static long Count(ReadOnlySpan<byte> value, long first, long last)
+    public static long Count(in StoredString value, long first, long last)
+    {
+        var count = 0L;
+        for (long bits; first <= last; first += bits)
+            count += Count(RunOf(value, first, last, out bits), first & 7, (first & 7) + bits - 1);
+        return count;
+    }
+
+    /// <summary>
+    /// Where the first bit of a kind is, from the first to the last, which must be there; -1 for nowhere.
+    /// </summary>
+    public static long Find(in StoredString value, bool bit, long first, long last)
+    {
+        for (long bits; first <= last; first += bits)
+        {
+            var found = Find(RunOf(value, first, last, out bits), bit, first & 7, (first & 7) + bits - 1);
+            if (found >= 0)
+                return (first & ~7L) + found;
+        }
+        return -1;
+    }
+
+    // The next bytes of a range of bits, and how many bits of the range they have.
+    private static ReadOnlySpan<byte> RunOf(in StoredString value, long first, long last, out long bits)
+    {
+        var run = value.RunAt((int)(first >> 3), (int)((last >> 3) - (first >> 3)) + 1);
+        bits = Math.Min((run.Length * 8L) - (first & 7), last - first + 1);
+        return run;
+    }
+
+    private static long Count(ReadOnlySpan<byte> value, long first, long last)
     {
         var bytes = value[(int)(first >> 3)..(int)((last >> 3) + 1)];
         var words = MemoryMarshal.Cast<byte, ulong>(bytes);
@@ -32,10 +58,7 @@ internal static class BitString
             - BitOperations.PopCount(bytes[^1] & Behind(last));
     }
 
-    /// <summary>
-    /// Where the first bit of a kind is, from the first to the last, which must be there; -1 for nowhere.
-    /// </summary>
-    public static long Find(ReadOnlySpan<byte> value, bool bit, long first, long last)
+    private static long Find(ReadOnlySpan<byte> value, bool bit, long first, long last)
     {
         var at = (int)(first >> 3);
         var other = bit ? byte.MinValue : byte.MaxValue;
@@ -51,8 +74,6 @@ internal static class BitString
         var found = (at * 8L) + BitOperations.LeadingZeroCount(differing) - 24;
         return found <= last ? found : -1;
     }
-
-    private static int MaskOf(long offset) => 0x80 >> (int)(offset & 7);
 
     // Within a byte: the bit and those behind it, and only those behind it.
     private static uint From(long offset) => 0xFFu >> (int)(offset & 7);

@@ -16,7 +16,6 @@ internal static class BitTable
             Syntax = "key offset value",
             Summary = "Sets or clears the bit at offset in the string value stored at key",
             Since = "2.2.0",
-            Complexity = "O(N) where N is the length of the whole value.",
         },
         new(Group, "getbit", 3, ReadOnly | Fast, OneKey, BitCommands.GetBit)
         {
@@ -51,7 +50,7 @@ internal static class BitTable
                 + "| INCRBY encoding offset increment]",
             Summary = "Perform arbitrary bitfield integer operations on strings",
             Since = "3.2.0",
-            Complexity = "O(1) for each subcommand specified, and O(N) for a value of N bytes that is written",
+            Complexity = "O(1) for each subcommand specified",
         },
         new(Group, "bitfield_ro", -2, ReadOnly | Fast, OneKey, BitFieldCommand.ExecuteReadOnly)
         {

@@ -1,5 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Strings;
+using KvStore.Commands.Views.Types;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.HyperLogLogs;
 
@@ -9,29 +11,21 @@ internal static class HyperLogLogCommands
     public static void Add(ref CommandContext context)
     {
         var exists = context.Keyspace.TryGet(context[1], out var entry);
-        if (exists && new Sketch(entry.Value) is { IsValid: true, IsDense: true })
+        if (DenseSketch.IsValid(entry))
         {
-            AddToDense(ref context, entry.Value, entry.ExpiresAtMs);
+            AddToDense(ref context, entry);
             return;
         }
-        Span<byte> registers = stackalloc byte[Registers.Count];
-        if (exists && !TryMerge(ref context, new(entry.Value), registers))
-            return;
-        var isChanged = !exists;
-        for (var i = 2; i < context.Count; i++)
-        {
-            var (index, rank) = Registers.Locate(context[i]);
-            isChanged |= rank > registers[index];
-            registers[index] = Math.Max(registers[index], rank);
-        }
-        if (!isChanged || TryStore(ref context, context[1], registers, isDense: false))
-            context.Reply.Integer(isChanged ? 1 : 0);
+        var value = entry.Head(Sketch.MaxBytes);
+        if (context.Count != 3 || !new Sketch(value).IsValid
+            || !TryAddOneToSparse(ref context, value, entry.ExpiresAtMs))
+            AddToRegisters(ref context, value, exists);
     }
 
     public static void Count(ref CommandContext context)
     {
         if (context.Count == 2 && context.Keyspace.TryGet(context[1], out var entry)
-            && new Sketch(entry.Value) is { IsValid: true, CachedCount: >= 0 and var cached })
+            && new Sketch(entry.Head(Sketch.MaxBytes)) is { IsValid: true, CachedCount: >= 0 and var cached })
         {
             context.Reply.Integer(cached);
             return;
@@ -56,7 +50,7 @@ internal static class HyperLogLogCommands
             context.Reply.Error("ERR The specified key does not exist"u8);
             return;
         }
-        var sketch = new Sketch(entry.Value);
+        var sketch = new Sketch(entry.Head(Sketch.MaxBytes));
         Span<byte> registers = stackalloc byte[Registers.Count];
         if (!TryMerge(ref context, sketch, registers))
             return;
@@ -81,30 +75,54 @@ internal static class HyperLogLogCommands
         }
     }
 
-    // Most additions to a dense sketch change nothing, so it is copied only once one does.
-    private static void AddToDense(ref CommandContext context, ReadOnlySpan<byte> value, long expiresAtMs)
+    private static void AddToRegisters(ref CommandContext context, scoped ReadOnlySpan<byte> value, bool exists)
+    {
+        Span<byte> registers = stackalloc byte[Registers.Count];
+        if (exists && !TryMerge(ref context, new(value), registers))
+            return;
+        var isChanged = !exists;
+        for (var i = 2; i < context.Count; i++)
+        {
+            var (index, rank) = Registers.Locate(context[i]);
+            isChanged |= rank > registers[index];
+            registers[index] = Math.Max(registers[index], rank);
+        }
+        if (!isChanged || TryStore(ref context, context[1], registers, isDense: false))
+            context.Reply.Integer(isChanged ? 1 : 0);
+    }
+
+    // Most additions to a dense sketch change nothing, so it is edited only once one does.
+    private static void AddToDense(ref CommandContext context, scoped in StoredString value)
     {
         var next = 2;
-        while (next < context.Count && !Raises(value, Registers.Locate(context[next])))
+        while (next < context.Count && !DenseSketch.IsRaised(value, Registers.Locate(context[next])))
             next++;
         if (next == context.Count)
         {
             context.Reply.Integer(0);
             return;
         }
-        using var copy = new ValueCopy(value, value.Length);
+        using var edit = new StringEdit(context.Keyspace, context[1], value, value.Length);
         for (; next < context.Count; next++)
-        {
-            var register = Registers.Locate(context[next]);
-            if (Raises(copy.Bytes, register))
-                Sketch.SetDense(copy.Bytes, register.Index, register.Rank);
-        }
-        context.Keyspace.Set(context[1], copy.Bytes, expiresAtMs);
+            DenseSketch.Raise(edit, Registers.Locate(context[next]));
+        DenseSketch.Commit(edit);
         context.Reply.Integer(1);
     }
 
-    private static bool Raises(ReadOnlySpan<byte> dense, (int Index, byte Rank) register) =>
-        register.Rank > new Sketch(dense).GetDense(register.Index);
+    // False if it needs the general way: the sketch is corrupt, or may become dense.
+    private static bool TryAddOneToSparse(ref CommandContext context, scoped ReadOnlySpan<byte> value, long expiresAtMs)
+    {
+        var maxBytes = Math.Min(context.Encodings.SparseHyperLogLogBytes, context.Limits.MaxValueBytes);
+        if (value.Length > Math.Min(maxBytes, Sketch.DenseBytes) - Sketch.MaxGrowthBytes)
+            return false;
+        using var copy = new ValueCopy([], value.Length + Sketch.MaxGrowthBytes);
+        if (!new Sketch(value).TryRaiseSparse(Registers.Locate(context[2]), copy.Bytes, out var length))
+            return false;
+        if (length > 0)
+            context.Keyspace.Set(context[1], copy.Bytes[..length], expiresAtMs);
+        context.Reply.Integer(length > 0 ? 1 : 0);
+        return true;
+    }
 
     private static bool TryMergeKeys(ref CommandContext context, scoped Span<byte> registers, out bool anyIsDense)
     {
@@ -113,7 +131,7 @@ internal static class HyperLogLogCommands
         {
             if (!context.Keyspace.TryGet(context[i], out var entry))
                 continue;
-            var sketch = new Sketch(entry.Value);
+            var sketch = new Sketch(entry.Head(Sketch.MaxBytes));
             if (!TryMerge(ref context, sketch, registers))
                 return false;
             anyIsDense |= sketch.IsDense;

@@ -14,8 +14,8 @@ internal static class HyperLogLogTable
     [
         new(Group, "pfadd", -2, Write | DenyOom | Fast, OneKey, HyperLogLogCommands.Add)
         {
-            Difference = "A change replicates the whole string, up to 12 KB. After a partition the later string wins; "
-                + "the two are not merged.",
+            Difference = "After a partition the later write wins, of a dense value for each KiB; "
+                + "the registers are not merged.",
             Syntax = "key [element [element ...]]",
             Summary = "Add elements to a HyperLogLog",
             Since = Since,

@@ -16,18 +16,28 @@ internal readonly ref struct Sketch(ReadOnlySpan<byte> value)
 {
     public const int DenseBytes = HeaderBytes + (Registers.Count * RegisterBits / 8);
 
-    private const int HeaderBytes = 16;
+    /// <summary>More than any valid sketch has, so this much of a string shows whether it is one.</summary>
+    public const int MaxBytes = HeaderBytes + (2 * Registers.Count) + 1;
+
+    /// <summary>Raising one register splits a run of two bytes into at most five.</summary>
+    public const int MaxGrowthBytes = 3;
+
+    public const int HeaderBytes = 16;
+    public const int RegisterMask = (1 << RegisterBits) - 1;
+
     private const int EncodingOffset = 4;
     private const int CountOffset = 8;
     private const byte Dense = 0;
     private const byte Sparse = 1;
     private const int RegisterBits = 6;
-    private const int RegisterMask = (1 << RegisterBits) - 1;
     private const int MaxSparseRank = 32;
     private const int MaxRankRun = 4;
     private const int MaxShortZeroRun = 64;
 
     private readonly ReadOnlySpan<byte> _value = value;
+
+    /// <summary>How a dense sketch begins.</summary>
+    public static ReadOnlySpan<byte> DenseStart => "HYLL\0"u8;
 
     /// <summary>Whether the header is valid, which the other members require. The runs may be corrupt.</summary>
     public bool IsValid => _value.Length >= HeaderBytes && _value.StartsWith("HYLL"u8)
@@ -58,14 +68,54 @@ internal readonly ref struct Sketch(ReadOnlySpan<byte> value)
         return output[..DenseBytes];
     }
 
-    /// <summary>Sets one register of a dense sketch in place.</summary>
-    public static void SetDense(Span<byte> sketch, int index, byte rank)
+    /// <summary>Copies a sparse sketch with one register raised, without decoding the others.</summary>
+    /// <param name="register">The register, and its least rank.</param>
+    /// <param name="output">Has room for <see cref="MaxGrowthBytes"/> more than this sketch.</param>
+    /// <param name="length">The length of the copy; 0 if the register is high enough.</param>
+    /// <returns>False if the runs are corrupt, or cannot have that rank.</returns>
+    public bool TryRaiseSparse((int Index, byte Rank) register, scoped Span<byte> output, out int length)
     {
-        var (offset, shift) = WindowOf(index);
-        var bits = BinaryPrimitives.ReadUInt16LittleEndian(sketch[offset..]) & ~(RegisterMask << shift);
-        BinaryPrimitives.WriteUInt16LittleEndian(sketch[offset..], (ushort)(bits | (rank << shift)));
-        MarkStale(sketch);
+        var runs = _value[HeaderBytes..];
+        var (before, at, first, end) = (HeaderBytes, HeaderBytes, 0, 0);
+        (byte Rank, int Length) run = default;
+        while (end <= register.Index && !runs.IsEmpty)
+        {
+            (before, at, first) = (at, _value.Length - runs.Length, end);
+            end += (run = TakeRun(ref runs)).Length;
+        }
+        var rest = runs;
+        while (end <= Registers.Count && !runs.IsEmpty)
+            end += TakeRun(ref runs).Length;
+        length = 0;
+        if (end != Registers.Count || register.Rank > MaxSparseRank)
+            return false;
+        if (register.Rank <= run.Rank)
+            return true;
+        // The run is split in three, which may join its neighbours.
+        var previous = _value[before..at];
+        var left = register.Index - first;
+        Span<(byte Rank, int Length)> parts =
+        [
+            previous.IsEmpty ? default : TakeRun(ref previous), (run.Rank, left), (register.Rank, 1),
+            (run.Rank, run.Length - left - 1), rest.IsEmpty ? default : TakeRun(ref rest),
+        ];
+        _value[..before].CopyTo(output);
+        MarkStale(output);
+        length = WriteJoined(parts, output, before);
+        rest.CopyTo(output[length..]);
+        length += rest.Length;
+        return true;
     }
+
+    /// <summary>The two bytes that contain a register. They end with its last bit, so within the sketch.</summary>
+    public static (int Offset, int Shift) WindowOf(int index)
+    {
+        var firstBit = (8 * HeaderBytes) + (RegisterBits * index);
+        var offset = ((firstBit + RegisterBits - 1) / 8) - 1;
+        return (offset, firstBit - (8 * offset));
+    }
+
+    public static void MarkStale(Span<byte> sketch) => sketch[HeaderBytes - 1] |= 0x80;
 
     /// <summary>One register of a dense sketch.</summary>
     public byte GetDense(int index)
@@ -95,6 +145,34 @@ internal readonly ref struct Sketch(ReadOnlySpan<byte> value)
         return registers.IsEmpty;
     }
 
+    private static int WriteJoined(scoped ReadOnlySpan<(byte Rank, int Length)> parts, Span<byte> output, int at)
+    {
+        for (var i = 0; i < parts.Length;)
+        {
+            var (rank, length) = parts[i++];
+            for (; i < parts.Length && (parts[i].Length == 0 || parts[i].Rank == rank); i++)
+                length += parts[i].Length;
+            while (length > 0)
+                length -= WriteRun(rank, length, output, ref at);
+        }
+        return at;
+    }
+
+    // Returns how many of the registers one run covers.
+    private static int WriteRun(byte rank, int length, Span<byte> output, ref int at)
+    {
+        if (rank > 0)
+        {
+            length = Math.Min(length, MaxRankRun);
+            output[at++] = (byte)(0x80 | ((rank - 1) << 2) | (length - 1));
+            return length;
+        }
+        if (length > MaxShortZeroRun)
+            output[at++] = (byte)(0x40 | ((length - 1) >> 8));
+        output[at++] = (byte)(length - 1);
+        return length;
+    }
+
     // A truncated run gets a length that no sketch can have.
     private static (byte Rank, int Length) TakeRun(ref ReadOnlySpan<byte> runs)
     {
@@ -111,16 +189,6 @@ internal readonly ref struct Sketch(ReadOnlySpan<byte> value)
         return (0, length);
     }
 
-    // The two bytes that contain a register. They end with its last bit, so they never pass the end of the sketch.
-    private static (int Offset, int Shift) WindowOf(int index)
-    {
-        var firstBit = (8 * HeaderBytes) + (RegisterBits * index);
-        var offset = ((firstBit + RegisterBits - 1) / 8) - 1;
-        return (offset, firstBit - (8 * offset));
-    }
-
-    private static void MarkStale(Span<byte> sketch) => sketch[HeaderBytes - 1] |= 0x80;
-
     // Returns the length with the header, or 0 if the registers need the dense form.
     private static int WriteRuns(ReadOnlySpan<byte> registers, int maxBytes, Span<byte> output)
     {
@@ -128,18 +196,7 @@ internal readonly ref struct Sketch(ReadOnlySpan<byte> value)
         while (!registers.IsEmpty && at < maxBytes && registers[0] is var rank and <= MaxSparseRank)
         {
             var length = registers.IndexOfAnyExcept(rank) is >= 0 and var end ? end : registers.Length;
-            if (rank > 0)
-            {
-                length = Math.Min(length, MaxRankRun);
-                output[at++] = (byte)(0x80 | ((rank - 1) << 2) | (length - 1));
-            }
-            else
-            {
-                if (length > MaxShortZeroRun)
-                    output[at++] = (byte)(0x40 | ((length - 1) >> 8));
-                output[at++] = (byte)(length - 1);
-            }
-            registers = registers[length..];
+            registers = registers[WriteRun(rank, length, output, ref at)..];
         }
         return registers.IsEmpty && at <= maxBytes ? at : 0;
     }

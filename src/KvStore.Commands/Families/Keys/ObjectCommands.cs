@@ -19,7 +19,7 @@ internal static class ObjectCommands
     public static void Encoding(ref CommandContext context)
     {
         if (context.Keyspace.TryGet(context[2], out var entry, out var type))
-            context.Reply.Bulk(EncodingOf(entry.Value));
+            context.Reply.Bulk(EncodingOf(entry.Head(MaxEmbeddedBytes + 1)));
         else if (type == KeyType.None)
             context.Reply.Null();
         else
@@ -31,7 +31,8 @@ internal static class ObjectCommands
         var isString = context.Keyspace.TryGet(context[2], out var entry, out var type);
         if (type == KeyType.None)
             context.Reply.Null();
-        else if (isString && AsciiInteger.TryParse(entry.Value, out var number) && number is >= 0 and < SharedIntegers)
+        else if (isString && AsciiInteger.TryParse(entry.Head(MaxEmbeddedBytes), out var number)
+            && number is >= 0 and < SharedIntegers)
             context.Reply.Integer(int.MaxValue);
         else
             context.Reply.Integer(1);

@@ -116,14 +116,29 @@ internal static class SwapCommand
             return Fits;
         }
 
+        private void ReadString(Copy copy, in StoredString value)
+        {
+            if (copy.Source.CopiesPlain(copy.Key, value))
+            {
+                _bytes += value.Length;
+                copy.Value = value.Value.ToArray();
+                return;
+            }
+            for (var number = value.NextChunk(0); number != int.MaxValue; number = value.NextChunk(number + 1))
+            {
+                if (!Count(SizeOf(copy.Key.Length + Chunks.NameBytes, Chunks.Bytes)))
+                    return;
+            }
+            copy.Members = value.CopyChunks();
+        }
+
         private void Read(Copy copy)
         {
             copy.Source.TryGetExpiry(copy.Key, out var expiresAtMs);
             copy.ExpiresAtMs = expiresAtMs;
-            if (copy.Source.TryGet(copy.Key, out var entry, out _))
+            if (copy.Source.TryGet(copy.Key, out var value, out _))
             {
-                _bytes += entry.Value.Length;
-                copy.Value = entry.Value.ToArray();
+                ReadString(copy, value);
                 return;
             }
             copy.Members = [];

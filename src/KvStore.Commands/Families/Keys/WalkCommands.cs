@@ -156,7 +156,7 @@ internal static class WalkCommands
         public void Visit(ReadOnlySpan<byte> key, KeyType type)
         {
             Visited++;
-            if (only is not null && only != type)
+            if (only is not null && only != type.ForClients())
                 return;
             if (!_takesAll && !GlobPattern.IsMatch(_pattern, key))
                 return;

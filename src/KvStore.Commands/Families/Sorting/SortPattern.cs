@@ -70,13 +70,16 @@ internal readonly struct SortPattern
         key.Write(_text.AsSpan((_star + 1).._keyEnd));
         if (key.WrittenCount > RequestLimits.LongestKeyBytes)
             return false;
-        keyspace.TryGet(key.WrittenSpan, out var entry, out var type);
-        var isFound = _keyEnd == _text.Length
-            ? type == KeyType.String
-            : type == KeyType.Hash
-                && keyspace.Collections(type).TryGet(key.WrittenSpan, _text.AsSpan(_keyEnd + 2), out entry);
-        if (isFound)
-            value = entry.Value;
-        return isFound;
+        var isString = keyspace.TryGet(key.WrittenSpan, out var text, out var type);
+        if (_keyEnd == _text.Length)
+        {
+            value = text.Value;
+            return isString;
+        }
+        if (type != KeyType.Hash
+            || !keyspace.Collections(type).TryGet(key.WrittenSpan, _text.AsSpan(_keyEnd + 2), out var field))
+            return false;
+        value = field.Value;
+        return true;
     }
 }

@@ -23,14 +23,13 @@ internal static class CommonSubsequenceCommand
         }
         if (!Options.TryRead(ref context, out var options))
             return;
-        var a = hasFirst ? first.Value : [];
-        var b = hasSecond ? second.Value : [];
-        if ((a.Length + 1L) * (b.Length + 1L) * CellBytes > RequestLimits.MaxBulkBytes)
+        if ((first.Length + 1L) * (second.Length + 1L) * CellBytes > RequestLimits.MaxBulkBytes)
         {
             context.Reply.Error("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len"u8);
             return;
         }
-        var common = new CommonSubsequence(a, b, keepRows: !options.Length);
+        var a = first.Value;
+        var common = new CommonSubsequence(a, second.Value, keepRows: !options.Length);
         if (options.Length)
             context.Reply.Integer(common.Length);
         else if (options.Indices)

@@ -35,7 +35,7 @@ internal static class CounterCommands
         if (!found)
             entry = default;
         var value = default(ExtendedFloat);
-        if ((found && !ExtendedFloat.TryParse(entry.Value, out value))
+        if ((found && !ExtendedFloat.TryParse(entry.Head(ExtendedFloat.MaxTextBytes + 1), out value))
             || !ExtendedFloat.TryParse(context[2], out var delta))
         {
             context.Reply.Error(Errors.NotAFloat);
@@ -58,7 +58,7 @@ internal static class CounterCommands
         {
             entry = default;
         }
-        else if (!AsciiInteger.TryParse(entry.Value, out value))
+        else if (!AsciiInteger.TryParse(entry.Head(AsciiInteger.MaxLength + 1), out value))
         {
             context.Reply.Error(Errors.NotAnInteger);
             return;

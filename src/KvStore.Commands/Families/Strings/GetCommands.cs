@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Expiry;
+using KvStore.Commands.Views.Types;
 
 namespace KvStore.Commands.Families.Strings;
 
@@ -11,7 +12,7 @@ internal static class GetCommands
         if (context.Keyspace.TryGet(context[1], out var entry))
         {
             context.Counters.Hits++;
-            context.Reply.Bulk(entry.Value);
+            context.Reply.Bulk(entry);
         }
         else
         {
@@ -61,5 +62,5 @@ internal static class GetCommands
     }
 
     public static void StringLength(ref CommandContext context) =>
-        context.Reply.Integer(context.Keyspace.TryGet(context[1], out var entry) ? entry.Value.Length : 0);
+        context.Reply.Integer(context.Keyspace.TryGet(context[1], out var entry) ? entry.Length : 0);
 }

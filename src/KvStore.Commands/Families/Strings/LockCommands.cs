@@ -39,9 +39,8 @@ internal static class LockCommands
         // The token is the version of a first write, which no later one is below. The second keeps it, since a version
         // alone does not last: a read may write the key again.
         context.Keyspace.Set(context[1], [], expiresAtMs);
-        context.Keyspace.TryGet(context[1], out var entry);
         Span<byte> digits = stackalloc byte[AsciiInteger.MaxLength];
-        var token = digits[..AsciiInteger.Write(digits, (long)entry.Version.Clock)];
+        var token = digits[..AsciiInteger.Write(digits, (long)context.Keyspace.VersionOf(context[1]).Clock)];
         context.Keyspace.Set(context[1], token, expiresAtMs);
         context.Reply.Bulk(token);
     }
@@ -56,5 +55,5 @@ internal static class LockCommands
     }
 
     private static bool IsHeld(ref CommandContext context, ReadOnlySpan<byte> token) =>
-        context.Keyspace.TryGet(context[1], out var entry) && entry.Value.SequenceEqual(token);
+        context.Keyspace.TryGet(context[1], out var entry) && entry.Is(token);
 }

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -83,10 +84,10 @@ internal static class MultipleKeyCommands
     {
         for (var i = from; i < to; i++)
         {
-            if (context.Keyspace.TryGet(context[i], out var entry, out var type))
-                meter.Bulk(context.Reply, entry.Value);
-            else
+            if (!context.Keyspace.TryGet(context[i], out var entry, out var type))
                 context.Reply.Null();
+            else if (meter.Add(context.Reply, ReplyMeter.SizeOf(context.Reply, entry.Length)))
+                context.Reply.Bulk(entry);
             if (meter.IsSecondPass)
                 continue;
             if (type == KeyType.None)

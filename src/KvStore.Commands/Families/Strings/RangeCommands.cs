@@ -1,5 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Values;
+using KvStore.Commands.Views.Types;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Strings;
 
@@ -10,9 +12,12 @@ internal static class RangeCommands
     {
         if (!context.TryInteger(2, out var first) || !context.TryInteger(3, out var last))
             return;
-        var value = context.Keyspace.TryGet(context[1], out var entry) ? entry.Value : [];
+        context.Keyspace.TryGet(context[1], out var value);
         var range = IndexRange.Resolve(first, last, value.Length);
-        context.Reply.Bulk(range.IsEmpty ? [] : value[(int)range.First..((int)range.Last + 1)]);
+        if (range.IsEmpty)
+            context.Reply.Bulk(""u8);
+        else
+            context.Reply.Bulk(value, (int)range.First, (int)(range.Last - range.First) + 1);
     }
 
     public static void SetRange(ref CommandContext context)
@@ -24,41 +29,37 @@ internal static class RangeCommands
             context.Reply.Error("ERR offset is out of range"u8);
             return;
         }
-        if (!context.Keyspace.TryGet(context[1], out var entry))
-            entry = default;
+        context.Keyspace.TryGet(context[1], out var entry);
         var part = context[3];
         if (part.IsEmpty)
-            context.Reply.Integer(entry.Value.Length);
+            context.Reply.Integer(entry.Length);
         else
-            Write(ref context, entry.Value, offset, part, entry.ExpiresAtMs);
+            Write(ref context, entry, offset, part);
     }
 
     public static void Append(ref CommandContext context)
     {
         var found = context.Keyspace.TryGet(context[1], out var entry);
-        if (!found)
-            entry = default;
         var part = context[2];
         if (found && part.IsEmpty)
-            context.Reply.Integer(entry.Value.Length);
+            context.Reply.Integer(entry.Length);
         else
-            Write(ref context, entry.Value, entry.Value.Length, part, entry.ExpiresAtMs);
+            Write(ref context, entry, entry.Length, part);
     }
 
     /// <summary>
     /// Gives the key a value that has a part at an offset, zeros before it where the old value was shorter.
     /// </summary>
-    private static void Write(
-        ref CommandContext context, ReadOnlySpan<byte> old, long offset, ReadOnlySpan<byte> part, long expiresAtMs)
+    private static void Write(ref CommandContext context, scoped StoredString old, long offset, ReadOnlySpan<byte> part)
     {
-        if (offset > context.Limits.MaxValueBytes - part.Length)
+        if (offset > context.Limits.MaxStringBytes - part.Length)
         {
             context.ExceedLimit(Errors.StringTooLong);
             return;
         }
-        using var value = new ValueCopy(old, (int)offset + part.Length);
-        part.CopyTo(value.Bytes[(int)offset..]);
-        context.Keyspace.Set(context[1], value.Bytes, expiresAtMs);
-        context.Reply.Integer(value.Bytes.Length);
+        using var edit = new StringEdit(context.Keyspace, context[1], old, (int)offset + part.Length);
+        edit.Write((int)offset, part);
+        edit.Commit();
+        context.Reply.Integer(edit.Length);
     }
 }

@@ -84,11 +84,11 @@ internal static class SetCommand
         var version = 0L;
         if (options.Version > 0 && !context.TryInteger(options.Version, out version))
             return;
-        context.Keyspace.TryGet(context[1], out var entry, out var type);
+        var type = context.Keyspace.TypeOf(context[1]);
         var found = type != KeyType.None;
         // What is absent has version 0; a collection has none.
         var isOther = options.Version > 0
-            && (type.IsCollection() || version != (found ? (long)entry.Version.Clock : 0));
+            && (type.IsCollection() || version != (long)context.Keyspace.VersionOf(context[1]).Clock);
         if (options.Get)
             GetCommands.Get(ref context);
         if ((options.IfAbsent && found) || (options.IfPresent && !found) || isOther)
@@ -104,10 +104,7 @@ internal static class SetCommand
         else
             context.Keyspace.Set(context[1], context[2], expiresAtMs);
         if (options.AnswersVersion)
-        {
-            var written = context.Keyspace.TryGet(context[1], out entry) ? entry.Version : default;
-            VersionCommands.WriteVersion(ref context, written);
-        }
+            VersionCommands.WriteVersion(ref context, context.Keyspace.VersionOf(context[1]));
         else if (!options.Get)
             context.Reply.Ok();
     }

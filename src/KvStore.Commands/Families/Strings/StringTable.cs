@@ -129,14 +129,14 @@ internal static class StringTable
             Syntax = "key value",
             Summary = "Append a value to a key",
             Since = "2.0.0",
-            Complexity = "O(N) where N is the length of the whole value.",
+            Complexity = "O(N) where N is the length of the appended value.",
         },
         new(Group, "setrange", 4, Write | DenyOom, OneKey, RangeCommands.SetRange)
         {
             Syntax = "key offset value",
             Summary = "Overwrite part of a string at key starting at the specified offset",
             Since = "2.2.0",
-            Complexity = "O(N) where N is the length of the whole value.",
+            Complexity = "O(N) where N is the length of the value argument.",
         },
         new(Group, "incr", 2, Write | DenyOom | Fast, OneKey, CounterCommands.Increment)
         {

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Versioning;
 using KvStore.Protocol.Resp;
 
@@ -19,8 +20,8 @@ internal static class VersionCommands
             return;
         }
         context.Reply.Array(2);
-        context.Reply.Bulk(entry.Value);
-        WriteVersion(ref context, entry.Version);
+        context.Reply.Bulk(entry);
+        WriteVersion(ref context, context.Keyspace.VersionOf(context[1]));
     }
 
     /// <summary>Answers a version.</summary>
@@ -37,7 +38,7 @@ internal static class VersionCommands
     /// </summary>
     public static void CompareAndSet(ref CommandContext context)
     {
-        var isExpected = context.Keyspace.TryGet(context[1], out var entry) && entry.Value.SequenceEqual(context[2]);
+        var isExpected = context.Keyspace.TryGet(context[1], out var entry) && entry.Is(context[2]);
         if (isExpected)
             context.Keyspace.Set(context[1], context[3], entry.ExpiresAtMs);
         context.Reply.Integer(isExpected ? 1 : 0);

@@ -13,8 +13,12 @@ internal static class DumpCommands
     public static void Dump(ref CommandContext context)
     {
         if (context.Keyspace.TryGet(context[1], out var entry, out var type))
+        {
+            context.Reply.ThrowIfTooLong(entry.Length);
             context.Reply.Bulk(DumpPayload.OfString(entry.Value));
-        else if (type == KeyType.None)
+            return;
+        }
+        if (type == KeyType.None)
             context.Reply.Null();
         else
             context.Table.Types[type].Dump(context.Keyspace.Collections(type), context[1], context.Reply);

@@ -26,7 +26,7 @@ internal sealed class CollectionTypes(params ImmutableArray<CollectionType> all)
     public ReadOnlySpan<byte> NameOf(KeyType type) => type switch
     {
         KeyType.None => "none"u8,
-        KeyType.String => "string"u8,
+        KeyType.String or KeyType.Chunks => "string"u8,
         _ => this[type].Name,
     };
 

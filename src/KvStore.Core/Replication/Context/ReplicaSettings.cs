@@ -45,6 +45,14 @@ public sealed record ReplicaSettings
     /// </summary>
     public int LongestAtomicBytes { get; init; } = 256 * 1024 * 1024;
 
+    /// <summary>A batch of commands yields to other clients once it has written this much.</summary>
+    public int BatchBytes { get; init; } = 1024 * 1024;
+
+    /// <summary>
+    /// A string that is changed in place becomes chunks above this length. Up to it, writing all of it is as cheap.
+    /// </summary>
+    public int ChunkedAboveBytes { get; init; } = 2 * 1024;
+
     /// <summary>Mutations kept for backfills, in bytes over all origins; <c>kv.replication.backlog</c>.</summary>
     public long BacklogBytes { get; init; } = 16L * 1024 * 1024;
 

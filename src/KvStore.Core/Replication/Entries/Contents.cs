@@ -187,6 +187,27 @@ internal sealed class Contents : IDisposable
         return Keyspace.Members(key, _context.NowMs, out _);
     }
 
+    /// <summary>The string of a key whose type is <see cref="KeyType.Chunks"/>.</summary>
+    public StoredString ChunkedString(ReadOnlySpan<byte> key)
+    {
+        var chunks = Members(key, out _);
+        return new(chunks, TryGetOwn(key, out var own) ? own.Value : []);
+    }
+
+    /// <summary>Finds a key's own live value, even if members hide it. This does not count as a use.</summary>
+    public bool TryGetOwn(ReadOnlySpan<byte> key, out EntryView entry)
+    {
+        if (!Keyspace.TryGet(key, out entry) || entry.Kind != EntryKind.Value)
+            return false;
+        var deadlineMs = Keyspace.RuleOf(key).DeadlineOf(entry.Version, entry.ExpiresAtMs);
+        entry = new(entry.Version, entry.Kind, deadlineMs, entry.Value);
+        return entry.IsLive(_context.NowMs);
+    }
+
+    /// <summary>Finds the base of a chunked string; see <see cref="StoredString"/>.</summary>
+    public bool TryGetBase(ReadOnlySpan<byte> key, out EntryView entry) =>
+        TryGetOwn(key, out entry) && TypeOfCollection(key) == KeyType.Chunks;
+
     /// <summary>Frees a slice of the memory of deleted collections.</summary>
     public void Reclaim() => Keyspace.Reclaim(MembersFreedPerTick);
 

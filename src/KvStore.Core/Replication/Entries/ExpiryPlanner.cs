@@ -29,6 +29,9 @@ internal sealed class ExpiryPlanner(ReplicaContext context, Contents contents)
             var lastGoverned = Math.Max(old.Version.Clock, ((ulong)old.DeadlineMs << HybridClock.CounterBits) - 1);
             goneClock = Math.Max(goneClock, lastGoverned);
         }
+        // The base of a chunked string is a part of it, and not an earlier value.
+        if (contents.TryGetBase(key, out _))
+            oldestClock = ownClock;
         var fromClock = Math.Max(old.FromClock, Math.Min(oldestClock, goneClock + 1));
         return new(VersionStamp.None, deadlineMs, fromClock, Math.Max(context.NowMs, 1));
     }

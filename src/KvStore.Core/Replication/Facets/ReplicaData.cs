@@ -68,6 +68,12 @@ public sealed class ReplicaData
     /// <summary>True while such writes are applied by the leader that has drafted them.</summary>
     public bool IsApplyingDraft => _draft.IsApplying;
 
+    /// <summary>The longest string that one entry may have: <c>kv.limits.value</c>, or its default.</summary>
+    public int LongestPlainBytes => _context.Settings.LongestBytes.Value is > 0 and var bytes ? bytes : 8 << 20;
+
+    /// <inheritdoc cref="ReplicaSettings.ChunkedAboveBytes"/>
+    public int ChunkedAboveBytes => _context.Settings.ChunkedAboveBytes;
+
     /// <summary>About how many bytes clients have written here, including writes that were undone.</summary>
     public long WrittenBytes => _writes.WrittenBytes;
 
@@ -104,6 +110,12 @@ public sealed class ReplicaData
     /// </summary>
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type) =>
         _contents.TryGet(key, out entry, out type);
+
+    /// <inheritdoc cref="Contents.ChunkedString"/>
+    public StoredString ChunkedString(ReadOnlySpan<byte> key) => _contents.ChunkedString(key);
+
+    /// <inheritdoc cref="Contents.TryGetOwn"/>
+    public bool TryGetOwn(ReadOnlySpan<byte> key, out EntryView entry) => _contents.TryGetOwn(key, out entry);
 
     /// <summary>Whether a key has expired here and is not collected yet, so that a renewal may be in flight.</summary>
     public bool HasExpired(ReadOnlySpan<byte> key) => !_contents.Exists(key) && _contents.Keyspace.HasLapsed(key);

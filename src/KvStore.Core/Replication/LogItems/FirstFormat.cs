@@ -16,6 +16,7 @@ internal static class FirstFormat
     private const int Version = 1;
     private const int VersionWithExpiryEntries = 3;
     private const int VersionWithAllCollections = 4;
+    private const int VersionWithChunks = 6;
 
     /// <summary>An item from a file of any format, with storage keys as names.</summary>
     /// <exception cref="FormatException">Its records are malformed.</exception>
@@ -68,12 +69,13 @@ internal static class FirstFormat
         {
             KeyType.None or KeyType.Hash => false,
             KeyTypes.Expiry => format < VersionWithExpiryEntries,
+            KeyType.Chunks => format < VersionWithChunks,
             _ => format < VersionWithAllCollections,
         };
 
     private static bool HasOldName(ReadOnlySpan<byte> records, IncarnationId origin, int format)
     {
-        while (format < VersionWithAllCollections && !records.IsEmpty)
+        while (format < VersionWithChunks && !records.IsEmpty)
         {
             if (IsOldName(EntryRecord.Read(ref records, origin).Key, format))
                 return true;

@@ -99,7 +99,10 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
             AddValue(key, entry.Value, entry.ExpiresAtMs);
             return;
         }
-        AddDeletion(key);
+        if (contents.TryGetBase(key, out entry))
+            AddValue(key, entry.Value, entry.ExpiresAtMs);
+        else
+            AddDeletion(key);
         if (type != KeyType.None)
             ReadPage(key, type, cursor: 0, after: []);
     }
@@ -128,7 +131,7 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
     // Also notes where the next page begins.
     private MemberList.Enumerator PageOf(MemberList members, byte[] key, ulong cursor, byte[] after, int size)
     {
-        if (members.Type is not (KeyType.List or KeyType.Stream))
+        if (members.Type is not (KeyType.List or KeyType.Stream or KeyType.Chunks))
         {
             var page = members.Page(cursor, size, out var next);
             _collection = next == 0 ? null : (key, members.Type, next, []);

@@ -6,17 +6,15 @@ namespace KvStore.Host.Web.Api;
 
 /// <summary>A string, or one page of a collection.</summary>
 /// <param name="Length">The bytes of a string, or the members of the whole collection.</param>
-/// <param name="Value">The string, or an array of members.</param>
+/// <param name="Value">The string, or an array of members; null for a string that is too long.</param>
 /// <param name="Cursor">Where the next page starts; null after the last one.</param>
-internal sealed record ValuePage(long Length, object Value, string? Cursor)
+internal sealed record ValuePage(long Length, object? Value, string? Cursor)
 {
     /// <summary>Reads about <paramref name="count"/> members; returns null if the key does not exist.</summary>
     public static async Task<ValuePage?> ReadAsync(
         StoreConnection store, KvValue key, string type, string? cursor, long count) => type switch
     {
-        "string" => await store.AskAsync("GET", key) is { Kind: not ReplyKind.Null } value
-            ? new ValuePage(value.Bytes.Length, value, Cursor: null)
-            : null,
+        "string" => await StringAsync(store, key),
         "hash" => await ScanAsync(store, ["HLEN", key], ["HSCAN", key, cursor ?? "0", "COUNT", count], isPairs: true),
         "set" => await ScanAsync(store, ["SCARD", key], ["SSCAN", key, cursor ?? "0", "COUNT", count], isPairs: false),
         "list" => await RangeAsync(store, ["LLEN", key], ["LRANGE", key], [], cursor, count),
@@ -24,6 +22,16 @@ internal sealed record ValuePage(long Length, object Value, string? Cursor)
         "stream" => await StreamAsync(store, key, cursor, count),
         _ => null,
     };
+
+    private static async Task<ValuePage?> StringAsync(StoreConnection store, KvValue key)
+    {
+        // A user who may not ask for the length still gets the value.
+        if (await store.SendAsync([["STRLEN", key]]) is [{ IsError: false } length]
+            && length.Integer > StoreConnection.MaxReplyBytes)
+            return new(length.Integer, Value: null, Cursor: null);
+        var value = await store.AskAsync("GET", key);
+        return value.Kind == ReplyKind.Null ? null : new(value.Bytes.Length, value, Cursor: null);
+    }
 
     private static async Task<ValuePage> ScanAsync(
         StoreConnection store, KvValue[] length, KvValue[] scan, bool isPairs)

@@ -22,6 +22,16 @@ public sealed class KeyRouteTests(SharedNode shared)
     }
 
     [Fact]
+    public async Task A_string_that_is_too_long_for_a_reply_has_only_its_length()
+    {
+        await Api.RunAsync("SETBIT bitmap 4294967295 1");
+
+        (await Api.GetAsync("keys/bitmap")).Text.ShouldBe(
+            """{"key":"bitmap","type":"string","ttlMs":null,"length":536870912,"value":null,"cursor":null}""");
+        (await Api.SendAsync("DELETE", "keys/bitmap")).Outcome.ShouldBe("204");
+    }
+
+    [Fact]
     public async Task The_query_sets_the_database_and_the_expiry()
     {
         await Api.PutAsync("keys/expiring?db=3&ttlMs=86400000", "v");

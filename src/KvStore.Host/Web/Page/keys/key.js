@@ -91,7 +91,7 @@ function facts(place, { length, ttlMs }, type, afterEdit) {
 function stringForm(place, { value, length }, afterEdit) {
   const download = button("Download", () => save(new Blob([toArray(value)]), "value.bin"));
   if (length > maxEditedBytes)
-    return h("div", {}, empty(`Values above ${size(maxEditedBytes)} are not shown here.`), download);
+    return h("div", {}, empty(`Values above ${size(maxEditedBytes)} are not shown here.`), value !== null && download);
   const editor = valueEditor("Value", value, 12);
   const store = () => afterEdit(write(place, [["SET", editor.read(), "KEEPTTL"]], [[["GET"], value]]));
   return form(store, editor.element, submit("Save"), download);

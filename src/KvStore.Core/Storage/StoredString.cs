@@ -1,0 +1,129 @@
+namespace KvStore.Core.Storage;
+
+/// <summary>
+/// A string in either form: the value of its key's own entry, or <see cref="Chunks"/>. It has both if chunks were
+/// written concurrently with an older SET, or have arrived before the deletion of the plain form. The chunks then lie
+/// on top of that value, the <i>base</i>. It points into the keyspace, and is valid until the next write. The default
+/// value is empty.
+/// </summary>
+public readonly ref struct StoredString
+{
+    // The longest run of zeros that is returned at once.
+    private static readonly byte[] Zeros = new byte[16 * Chunks.Bytes];
+
+    private readonly ReadOnlySpan<byte> _base;
+    private readonly MemberList _chunks;
+    private readonly ReadOnlySpan<byte> _last;
+    private readonly int _lastNumber;
+
+    /// <summary>A plain string.</summary>
+    public StoredString(ReadOnlySpan<byte> value, long expiresAtMs)
+    {
+        _base = value;
+        (Length, ExpiresAtMs) = (value.Length, expiresAtMs);
+    }
+
+    /// <summary>At least one chunk, on top of a base that is usually empty.</summary>
+    public StoredString(MemberList chunks, ReadOnlySpan<byte> baseValue)
+    {
+        _chunks = chunks;
+        _base = baseValue;
+        var last = chunks[chunks.Count - 1];
+        _last = last.Value;
+        _lastNumber = Chunks.NumberOf(last.Name);
+        Length = Math.Max(baseValue.Length, (_lastNumber * Chunks.Bytes) + _last.Length);
+        ExpiresAtMs = chunks.ExpiresAtMs;
+    }
+
+    /// <summary>Its length. This and <see cref="ExpiresAtMs"/> stay valid after a write.</summary>
+    public int Length { get; }
+
+    /// <summary>When it expires, in Unix milliseconds; 0 for never.</summary>
+    public long ExpiresAtMs { get; }
+
+    /// <summary>False for a plain string.</summary>
+    public bool IsChunked => _chunks.Count > 0;
+
+    /// <summary>True if the plain form would take more than twice the memory.</summary>
+    public bool IsSparse => 2 * (_base.Length + ((long)_chunks.Count * Chunks.Bytes)) < Length;
+
+    /// <summary>All bytes. Chunks are copied into a new array, so prefer a method that reads a part.</summary>
+    public ReadOnlySpan<byte> Value => IsChunked ? Slice(0, Length) : _base;
+
+    /// <summary>The first bytes, or all if there are fewer.</summary>
+    public ReadOnlySpan<byte> Head(int maxLength) => Slice(0, Math.Min(Length, maxLength));
+
+    /// <summary>A range within the string. Chunks are copied into a new array.</summary>
+    public ReadOnlySpan<byte> Slice(int offset, int length)
+    {
+        if (!IsChunked)
+            return _base.Slice(offset, length);
+        var copy = GC.AllocateUninitializedArray<byte>(length);
+        CopyTo(offset, copy);
+        return copy;
+    }
+
+    /// <summary>Whether it consists of these bytes.</summary>
+    public bool Is(ReadOnlySpan<byte> bytes) => Length == bytes.Length && Value.SequenceEqual(bytes);
+
+    /// <summary>Fills a buffer with the bytes from an offset on, and with zeros beyond the end.</summary>
+    public void CopyTo(int offset, scoped Span<byte> destination)
+    {
+        while (!destination.IsEmpty && offset < Length)
+        {
+            var run = RunAt(offset, destination.Length, out var zeros);
+            run.CopyTo(destination);
+            destination.Slice(run.Length, zeros).Clear();
+            destination = destination[(run.Length + zeros)..];
+            offset += run.Length + zeros;
+        }
+        destination.Clear();
+    }
+
+    /// <summary>The next bytes from an offset within the string, without a copy: at least one.</summary>
+    public ReadOnlySpan<byte> RunAt(int offset, int maxLength) =>
+        RunAt(offset, maxLength, out var zeros) is { IsEmpty: false } run
+            ? run
+            : Zeros.AsSpan(0, Math.Min(zeros, Zeros.Length));
+
+    /// <summary>Of a chunked string, the next chunk that a copy needs; <see cref="int.MaxValue"/> if none.</summary>
+    public int NextChunk(int from) => from < Chunks.CountFor(_base.Length) ? from : FirstStoredFrom(from, out _);
+
+    /// <summary>Copies a chunk into a buffer of <see cref="Chunks.Bytes"/>, and returns the part to store.</summary>
+    public ReadOnlySpan<byte> ReadChunk(int number, Span<byte> buffer)
+    {
+        CopyTo(number * Chunks.Bytes, buffer);
+        return Chunks.Trim(buffer, number, Length);
+    }
+
+    // The next stored bytes, and how many zeros are known to follow them.
+    private ReadOnlySpan<byte> RunAt(int offset, int maxLength, out int zeros)
+    {
+        var end = offset + Math.Min(Length - offset, maxLength);
+        zeros = 0;
+        if (!IsChunked)
+            return _base[offset..end];
+        var (number, within) = Math.DivRem(offset, Chunks.Bytes);
+        var next = FirstStoredFrom(number, out var stored);
+        var length = (int)Math.Min(end, (long)Math.Max(next, number + 1) * Chunks.Bytes) - offset;
+        var run = next == number ? stored[Math.Min(within, stored.Length)..] : _base[Math.Min(offset, _base.Length)..];
+        zeros = Math.Max(length - run.Length, 0);
+        return run[..(length - zeros)];
+    }
+
+    private int FirstStoredFrom(int number, out ReadOnlySpan<byte> value)
+    {
+        value = _last;
+        if (number >= _lastNumber)
+            return number == _lastNumber ? number : int.MaxValue;
+        // Without gaps the rank is the number, and no search is needed.
+        if (_chunks.Count == _lastNumber + 1)
+        {
+            value = _chunks[number].Value;
+            return number;
+        }
+        var chunk = _chunks[_chunks.LowerBound(Chunks.NameOf(number, stackalloc byte[Chunks.NameBytes]))];
+        value = chunk.Value;
+        return Chunks.NumberOf(chunk.Name);
+    }
+}

@@ -1,0 +1,53 @@
+using KvStore.Cli.Errors;
+
+namespace KvStore.Cli.Tests.Backup;
+
+/// <summary>Files that real nodes wrote; see <c>Fixtures/README.md</c>.</summary>
+public sealed class BackupFixtureTests : IDisposable
+{
+    private readonly FakeNode _node = new("node-1", new(7));
+    private readonly KvRun _kv = new();
+
+    public void Dispose() => _node.Dispose();
+
+    [Theory]
+    [InlineData(3, 3, "0")]
+    [InlineData(4, 4, "104857604")]
+    public async Task A_backup_of_each_format_is_restored(int format, int keys, string hugeLength)
+    {
+        (await RunAsync("restore", PathOf(format))).ShouldBe($"{keys} keys restored");
+
+        (await AskAsync("GET", "text")).ShouldContain("plain");
+        (await AskAsync("LLEN", "list")).ShouldEndWith("2");
+        (await AskAsync("GETRANGE", "long", "5120", "-1")).ShouldContain("tail");
+        (await AskAsync("PEXPIRETIME", "long")).ShouldEndWith("9000000000000");
+        (await AskAsync("STRLEN", "huge")).ShouldEndWith(hugeLength);
+    }
+
+    [Fact]
+    public async Task A_merge_replaces_a_string_whole_although_the_backup_has_it_in_chunks()
+    {
+        await AskAsync("SET", "long", new string('x', 9_000));
+        await AskAsync("SETRANGE", "huge", "2000", "x");
+
+        (await RunAsync("restore", PathOf(4), "--merge")).ShouldBe("4 keys restored");
+
+        (await AskAsync("STRLEN", "long")).ShouldEndWith("5124");
+        (await AskAsync("BITPOS", "huge", "1", "5")).ShouldEndWith($"{(8L * 100 * 1024 * 1024) + 1}");
+    }
+
+    private static string PathOf(int format) =>
+        Path.Combine(Repository.Root, "tests", "KvStore.Cli.Tests", "Backup", "Fixtures", $"format{format}.kvb");
+
+    private async Task<string> AskAsync(params string[] command)
+    {
+        (await _kv.RunAsync([_node.Port, .. command])).ShouldBe(ExitCode.Ok, _kv.Error);
+        return _kv.Output.TrimEnd();
+    }
+
+    private async Task<string> RunAsync(params string[] words)
+    {
+        (await _kv.RunAsync([.. words, "--at", _node.Port])).ShouldBe(ExitCode.Ok, _kv.Error);
+        return _kv.Output.TrimEnd();
+    }
+}
