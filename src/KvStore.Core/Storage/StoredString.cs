@@ -64,7 +64,42 @@ public readonly ref struct StoredString
     }
 
     /// <summary>Whether it consists of these bytes.</summary>
-    public bool Is(ReadOnlySpan<byte> bytes) => Length == bytes.Length && Value.SequenceEqual(bytes);
+    public bool Is(ReadOnlySpan<byte> bytes) => Length == bytes.Length && SequenceCompareTo(new(bytes, 0)) == 0;
+
+    /// <summary>Compares the bytes of two strings, without a copy, and skips the gaps that both have.</summary>
+    public int SequenceCompareTo(scoped in StoredString other)
+    {
+        var end = Math.Min(Length, other.Length);
+        for (int offset = 0, length; offset < end; offset += length)
+        {
+            var mine = RunAt(offset, end - offset, out var myZeros);
+            var theirs = other.RunAt(offset, end - offset, out var theirZeros);
+            length = Math.Min(mine.IsEmpty ? myZeros : mine.Length, theirs.IsEmpty ? theirZeros : theirs.Length);
+            var order = (mine.IsEmpty, theirs.IsEmpty) switch
+            {
+                (true, true) => 0,
+                (true, false) => theirs[..length].ContainsAnyExcept((byte)0) ? -1 : 0,
+                (false, true) => mine[..length].ContainsAnyExcept((byte)0) ? 1 : 0,
+                _ => mine[..length].SequenceCompareTo(theirs[..length]),
+            };
+            if (order != 0)
+                return order;
+        }
+        return Length.CompareTo(other.Length);
+    }
+
+    /// <summary>The number of bytes before the first zero.</summary>
+    public int LengthBeforeZero()
+    {
+        for (var offset = 0; offset < Length;)
+        {
+            var run = RunAt(offset, int.MaxValue);
+            if (run.IndexOf((byte)0) is >= 0 and var at)
+                return offset + at;
+            offset += run.Length;
+        }
+        return Length;
+    }
 
     /// <summary>Fills a buffer with the bytes from an offset on, and with zeros beyond the end.</summary>
     public void CopyTo(int offset, scoped Span<byte> destination)

@@ -60,6 +60,45 @@ public sealed class ChunkedStringTests : IDisposable
         int.Parse(Lines("MEMORY USAGE k"), provider: null).ShouldBeInRange(Chunks.Bytes, 4 * Chunks.Bytes);
     }
 
+    [Theory]
+    [InlineData("SORT l BY w*", "1 3 2")]
+    [InlineData("SORT l BY w* ALPHA", "3 1 2")]
+    [InlineData("SORT l GET w*", "ERR")]
+    [InlineData("SORT l GET w* STORE d", "ERR")]
+    [InlineData("MGET w1 w2 w3", "ERR")]
+    [InlineData("LCS w1 nothing LEN", "0")]
+    [InlineData("LCS nothing w1 LEN", "0")]
+    [InlineData("INCRBYFLOAT w1 1", "ERR")]
+    [InlineData("PFMERGE d w1", "ERR WRONGTYPE")]
+    [InlineData("COPY w1 d", "1")]
+    public void A_command_with_a_short_reply_does_not_expand_sparse_strings(string command, string reply)
+    {
+        Lines("RPUSH l 1 2 3", "SET w2 5");
+        Lines("SETRANGE w1 100000000 b", "SETRANGE w2 100000000 a", "SETRANGE w3 100000000 a");
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Lines(command).ShouldStartWith(reply);
+
+        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(1 << 20);
+    }
+
+    [Fact]
+    public void SORT_orders_plain_and_chunked_weights_by_their_bytes()
+    {
+        var random = new Random(1);
+        var elements = Enumerable.Range(0, 60).Select(static i => $"{i}").ToList();
+        foreach (var element in elements)
+        {
+            Lines($"RPUSH l {element}");
+            for (var writes = random.Next(1, 4); writes > 0; writes--)
+                Lines($"SETBIT w{element} {(random.Next(1, 6) * 8 * Chunks.Bytes) - random.Next(2)} {random.Next(2)}");
+        }
+
+        var expected = elements.OrderBy(e => _store.Resp("GET", $"w{e}").Split("\r\n")[1], StringComparer.Ordinal);
+
+        Lines("SORT l BY w* ALPHA").ShouldBe(string.Join(' ', expected));
+    }
+
     [Fact]
     public void BITOP_combines_strings_that_are_too_long_for_one_entry()
     {

@@ -48,9 +48,12 @@ internal static class SortCommand
             {
                 foreach (var get in gets)
                 {
-                    if (get.TryFind(context.Keyspace, element, key, out var value))
-                        meter.Bulk(reply, value);
-                    else if (meter.Add(reply, 1))
+                    var isFound = get.TryFind(context.Keyspace, element, key, out var value);
+                    if (!meter.Add(reply, isFound ? ReplyMeter.SizeOf(reply, value.Length) : 1))
+                        continue;
+                    if (isFound)
+                        reply.Bulk(value);
+                    else
                         reply.Null();
                 }
             }
@@ -76,7 +79,12 @@ internal static class SortCommand
                         $"ERR the list to store exceeds kv.limits.reply ({context.Limits.MaxReplyBytes} bytes)");
                     return null;
                 }
-                values.Add(value.ToArray());
+                if (value.IsChunked && value.Length > context.Limits.MaxValueBytes)
+                {
+                    context.ExceedLimit(Errors.StringTooLong);
+                    return null;
+                }
+                values.Add(value.Value.ToArray());
             }
         }
         return values;

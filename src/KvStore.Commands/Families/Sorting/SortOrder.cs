@@ -2,7 +2,6 @@ using System.Buffers;
 using KvStore.Commands.Families.Sets;
 using KvStore.Commands.Values;
 using KvStore.Commands.Views;
-using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Sorting;
@@ -10,9 +9,8 @@ namespace KvStore.Commands.Families.Sorting;
 /// <summary>Copies the elements that a SORT selects, in their order.</summary>
 internal static class SortOrder
 {
-    // Null, a missing weight, comes first.
-    private static readonly Comparer<byte[]?> Bytewise = Comparer<byte[]?>.Create(static (a, b) =>
-        a is null || b is null ? (b is null).CompareTo(a is null) : a.AsSpan().SequenceCompareTo(b));
+    private static readonly Comparer<byte[]> Bytewise =
+        Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b));
 
     /// <summary>The elements within LIMIT; null if a weight is not a number.</summary>
     /// <param name="keyspace">The database of the key and of the weights.</param>
@@ -51,19 +49,12 @@ internal static class SortOrder
 
     private static IEnumerable<byte[]> Alphabetic(IKeyspace keyspace, List<byte[]> elements, SortOptions options)
     {
-        Func<byte[], byte[]?> weightOf = static element => element;
-        if (options.By.NamesKeys && !options.SkipsSorting)
-        {
-            // One copy per distinct element, so that a list of repeats cannot multiply a large weight.
-            var weights = new Dictionary<byte[], byte[]?>(BytesComparer.Instance);
-            var key = new ArrayBufferWriter<byte>();
-            foreach (var element in elements.Where(element => !weights.ContainsKey(element)))
-                weights[element] = options.By.TryFind(keyspace, element, key, out var found) ? found.ToArray() : null;
-            weightOf = element => weights[element];
-        }
+        if (!options.By.NamesKeys || options.SkipsSorting)
+            return options.IsDescending ? elements.OrderDescending(Bytewise) : elements.Order(Bytewise);
+        var weights = new TextWeights(keyspace, options.By);
         return options.IsDescending
-            ? elements.OrderByDescending(weightOf, Bytewise)
-            : elements.OrderBy(weightOf, Bytewise);
+            ? elements.OrderByDescending(weights.Of, weights)
+            : elements.OrderBy(weights.Of, weights);
     }
 
     // Equal numbers are ordered by their elements' bytes.
@@ -74,7 +65,10 @@ internal static class SortOrder
         for (var i = 0; i < elements.Count; i++)
         {
             options.By.TryFind(keyspace, elements[i], key, out var text);
-            if (!TryParseWeight(text, out var weight))
+            // As in C, the text ends at a NUL.
+            var length = text.LengthBeforeZero();
+            if ((text.IsChunked && length > keyspace.LongestPlainBytes)
+                || !TryParseWeight(text.Head(length), out var weight))
                 return null;
             weighted[i] = (weight, elements[i]);
         }
@@ -85,12 +79,10 @@ internal static class SortOrder
         return weighted.Select(static pair => pair.Element);
     }
 
-    // As in C: the text ends at a NUL, may begin with white space, and is 0 if it is empty.
+    // As in C: the text may begin with white space, and is 0 if it is empty.
     private static bool TryParseWeight(ReadOnlySpan<byte> text, out double weight)
     {
         weight = 0;
-        if (text.IndexOf((byte)0) is >= 0 and var end)
-            text = text[..end];
         return text.IsEmpty || DoubleText.TryParse(text.TrimStart(" \t\n\v\f\r"u8), out weight);
     }
 }

@@ -54,12 +54,12 @@ internal readonly struct SortPattern
     /// <param name="element">The element.</param>
     /// <param name="key">A buffer for the key's name.</param>
     /// <param name="value">The value; empty if there is none.</param>
-    public bool TryFind(IKeyspace keyspace, byte[] element, ArrayBufferWriter<byte> key, out ReadOnlySpan<byte> value)
+    public bool TryFind(IKeyspace keyspace, byte[] element, ArrayBufferWriter<byte> key, out StoredString value)
     {
-        value = [];
+        value = default;
         if (_text is [(byte)'#'])
         {
-            value = element;
+            value = new(element, expiresAtMs: 0);
             return true;
         }
         if (!NamesKeys)
@@ -73,13 +73,13 @@ internal readonly struct SortPattern
         var isString = keyspace.TryGet(key.WrittenSpan, out var text, out var type);
         if (_keyEnd == _text.Length)
         {
-            value = text.Value;
+            value = text;
             return isString;
         }
         if (type != KeyType.Hash
             || !keyspace.Collections(type).TryGet(key.WrittenSpan, _text.AsSpan(_keyEnd + 2), out var field))
             return false;
-        value = field.Value;
+        value = new(field.Value, expiresAtMs: 0);
         return true;
     }
 }

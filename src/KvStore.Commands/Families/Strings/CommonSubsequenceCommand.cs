@@ -28,6 +28,9 @@ internal static class CommonSubsequenceCommand
             context.Reply.Error("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len"u8);
             return;
         }
+        // Beside an empty string, the limit above allows a very long one.
+        if (first.Length == 0 || second.Length == 0)
+            first = second = default;
         var a = first.Value;
         var common = new CommonSubsequence(a, second.Value, keepRows: !options.Length);
         if (options.Length)
