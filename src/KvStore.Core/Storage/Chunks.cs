@@ -21,6 +21,20 @@ public static class Chunks
     /// <summary>The longest string, as in Redis.</summary>
     public const int MaxStringBytes = 512 * 1024 * 1024;
 
+    /// <summary>A shorter value has too little to gain from leaving its zeros out.</summary>
+    private const int MinSparseBytes = 16 * Bytes;
+
+    /// <summary>Whether a value is long, and more than half of its chunks would be all zeros.</summary>
+    public static bool IsSparse(ReadOnlySpan<byte> value)
+    {
+        if (value.Length < MinSparseBytes)
+            return false;
+        var zeros = 0;
+        for (var rest = value; rest.Length >= Bytes; rest = rest[Bytes..])
+            zeros += rest[..Bytes].ContainsAnyExcept((byte)0) ? 0 : Bytes;
+        return zeros > value.Length / 2;
+    }
+
     /// <summary>How many chunks cover a length.</summary>
     public static int CountFor(int length) => (length + Bytes - 1) / Bytes;
 

@@ -67,6 +67,25 @@ public sealed class RoundTripTests : IDisposable
         _target.Contents().ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData(300_000)]
+    [InlineData(8 * 1024 * 1024)]
+    [InlineData(9_000_000)]
+    public async Task A_sparse_string_comes_back_sparse(int length)
+    {
+        const int limit = 8 * 1024 * 1024;
+        using StoreServer source = new(limit), target = new(limit);
+        source.Call("SETBIT", "k", "80000", "1");
+        source.Call("SETBIT", "k", $"{(8 * length) - 1}", "0");
+        source.Call("PEXPIREAT", "k", "9000000000000");
+
+        (await source.RunAsync("export", FilePath)).ShouldBe(0, source.Kv.Error);
+        (await target.RunAsync("import", FilePath)).ShouldBe(0, target.Kv.Error);
+
+        target.Contents().SequenceEqual(source.Contents(), StringComparer.Ordinal).ShouldBeTrue();
+        target.Call("MEMORY", "USAGE", "k").Integer.ShouldBeLessThan(32 * 1024);
+    }
+
     [Fact]
     public async Task Pending_entries_that_exceed_a_payload_are_claimed_and_those_of_deleted_entries_are_counted()
     {

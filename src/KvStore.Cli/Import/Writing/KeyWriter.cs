@@ -1,5 +1,7 @@
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Core.Storage;
 
 namespace KvStore.Cli.Import.Writing;
 
@@ -42,7 +44,14 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
     /// <inheritdoc/>
     public void String(RecordKey key, ReadOnlySpan<byte> value)
     {
-        if (value.Length > MaxValueBytes && value.Length <= ((IRecordSink)this).MaxStringBytes)
+        // Unlike SET, RESTORE and APPEND store no long runs of zeros.
+        var isSparse = value.Length <= MaxValueBytes && Chunks.IsSparse(value);
+        if (isSparse && DumpPayload.OfString(value) is var payload && payload.Length <= _target.MaxPayloadBytes)
+        {
+            Dump(key, payload);
+            return;
+        }
+        if ((isSparse || value.Length > MaxValueBytes) && value.Length <= ((IRecordSink)this).MaxStringBytes)
         {
             Begin(key, CollectionKind.String);
             Item(value);

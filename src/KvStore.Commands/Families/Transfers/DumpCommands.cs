@@ -71,7 +71,7 @@ internal static class DumpCommands
         if (timeToLive != 0 && expiresAtMs <= context.Keyspace.NowMs)
             context.Keyspace.Delete(context[1]);
         else if (value.Type == KeyType.String)
-            context.Keyspace.Set(context[1], value.Text, expiresAtMs);
+            context.Keyspace.SetCompact(context[1], value.Text, expiresAtMs);
         else
             context.Keyspace.Store(context[1], value.Type, value.Members, expiresAtMs);
         context.Reply.Ok();

@@ -15,6 +15,19 @@ internal static class StoredStrings
         /// <summary>Whether a copy of a string is one entry. Otherwise it is <see cref="CopyChunks"/>.</summary>
         public bool CopiesPlain(ReadOnlySpan<byte> destination, in StoredString value) => !value.IsChunked
             || (value.Length <= keyspace.LongestPlainBytes && (!value.IsSparse || HasLongKey(destination)));
+
+        /// <summary>Sets a key to a string, in chunks if it is mostly zeros.</summary>
+        public void SetCompact(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
+        {
+            if (!Chunks.IsSparse(value))
+            {
+                keyspace.Set(key, value, expiresAtMs);
+                return;
+            }
+            using var edit = new StringEdit(keyspace, key, new StoredString([], expiresAtMs), value.Length);
+            edit.Write(0, value);
+            edit.Commit();
+        }
     }
 
     /// <summary>The members of a chunked copy.</summary>

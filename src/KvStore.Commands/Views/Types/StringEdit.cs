@@ -55,6 +55,9 @@ internal readonly ref struct StringEdit
     {
         for (int length; !bytes.IsEmpty; offset += length, bytes = bytes[length..])
         {
+            length = Chunks.Bytes;
+            if (LeavesGap(offset, bytes))
+                continue;
             var copy = CopyFrom(offset);
             length = Math.Min(bytes.Length, copy.Length);
             bytes[..length].CopyTo(copy);
@@ -88,6 +91,11 @@ internal readonly ref struct StringEdit
         foreach (var (_, chunk) in _chunks)
             ArrayPool<byte>.Shared.Return(chunk);
     }
+
+    // A whole chunk of zeros beyond the old end need not be stored.
+    private bool LeavesGap(int offset, scoped ReadOnlySpan<byte> bytes) =>
+        bytes.Length >= Chunks.Bytes && offset >= _old.Length && offset % Chunks.Bytes == 0
+        && _chunks?.ContainsKey(offset / Chunks.Bytes) == false && !bytes[..Chunks.Bytes].ContainsAnyExcept((byte)0);
 
     // The writable copy, from an offset to the end of its chunk or of the whole string.
     private Span<byte> CopyFrom(int offset)
