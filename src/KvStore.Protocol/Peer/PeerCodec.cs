@@ -11,7 +11,7 @@ namespace KvStore.Protocol.Peer;
 public static class PeerCodec
 {
     /// <summary>The only version that is accepted. Raise it whenever the bytes of a message change.</summary>
-    public const byte Version = 12;
+    public const byte Version = 13;
 
     /// <summary>
     /// What a message takes beside keys, values and names: what a frame must hold on top of the largest record.

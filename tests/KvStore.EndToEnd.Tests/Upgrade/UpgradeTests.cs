@@ -92,6 +92,18 @@ public sealed class UpgradeTests : IAsyncLifetime
         replies.ShouldBe(["headmore", "9000000000000", "plain", "0"]);
     }
 
+    [Fact]
+    public async Task A_folder_with_chunked_strings_opens()
+    {
+        await StartAsync("n1", Path.Combine(await ExtractAsync("format7"), "data"));
+        await _nodes[0].WaitUntilWritableAsync();
+
+        var replies = await _nodes[0].AskAllAsync(
+            ["GETRANGE c 0 3", "GETRANGE c 5120 -1", "PEXPIRETIME c", "STRLEN big", "BITCOUNT big", "GET d"]);
+
+        replies.ShouldBe(["head", "tailmore", "9000000000000", "536870912", "1", "plain"]);
+    }
+
     private static string FixtureOf(string release) =>
         Path.Combine(AppContext.BaseDirectory, "Upgrade", "Fixtures", release);
 

@@ -169,7 +169,7 @@ public sealed class PeerCodecTests
     /// <summary>If this fails, the bytes of a message have changed: raise <see cref="PeerCodec.Version"/>.</summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("E8A2CE917D947F01", "version 12");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("0D4DD1C4181B5A13", "version 13");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(

@@ -16,7 +16,7 @@ internal static class FirstFormat
     private const int Version = 1;
     private const int VersionWithExpiryEntries = 3;
     private const int VersionWithAllCollections = 4;
-    private const int VersionWithChunks = 6;
+    private const int VersionWithChunks = 7;
 
     /// <summary>An item from a file of any format, with storage keys as names.</summary>
     /// <exception cref="FormatException">Its records are malformed.</exception>
