@@ -11,30 +11,42 @@ namespace KvStore.Bench.Parts;
 internal static class Bitmaps
 {
     public static Part Part { get; } =
-        new("bitmaps", "SETBIT at random offsets of a large bitmap, from one client in pipelines of 700", RunAsync);
+        new("bitmaps", "Small changes of large strings, from one client in pipelines of 700", RunAsync);
 
     private static Task<List<Figure>> RunAsync(Bench bench) => bench.CompareAsync(
         "bitmaps",
         [.. Contender.RedisAndValkey(), Contender.KvStore("KvStore", 1, "kv.durability=off")],
-        ("SETBIT, 3 MB", _ => new SetBitLoad(Bits: 24_000_000, bench.Scaled(400_000))),
-        ("SETBIT, 512 MB", _ => new SetBitLoad(Bits: 1L << 32, bench.Scaled(400_000))));
+        [.. Commands().Select(command => Row(command.Name, command.Make, bench.Scaled(400_000)))]);
+
+    private static (string, Func<string, ILoad>) Row(string name, Func<Random, string> make, int requests) =>
+        (name, _ => new Load(name.Split(',')[0], make, requests));
+
+    private static IEnumerable<(string Name, Func<Random, string> Make)> Commands()
+    {
+        foreach (var (size, bytes) in ((string, long)[])[("3 MB", 3_000_000), ("512 MB", 1L << 29)])
+        {
+            yield return ($"SETBIT, {size}", r => $"SETBIT b{bytes} {r.NextInt64(8 * bytes)} 1");
+            yield return ($"BITFIELD, {size}", r => $"BITFIELD b{bytes} INCRBY u8 #{r.NextInt64(bytes)} 1");
+            yield return ($"SETRANGE, {size}", r => $"SETRANGE b{bytes} {r.NextInt64(bytes - 8)} {r.Next():x8}");
+        }
+        yield return ("APPEND", static r => $"APPEND log {r.NextInt64():x16}");
+        yield return ("PFADD", static r => $"PFADD visitors {r.NextInt64()}");
+    }
 
     // Not redis-benchmark: it pads its random numbers with zeros, which an offset must not have.
-    private sealed record SetBitLoad(long Bits, int Requests) : ILoad
+    private sealed record Load(string Name, Func<Random, string> Make, int Requests) : ILoad
     {
         private const int Pipeline = 700;
-        private const int ReplyBytes = 4;
+        private const int ReplyBytes = 16;
 
         // Each run has other offsets, so that nearly every command changes its bit.
         private readonly Random _random = new(1);
-
-        public string Name => "SETBIT";
 
         public ILoad WithRequests(int requests) => this with { Requests = requests };
 
         public async Task<LoadResult> RunAsync(Server server)
         {
-            var pipelines = Enumerable.Range(0, Requests).Select(_ => Request(_random.NextInt64(Bits))).Chunk(Pipeline)
+            var pipelines = Enumerable.Range(0, Requests).Select(_ => Request(Make(_random))).Chunk(Pipeline)
                 .Select(static requests => (Bytes: Encoding.ASCII.GetBytes(string.Concat(requests)), requests.Length))
                 .ToList();
             using var client = new TcpClient { NoDelay = true };
@@ -46,18 +58,23 @@ internal static class Bitmaps
             {
                 var sent = clock.Elapsed;
                 await stream.WriteAsync(bytes);
-                await stream.ReadExactlyAsync(replies.AsMemory(0, count * ReplyBytes));
-                if (replies.Contains((byte)'-'))
-                    throw new InvalidOperationException($"SETBIT failed: {Encoding.ASCII.GetString(replies)}");
+                // Each reply has one integer.
+                for (var left = count; left > 0;)
+                {
+                    var read = replies.AsMemory(0, await stream.ReadAtLeastAsync(replies, 1));
+                    if (read.Span.Contains((byte)'-'))
+                        throw new InvalidOperationException($"{Name} failed: {Encoding.ASCII.GetString(read.Span)}");
+                    left -= read.Span.Count((byte)':');
+                }
                 latencies.AddRange(Enumerable.Repeat((clock.Elapsed - sent).TotalMilliseconds, count));
             }
             return LoadResult.Of(latencies, clock.Elapsed);
         }
 
-        private string Request(long offset)
+        private static string Request(string command)
         {
-            var (key, at) = ($"bits:{Bits}", $"{offset}");
-            return $"*4\r\n$6\r\nSETBIT\r\n${key.Length}\r\n{key}\r\n${at.Length}\r\n{at}\r\n$1\r\n1\r\n";
+            var words = command.Split(' ');
+            return $"*{words.Length}\r\n{string.Concat(words.Select(static word => $"${word.Length}\r\n{word}\r\n"))}";
         }
     }
 }
