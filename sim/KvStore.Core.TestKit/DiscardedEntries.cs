@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Core.Backup;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
@@ -10,14 +11,13 @@ namespace KvStore.Core.TestKit;
 internal sealed class DiscardedEntries
 {
     private readonly Dictionary<string, (VersionStamp Version, long ExpiresAtMs)> _owed = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, List<string>> _chunks = new(StringComparer.Ordinal);
     private readonly ReplicaId _rebuiltAs;
 
     /// <summary>Records the live entries of a replica that has just begun a rebuild.</summary>
     public DiscardedEntries(Replica replica)
     {
         _rebuiltAs = replica.Status.ReplicaId;
-        Visit(replica, (key, version, expiresAtMs) => Owe(replica, key, version, expiresAtMs));
+        Visit(replica, (key, version, expiresAtMs) => _owed[key] = (version, expiresAtMs));
     }
 
     /// <summary>
@@ -42,9 +42,6 @@ internal sealed class DiscardedEntries
     {
         if (_owed.TryGetValue(key, out var owed) && owed.Version == version)
             _owed.Remove(key);
-        // A chunked string may be saved as a plain one.
-        foreach (var chunk in _chunks.GetValueOrDefault(key) ?? [])
-            Saved(chunk, version);
     }
 
     /// <summary>Accounts for a block of a backup.</summary>
@@ -53,7 +50,17 @@ internal sealed class DiscardedEntries
         while (!records.IsEmpty)
         {
             var record = EntryRecord.Read(ref records, IncarnationId.None);
-            Saved(Encoding.Latin1.GetString(record.Key), record.Version);
+            var name = Encoding.Latin1.GetString(record.Key);
+            if (StorageKey.Parse(record.Key).Collection != KeyType.Chunks)
+            {
+                Saved(name, record.Version);
+                continue;
+            }
+            for (var chunks = new StringPart(record.Value).Records; !chunks.IsEmpty;)
+            {
+                var chunk = EntryRecord.Read(ref chunks, IncarnationId.None);
+                Saved(name[..^Chunks.NameBytes] + Encoding.Latin1.GetString(chunk.Key), chunk.Version);
+            }
         }
     }
 
@@ -65,21 +72,6 @@ internal sealed class DiscardedEntries
         return lost.Count == 0
             ? null
             : $"{lost.Count} entries that are in no set-aside backup, such as {lost[0].Key} at {lost[0].Value.Version}";
-    }
-
-    // A backup has the first chunks of a string with the version of the whole string.
-    private void Owe(Replica replica, string key, VersionStamp version, long expiresAtMs)
-    {
-        var name = StorageKey.Parse(Encoding.Latin1.GetBytes(key));
-        if (name.Collection == KeyType.Chunks
-            && Chunks.NumberOf(name.Member) < Chunks.CountFor(replica.Data.LongestPlainBytes))
-        {
-            var owner = name.Owner.ToArray();
-            version = replica.Data.NewestVersion(owner);
-            _chunks.TryAdd(Encoding.Latin1.GetString(owner), []);
-            _chunks[Encoding.Latin1.GetString(owner)].Add(key);
-        }
-        _owed[key] = (version, expiresAtMs);
     }
 
     private readonly struct Visitor(Action<string, VersionStamp, long> onEntry) : IEntryVisitor

@@ -24,7 +24,9 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
     /// <summary>The key of an entry for an error message.</summary>
     public static string Shown(ReadOnlySpan<byte> name)
     {
-        var text = EntryText.Of(name);
+        var parsed = StorageKey.Parse(name);
+        // The number of a part is no offset.
+        var text = EntryText.Of(parsed.Collection == KeyType.Chunks ? parsed.Owner.ToArray() : name);
         return text.Length <= MaxShownCharacters ? text : text[..MaxShownCharacters] + "…";
     }
 
@@ -66,7 +68,7 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         }
         return new RestorePlan(file, encoding == KeyEncoding.Plain ? entries : counter.Count, encoding)
         {
-            FormatNeeded = encoding == KeyEncoding.Encoded ? needed : BackupFormat.HashesOnlyVersion,
+            FormatNeeded = Math.Min(needed, version),
             Warning = (keys.Encoding ?? given) is null
                 ? $"{file.FileName} has format 1 and names that begin with the byte 0xFF. They are read as hashes and "
                     + "keys of other databases; if its release had neither, restore it again with --plain-keys"

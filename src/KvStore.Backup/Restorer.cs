@@ -25,9 +25,11 @@ public sealed class Restorer
     private readonly KeyCounter _restored = new();
     private readonly KeyCounter _skipped = new();
     private readonly KeyCounter _expired = new();
-    private readonly KeyCounter _chunked = new();
     private byte[] _name = [];
     private bool _isAtEnd;
+
+    // Whether the last reply said to leave out the remaining parts of its string.
+    private bool _skipsParts;
 
     /// <summary>Starts at the first entry.</summary>
     /// <param name="plan">The backup.</param>
@@ -59,16 +61,12 @@ public sealed class Restorer
         var commands = new List<byte[][]>();
         for (var bytes = 0; commands.Count < CommandsAtOnce && bytes < BytesAtOnce && NextCommand() is { } command;)
         {
-            // The chunks that a backup lacks are zeros, so the node's string must not show through.
-            if (!_onlyNewer && BeginsChunkedString(command[2]))
-            {
-                var key = StorageKey.Parse(command[2]).Owner.ToArray();
-                commands.Add([command[0], command[1], key, [], command[4]]);
-                _unanswered.Enqueue(command[2]);
-            }
             commands.Add(command);
             _unanswered.Enqueue(command[2]);
             bytes += command.Sum(static word => word.Length);
+            // Its reply decides whether the next part is sent.
+            if (StorageKey.Parse(command[2]).Collection == KeyType.Chunks && !new StringPart(command[3]).IsLast)
+                break;
         }
         return commands;
     }
@@ -84,18 +82,11 @@ public sealed class Restorer
             throw new BackupException(
                 $"the node refused the key {RestorePlan.Shown(name)} after {Restored} were restored: {reply}");
         }
-        (_onlyNewer && reply.Integer == 0 ? _skipped : _restored).Add(name);
+        _skipsParts = _onlyNewer && reply.Integer < 0;
+        (_onlyNewer && reply.Integer <= 0 ? _skipped : _restored).Add(name);
     }
 
     private static byte[] Ascii(string text) => Encoding.ASCII.GetBytes(text);
-
-    private bool BeginsChunkedString(byte[] name)
-    {
-        var before = _chunked.Count;
-        if (StorageKey.Parse(name).Collection == KeyType.Chunks)
-            _chunked.Add(name);
-        return _chunked.Count > before;
-    }
 
     private byte[][]? NextCommand()
     {
@@ -107,6 +98,8 @@ public sealed class Restorer
                 _expired.Add(name);
                 continue;
             }
+            if (_skipsParts && StorageKey.Parse(name) is { Collection: KeyType.Chunks, Member: not [0, 0, 0, 0] })
+                continue;
             byte[][] command =
                 [Ascii("KVDATA"), Ascii("IMPORT"), name, record.Value.ToArray(), Ascii($"{record.ExpiresAtMs}")];
             var (clock, incarnation) = record.Version;

@@ -69,6 +69,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
                 "nothing was changed: a rebalance is running; wait for it, or stop it with kv rebalance --cancel");
         }
         var gateway = new RestoreTarget(await asked.AskAsync("KVDATA", "IMPORT", "CHECK"), RangeSet.None, Group: null);
+        CheckFormat(plan, gateway.Node.Find("backup-format")?.Integer);
         var keys = 0L;
         var targets = new List<RestoreTarget>();
         foreach (var group in layout.Owners)
@@ -79,6 +80,17 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         }
         CheckMode(keys);
         Warn(plan.Warning, plan.CheckLimits(targets, nowMs, writesAll: !_onlyNewer, gateway, layout.Pins));
+    }
+
+    // An older node would store each member as a string.
+    private static void CheckFormat(RestorePlan plan, long? known)
+    {
+        if (plan.FormatNeeded <= (known ?? BackupFormat.HashesOnlyVersion))
+            return;
+        var what = plan.FormatNeeded > BackupFormat.CollectionsVersion
+            ? "strings in chunks"
+            : "sets, sorted sets, lists or streams";
+        throw new FailedException($"nothing was changed: the backup has {what}; upgrade the node first");
     }
 
     private void CheckMode(long keys)
@@ -100,15 +112,8 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         var isOld = limits.IsError && limits.ToString().StartsWith("ERR wrong number", StringComparison.Ordinal);
         if (isOld && _onlyNewer)
             throw new FailedException("the node's release does not support --newer");
-        // It would store each member as a string.
-        var known = limits.IsError ? null : limits.Find("backup-format")?.Integer;
-        if ((isOld || !limits.IsError) && plan.FormatNeeded > (known ?? BackupFormat.HashesOnlyVersion))
-        {
-            var what = plan.FormatNeeded > BackupFormat.CollectionsVersion
-                ? "strings in chunks"
-                : "sets, sorted sets, lists or streams";
-            throw new FailedException($"nothing was changed: the backup has {what}; upgrade the node first");
-        }
+        if (isOld || !limits.IsError)
+            CheckFormat(plan, isOld ? null : limits.Find("backup-format")?.Integer);
         var warning = isOld ? "the node's release does not report its limits, so entries are not checked against them"
             : limits.IsError ? throw new RefusedException(limits)
             : plan.CheckLimits([new(limits, RangeSet.All, Group: null)], nowMs, writesAll: !_onlyNewer);

@@ -12,6 +12,7 @@ namespace KvStore.Core.Backup;
 /// block  = length:4 crc:4 count:4 records:length     length > 0; count records (EntryRecord, without origin)
 /// end    = 0:4 crc:4 0:4 entries:8 bytes:8           over all blocks; the file ends here
 /// </code>
+/// A chunked string is one record or more; see <see cref="StringPart"/>.
 /// The checksum of a block or of the end is of the previous checksum, the length, the count, and what follows.
 /// </summary>
 public static class BackupFormat

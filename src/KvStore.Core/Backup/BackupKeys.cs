@@ -14,6 +14,9 @@ public enum KeyEncoding
 
     /// <summary>Names are keys of database 0 as clients gave them, from a release without collections.</summary>
     Plain,
+
+    /// <summary>As <see cref="Encoded"/>, from a release without chunked strings.</summary>
+    WithoutChunks,
 }
 
 /// <summary>
@@ -41,8 +44,12 @@ public sealed class BackupKeys(uint version)
         };
 
     /// <summary>The encoding of the file if its names are not plain.</summary>
-    public KeyEncoding Encoded =>
-        version > BackupFormat.HashesOnlyVersion ? KeyEncoding.Encoded : KeyEncoding.HashesOnly;
+    public KeyEncoding Encoded => version switch
+    {
+        <= BackupFormat.HashesOnlyVersion => KeyEncoding.HashesOnly,
+        BackupFormat.CollectionsVersion => KeyEncoding.WithoutChunks,
+        _ => KeyEncoding.Encoded,
+    };
 
     /// <summary>Whether both encodings give the same entries, or the format number settles it.</summary>
     public bool IsIrrelevant => !_encodingsDiffer;
@@ -76,8 +83,15 @@ public sealed class BackupKeys(uint version)
     // No backup contains expiry entries.
     private static bool IsEncoded(ReadOnlySpan<byte> name, KeyEncoding encoding, ref byte[] buffer) =>
         !StorageKey.NamesExpiry(name)
-        && (encoding == KeyEncoding.Encoded || BackupFormat.VersionNeededBy(name) == BackupFormat.HashesOnlyVersion)
+        && BackupFormat.VersionNeededBy(name) <= LastFormatOf(encoding)
         && StorageKey.Parse(name).In(ref buffer).SequenceEqual(name);
+
+    private static uint LastFormatOf(KeyEncoding encoding) => encoding switch
+    {
+        KeyEncoding.Encoded => BackupFormat.Version,
+        KeyEncoding.WithoutChunks => BackupFormat.CollectionsVersion,
+        _ => BackupFormat.HashesOnlyVersion,
+    };
 
     private static void Follow(ref int? last, ReadOnlySpan<byte> storageKey)
     {

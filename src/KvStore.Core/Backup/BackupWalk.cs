@@ -1,13 +1,17 @@
+using System.Buffers;
+using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Backup;
 
 /// <summary>
 /// Walks over the live entries of a replica for a backup: in each range the members, and then the strings of each
-/// database. A string is read in one step, whatever its form, so it is neither torn nor missed if it changes form
-/// during the walk. Only the chunks beyond <see cref="ReplicaData.LongestPlainBytes"/> are read as members.
+/// database. A string is read in one step, whatever its form and length, so it is never torn or cut, nor missed if it
+/// changes form during the walk. A chunked one is copied into <see cref="StringPart"/>s, which the next steps visit.
 /// </summary>
 /// <param name="data">The replica.</param>
 /// <param name="output">Receives the entries.</param>
@@ -22,7 +26,15 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     // Pass 0 has the members, and the others one database each.
     private const int Passes = 1 + StorageKey.Databases;
 
+    // A cursor is a position, and above it the ticket of the parts that are left, or 0.
+    private const int PositionBits = 80;
+
+    /// <summary>The default of <c>kv.limits.value</c>, so that a node with the defaults can restore any part.</summary>
+    private const int MaxPartBytes = 8 * 1024 * 1024;
+
     private readonly List<byte[]> _chunked = [];
+    private readonly ArrayBufferWriter<byte> _part = new();
+    private Queue<CopiedEntry> _parts = [];
     private byte[] _name = [];
     private int _range = onlyRange ?? 0;
     private int _pass;
@@ -30,32 +42,53 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     private bool _hasFoundKey;
 
     /// <summary>True after the last step.</summary>
-    public bool IsOver => _range > (onlyRange ?? RangeSet.Ranges - 1);
+    public bool IsOver => !HasParts && IsPastLastRange;
 
-    /// <summary>The position, from which another walk can go on; 0 at the start and the end.</summary>
-    public UInt128 Cursor
+    /// <summary>Whether parts were read that have not been visited.</summary>
+    public bool HasParts => _parts.Count > 0;
+
+    private bool IsPastLastRange => _range > (onlyRange ?? RangeSet.Ranges - 1);
+
+    /// <summary>Ends this walk, and returns the cursor from which another can go on; 0 at the end.</summary>
+    public UInt128 Suspend()
     {
-        get => IsOver ? 0 : ((((UInt128)_within * Passes) + (uint)_pass) * RangeSet.Ranges) + (uint)_range;
-        init
-        {
-            var rest = value / RangeSet.Ranges;
-            _range = onlyRange ?? (int)(value % RangeSet.Ranges);
-            (_pass, _within) = ((int)(rest % Passes), (ulong)(rest / Passes));
-        }
+        var position = IsPastLastRange
+            ? 0
+            : ((((UInt128)_within * Passes) + (uint)_pass) * RangeSet.Ranges) + (uint)_range;
+        if (!HasParts)
+            return position;
+        // Random, so that the ticket of another node or of an earlier process finds nothing.
+        var ticket = (uint)data.NextRandom() | 1;
+        data.Unsent.Keep(ticket, _parts);
+        return position | ((UInt128)ticket << PositionBits);
     }
 
-    private int ChunksWithKey => Chunks.CountFor(data.LongestPlainBytes);
+    /// <summary>Goes to a cursor; 0 is the start. False if it is within a string whose copy is gone.</summary>
+    public bool TryResume(UInt128 cursor)
+    {
+        var (ticket, position) = UInt128.DivRem(cursor, UInt128.One << PositionBits);
+        var rest = position / RangeSet.Ranges;
+        _range = ticket != 0 && position == 0 ? RangeSet.Ranges : onlyRange ?? (int)(position % RangeSet.Ranges);
+        (_pass, _within) = ((int)(rest % Passes), (ulong)(rest / Passes));
+        _parts = data.Unsent.Take((uint)ticket) ?? [];
+        return ticket == 0 || HasParts;
+    }
 
     /// <summary>Visits the next few entries. Returns the cost, which is 1 for a step that finds one entry.</summary>
     public int Step()
     {
+        if (_parts.TryDequeue(out var part))
+        {
+            output.Visit(part.Name, new(part.Version, EntryKind.Value, part.ExpiresAtMs, part.Value));
+            return 1;
+        }
         var (visitor, cursor) = (this, (_within * RangeSet.Ranges) + (uint)_range);
         _hasFoundKey = false;
         cursor = _pass == 0
             ? data.Scan(cursor, budget: 1, ref visitor)
             : data.Keyspace.ScanKeys(cursor, budget: 1, _pass - 1, data.NowMs, ref visitor, stops: RangeSet.All);
         foreach (var key in _chunked)
-            VisitChunked(key);
+            ReadChunked(key);
         _chunked.Clear();
         _within = cursor % RangeSet.Ranges == (uint)_range ? cursor / RangeSet.Ranges : 0;
         if (_within != 0)
@@ -68,8 +101,7 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     {
         var name = StorageKey.Parse(key);
         // The last step of a range may run on into the next.
-        if (name.IsMember && Slot.Of(key) / RangeSet.SlotsPerRange == _range
-            && (name.Collection != KeyType.Chunks || Chunks.NumberOf(name.Member) >= ChunksWithKey))
+        if (name.IsMember && name.Collection != KeyType.Chunks && Slot.Of(key) / RangeSet.SlotsPerRange == _range)
             output.Visit(key, entry);
     }
 
@@ -84,22 +116,35 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
             output.Visit(name, entry);
     }
 
-    private void VisitChunked(byte[] key)
+    private void ReadChunked(byte[] key)
     {
+        var (oldestClock, version) = (data.OldestMemberClock(key), data.NewestVersion(key));
         var value = data.ChunkedString(key);
-        var version = data.NewestVersion(key);
-        if (value.Length <= data.LongestPlainBytes && (!value.IsSparse || format < BackupFormat.Version))
+        if (format < BackupFormat.Version && value.Length <= data.LongestPlainBytes)
         {
             output.Visit(key, new(version, EntryKind.Value, value.ExpiresAtMs, value.Value));
             return;
         }
         var owner = StorageKey.Parse(key);
-        var (number, chunk) = (new byte[Chunks.NameBytes], new byte[Chunks.Bytes]);
-        for (var at = value.NextChunk(0); at < ChunksWithKey; at = value.NextChunk(at + 1))
+        var name = new StorageKey(owner.Database, owner.Key, KeyType.Chunks, new byte[Chunks.NameBytes]).ToArray();
+        var number = name.AsSpan(^Chunks.NameBytes);
+        var (chunk, recordBytes) = (new byte[Chunks.Bytes], EntryRecord.MaxSize(Chunks.NameBytes, Chunks.Bytes));
+        var fullAtBytes = Math.Min(data.LongestPlainBytes, MaxPartBytes) - Chunks.NameBytes - recordBytes;
+        for (var (at, index) = (value.NextChunk(0), 0); at != int.MaxValue; index++)
         {
-            var name = new StorageKey(owner.Database, owner.Key, KeyType.Chunks, Chunks.NameOf(at, number));
-            var bytes = value.ReadChunk(at, chunk);
-            output.Visit(name.In(ref _name), new(version, EntryKind.Value, value.ExpiresAtMs, bytes));
+            StringPart.Begin(_part, oldestClock, version);
+            do
+            {
+                Chunks.NameOf(at, number);
+                var bytes = value.ReadChunk(at, chunk);
+                var record = new EntryRecord(
+                    RecordKind.Value, data.NewestVersion(name), VersionStamp.None, 0, number, bytes);
+                _part.Advance(record.Write(_part.GetSpan(recordBytes), IncarnationId.None));
+                at = value.NextChunk(at + 1);
+            }
+            while (at != int.MaxValue && _part.WrittenCount <= fullAtBytes);
+            Chunks.NameOf(index, number);
+            _parts.Enqueue(new([.. name], version, value.ExpiresAtMs, StringPart.Complete(_part, at == int.MaxValue)));
         }
     }
 }

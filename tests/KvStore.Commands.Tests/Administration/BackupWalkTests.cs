@@ -41,11 +41,11 @@ public sealed class BackupWalkTests : IEntryVisitor, IDisposable
     }
 
     [Theory]
-    [InlineData(1_500, 4, KeyType.None)]
+    [InlineData(1_500, 4, KeyType.Chunks)]
     [InlineData(7_999, 3, KeyType.None)]
     [InlineData(7_999, 4, KeyType.Chunks)]
     [InlineData(50_000, 3, KeyType.Chunks)]
-    public void A_string_keeps_its_base_and_is_in_chunks_only_if_sparse_or_long(int at, int format, KeyType form)
+    public void A_string_keeps_its_base_and_is_plain_if_the_format_has_no_chunks(int at, int format, KeyType form)
     {
         _source.Send("SET k base\n");
         _source.Replica.Data.Set(new StorageKey(0, "k"u8, KeyType.Chunks, [0, 0, 0, 2]).ToArray(), "chunk"u8);
@@ -63,10 +63,39 @@ public sealed class BackupWalkTests : IEntryVisitor, IDisposable
     [InlineData("\0\0\0", 1)]
     [InlineData("\0\u0008\0\0", 1)]
     [InlineData("\u00ff\0\0\0", 1)]
+    [InlineData("\0\0\0\0", 1)]
     [InlineData("\0\0\0\0", Chunks.Bytes + 1)]
-    public void A_malformed_chunk_is_not_imported(string number, int bytes) =>
+    public void A_malformed_part_is_not_imported(string number, int bytes) =>
         _target.Resp("KVDATA", "IMPORT", "\u00ff\u0060\u0001k" + number, new string('v', bytes), "0")
-            .ShouldBe("-ERR the chunk of a string has an invalid number or length\r\n");
+            .ShouldBe("-ERR the part of a chunked string is malformed\r\n");
+
+    [Theory]
+    [InlineData(0, 3, true)]
+    [InlineData(0, 4, false)]
+    [InlineData(300_000, 0, false)]
+    public void The_rest_of_a_string_is_kept_for_a_few_backups_and_minutes(int idleMs, int otherBackups, bool isKept)
+    {
+        _source.Serve();
+        _source.Resp("APPEND", "k", new string('v', 20_000));
+        var cursor = SuspendWithinString();
+        for (var i = 0; i < otherBackups; i++)
+            SuspendWithinString();
+        for (var ms = 100; ms <= idleMs; ms += 100)
+        {
+            _source.Replica.Advance(TestStore.StartMs + ms);
+            _source.Replica.Tick();
+        }
+
+        _source.Resp("KVDATA", "EXPORT", cursor, "FORMAT", "4").ShouldStartWith(isKept ? "*3" : "-TRYAGAIN");
+    }
+
+    private string SuspendWithinString()
+    {
+        var walk = new BackupWalk(_source.Replica.Data, this, BackupFormat.Version);
+        while (!walk.HasParts)
+            walk.Step();
+        return $"{walk.Suspend()}";
+    }
 
     void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry)
     {

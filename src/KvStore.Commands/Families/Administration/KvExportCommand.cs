@@ -32,6 +32,9 @@ internal static class KvExportCommand
     /// </summary>
     private const int PageBytes = 256 * 1024;
 
+    /// <summary>A page may grow to this size rather than leave parts of a string for the node to keep.</summary>
+    private const int PageBytesWithParts = 4 * PageBytes;
+
     /// <summary>
     /// Entries, tombstones included, that one call passes without filling a page: other clients wait meanwhile.
     /// </summary>
@@ -51,8 +54,13 @@ internal static class KvExportCommand
         var page = new Page(range, context.Replica.Groups);
         try
         {
-            var walk = new BackupWalk(context.Replica.Data, page, format, range) { Cursor = cursor };
-            for (var steps = 0; !walk.IsOver && page.Length < PageBytes && steps < EntriesPerCall;)
+            var walk = new BackupWalk(context.Replica.Data, page, format, range);
+            if (!walk.TryResume(cursor))
+            {
+                context.Reply.Error("TRYAGAIN the node no longer has the long string at this cursor; start again");
+                return;
+            }
+            for (var steps = 0; !walk.IsOver && HasRoom(page, walk, steps);)
                 steps += walk.Step();
             if (page.FormatNeeded > format)
             {
@@ -60,7 +68,7 @@ internal static class KvExportCommand
                 return;
             }
             context.Reply.Array(3);
-            context.Reply.Bulk($"{walk.Cursor}");
+            context.Reply.Bulk($"{walk.Suspend()}");
             context.Reply.Bulk(page.Records);
             context.Reply.Integer(page.Count);
         }
@@ -69,6 +77,9 @@ internal static class KvExportCommand
             page.Dispose();
         }
     }
+
+    private static bool HasRoom(Page page, BackupWalk walk, int steps) =>
+        walk.HasParts ? page.Length < PageBytesWithParts : page.Length < PageBytes && steps < EntriesPerCall;
 
     private static bool IsServed(ref CommandContext context, int? range, long division)
     {

@@ -16,12 +16,15 @@ namespace KvStore.Commands.Families.Administration;
 /// IMPORT name value ms NEWER clock incarnation  = 1 if written, 0 if the node has that version or a later one
 /// IMPORT CHECK                                  = map of the node's limits
 /// </code>
+/// To a <see cref="StringPart"/> NEWER may also reply -1: the remaining parts of that string must be left out.
 /// CHECK is a form of IMPORT so that it is refused whenever an import would be: by permissions, level or a full disk.
 /// </summary>
 public static class KvImportCommand
 {
     /// <summary>An upper bound of the bytes of a request besides its name and value.</summary>
     private const int FramingBytes = 192;
+
+    private const string MalformedPart = "ERR the part of a chunked string is malformed";
 
     /// <summary>The error for an entry that exceeds a limit; null if it fits.</summary>
     public static string? RefusalOf(ReadOnlySpan<byte> name, int valueLength, RequestLimits limits)
@@ -30,8 +33,8 @@ public static class KvImportCommand
         var parsed = StorageKey.Parse(name);
         if (parsed.IsExpiry)
             return "ERR an expiry entry cannot be imported";
-        if (parsed.Collection == KeyType.Chunks && !Chunks.IsValid(parsed.Member, valueLength))
-            return "ERR the chunk of a string has an invalid number or length";
+        if (parsed.Collection == KeyType.Chunks && !Chunks.IsValid(parsed.Member, valueLength: 0))
+            return MalformedPart;
         var withMember = (long)parsed.Member.Length + valueLength;
         var request = (long)name.Length + valueLength + FramingBytes;
         var error = parsed.Key.Length > limits.MaxKeyBytes ? RequestError.KeyTooLong(parsed.Key.Length, limits)
@@ -78,6 +81,10 @@ public static class KvImportCommand
         {
             context.ExceedLimit(refusal);
         }
+        else if (StorageKey.Parse(context[2]).Collection == KeyType.Chunks)
+        {
+            WritePart(ref context, inBackup, expiresAtMs);
+        }
         else if (inBackup is { } version && IsOutdated(context.Replica.Data, context[2], version, expiresAtMs))
         {
             context.Reply.Integer(0);
@@ -95,6 +102,35 @@ public static class KvImportCommand
             else
                 context.Reply.Integer(1);
         }
+    }
+
+    private static void WritePart(ref CommandContext context, VersionStamp? inBackup, long expiresAtMs)
+    {
+        var part = new StringPart(context[3]);
+        if (!part.IsValid())
+        {
+            context.Reply.Error(MalformedPart);
+            return;
+        }
+        var data = context.Replica.Data;
+        if (inBackup is { } version)
+            expiresAtMs = LaterExpiry(data, KeyOf(context[2]), version) ?? expiresAtMs;
+        var import = new StringImport(data, StorageKey.Parse(context[2]), part, expiresAtMs, inBackup);
+        if (import.Plan() > PartEffect.None && !context.Keyspace.MakeRoom())
+        {
+            context.ExceedLimit(Errors.OutOfMemory);
+            return;
+        }
+        // Again, because the key itself may have been evicted.
+        var effect = import.Plan();
+        if (effect > PartEffect.None)
+            import.Write(replaces: effect == PartEffect.Replace);
+        if (inBackup is not null)
+            context.Reply.Integer(effect switch { PartEffect.Superseded => -1, PartEffect.None => 0, _ => 1 });
+        else if (effect == PartEffect.Superseded)
+            context.Reply.Error("ERR the string was replaced, deleted or evicted while it was restored"u8);
+        else
+            context.Reply.Ok();
     }
 
     private static bool IsOutdated(ReplicaData data, ReadOnlySpan<byte> name, VersionStamp inBackup, long expiresAtMs)

@@ -32,11 +32,14 @@ internal sealed class Contents : IDisposable
         _watermark = watermark;
         Keyspace = new Keyspace(context.HashSeed);
         Expiry = new Expiry(context, log, Keyspace);
+        Unsent = new UnsentEntries(context);
     }
 
     public Keyspace Keyspace { get; }
 
     public Expiry Expiry { get; }
+
+    public UnsentEntries Unsent { get; }
 
     /// <summary>The last entry that <see cref="Apply"/> overwrote with one whose author had not seen it.</summary>
     public DisplacedEntry Displaced { get; } = new();
@@ -208,8 +211,38 @@ internal sealed class Contents : IDisposable
     public bool TryGetBase(ReadOnlySpan<byte> key, out EntryView entry) =>
         TryGetOwn(key, out entry) && TypeOfCollection(key) == KeyType.Chunks;
 
-    /// <summary>Frees a slice of the memory of deleted collections.</summary>
-    public void Reclaim() => Keyspace.Reclaim(MembersFreedPerTick);
+    /// <summary>The chunks that would replace the base of a chunked string, by storage key; none without one.</summary>
+    public List<(byte[] Name, byte[] Value)> ChunksOfBase(ReadOnlySpan<byte> key)
+    {
+        if (!TryGetBase(key, out var own))
+            return [];
+        var count = Chunks.CountFor(own.Value.Length);
+        var (name, chunk) = (new byte[Chunks.NameBytes], new byte[Chunks.Bytes]);
+        var owner = StorageKey.Parse(key);
+        var value = ChunkedString(key);
+        var chunks = new List<(byte[] Name, byte[] Value)>(count);
+        for (var number = 0; number < count; number++)
+        {
+            var member = new StorageKey(owner.Database, owner.Key, KeyType.Chunks, Chunks.NameOf(number, name));
+            chunks.Add((member.ToArray(), value.ReadChunk(number, chunk).ToArray()));
+        }
+        return chunks;
+    }
+
+    /// <summary>The clock of the oldest live member of a collection. It visits them all.</summary>
+    public ulong OldestMemberClock(ReadOnlySpan<byte> key)
+    {
+        var oldest = new OldestClock();
+        VisitMembers(key, ref oldest);
+        return oldest.Clock;
+    }
+
+    /// <summary>Frees a slice of the memory of deleted collections, and the copies of abandoned backups.</summary>
+    public void Reclaim()
+    {
+        Keyspace.Reclaim(MembersFreedPerTick);
+        Unsent.DropAbandoned();
+    }
 
     /// <summary>Whether clients see a collection under a key.</summary>
     public bool IsCollection(ReadOnlySpan<byte> key) => TypeOfCollection(key) != KeyType.None;
@@ -274,5 +307,12 @@ internal sealed class Contents : IDisposable
     {
         if (FoundExpired is { } found && type == KeyType.None && Keyspace.HasLapsed(name))
             found.Add(StorageKey.Parse(name).Owner.ToArray());
+    }
+
+    private sealed class OldestClock : IEntryVisitor
+    {
+        public ulong Clock { get; private set; } = ulong.MaxValue;
+
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) => Clock = Math.Min(Clock, entry.Version.Clock);
     }
 }

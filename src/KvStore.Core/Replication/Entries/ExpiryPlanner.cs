@@ -13,9 +13,15 @@ internal sealed class ExpiryPlanner(ReplicaContext context, Contents contents)
     private Keyspace Keyspace => contents.Keyspace;
 
     /// <summary>The rule that gives a live collection a deadline; 0 for none.</summary>
-    public ExpiryRule Renewal(ReadOnlySpan<byte> key, long deadlineMs)
+    /// <param name="key">The key.</param>
+    /// <param name="deadlineMs">Unix milliseconds.</param>
+    /// <param name="isRewritten">Whether all of it was just written again, as members.</param>
+    public ExpiryRule Renewal(ReadOnlySpan<byte> key, long deadlineMs, bool isRewritten)
     {
         var (old, ownClock, oldestClock) = Keyspace.ExpiryStateOf(key);
+        // Some replicas may have lost the base that the new chunks replace, so it expires on all.
+        if (isRewritten && contents.TryGetBase(key, out _))
+            old = old with { FromClock = ownClock + 1 };
         var hasPassed = old.HasPassed(context.NowMs);
         if (old.IsOfCollection && !hasPassed && old.Governs(new(oldestClock, IncarnationId.None)))
             return old with { DeadlineMs = deadlineMs };

@@ -41,6 +41,9 @@ public sealed class ReplicaData
     /// <summary>The keyspace itself, for the simulator's invariants.</summary>
     internal Keyspace Keyspace => _contents.Keyspace;
 
+    /// <inheritdoc cref="UnsentEntries"/>
+    internal UnsentEntries Unsent => _contents.Unsent;
+
     /// <summary>Is told of every change of the keyspace; null for none.</summary>
     public IKeyspaceObserver? Observer
     {
@@ -113,6 +116,9 @@ public sealed class ReplicaData
 
     /// <inheritdoc cref="Contents.ChunkedString"/>
     public StoredString ChunkedString(ReadOnlySpan<byte> key) => _contents.ChunkedString(key);
+
+    /// <inheritdoc cref="Contents.OldestMemberClock"/>
+    public ulong OldestMemberClock(ReadOnlySpan<byte> key) => _contents.OldestMemberClock(key);
 
     /// <inheritdoc cref="Contents.TryGetOwn"/>
     public bool TryGetOwn(ReadOnlySpan<byte> key, out EntryView entry) => _contents.TryGetOwn(key, out entry);

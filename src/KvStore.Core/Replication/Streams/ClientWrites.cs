@@ -108,7 +108,9 @@ internal sealed class ClientWrites(
         }
         if (mustRewrite)
             RewriteMembers(key, type, expiresAtMs);
-        WriteExpiry(key, isString ? new(VersionStamp.None, expiresAtMs, 0, 0) : _planner.Renewal(key, expiresAtMs));
+        WriteExpiry(
+            key,
+            isString ? new(VersionStamp.None, expiresAtMs, 0, 0) : _planner.Renewal(key, expiresAtMs, mustRewrite));
         return true;
     }
 
@@ -188,6 +190,9 @@ internal sealed class ClientWrites(
             if (contents.TryGet(member, out var entry))
                 Set(member, entry.Value, expiresAtMs);
         }
+        // As chunks, because writing the key's own entry would remove the others.
+        foreach (var (chunk, value) in contents.ChunksOfBase(key))
+            Set(chunk, value, expiresAtMs);
     }
 
     private void WriteExpiry(ReadOnlySpan<byte> key, in ExpiryRule rule)

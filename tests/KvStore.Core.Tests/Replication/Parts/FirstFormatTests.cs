@@ -5,6 +5,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Tests.Replication.Parts;
@@ -33,6 +34,17 @@ public sealed class FirstFormatTests
             replica.Persistence.Restore(item);
             (replica.Data.TryGet(Encoding.Latin1.GetBytes(expected), out _), replica.Data.Count).ShouldBe((true, 1));
         }
+    }
+
+    [Fact]
+    public void A_name_like_that_of_a_chunk_is_a_key_in_a_backup_of_format_3()
+    {
+        var like = new StorageKey(0, "k"u8, KeyType.Chunks, [0, 0, 0, 1]).ToArray();
+        byte[] buffer = [];
+
+        var name = BackupKeys.StorageKeyOf(like, new BackupKeys(3).Encoded, ref buffer);
+
+        name.ToArray().ShouldBe(new StorageKey(0, like).ToArray());
     }
 
     [Fact]
