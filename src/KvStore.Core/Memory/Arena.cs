@@ -24,6 +24,9 @@ internal sealed unsafe class Arena : IDisposable
     /// <summary>A compaction begins when one part in this many is unused, and moves no more than such a part.</summary>
     private const int SparsePart = 8;
 
+    /// <summary>The same while the size of the data does not change, so that nothing will fill the holes.</summary>
+    private const int SparsePartAtRest = 64;
+
     /// <summary>A small keyspace is compacted in one walk.</summary>
     private const long MinMovedBytes = 16 << 20;
 
@@ -36,6 +39,7 @@ internal sealed unsafe class Arena : IDisposable
 
     // The least that was unused since the last compaction, which another would not free either.
     private long _settledBytes;
+    private long _lastUsedBytes;
     private bool _hasMoreToCompact;
 
     [SuppressMessage(
@@ -98,7 +102,9 @@ internal sealed unsafe class Arena : IDisposable
     {
         var unused = ReservedBytes - UsedBytes;
         _settledBytes = Math.Min(_settledBytes, unused);
-        if (unused - _settledBytes <= SystemMemory.ChunkBytes + (UsedBytes / SparsePart))
+        var part = UsedBytes == _lastUsedBytes ? SparsePartAtRest : SparsePart;
+        _lastUsedBytes = UsedBytes;
+        if (unused - _settledBytes <= SystemMemory.ChunkBytes + (UsedBytes / part))
             return false;
         _fixed.BeginLeaving(movedBytes: 0);
         // Until the walk ends, the blocks that it has moved take room twice.
