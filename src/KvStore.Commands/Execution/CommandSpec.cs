@@ -189,7 +189,7 @@ public sealed class CommandSpec : CommandShape
         Ordinal = ordinal;
         MaxQuickArguments = Has(CommandFlags.Admin) ? 0
             : Complexity == "O(1)" ? int.MaxValue
-            : Writes && Has(CommandFlags.Fast) && !MayUseSeveralKeys && Arity < 0 ? -Arity
+            : Writes && Has(CommandFlags.Fast) && !MayUseSeveralKeys ? Math.Abs(Arity)
             : 0;
     }
 

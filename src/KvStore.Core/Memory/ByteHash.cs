@@ -52,6 +52,27 @@ public static class ByteHash
     }
 
     /// <summary>
+    /// Another hash, for sums that are never stored. It is faster for long input, since four lanes do not wait for
+    /// each other.
+    /// </summary>
+    public static ulong InLanes(ReadOnlySpan<byte> bytes, ulong seed)
+    {
+        const int stepBytes = 64;
+        if (bytes.Length < 2 * stepBytes)
+            return Of(bytes, seed);
+        ref var p = ref MemoryMarshal.GetReference(bytes);
+        var (a, b, c, d, i) = (seed ^ P0, seed ^ P2, ~seed ^ P0, ~seed ^ P2, 0);
+        for (; bytes.Length - i >= stepBytes; i += stepBytes)
+        {
+            a = Mix(Read64(ref p, i) ^ P1, Read64(ref p, i + 8) ^ a);
+            b = Mix(Read64(ref p, i + 16) ^ P1, Read64(ref p, i + 24) ^ b);
+            c = Mix(Read64(ref p, i + 32) ^ P1, Read64(ref p, i + 40) ^ c);
+            d = Mix(Read64(ref p, i + 48) ^ P1, Read64(ref p, i + 56) ^ d);
+        }
+        return Of(bytes[i..], a + b + c + d);
+    }
+
+    /// <summary>
     /// Copies bytes and returns their <see cref="Of"/>. Each step of the hash waits for the previous multiplication, so
     /// the stores cost no extra time. The spans must not overlap.
     /// </summary>

@@ -68,4 +68,17 @@ public sealed class ByteHashTests
         // All 120 pairs, and the value as it was.
         hashes.Count.ShouldBe(121);
     }
+
+    [Fact]
+    public void Every_bit_changes_the_hash_in_lanes()
+    {
+        var bytes = new byte[300];
+        HashSet<ulong> seen = [ByteHash.InLanes(bytes, seed: 0)];
+        for (var bit = 0; bit < 8 * bytes.Length; bit++)
+        {
+            bytes[bit / 8] = (byte)(1 << (bit % 8));
+            seen.Add(ByteHash.InLanes(bytes, seed: 0)).ShouldBeTrue($"bit {bit}");
+            bytes[bit / 8] = 0;
+        }
+    }
 }

@@ -24,14 +24,12 @@ internal static class BitCommands
             return;
         }
         var (at, mask) = ((int)(offset >> 3), BitString.MaskOf(offset));
-        var old = BitString.ByteAt(entry, at);
-        var changed = (byte)(bit == 1 ? old | mask : old & ~mask);
+        using var edit = new StringEdit(context.Keyspace, context[1], entry, at + 1);
+        ref var changed = ref edit[at];
+        var old = changed;
+        changed = (byte)(bit == 1 ? old | mask : old & ~mask);
         if (changed != old || at >= entry.Length)
-        {
-            using var edit = new StringEdit(context.Keyspace, context[1], entry, at + 1);
-            edit.Write(at, [changed]);
             edit.Commit();
-        }
         context.Reply.Integer((old & mask) != 0 ? 1 : 0);
     }
 

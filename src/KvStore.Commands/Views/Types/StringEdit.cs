@@ -10,6 +10,12 @@ namespace KvStore.Commands.Views.Types;
 /// </summary>
 internal readonly ref struct StringEdit
 {
+    /// <summary>A table that has held more chunks is not kept for the next edit.</summary>
+    private const int MaxSpareChunks = 8;
+
+    [ThreadStatic]
+    private static Dictionary<int, byte[]>? t_spare;
+
     private readonly IKeyspace _keyspace;
     private readonly ReadOnlySpan<byte> _key;
     private readonly StoredString _old;
@@ -31,11 +37,14 @@ internal readonly ref struct StringEdit
             old.CopyTo(0, _whole.AsSpan(0, Length));
             return;
         }
-        _chunks = [];
+        (_chunks, t_spare) = (t_spare ?? [], null);
     }
 
     /// <summary>The length of the result.</summary>
     public int Length { get; }
+
+    /// <summary>A byte of the result, to read or change.</summary>
+    public ref byte this[int offset] => ref CopyFrom(offset)[0];
 
     /// <summary>Reads a range within the result, as it is now.</summary>
     public void Read(int offset, scoped Span<byte> destination)
@@ -90,6 +99,8 @@ internal readonly ref struct StringEdit
         }
         foreach (var (_, chunk) in _chunks)
             ArrayPool<byte>.Shared.Return(chunk);
+        t_spare = _chunks.Count <= MaxSpareChunks ? _chunks : null;
+        t_spare?.Clear();
     }
 
     // A whole chunk of zeros beyond the old end need not be stored.

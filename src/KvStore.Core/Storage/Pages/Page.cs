@@ -78,7 +78,8 @@ internal unsafe struct Page
     public readonly bool HasRoomFor(int bytes) =>
         Count == 0 || (Count < MaxMembers && Length + bytes <= PageView.MaxBytes);
 
-    public readonly ulong ChecksumOf(ReadOnlySpan<byte> member) => ByteHash.Of(member, BaseClock ^ (uint)BaseIndex);
+    public readonly ulong ChecksumOf(ReadOnlySpan<byte> member) =>
+        ByteHash.InLanes(member, BaseClock ^ (uint)BaseIndex);
 
     /// <summary>
     /// What <see cref="Checksum"/> should be. It reads nothing beyond the page, even if that is corrupt.
