@@ -101,7 +101,9 @@ internal sealed class DatabaseExport
             // Only a deletion or a new value makes a string shorter.
             if (part is null || part.Bytes.Length < end - at)
             {
-                _writer.WriteDeleted(key);
+                if (at > 0)
+                    _writer.WriteDeleted(key);
+                await WriteAgainAsync(key);
                 return;
             }
             _writer.Begin(key);
@@ -109,6 +111,14 @@ internal sealed class DatabaseExport
             _writer.End(hasMore: end < key.Bytes);
             _onProgress();
         }
+    }
+
+    // A string that has grown again is read with one GET, so that this ends.
+    private async Task WriteAgainAsync(ExportedKey key)
+    {
+        var measured = await MeasureAsync(key, memoryBytes: 0);
+        var start = await ReadStartAsync(measured.Bytes < key.Bytes ? measured : key with { Bytes = 0 });
+        await WriteAsync(start.Key, start.Text, start.Page);
     }
 
     private async Task WriteAsync(ExportedKey key, Reply? text, MemberPage? page)

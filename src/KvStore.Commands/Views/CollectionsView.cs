@@ -61,7 +61,11 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
         ReadOnlySpan<byte> key, IReadOnlyCollection<(byte[] Name, byte[] Value)> members, long expiresAtMs)
     {
         WriteLimit.Check(key.Length, members.Count);
-        data.Delete(Name(key));
+        // A string replaces an earlier one that has not arrived yet, where collections would merge.
+        if (type == KeyType.Chunks)
+            data.Erase(Name(key));
+        else
+            data.Delete(Name(key));
         foreach (var (member, value) in members)
             data.Set(Name(key, member), value, expiresAtMs);
     }

@@ -41,6 +41,9 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     private ulong _within;
     private bool _hasFoundKey;
 
+    /// <summary>A further bound on the size of a part, which must fit in a reply and in a request.</summary>
+    public int PartBytes { get; init; } = MaxPartBytes;
+
     /// <summary>True after the last step.</summary>
     public bool IsOver => !HasParts && IsPastLastRange;
 
@@ -118,7 +121,7 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
 
     private void ReadChunked(byte[] key)
     {
-        var (oldestClock, version) = (data.OldestMemberClock(key), data.NewestVersion(key));
+        var version = data.NewestVersion(key);
         var value = data.ChunkedString(key);
         if (format < BackupFormat.Version && value.Length <= data.LongestPlainBytes)
         {
@@ -129,16 +132,16 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
         var name = new StorageKey(owner.Database, owner.Key, KeyType.Chunks, new byte[Chunks.NameBytes]).ToArray();
         var number = name.AsSpan(^Chunks.NameBytes);
         var (chunk, recordBytes) = (new byte[Chunks.Bytes], EntryRecord.MaxSize(Chunks.NameBytes, Chunks.Bytes));
-        var fullAtBytes = Math.Min(data.LongestPlainBytes, MaxPartBytes) - Chunks.NameBytes - recordBytes;
+        var fullAtBytes = Math.Min(Math.Min(data.LongestPlainBytes, MaxPartBytes), PartBytes)
+            - Chunks.NameBytes - recordBytes;
         for (var (at, index) = (value.NextChunk(0), 0); at != int.MaxValue; index++)
         {
-            StringPart.Begin(_part, oldestClock, version);
+            StringPart.Begin(_part, version);
             do
             {
                 Chunks.NameOf(at, number);
                 var bytes = value.ReadChunk(at, chunk);
-                var record = new EntryRecord(
-                    RecordKind.Value, data.NewestVersion(name), VersionStamp.None, 0, number, bytes);
+                var record = new EntryRecord(RecordKind.Value, version, VersionStamp.None, 0, number, bytes);
                 _part.Advance(record.Write(_part.GetSpan(recordBytes), IncarnationId.None));
                 at = value.NextChunk(at + 1);
             }

@@ -10,24 +10,21 @@ namespace KvStore.Core.Backup;
 /// An entry of a backup that has a chunked string, or as much of it as fits in one value. The parts of a string were
 /// read at one moment, and follow each other. Each is named like the chunk with its number, from 0.
 /// <code>
-///   value     is-last:1 oldest-clock:8 version records     little-endian; at least one record
+///   value     is-last:1 version records     little-endian; at least one record
 ///   version   clock:8 incarnation:8
-///   records   EntryRecord without origin: a chunk's name, version and value
+///   records   EntryRecord without origin: a chunk's name and value, and the string's version
 /// </code>
 /// </summary>
 /// <param name="value">The value of the entry.</param>
 public readonly ref struct StringPart(ReadOnlySpan<byte> value)
 {
-    private const int VersionAt = 1 + sizeof(ulong);
+    private const int VersionAt = 1;
     private const int HeadBytes = VersionAt + (2 * sizeof(ulong));
 
     private readonly ReadOnlySpan<byte> _value = value;
 
     /// <summary>Whether no part of the string follows.</summary>
     public bool IsLast => _value is not [0, ..];
-
-    /// <summary>The clock of the oldest chunk of the whole string.</summary>
-    public ulong OldestClock => BinaryPrimitives.ReadUInt64LittleEndian(_value[1..]);
 
     /// <summary>The version of the last write to the whole string, encoded.</summary>
     public ReadOnlySpan<byte> Version => _value[VersionAt..HeadBytes];
@@ -57,11 +54,10 @@ public readonly ref struct StringPart(ReadOnlySpan<byte> value)
     }
 
     /// <summary>Empties a buffer, and begins a part in it.</summary>
-    internal static void Begin(ArrayBufferWriter<byte> part, ulong oldestClock, VersionStamp version)
+    internal static void Begin(ArrayBufferWriter<byte> part, VersionStamp version)
     {
         part.ResetWrittenCount();
         var head = part.GetSpan(HeadBytes);
-        BinaryPrimitives.WriteUInt64LittleEndian(head[1..], oldestClock);
         BinaryPrimitives.WriteUInt64LittleEndian(head[VersionAt..], version.Clock);
         BinaryPrimitives.WriteUInt64LittleEndian(head[(VersionAt + sizeof(ulong))..], version.Incarnation.Value);
         part.Advance(HeadBytes);

@@ -55,16 +55,18 @@ public sealed class ChunkedBackupTests : IDisposable
     [Theory]
     [InlineData(3_000)]
     [InlineData(30_000)]
-    public async Task Strings_that_were_changed_in_turns_keep_the_later_write_of_each_chunk(int bytes)
+    public async Task A_later_backup_replaces_the_whole_string_that_an_earlier_one_restored(int bytes)
     {
         await AskAsync(_source, $"APPEND k {new string('v', bytes)}");
-        await AskAsync(_target, $"APPEND k {new string('w', bytes)}");
+        await RunAsync(_source, "backup", _folder);
+        await AskAsync(_source, $"APPEND k {new string('w', bytes)}");
+        await RunAsync(_target, "restore", _folder);
         await AskAsync(_source, "APPEND k last");
+        File.Delete(Directory.GetFiles(_folder).Single());
 
         await CopyAsync("--newer");
 
-        (await AskAsync(_target, "GETRANGE k 0 2")).ShouldContain("www");
-        (await AskAsync(_target, "GETRANGE k -5 -1")).ShouldContain("vlast");
+        await ShouldAgreeAsync();
     }
 
     [Theory]

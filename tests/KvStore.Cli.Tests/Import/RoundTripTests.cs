@@ -86,6 +86,35 @@ public sealed class RoundTripTests : IDisposable
         target.Call("MEMORY", "USAGE", "k").Integer.ShouldBeLessThan(32 * 1024);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_long_string_that_is_replaced_during_the_export_is_read_again(int atPart)
+    {
+        using StoreServer source = new(8 << 20), target = new(8 << 20);
+        source.Call("SETRANGE", "k", "9000000", "x");
+        source.BeforeCommand = words =>
+            words[0] != "GETRANGE" || --atPart != 0 || !source.Call("SET", "k", "v").IsError;
+
+        (await source.RunAsync("export", FilePath)).ShouldBe(0, source.Kv.Error);
+        await target.RunAsync("import", FilePath);
+
+        target.Call("GET", "k").ToString().ShouldBe("v");
+    }
+
+    [Fact]
+    public async Task A_user_who_may_not_restore_imports_a_sparse_string_with_SET()
+    {
+        using StoreServer source = new(1 << 20), target = new(1 << 20);
+        source.Call("SETBIT", "k", "800000", "1");
+        target.Call("ACL", "SETUSER", "default", "-restore").ToString().ShouldBe("OK");
+
+        (await source.RunAsync("export", FilePath)).ShouldBe(0, source.Kv.Error);
+        (await target.RunAsync("import", FilePath)).ShouldBe(0, target.Kv.Error);
+
+        target.Call("BITPOS", "k", "1").Integer.ShouldBe(800_000);
+    }
+
     [Fact]
     public async Task Pending_entries_that_exceed_a_payload_are_claimed_and_those_of_deleted_entries_are_counted()
     {

@@ -116,6 +116,18 @@ public sealed class TypeConflictTests : IDisposable
         Heal("GET k").ShouldBe(value);
     }
 
+    [Theory]
+    [InlineData("RENAME from k")]
+    [InlineData("BITOP OR k from")]
+    public void A_string_that_is_written_whole_in_chunks_replaces_an_earlier_SET_that_it_had_not_seen(string write)
+    {
+        Send(1, "SETBIT from 80000000 1");
+        Send(0, "SET k earlier");
+        Send(1, write);
+
+        Heal("BITCOUNT k").ShouldBe("1");
+    }
+
     [Fact]
     public void A_dense_sketch_that_outlives_a_DEL_is_valid()
     {

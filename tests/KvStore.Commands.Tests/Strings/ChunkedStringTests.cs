@@ -29,6 +29,35 @@ public sealed class ChunkedStringTests : IDisposable
     }
 
     [Fact]
+    public void A_transaction_that_keeps_inverting_a_sparse_string_is_undone_at_the_memory_limit()
+    {
+        using var store = new TestStore(settings: new() { MemoryLimitBytes = 1 << 20 });
+        store.Send("SETBIT s 100000000 1\n");
+
+        store.Send("MULTI\nBITOP NOT a s\nBITOP NOT b s\nEXEC\n").ShouldContain("OOM");
+
+        store.Send("DBSIZE\n").ShouldBe("1\n");
+    }
+
+    [Fact]
+    public void A_backup_reads_a_string_that_exceeds_the_limit_on_replies()
+    {
+        using var store = new TestStore(limits: new() { MaxReplyBytes = 1 << 20 });
+        store.Send("SETBIT k 24000000 1\nBITOP NOT k k\nAPPEND k x\n");
+
+        var (cursor, bytes) = ("0", 0);
+        do
+        {
+            var page = store.Resp("KVDATA", "EXPORT", cursor, "FORMAT", "4");
+            page[..4].ShouldBe("*3\r\n");
+            (cursor, bytes) = (page.Split("\r\n", 4)[2], bytes + page.Length);
+        }
+        while (cursor != "0");
+
+        bytes.ShouldBeGreaterThan(3_000_000);
+    }
+
+    [Fact]
     public void A_conversion_is_one_message_and_keeps_the_expiry()
     {
         _store.Resp("SET", "k", new string('v', 10_000));

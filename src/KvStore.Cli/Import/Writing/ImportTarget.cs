@@ -20,6 +20,9 @@ internal sealed record ImportTarget(int MaxKeyBytes, int MaxValueBytes, int MaxR
     /// <summary>The longest payload of RESTORE, leaving room for a key of a usual length.</summary>
     public int MaxPayloadBytes => Math.Min(MaxValueBytes, MaxRequestBytes / 2);
 
+    /// <summary>True if the user is known to be allowed RESTORE. Strings alone need only SET.</summary>
+    public bool MayRestore { get; init; }
+
     /// <summary>Asks the node. The defaults apply if the user may not ask; the node still enforces its own.</summary>
     public static async Task<ImportTarget> AskAsync(NodeConnection connection)
     {
@@ -28,8 +31,16 @@ internal sealed record ImportTarget(int MaxKeyBytes, int MaxValueBytes, int MaxR
         int Limit(string name) => (int)limits.Number(name);
         return limits.IsError
             ? new(usual.MaxKeyBytes, usual.MaxValueBytes, usual.MaxRequestBytes)
-            : new(Limit("key-limit"), Limit("value-limit"), Limit("request-limit"));
+            : new(Limit("key-limit"), Limit("value-limit"), Limit("request-limit"))
+            {
+                MayRestore = await MayRestoreAsync(connection),
+            };
     }
+
+    private static async Task<bool> MayRestoreAsync(NodeConnection connection) =>
+        await connection.SendAsync("ACL", "WHOAMI") is { IsError: false } user
+        && (await connection.SendAsync("ACL", "DRYRUN", $"{user}", "RESTORE", "key", "0", "payload")).ToString()
+            == "OK";
 
     /// <summary>The reason to skip a key for an error that concerns only this key; null for other replies.</summary>
     public static string? SkipReasonOf(Reply reply)

@@ -45,7 +45,7 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
     public void String(RecordKey key, ReadOnlySpan<byte> value)
     {
         // Unlike SET, RESTORE and APPEND store no long runs of zeros.
-        var isSparse = value.Length <= MaxValueBytes && Chunks.IsSparse(value);
+        var isSparse = _target.MayRestore && value.Length <= MaxValueBytes && Chunks.IsSparse(value);
         if (isSparse && DumpPayload.OfString(value) is var payload && payload.Length <= _target.MaxPayloadBytes)
         {
             Dump(key, payload);

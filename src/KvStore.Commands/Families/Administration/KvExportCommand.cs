@@ -54,7 +54,10 @@ internal static class KvExportCommand
         var page = new Page(range, context.Replica.Groups);
         try
         {
-            var walk = new BackupWalk(context.Replica.Data, page, format, range);
+            var walk = new BackupWalk(context.Replica.Data, page, format, range)
+            {
+                PartBytes = Math.Min(context.Limits.MaxReplyBytes, context.Limits.MaxRequestBytes) / 2,
+            };
             if (!walk.TryResume(cursor))
             {
                 context.Reply.Error("TRYAGAIN the node no longer has the long string at this cursor; start again");
@@ -79,7 +82,9 @@ internal static class KvExportCommand
     }
 
     private static bool HasRoom(Page page, BackupWalk walk, int steps) =>
-        walk.HasParts ? page.Length < PageBytesWithParts : page.Length < PageBytes && steps < EntriesPerCall;
+        walk.HasParts
+            ? page.Length < Math.Min(PageBytesWithParts, walk.PartBytes / 2)
+            : page.Length < PageBytes && steps < EntriesPerCall;
 
     private static bool IsServed(ref CommandContext context, int? range, long division)
     {

@@ -13,7 +13,7 @@ internal enum PartEffect
     /// <summary>The key has a later value, to which no part of this string may be added.</summary>
     Superseded,
 
-    /// <summary>The key has all of this part, or later chunks.</summary>
+    /// <summary>The key has all of this part.</summary>
     None,
 
     /// <summary>The part is added to the key's chunks.</summary>
@@ -24,8 +24,7 @@ internal enum PartEffect
 }
 
 /// <summary>
-/// Imports one <see cref="StringPart"/>, atomically. A string wins or loses whole, like a plain one, unless the key's
-/// chunks and the backup's were written in overlapping periods. Then the later write of each chunk wins.
+/// Imports one <see cref="StringPart"/>, atomically. A string wins or loses whole, like a plain one.
 /// <para>
 /// Replacing a value gives the key a new version, which would outdate the remaining parts. So the first of several
 /// parts leaves a <i>mark</i>: the backup's version as the string's base, which chunk 0 hides. A client's SET or DEL
@@ -54,19 +53,16 @@ internal readonly ref struct StringImport(
     {
         if (expiresAtMs != 0 && expiresAtMs <= data.NowMs)
             return PartEffect.None;
-        if (inBackup is not { } version)
-            return IsFirst ? PartEffect.Replace : IsMarked ? PartEffect.Merge : PartEffect.Superseded;
-        var (newest, isMarked) = (data.NewestVersion(_key), IsMarked);
-        var merges = data.Members(_key, out _).Type == KeyType.Chunks && (!IsFirst || isMarked
-            || (newest.Clock >= _part.OldestClock && data.OldestMemberClock(_key) <= version.Clock));
-        if (!merges)
-            return IsFirst && IsLaterThan(newest) ? PartEffect.Replace : PartEffect.Superseded;
+        if (IsFirst && (inBackup is null || IsLater()))
+            return PartEffect.Replace;
+        if (!IsMarked)
+            return PartEffect.Superseded;
         for (var rest = _part.Records; !rest.IsEmpty;)
         {
-            if (Wins(EntryRecord.Read(ref rest, IncarnationId.None), isMarked))
+            if (Wins(EntryRecord.Read(ref rest, IncarnationId.None)))
                 return PartEffect.Merge;
         }
-        return BringsDeadline() ? PartEffect.Merge : PartEffect.None;
+        return PartEffect.None;
     }
 
     /// <summary>Writes the part, in place of the key's value or into it.</summary>
@@ -75,13 +71,11 @@ internal readonly ref struct StringImport(
         var hasBegun = data.TryBeginCommand();
         if (replaces)
             Clear();
-        else if (BringsDeadline())
-            data.SetExpiry(_key, expiresAtMs);
-        var (deadlineMs, isMarked) = (replaces ? expiresAtMs : data.ExpiryOfCollection(_key), IsMarked);
+        var deadlineMs = replaces ? expiresAtMs : data.ExpiryOfCollection(_key);
         for (var rest = _part.Records; !rest.IsEmpty;)
         {
             var chunk = EntryRecord.Read(ref rest, IncarnationId.None);
-            if (replaces || Wins(chunk, isMarked))
+            if (replaces || Wins(chunk))
                 data.Set(NameOf(chunk.Key), chunk.Value, deadlineMs);
         }
         if (hasBegun)
@@ -92,7 +86,7 @@ internal readonly ref struct StringImport(
     {
         if (_part.IsLast)
         {
-            data.Delete(_key);
+            data.Erase(_key);
             return;
         }
         data.Set(_key, _part.Version, expiresAtMs);
@@ -100,14 +94,10 @@ internal readonly ref struct StringImport(
     }
 
     // The same string with another deadline was renewed where the backup was made. The node's own renewal wins.
-    private bool IsLaterThan(VersionStamp newest) =>
-        inBackup > newest || (inBackup == newest && !data.RuleOf(_key).Exists);
+    private bool IsLater() => data.NewestVersion(_key) is var newest && (inBackup > newest
+        || (inBackup == newest && !data.RuleOf(_key).Exists && data.ExpiryOfCollection(_key) != expiresAtMs));
 
-    private bool BringsDeadline() =>
-        IsFirst && IsLaterThan(data.NewestVersion(_key)) && data.ExpiryOfCollection(_key) != expiresAtMs;
-
-    private bool Wins(scoped in EntryRecord chunk, bool isMarked) => inBackup is null
-        || (isMarked ? !data.TryGet(NameOf(chunk.Key), out _) : chunk.Version > data.NewestVersion(NameOf(chunk.Key)));
+    private bool Wins(scoped in EntryRecord chunk) => inBackup is null || !data.TryGet(NameOf(chunk.Key), out _);
 
     private byte[] NameOf(ReadOnlySpan<byte> number)
     {

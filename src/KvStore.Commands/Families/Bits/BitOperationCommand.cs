@@ -2,6 +2,7 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Strings;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Bits;
@@ -48,26 +49,31 @@ internal static class BitOperationCommand
             Compute(in context, operation, 0, result.Bytes);
             context.Keyspace.Set(context[2], result.Bytes);
         }
+        else if (context.Replica.Administration.Settings.MemoryLimitBytes is > 0 and var limit
+            && context.Keyspace.MemoryBytes - limit > context.Keyspace.LongestPlainBytes)
+        {
+            // A transaction checks the limit only once, and each NOT may turn one chunk into 512 MiB.
+            context.ExceedLimit(Errors.OutOfMemory);
+            return;
+        }
         else
         {
             var chunks = ComputeChunks(in context, operation, length);
-            context.Keyspace.SetChunks(context[2], chunks, length, expiresAtMs: 0, replaces: true);
+            context.Keyspace.Store(context[2], KeyType.Chunks, chunks, expiresAtMs: 0);
         }
         context.Reply.Integer(length);
     }
 
-    private static Dictionary<int, byte[]> ComputeChunks(
+    private static List<(byte[] Name, byte[] Value)> ComputeChunks(
         ref readonly CommandContext context, Operation operation, int length)
     {
-        var chunks = new Dictionary<int, byte[]>();
+        List<(byte[] Name, byte[] Value)> chunks = [];
         using var window = new ValueCopy([], WindowBytes);
         for (var offset = 0; offset < length; offset += Chunks.Bytes)
         {
             if (offset % WindowBytes == 0)
                 Compute(in context, operation, offset, window.Bytes);
-            var chunk = window.Bytes.Slice(offset % WindowBytes, Chunks.Bytes);
-            if (offset + Chunks.Bytes >= length || chunk.ContainsAnyExcept((byte)0))
-                chunks[offset / Chunks.Bytes] = chunk.ToArray();
+            chunks.AddChunk(window.Bytes[(offset % WindowBytes)..], offset / Chunks.Bytes, length);
         }
         return chunks;
     }

@@ -19,15 +19,24 @@ internal static class StoredStrings
         /// <summary>Sets a key to a string, in chunks if it is mostly zeros.</summary>
         public void SetCompact(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
         {
-            if (!Chunks.IsSparse(value))
+            if (!Chunks.IsSparse(value) || keyspace.EditsPlain(key, value.Length))
             {
                 keyspace.Set(key, value, expiresAtMs);
                 return;
             }
-            using var edit = new StringEdit(keyspace, key, new StoredString([], expiresAtMs), value.Length);
-            edit.Write(0, value);
-            edit.Commit();
+            List<(byte[] Name, byte[] Value)> chunks = [];
+            for (var offset = 0; offset < value.Length; offset += Chunks.Bytes)
+                chunks.AddChunk(value[offset..], offset / Chunks.Bytes, value.Length);
+            keyspace.Store(key, KeyType.Chunks, chunks, expiresAtMs);
         }
+    }
+
+    /// <summary>Adds the chunk that some bytes begin with, unless a string of this length can leave it out.</summary>
+    public static void AddChunk(
+        this List<(byte[] Name, byte[] Value)> chunks, ReadOnlySpan<byte> bytes, int number, int length)
+    {
+        if (Chunks.Trim(bytes, number, length) is { IsEmpty: false } stored)
+            chunks.Add((Chunks.NameOf(number, stackalloc byte[Chunks.NameBytes]).ToArray(), stored.ToArray()));
     }
 
     /// <summary>The members of a chunked copy.</summary>

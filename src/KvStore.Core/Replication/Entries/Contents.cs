@@ -229,14 +229,6 @@ internal sealed class Contents : IDisposable
         return chunks;
     }
 
-    /// <summary>The clock of the oldest live member of a collection. It visits them all.</summary>
-    public ulong OldestMemberClock(ReadOnlySpan<byte> key)
-    {
-        var oldest = new OldestClock();
-        VisitMembers(key, ref oldest);
-        return oldest.Clock;
-    }
-
     /// <summary>Frees a slice of the memory of deleted collections, and the copies of abandoned backups.</summary>
     public void Reclaim()
     {

@@ -117,9 +117,6 @@ public sealed class ReplicaData
     /// <inheritdoc cref="Contents.ChunkedString"/>
     public StoredString ChunkedString(ReadOnlySpan<byte> key) => _contents.ChunkedString(key);
 
-    /// <inheritdoc cref="Contents.OldestMemberClock"/>
-    public ulong OldestMemberClock(ReadOnlySpan<byte> key) => _contents.OldestMemberClock(key);
-
     /// <inheritdoc cref="Contents.TryGetOwn"/>
     public bool TryGetOwn(ReadOnlySpan<byte> key, out EntryView entry) => _contents.TryGetOwn(key, out entry);
 
@@ -239,6 +236,9 @@ public sealed class ReplicaData
 
     /// <summary>Begins a collection under an unused key; null if its members must be set one by one.</summary>
     public NewCollection? Create(StorageKey key, KeyType type) => _writes.Create(key, type);
+
+    /// <summary>Writes a tombstone even if the key is absent, so that earlier writes in flight lose to it.</summary>
+    public void Erase(ReadOnlySpan<byte> key) => _writes.Erase(key);
 
     /// <summary>Deletes a key. False if it is absent; then it writes a tombstone only over an expired key.</summary>
     public bool Delete(ReadOnlySpan<byte> key) => _writes.Delete(key);

@@ -72,11 +72,13 @@ internal sealed class ClientWrites(
         // An expired key needs the tombstone too: a renewal that is still in flight would bring it back.
         if (!exists && !contents.Keyspace.HasLapsed(key))
             return false;
-        Write(key, new EntryView(NextStamp(), EntryKind.Deleted, 0, []));
+        Erase(key);
         if (StorageKey.NamesMember(key))
             ResetIfEmpty(key, contents.Keyspace.RuleOf(key));
         return exists;
     }
+
+    public void Erase(ReadOnlySpan<byte> key) => Write(key, new EntryView(NextStamp(), EntryKind.Deleted, 0, []));
 
     /// <summary>Writes tombstones over the keys that the open draft has found expired.</summary>
     public void ConfirmExpiries()
