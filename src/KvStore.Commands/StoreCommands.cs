@@ -6,6 +6,7 @@ using KvStore.Commands.Families.Connection;
 using KvStore.Commands.Families.Diagnostics;
 using KvStore.Commands.Families.Expiry;
 using KvStore.Commands.Families.Functions;
+using KvStore.Commands.Families.Geo;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Families.HyperLogLogs;
 using KvStore.Commands.Families.Introspection;
@@ -42,6 +43,7 @@ public static class StoreCommands
             .. ListTable.Commands,
             .. SetTable.Commands,
             .. SortedSetTable.Commands,
+            .. GeoTable.Commands,
             .. StreamTable.Commands,
             .. HyperLogLogTable.Commands,
             .. KeyTable.Commands,

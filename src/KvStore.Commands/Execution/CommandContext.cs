@@ -199,6 +199,20 @@ public ref struct CommandContext
 
     internal void Point(RequestArguments arguments) => _arguments = arguments;
 
+    /// <summary>Replies with an error, and returns false.</summary>
+    internal readonly bool Refuse(ReadOnlySpan<byte> error)
+    {
+        Reply.Error(error);
+        return false;
+    }
+
+    /// <inheritdoc cref="Refuse(ReadOnlySpan{byte})"/>
+    internal readonly bool Refuse(string error)
+    {
+        Reply.Error(error);
+        return false;
+    }
+
     /// <summary>
     /// Has the command, which wrote no reply that counts, executed again when the store finds that what it waits for
     /// may have come. Then <see cref="ClientSession.Waiting"/> is <paramref name="state"/>: by this the command knows

@@ -23,13 +23,15 @@ internal static class KeyAccess
     [
         (["OW insert"], "msetnx setnx"),
         ([Overwrites], "mset psetex restore restore-asking setex"),
-        ([Overwrites, "RO access"], "bitop sdiffstore sunionstore zdiffstore zinterstore zrangestore zunionstore"),
+        ([Overwrites, "RO access"],
+            "bitop geosearchstore sdiffstore sunionstore zdiffstore zinterstore zrangestore zunionstore"),
         (["RM delete"], "del unlink"),
         (["RO"],
             "exists hexists hlen hstrlen llen memory|usage object|encoding object|freq object|idletime "
             + "object|refcount scard sismember strlen touch type watch xlen zcard"),
         (["RO access"], "xreadgroup"),
         (["RO access", Overwrites], "copy"),
+        (["RO access", Overwrites, Overwrites], "georadius georadiusbymember"),
         (["RO access", "RO access"], "sort_ro"),
         (["RO access", "RO access", Overwrites], "sort"),
         (["RW access"], "pfcount pfdebug"),
@@ -48,7 +50,7 @@ internal static class KeyAccess
             "append hsetnx linsert lpush lpushx pfadd rpush rpushx sadd xgroup|create xgroup|createconsumer"),
         ([Changes],
             "expire expireat hmset hset lset persist pexpire pexpireat setrange xack xadd xclaim xgroup|setid "
-            + "xsetid zadd"),
+            + "xsetid zadd geoadd"),
         ([Changes, "RO access"], "sinterstore"),
         (["not_key"], "spublish ssubscribe sunsubscribe"),
     ];

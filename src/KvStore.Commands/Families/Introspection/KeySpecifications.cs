@@ -23,6 +23,8 @@ internal static class KeySpecifications
             var isLast = i == access.Length - 1;
             if (i > 0 && FlagNames.IsSort(spec))
                 WriteUnknown(reply);
+            else if (i > 0 && hasMovable && spec.Group == "geo")
+                WriteKeyword(reply, isLast ? "STOREDIST" : "STORE", from: -spec.Arity, last: 0, limit: 0);
             else if (isLast && hasMovable)
                 WriteMovable(reply, spec);
             else
@@ -41,11 +43,8 @@ internal static class KeySpecifications
     {
         if (spec.Group == "stream")
         {
-            WritePart(reply, "begin_search"u8, "keyword"u8, fields: 2);
-            reply.Field("keyword", "STREAMS");
-            reply.Field("startfrom", spec.Name == "xreadgroup" ? 4 : 1);
             // Half of the remaining arguments are keys, and the others their ids.
-            WriteRange(reply, last: -1, step: 1, limit: 2);
+            WriteKeyword(reply, "STREAMS", from: spec.Name == "xreadgroup" ? 4 : 1, last: -1, limit: 2);
             return;
         }
         WriteIndex(reply, 1 + Array.IndexOf(spec.Syntax.Split(' '), "numkeys"));
@@ -53,6 +52,14 @@ internal static class KeySpecifications
         reply.Field("keynumidx", 0);
         reply.Field("firstkey", 1);
         reply.Field("keystep", 1);
+    }
+
+    private static void WriteKeyword(ReplyWriter reply, string keyword, int from, int last, int limit)
+    {
+        WritePart(reply, "begin_search"u8, "keyword"u8, fields: 2);
+        reply.Field("keyword", keyword);
+        reply.Field("startfrom", from);
+        WriteRange(reply, last, step: 1, limit);
     }
 
     private static void WriteUnknown(ReplyWriter reply)

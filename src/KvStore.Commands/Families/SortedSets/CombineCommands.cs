@@ -42,13 +42,13 @@ internal static class CombineCommands
             context.Reply.Integer(combination.Intersect(ref context, result: null));
     }
 
-    /// <summary>Replaces the command's first key with these members, and replies with their number.</summary>
-    public static void Store(ref CommandContext context, List<(byte[] Name, byte[] Value)> members)
+    /// <summary>Replaces the key at an argument with these members, and replies with their number.</summary>
+    public static void Store(ref CommandContext context, List<(byte[] Name, byte[] Value)> members, int key = 1)
     {
         if (members.Count == 0)
-            context.Keyspace.Delete(context[1]);
+            context.Keyspace.Delete(context[key]);
         else
-            context.Keyspace.SortedSets.Replace(context[1], members, expiresAtMs: 0);
+            context.Keyspace.SortedSets.Replace(context[key], members, expiresAtMs: 0);
         context.Reply.Integer(members.Count);
     }
 }

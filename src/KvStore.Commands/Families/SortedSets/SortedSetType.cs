@@ -31,8 +31,10 @@ internal sealed class SortedSetType : CollectionType
         {
             foreach (var name in (string[])["zremrangebyrank", "zremrangebyscore", "zremrangebylex"])
                 yield return (name, new(null, Removal(name)));
-            foreach (var name in (string[])["zrangestore", "zunionstore", "zinterstore", "zdiffstore"])
+            foreach (var name in (string[])["zrangestore", "zunionstore", "zinterstore", "zdiffstore", "geosearchstore"])
                 yield return (name, new(Event(name), KeyEvent.Delete));
+            foreach (var name in (string[])["georadius", "georadiusbymember"])
+                yield return (name, new(Event("georadiusstore"), KeyEvent.Delete));
         }
     }
 

@@ -9,13 +9,6 @@ internal static class StreamArguments
 {
     public static ReadOnlySpan<byte> InvalidId => "ERR Invalid stream ID specified as stream command argument"u8;
 
-    /// <summary>Replies with an error, and returns false.</summary>
-    public static bool Refuse(this ref CommandContext context, ReadOnlySpan<byte> error)
-    {
-        context.Reply.Error(error);
-        return false;
-    }
-
     public static bool TryId(this ref CommandContext context, int index, out StreamId id) =>
         StreamId.TryParse(context[index], 0, out id) || context.Refuse(InvalidId);
 
