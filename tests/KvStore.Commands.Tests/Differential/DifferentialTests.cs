@@ -14,7 +14,20 @@ public sealed class DifferentialTests
         .Where(static type => type.IsSubclassOf(typeof(CommandGenerator)) && !type.IsAbstract)
         .ToDictionary(static type => type.Name, StringComparer.Ordinal);
 
-    public static TheoryData<string> GeneratorNames => [.. Generators.Keys];
+    public static TheoryData<string> GeneratorNames =>
+        [.. Generators.Keys.Where(static name => ProgramOf(name) == RedisProcess.Program)];
+
+    public static TheoryData<string> Redis8GeneratorNames =>
+        [.. Generators.Keys.Where(static name => ProgramOf(name) == RedisProcess.Program8)];
+
+    [ProgramsTheory(RedisProcess.Program8)]
+    [MemberData(nameof(Redis8GeneratorNames))]
+    public async Task Newer_commands_get_the_replies_and_events_of_Redis_8(string generator)
+    {
+        await RunAsync(generator, seeds: 6);
+        await RunAsync(generator, seeds: 1, comparesEvents: true);
+        await Random_commands_get_the_replies_of_Redis_through_a_follower_at_linearizable(generator);
+    }
 
     [ProgramsTheory(RedisProcess.Program)]
     [MemberData(nameof(GeneratorNames))]
@@ -35,7 +48,7 @@ public sealed class DifferentialTests
     [MemberData(nameof(GeneratorNames))]
     public async Task Random_commands_get_the_replies_of_Redis_through_a_follower_at_linearizable(string generator)
     {
-        using var redis = await RedisProcess.StartAsync();
+        using var redis = await RedisProcess.StartAsync(ProgramOf(generator));
         using var nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
         // The generators expect the time of today.
         nodes.Net.NowMs = TestStore.StartMs;
@@ -48,9 +61,12 @@ public sealed class DifferentialTests
         nodes.Net.CheckIdentical();
     }
 
+    private static string ProgramOf(string generator) =>
+        Generators[generator].IsSubclassOf(typeof(Redis8Generator)) ? RedisProcess.Program8 : RedisProcess.Program;
+
     private static async Task RunAsync(string generator, int seeds, bool comparesEvents = false)
     {
-        using var redis = await RedisProcess.StartAsync();
+        using var redis = await RedisProcess.StartAsync(ProgramOf(generator));
         for (var seed = TestSeed.Value; seed < TestSeed.Value + seeds; seed++)
         {
             using var run = new DifferentialRun(redis, Generators[generator], seed, seed % 2 == 0 ? "2" : "3");

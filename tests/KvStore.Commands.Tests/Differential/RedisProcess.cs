@@ -7,23 +7,26 @@ internal sealed class RedisProcess : IDisposable
 {
     public const string Program = "redis-server";
 
+    /// <summary>A link on the path to the <c>redis-server</c> of Redis 8.</summary>
+    public const string Program8 = "redis8-server";
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kv-redis-");
     private readonly Process _process;
     private RedisConnection? _connection;
 
-    private RedisProcess()
+    private RedisProcess(string program)
     {
         string[] arguments =
             ["--port", "0", "--unixsocket", SocketPath, "--save", "", "--dir", _folder.FullName, "--logfile", "log"];
         // SORT ALPHA follows the locale.
-        _process = Process.Start(new ProcessStartInfo(Program, arguments) { Environment = { ["LC_ALL"] = "C" } })!;
+        _process = Process.Start(new ProcessStartInfo(program, arguments) { Environment = { ["LC_ALL"] = "C" } })!;
     }
 
     private string SocketPath => Path.Combine(_folder.FullName, "socket");
 
-    public static async Task<RedisProcess> StartAsync()
+    public static async Task<RedisProcess> StartAsync(string program = Program)
     {
-        var redis = new RedisProcess();
+        var redis = new RedisProcess(program);
         try
         {
             await Eventually.Holds(redis.TryConnect);
