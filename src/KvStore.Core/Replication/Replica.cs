@@ -279,6 +279,7 @@ public sealed partial class Replica : IDisposable
     private void OnTimeChanged()
     {
         _contents.Keyspace.Advance(NowMs);
+        _contents.Keyspace.Uses.CountsFrequency = Data.CountsFrequency;
         if (Ready)
             _contents.Expiry.Final.Enforce();
     }

@@ -9,7 +9,24 @@ namespace KvStore.Core.Storage;
 /// Milliseconds since a client last read or wrote it, or the member of a collection that was used last.
 /// </param>
 /// <param name="Bytes">What its records take, after rounding up.</param>
-public readonly record struct KeyUsage(long IdleMs, long Bytes);
+/// <param name="Frequency">The logarithmic count of its uses, under an LFU policy.</param>
+public readonly record struct KeyUsage(long IdleMs, long Bytes, int Frequency);
+
+/// <summary>Which key of a sample is evicted.</summary>
+public enum EvictionOrder
+{
+    /// <summary>The one that was not used for longest.</summary>
+    LeastRecent,
+
+    /// <summary>The one that is used least often.</summary>
+    LeastFrequent,
+
+    /// <summary>The one that expires first.</summary>
+    EarliestDeadline,
+
+    /// <summary>Any.</summary>
+    Random,
+}
 
 /// <content>How much memory there is in use, and which key to give up when it is too much.</content>
 public sealed unsafe partial class Keyspace
@@ -18,22 +35,21 @@ public sealed unsafe partial class Keyspace
     /// Keys that are drawn to find one that was not used for long: as many as Redis draws. Exact order of use would
     /// cost two links for each key and a write to three keys for each read.
     /// </summary>
-    private const int LruSamples = 5;
+    private const int Samples = 5;
 
     /// <summary>Draws, those that found no key included.</summary>
-    private const int MaxDraws = 4 * LruSamples;
+    private const int MaxDraws = 4 * Samples;
 
     /// <summary>
     /// Buckets that one draw may look at: it must not become a walk where next to nothing can be chosen.
     /// </summary>
     private const int MaxProbes = 256;
 
-    /// <summary>Access times count units of 256 ms: 4 bytes of them tell 17 years apart in either direction.</summary>
-    private const int AccessUnitShift = 8;
+    /// <summary>The same where only keys with an expiry count, which may be few among many.</summary>
+    private const int MaxVolatileProbes = 4_096;
 
     internal static readonly long DigestBytes = (Partitions + 1) * SlotsPerPartition * (long)sizeof(UInt128);
 
-    private uint _accessTime;
     private long _nowMs;
     private ulong _random;
 
@@ -46,14 +62,16 @@ public sealed unsafe partial class Keyspace
     /// <summary>Those of them that are in tombstones.</summary>
     public long TombstoneBytes => Sum(static p => p.Counts.TombstoneBytes);
 
+    internal KeyUses Uses { get; }
+
     /// <summary>Called with a key that is read, at most once in each unit of access time.</summary>
     internal Action<ReadOnlySpan<byte>>? FirstUse { get; set; }
 
     /// <summary>Notes that a key was read on another replica.</summary>
     internal void Touch(ReadOnlySpan<byte> key)
     {
-        if (Find(key, out _).Key is var record && record != null)
-            Partition.Touch(record, _accessTime);
+        if (Find(key, out _) is var place && place.Key != null)
+            Uses.Touch(place.Key, place.Hash);
     }
 
     /// <summary>
@@ -62,7 +80,8 @@ public sealed unsafe partial class Keyspace
     /// </summary>
     public void Advance(long nowMs)
     {
-        (_nowMs, _accessTime) = (nowMs, (uint)(nowMs >> AccessUnitShift));
+        _nowMs = nowMs;
+        Uses.Advance(nowMs);
         _codec.Reset();
     }
 
@@ -80,7 +99,7 @@ public sealed unsafe partial class Keyspace
         entry = default;
         if (place.Key == null || (place.Type != KeyType.None && !place.Exists))
             return false;
-        if (Partition.Touch(place.Key, _accessTime))
+        if (Uses.Touch(place.Key, place.Hash))
             FirstUse?.Invoke(key);
         if (place.Key->Form == RecordForm.Plain)
         {
@@ -116,14 +135,14 @@ public sealed unsafe partial class Keyspace
     {
         var record = Find(key, out var partition).Key;
         usage = default;
-        if (record == null || !partition.TryMeasure(record, nowMs, _accessTime, out var idleUnits, out var bytes))
+        if (record == null || !partition.TryMeasure(record, nowMs, out var bytes))
             return false;
-        usage = new KeyUsage((long)idleUnits << AccessUnitShift, bytes);
+        usage = new KeyUsage(Uses.IdleMs(record), bytes, Uses.Frequency(record));
         return true;
     }
 
     /// <summary>
-    /// Draws some live keys at random and chooses the one that was not used for longest. The same calls on a keyspace
+    /// Draws some live keys at random and chooses the first of them in an order. The same calls on a keyspace
     /// of the same seed choose the same keys.
     /// </summary>
     /// <param name="nowMs">When they are live, in Unix milliseconds.</param>
@@ -132,47 +151,44 @@ public sealed unsafe partial class Keyspace
     /// </param>
     /// <param name="key">The key; the span is good until the next change.</param>
     /// <param name="only">The keys to choose from; null for all.</param>
+    /// <param name="order">Which one.</param>
+    /// <param name="isVolatile">Only keys with an expiry.</param>
     /// <returns>False when none was found.</returns>
-    public bool SampleLeastRecentlyUsed(
-        long nowMs, bool mustFree, out ReadOnlySpan<byte> key, KeyRegion? only = null)
+    public bool SampleForEviction(
+        long nowMs, bool mustFree, out ReadOnlySpan<byte> key, KeyRegion? only = null,
+        EvictionOrder order = EvictionOrder.LeastRecent, bool isVolatile = false)
     {
-        key = default;
         var region = only ?? Pins.Everything;
-        var live = KeysIn(region);
-        if (live == 0)
-            return false;
-        Record* oldest = null;
-        var samples = 0;
-        var longest = -1;
-        for (var draws = 0; draws < MaxDraws && samples < LruSamples; draws++)
+        // Running totals, by which each key has the same chance.
+        Span<long> totals = stackalloc long[Partitions];
+        for (var (range, sum) = (0, 0L); range < Partitions; range++)
         {
-            var range = RangeOfLive((long)(NextRandom() % (ulong)live), region);
-            var record = _partitions[range].Sample(NextRandom(), MaxProbes, nowMs, mustFree);
-            if (record == null || !_partitions[range].Counts.IsIn(record, region.PinsIn(range)))
-                continue;
-            samples++;
-            var idle = Partition.IdleUnits(record, _accessTime);
-            if (idle <= longest)
-                continue;
-            oldest = record;
-            longest = idle;
+            var (counts, pins) = (_partitions[range].Counts, region.PinsIn(range));
+            totals[range] = sum += Math.Min(counts.KeysOf(pins), isVolatile ? counts.ExpiringKeys : int.MaxValue);
         }
-        if (oldest == null)
-            return false;
-        key = Record.Key(oldest);
-        return true;
-    }
 
-    /// <summary>The partition that has the key of this number, so that each key has the same chance.</summary>
-    private int RangeOfLive(long number, KeyRegion region)
-    {
-        for (var range = 0; range < Partitions; range++)
+        Record* chosen = null;
+        var (least, left) = (long.MaxValue, order == EvictionOrder.Random ? 1 : Samples);
+        for (var draws = 0; draws < MaxDraws && left > 0 && totals[^1] > 0; draws++)
         {
-            number -= _partitions[range].Counts.KeysOf(region.PinsIn(range));
-            if (number < 0)
-                return range;
+            var range = totals.IndexOfAnyExceptInRange(0, (long)(NextRandom() % (ulong)totals[^1]));
+            var (partition, probes) = (_partitions[range], isVolatile ? MaxVolatileProbes : MaxProbes);
+            var record = partition.Sample(NextRandom(), probes, nowMs, mustFree, isVolatile);
+            if (record == null || !partition.Counts.IsIn(record, region.PinsIn(range)))
+                continue;
+            left--;
+            // Without an LFU policy every frequency is 0.
+            var worth = order == EvictionOrder.EarliestDeadline
+                ? partition.DeadlineOf(record, nowMs)
+                : ((long)Uses.Frequency(record) << 48) - Uses.IdleMs(record);
+            if (worth >= least && chosen != null)
+                continue;
+            chosen = record;
+            least = worth;
         }
-        throw new CorruptStateException("The partitions hold fewer keys than the keyspace.");
+
+        key = chosen == null ? default : Record.Key(chosen);
+        return chosen != null;
     }
 
     /// <summary>

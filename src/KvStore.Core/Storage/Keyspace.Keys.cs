@@ -140,7 +140,7 @@ public sealed unsafe partial class Keyspace
         mayHaveExpired = set.Exists && members.MayHaveExpired(set, nowMs);
         if (!set.Exists)
             return default;
-        if (Partition.Touch(set.Key, _accessTime))
+        if (Uses.Touch(set.Key, _recent.Hash))
             FirstUse?.Invoke(key);
         return new MemberList(set, members.ExpiresAtMs(set));
     }

@@ -91,7 +91,7 @@ public sealed unsafe partial class Keyspace
         CorruptStateException.ThrowUnless(
             place.Key == null && members.Newest > FlushVersion, "A key was written while its collection was built.");
         members.Store(partition, ref place, key);
-        Partition.Touch(place.Key, _accessTime);
+        Uses.Touch(place.Key, place.Hash);
         if (_newest < members.Newest)
             _newest = members.Newest;
     }
@@ -128,7 +128,7 @@ public sealed unsafe partial class Keyspace
             : place.Type == KeyType.None && (place.Key == null || place.Key->Form == RecordForm.Plain)
                 ? StoreString(partition, ref place, key, entry)
                 : StoreAndReview(partition, ref place, key, entry, ref previous);
-        Partition.Touch(place.Key, _accessTime);
+        Uses.Touch(place.Key, place.Hash);
         // The expiry of an absent key is no change that a client could see.
         if (isSeen && (place.Type != KeyTypes.Expiry || partition.MembersOf(place.Key).HasValues))
             _observer!.OnChanged(key, stored);

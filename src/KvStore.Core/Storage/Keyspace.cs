@@ -52,6 +52,7 @@ public sealed unsafe partial class Keyspace : IDisposable
         _ahead = new KeysAhead(_partitions);
         _recent = new RecentKey(hashSeed);
         _random = hashSeed;
+        Uses = new(hashSeed);
         CreatePartitions();
     }
 

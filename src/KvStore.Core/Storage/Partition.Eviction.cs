@@ -3,7 +3,7 @@ using KvStore.Core.Slots;
 
 namespace KvStore.Core.Storage;
 
-/// <content>When records were used, and a sample of them for the keyspace to choose from.</content>
+/// <content>A sample of records for the keyspace to choose from.</content>
 internal sealed unsafe partial class Partition
 {
     /// <summary>
@@ -13,7 +13,8 @@ internal sealed unsafe partial class Partition
     /// <param name="probes">How many buckets may be looked at.</param>
     /// <param name="nowMs">When the record is live.</param>
     /// <param name="mustFree">Leaves out those whose tombstone would be as large.</param>
-    public Record* Sample(ulong random, int probes, long nowMs, bool mustFree)
+    /// <param name="isVolatile">Leaves out those without an expiry.</param>
+    public Record* Sample(ulong random, int probes, long nowMs, bool mustFree, bool isVolatile)
     {
         for (var at = random; probes-- > 0; at++)
         {
@@ -24,7 +25,7 @@ internal sealed unsafe partial class Partition
                 var record = KeyTable.RecordAt(link);
                 if (MembersOf(record).TypeAt(nowMs) == KeyType.None && !MembersOf(record).HasLiveString(nowMs))
                     continue;
-                if (mustFree && !FreesMemory(record))
+                if ((mustFree && !FreesMemory(record)) || (isVolatile && DeadlineOf(record, nowMs) == 0))
                     continue;
                 // Each of a chain with an equal chance.
                 if ((random >> 32) % ++seen == 0)
@@ -36,10 +37,9 @@ internal sealed unsafe partial class Partition
         return null;
     }
 
-    /// <summary>As <see cref="Keyspace.TryMeasure"/>, in units of access times.</summary>
-    public bool TryMeasure(Record* key, long nowMs, uint accessTime, out int idleUnits, out long bytes)
+    /// <summary>As <see cref="Keyspace.TryMeasure"/>.</summary>
+    public bool TryMeasure(Record* key, long nowMs, out long bytes)
     {
-        idleUnits = IdleUnits(key, accessTime);
         bytes = Arena.Capacity(key->Size);
         if (!MembersOf(key).WithValues.Exists)
             return MembersOf(key).HasLiveString(nowMs);
@@ -51,22 +51,10 @@ internal sealed unsafe partial class Partition
         return set.Exists;
     }
 
-    /// <summary>
-    /// Notes that a client used a key or one of its members. False if that was known for this time.
-    /// </summary>
-    public static bool Touch(Record* key, uint accessTime)
-    {
-        // A line of memory that is not written to need not be written back.
-        if (key->LastAccess == accessTime)
-            return false;
-        key->LastAccess = accessTime;
-        return true;
-    }
-
-    /// <summary>
-    /// For how long a key was not used. Of a clock that was set back since, it counts as just used.
-    /// </summary>
-    public static int IdleUnits(Record* key, uint accessTime) => Math.Max((int)(accessTime - key->LastAccess), 0);
+    /// <summary>When a live key expires, in Unix milliseconds; 0 for never.</summary>
+    public long DeadlineOf(Record* key, long nowMs) => MembersOf(key).VisibleAt(nowMs) is { Exists: true } set
+        ? MembersOf(key).ExpiresAtMs(set)
+        : Expirer.ExpiryOf(new() { Key = key, Exists = true }).TimeMs;
 
     // A collection leaves one tombstone, whatever its size.
     private bool FreesMemory(Record* key) =>

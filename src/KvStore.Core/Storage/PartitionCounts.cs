@@ -44,6 +44,9 @@ internal sealed unsafe class PartitionCounts
     /// <summary>Keys that clients see, in all databases.</summary>
     public int Keys { get; private set; }
 
+    /// <summary>Those of them that have an expiry.</summary>
+    public int ExpiringKeys { get; private set; }
+
     /// <summary>Counts the own entry of a key, or an expiry entry.</summary>
     public void AddRecord(Record* record, bool isExpiry, int by)
     {
@@ -80,6 +83,7 @@ internal sealed unsafe class PartitionCounts
             return;
         ref var database = ref _databases[StorageKey.DatabaseOf(Record.Key(key.Key))];
         Keys += by;
+        ExpiringKeys += isExpiring ? by : 0;
         database.Keys += by;
         database.Expiring += isExpiring ? by : 0;
         if (!_pins.IsEmpty)
@@ -125,7 +129,7 @@ internal sealed unsafe class PartitionCounts
 
     public void Clear()
     {
-        (Entries, Own, Paged, Rules, Keys) = (0, 0, 0, 0, 0);
+        (Entries, Own, Paged, Rules, Keys, ExpiringKeys) = (0, 0, 0, 0, 0, 0);
         (Tombstones, PagedTombstones, TombstoneBytes, Missing, Expiring) = (0, 0, 0, 0, 0);
         Array.Clear(_databases);
         Array.Clear(_pinned);

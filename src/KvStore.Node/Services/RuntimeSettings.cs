@@ -13,8 +13,6 @@ namespace KvStore.Node.Services;
 /// </summary>
 internal static class RuntimeSettings
 {
-    private const string Evicts = "allkeys-lru";
-
     /// <summary>The settings of one node.</summary>
     public static IReadOnlyList<Setting> Of(
         NodeSettings settings,
@@ -34,11 +32,11 @@ internal static class RuntimeSettings
             .In("kv.limits.memory", ValidAtStart).Shared(),
         Setting.Choice(
             "maxmemory-policy",
-            [Evicts, "noeviction"],
-            () => replica.Administration.Settings.Eviction == EvictionPolicy.AllKeysLru ? Evicts : "noeviction",
+            [.. EvictionPolicies.Names],
+            () => replica.Administration.Settings.Eviction.Name(),
             policy => replica.Administration.ChangeMemoryLimit(
                 replica.Administration.Settings.MemoryLimitBytes,
-                policy == Evicts ? EvictionPolicy.AllKeysLru : EvictionPolicy.NoEviction))
+                EvictionPolicies.Find(policy)!.Value))
             .In("kv.limits.eviction", Quoted).Shared(),
     ];
 

@@ -139,13 +139,10 @@ public sealed record NodeSettings
         };
     }
 
-    private static EvictionPolicy ReadEviction(Config config) => Text(config, "kv.limits.eviction") switch
-    {
-        "noeviction" => EvictionPolicy.NoEviction,
-        "allkeys-lru" => EvictionPolicy.AllKeysLru,
-        var other => throw new NodeSettingsException(
-            $"kv.limits.eviction is \"{other}\"; it may be noeviction or allkeys-lru."),
-    };
+    private static EvictionPolicy ReadEviction(Config config) =>
+        EvictionPolicies.Find(Text(config, "kv.limits.eviction")) ?? throw new NodeSettingsException(
+            $"kv.limits.eviction is \"{Text(config, "kv.limits.eviction")}\"; "
+            + $"it may be {string.Join(", ", EvictionPolicies.Names)}.");
 
     private static GatewaySettings ReadGateway(Config config, RequestLimits limits) => new()
     {

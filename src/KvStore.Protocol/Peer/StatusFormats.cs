@@ -118,7 +118,7 @@ internal static class StatusFormats
     {
         var (memory, eviction, key, value) =
             (from.Number(), (EvictionPolicy)from.Byte(), from.Int32(), from.Int32());
-        return eviction <= EvictionPolicy.AllKeysLru && key >= 0 && value >= 0
+        return Enum.IsDefined(eviction) && key >= 0 && value >= 0
             ? new WriteLimits(memory, eviction, key, value)
             : throw from.Malformed("limits or an eviction policy that there are not");
     }

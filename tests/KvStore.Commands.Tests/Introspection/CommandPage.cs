@@ -68,7 +68,6 @@ internal static class CommandPage
             ["memory|malloc-stats"] = "",
             ["memory|purge"] = "",
             ["module"] = "",
-            ["object|freq"] = "Returns an error: there is no LFU eviction policy.",
             ["readonly"] = NoClusterMode,
             ["readwrite"] = NoClusterMode,
             ["replicaof"] = "",

@@ -53,7 +53,7 @@ public sealed class EvictionTests : IDisposable
         var fields = 0;
         for (var i = 0; i < 1_000; i++)
         {
-            _keyspace.SampleLeastRecentlyUsed(StartMs + 10_000, mustFree: false, out var key).ShouldBeTrue();
+            _keyspace.SampleForEviction(StartMs + 10_000, mustFree: false, out var key).ShouldBeTrue();
             fields += StorageKey.NamesMember(key) ? 1 : 0;
         }
         fields.ShouldBeLessThan(60, "one of 32 times all five that are drawn are fields");
@@ -80,7 +80,7 @@ public sealed class EvictionTests : IDisposable
         var chosen = new Dictionary<string, int>(StringComparer.Ordinal);
         for (var i = 0; i < 20_000; i++)
         {
-            _keyspace.SampleLeastRecentlyUsed(StartMs, mustFree: false, out var key).ShouldBeTrue();
+            _keyspace.SampleForEviction(StartMs, mustFree: false, out var key).ShouldBeTrue();
             chosen[Encoding.UTF8.GetString(key)] = chosen.GetValueOrDefault(Encoding.UTF8.GetString(key)) + 1;
         }
         chosen.Count.ShouldBeGreaterThan(980);
@@ -90,11 +90,11 @@ public sealed class EvictionTests : IDisposable
     [Fact]
     public void Only_live_keys_are_chosen_and_none_where_there_is_none()
     {
-        _keyspace.SampleLeastRecentlyUsed(StartMs, mustFree: false, out _).ShouldBeFalse();
+        _keyspace.SampleForEviction(StartMs, mustFree: false, out _).ShouldBeFalse();
         _keyspace.Put("expired", "v", ++_clock, expiresAtMs: StartMs);
         _keyspace.Put("deleted", "v", ++_clock);
         _keyspace.Delete("deleted", ++_clock);
-        _keyspace.SampleLeastRecentlyUsed(StartMs, mustFree: false, out _).ShouldBeFalse();
+        _keyspace.SampleForEviction(StartMs, mustFree: false, out _).ShouldBeFalse();
         _keyspace.Put("k", "v", ++_clock);
         Evict(1, StartMs).ShouldBe(["k"]);
     }
@@ -103,11 +103,11 @@ public sealed class EvictionTests : IDisposable
     public void A_key_whose_tombstone_is_as_large_is_left_out_where_memory_must_be_freed()
     {
         _keyspace.Put("small", "v", ++_clock);
-        _keyspace.SampleLeastRecentlyUsed(StartMs, mustFree: true, out _).ShouldBeFalse();
+        _keyspace.SampleForEviction(StartMs, mustFree: true, out _).ShouldBeFalse();
         _keyspace.Put("large", new string('x', 100), ++_clock);
         for (var i = 0; i < 20; i++)
         {
-            _keyspace.SampleLeastRecentlyUsed(StartMs, mustFree: true, out var key).ShouldBeTrue();
+            _keyspace.SampleForEviction(StartMs, mustFree: true, out var key).ShouldBeTrue();
             Encoding.UTF8.GetString(key).ShouldBe("large");
         }
     }
@@ -123,8 +123,8 @@ public sealed class EvictionTests : IDisposable
         }
         for (var i = 0; i < 50; i++)
         {
-            other.SampleLeastRecentlyUsed(StartMs, mustFree: false, out var theirs).ShouldBeTrue();
-            _keyspace.SampleLeastRecentlyUsed(StartMs, mustFree: false, out var mine).ShouldBeTrue();
+            other.SampleForEviction(StartMs, mustFree: false, out var theirs).ShouldBeTrue();
+            _keyspace.SampleForEviction(StartMs, mustFree: false, out var mine).ShouldBeTrue();
             mine.SequenceEqual(theirs).ShouldBeTrue();
         }
     }
@@ -152,7 +152,7 @@ public sealed class EvictionTests : IDisposable
         var evicted = new List<string>();
         for (var i = 0; i < count; i++)
         {
-            _keyspace.SampleLeastRecentlyUsed(nowMs, mustFree: false, out var key).ShouldBeTrue();
+            _keyspace.SampleForEviction(nowMs, mustFree: false, out var key).ShouldBeTrue();
             evicted.Add(Encoding.UTF8.GetString(key));
             _keyspace.Delete(evicted[^1], ++_clock);
         }

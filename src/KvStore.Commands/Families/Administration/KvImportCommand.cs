@@ -69,7 +69,7 @@ public static class KvImportCommand
         context.Reply.Field("value-limit", context.Limits.MaxValueBytes);
         context.Reply.Field("request-limit", context.Limits.MaxRequestBytes);
         context.Reply.Field("memory-limit", memoryBytes);
-        context.Reply.Field("evicts", eviction == EvictionPolicy.AllKeysLru);
+        context.Reply.Field("evicts", eviction != EvictionPolicy.NoEviction && !eviction.IsVolatile());
         context.Reply.Field("backup-format", BackupFormat.Version);
     }
 

@@ -16,6 +16,11 @@ internal static class ObjectCommands
     // Redis shares the integers below this one between all keys that have them.
     private const int SharedIntegers = 10_000;
 
+    private const string NoFrequency = "ERR An LFU maxmemory policy is not selected, access frequency not tracked. ";
+
+    private const string SwitchingNote =
+        "Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
+
     public static void Encoding(ref CommandContext context)
     {
         if (context.Keyspace.TryGet(context[2], out var entry, out var type))
@@ -40,22 +45,22 @@ internal static class ObjectCommands
 
     public static void IdleTime(ref CommandContext context)
     {
-        if (context.Keyspace.TryMeasure(context[2], out var usage))
-            context.Reply.Integer(usage.IdleMs / 1000);
-        else
+        if (!context.Keyspace.TryMeasure(context[2], out var usage))
             context.Reply.Null();
+        else if (context.Replica.Data.CountsFrequency)
+            context.Reply.Error("ERR An LFU maxmemory policy is selected, idle time not tracked. " + SwitchingNote);
+        else
+            context.Reply.Integer(usage.IdleMs / 1000);
     }
 
     public static void Frequency(ref CommandContext context)
     {
-        if (!context.Keyspace.TryMeasure(context[2], out _))
-        {
+        if (!context.Keyspace.TryMeasure(context[2], out var usage))
             context.Reply.Null();
-            return;
-        }
-        context.Reply.Error(
-            "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when "u8
-            + "switching between policies at runtime LRU and LFU data will take some time to adjust."u8);
+        else if (context.Replica.Data.CountsFrequency)
+            context.Reply.Integer(usage.Frequency);
+        else
+            context.Reply.Error(NoFrequency + SwitchingNote);
     }
 
     /// <summary><c>MEMORY USAGE key [SAMPLES count]</c>: bytes as this store spends them, without sampling.</summary>

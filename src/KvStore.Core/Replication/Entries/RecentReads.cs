@@ -25,7 +25,8 @@ internal sealed class RecentReads(ReplicaContext context, Peers peers, Keyspace 
             (_keys, _bytes) = ([], 0);
         }
 
-        var evicts = context.Settings is { MemoryLimitBytes: > 0, Eviction: EvictionPolicy.AllKeysLru };
+        var evicts = context.Settings.MemoryLimitBytes > 0
+            && context.Settings.Eviction.Order() is EvictionOrder.LeastRecent or EvictionOrder.LeastFrequent;
         keyspace.FirstUse = evicts && peers.HasMembers ? keyspace.FirstUse ?? Add : null;
     }
 

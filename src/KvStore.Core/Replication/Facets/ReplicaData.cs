@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
@@ -43,6 +44,16 @@ public sealed class ReplicaData
 
     /// <inheritdoc cref="UnsentEntries"/>
     internal UnsentEntries Unsent => _contents.Unsent;
+
+    /// <summary>True under an LFU policy.</summary>
+    public bool CountsFrequency => _context.Settings.Eviction.Order() == EvictionOrder.LeastFrequent;
+
+    /// <summary>While true, reads and writes do not count as uses for eviction.</summary>
+    public bool IgnoresUses
+    {
+        get => _contents.Keyspace.Uses.IsSuspended;
+        set => _contents.Keyspace.Uses.IsSuspended = value;
+    }
 
     /// <summary>Is told of every change of the keyspace; null for none.</summary>
     public IKeyspaceObserver? Observer

@@ -21,14 +21,11 @@ public readonly record struct WriteLimits(long MemoryBytes, EvictionPolicy Evict
         if (MemoryBytes != other.MemoryBytes)
             return ("kv.limits.memory", Text(MemoryBytes), Text(other.MemoryBytes));
         if (Eviction != other.Eviction)
-            return ("kv.limits.eviction", Text(Eviction), Text(other.Eviction));
+            return ("kv.limits.eviction", Eviction.Name(), other.Eviction.Name());
         if (KeyBytes != other.KeyBytes)
             return ("kv.limits.key", Text(KeyBytes), Text(other.KeyBytes));
         return ValueBytes != other.ValueBytes ? ("kv.limits.value", Text(ValueBytes), Text(other.ValueBytes)) : null;
     }
 
     private static string Text(long bytes) => bytes.ToString(CultureInfo.InvariantCulture);
-
-    private static string Text(EvictionPolicy eviction) =>
-        eviction == EvictionPolicy.AllKeysLru ? "allkeys-lru" : "noeviction";
 }

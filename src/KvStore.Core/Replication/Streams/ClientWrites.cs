@@ -148,7 +148,7 @@ internal sealed class ClientWrites(
         var limit = context.Settings.MemoryLimitBytes;
         return limit == 0
             || contents.Keyspace.MemoryBytes <= limit
-            || (context.Settings.Eviction == EvictionPolicy.AllKeysLru && Evict(limit));
+            || (context.Settings.Eviction.Order() is { } order && Evict(limit, order));
     }
 
     /// <summary>Queues the mutation of an entry that was written here.</summary>
@@ -222,15 +222,17 @@ internal sealed class ClientWrites(
             stream.Queue(record);
     }
 
-    private bool Evict(long limit)
+    private bool Evict(long limit, EvictionOrder order)
     {
+        var isVolatile = context.Settings.Eviction.IsVolatile();
         for (var evicted = 0L; evicted < MaxEvictionsPerCommand;)
         {
             var before = contents.Keyspace.Count;
             // A limit below the size of an empty keyspace must still leave room for some tombstones.
             var mustFree = contents.Keyspace.TombstoneBytes > Math.Max(limit, Keyspace.DigestBytes) / TombstonePart;
             // Of a collection that is still being imported, only the rest would arrive.
-            if (!contents.Keyspace.SampleLeastRecentlyUsed(context.NowMs, mustFree, out var key, contents.Owned))
+            if (!contents.Keyspace.SampleForEviction(
+                context.NowMs, mustFree, out var key, contents.Owned, order, isVolatile))
                 return false;
             // Counted first, so that an observer of the keyspace can tell an eviction from a client's deletion.
             context.Counters.Evicted++;
