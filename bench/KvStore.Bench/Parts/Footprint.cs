@@ -7,8 +7,8 @@ namespace KvStore.Bench.Parts;
 /// <summary>Parts that load each <see cref="Shape"/>, and measure the memory or the time that it takes.</summary>
 internal static class Footprint
 {
-    // A node returns what a start or a load has left behind after a few quiet seconds.
-    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(8);
+    // A node returns what a start or a load has left behind after a few quiet seconds, and the JIT later.
+    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(20);
 
     private enum Variant
     {
