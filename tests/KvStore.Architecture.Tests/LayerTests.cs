@@ -54,7 +54,9 @@ public sealed class LayerTests
     [InlineData("KvStore.Actors.Cluster")]
     public void An_inner_layer_uses_only_the_base_framework(string project)
     {
-        Project.Named(project).Elements("PackageReference").ShouldBeEmpty();
+        // This part of .NET ships as a package.
+        Project.Named(project).Elements("PackageReference").Select(static e => e.Attribute("Include")?.Value)
+            .ShouldBe(project == "KvStore.Commands" ? ["System.IO.Hashing"] : []);
         Project.Named(project).Elements("FrameworkReference").ShouldBeEmpty();
     }
 

@@ -73,6 +73,7 @@ public sealed class CommandDispatcher(CommandParts parts)
             (session.DeletesOnLeader, session.DeletesHere) = (false, false);
         }
         _executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
+        _views.Replica.Data.IgnoresUses = session.IgnoresUses;
         var context = _executor.ContextFor(session, batch.Reply);
         while (true)
         {
@@ -80,6 +81,7 @@ public sealed class CommandDispatcher(CommandParts parts)
             {
                 var status = Run(batch, ref context);
                 session.KnownNumber = _views.Replica.Status.LastNumber;
+                _views.Replica.Data.IgnoresUses = false;
                 return status;
             }
             catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))

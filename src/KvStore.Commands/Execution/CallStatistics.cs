@@ -12,8 +12,12 @@ public sealed class CallStatistics
     internal CallStatistics(CommandTable table, TimeProvider time)
     {
         (_time, Commands) = (time, [.. table.WithSubcommands.Select(static c => new CommandStatistics(c.Name))]);
+        Latency = new(time);
         SlowLog.ThresholdChanged = TimeNextCalls;
     }
+
+    /// <summary>The events that took long.</summary>
+    public LatencyMonitor Latency { get; }
 
     /// <summary>The totals of all commands.</summary>
     public CommandCounters Counters { get; } = new();

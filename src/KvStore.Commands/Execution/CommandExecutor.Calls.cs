@@ -86,6 +86,8 @@ public sealed partial class CommandExecutor
         statistics.AddTime(microseconds, isSampled ? CallsPerSample : 1);
         if (!context.IsNested)
             _parts.Budget.SpendTime(microseconds * (isSampled ? CallsPerSample : 1));
+        _statistics.Latency.Record(
+            spec.Has(CommandFlags.Fast) ? LatencyMonitor.FastCommand : LatencyMonitor.Command, microseconds / 1000);
         // What a transaction executes is there by itself.
         if (_statistics.SlowLog.Takes(microseconds) && spec.Name != "exec")
             _statistics.SlowLog.Add(SlowCommand.Describe(ref context, (long)microseconds));

@@ -40,7 +40,8 @@ public sealed class CommandParts
         Admission = new(views, limits, Pause, Removals, Placement, Statistics.Counters, Running, Budget);
         Settings = new(
         [
-            .. CommonSettings.Of(Statistics.SlowLog), .. Encodings.Settings, Tracking.Setting, .. views.Settings,
+            .. CommonSettings.Of(Statistics.SlowLog, Statistics.Latency),
+            .. Encodings.Settings, Tracking.Setting, .. views.Settings,
             Setting.Number(
                 "acllog-max-len", 0, IUsers.MaxLogLength, () => views.Users.LogLength, v => views.Users.LogLength = v),
         ]);

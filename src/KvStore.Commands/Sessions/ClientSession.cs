@@ -110,6 +110,9 @@ public sealed class ClientSession
     /// </summary>
     public bool IsSpared { get; internal set; }
 
+    /// <summary>CLIENT NO-TOUCH: only TOUCH counts as a use of a key.</summary>
+    internal bool IgnoresUses { get; set; }
+
     /// <summary>True once the connection is to be closed, after its replies were sent.</summary>
     public bool Closing { get; internal set; }
 
@@ -243,7 +246,7 @@ public sealed class ClientSession
         User = User.Anonymous;
         Name = "";
         Replies = ReplyMode.Sent;
-        IsSpared = false;
+        (IsSpared, IgnoresUses) = (false, false);
         Chosen = default;
     }
 

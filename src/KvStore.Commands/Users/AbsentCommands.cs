@@ -12,14 +12,14 @@ internal static class AbsentCommands
     private const string Names = """
         @array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
         arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop
-        arring arscan arseek arset client|capa client|import-source client|no-touch clusterscan
-        cluster|cancelslotmigrations cluster|flushslot cluster|getslotmigrations cluster|migrateslots cluster|migration
-        cluster|myshardid cluster|slot-stats cluster|syncslots commandlog commandlog|get commandlog|help commandlog|len
-        commandlog|reset delex delifeq digest failover fcall fcall_ro function|load function|restore hexpire hexpireat
-        hexpiretime hgetdel hgetex hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop hpersist
-        hpexpire hpexpireat hpexpiretime hpttl hsetex httl increx migrate module|load module|loadex module|unload msetex
-        pfselftest psync replconf script|show sync trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks
-        vrandmember vrange vrem vsetattr vsim xackdel xcfgset xdelex xidmprecord xnack
+        arring arscan arseek arset client|capa client|import-source clusterscan cluster|cancelslotmigrations
+        cluster|flushslot cluster|getslotmigrations cluster|migrateslots cluster|migration cluster|myshardid
+        cluster|slot-stats cluster|syncslots commandlog commandlog|get commandlog|help commandlog|len commandlog|reset
+        failover fcall fcall_ro function|load function|restore hexpire hexpireat hexpiretime hgetdel hgetex hotkeys
+        hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop hpersist hpexpire hpexpireat hpexpiretime
+        hpttl hsetex httl increx migrate module|load module|loadex module|unload pfselftest psync replconf script|show
+        sync trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
+        xcfgset xidmprecord xnack
         """;
 
     // The commands of the modules that come with Redis 8.

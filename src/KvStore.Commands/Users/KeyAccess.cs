@@ -22,10 +22,12 @@ internal static class KeyAccess
     private static readonly (string[] Access, string Commands)[] Listed =
     [
         (["OW insert"], "msetnx setnx"),
-        ([Overwrites], "mset psetex restore restore-asking setex"),
+        ([Overwrites], "mset msetex psetex restore restore-asking setex"),
         ([Overwrites, "RO access"],
             "bitop geosearchstore sdiffstore sunionstore zdiffstore zinterstore zrangestore zunionstore"),
-        (["RM delete"], "del unlink"),
+        (["RM delete"], "del delifeq unlink"),
+        (["RW delete variable_flags"], "delex"),
+        (["RW update delete"], "xackdel"),
         (["RO"],
             "exists hexists hlen hstrlen llen memory|usage object|encoding object|freq object|idletime "
             + "object|refcount scard sismember strlen touch type watch xlen zcard"),
@@ -45,7 +47,7 @@ internal static class KeyAccess
         (["RW access update variable_flags"], "bitfield set"),
         (["RW delete"],
             "hdel lrem ltrim srem xautoclaim xdel xgroup|delconsumer xgroup|destroy xtrim zrem zremrangebylex "
-            + "zremrangebyrank zremrangebyscore"),
+            + "zremrangebyrank zremrangebyscore xdelex"),
         (["RW insert"],
             "append hsetnx linsert lpush lpushx pfadd rpush rpushx sadd xgroup|create xgroup|createconsumer"),
         ([Changes],

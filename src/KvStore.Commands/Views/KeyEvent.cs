@@ -67,7 +67,7 @@ internal sealed record CommandEvents(KeyEvent? Written, KeyEvent? Removed)
         };
         foreach (var name in (string[])["rename", "renamenx"])
             table[name] = new(new(Classes.Generic, "rename_to"), new(Classes.Generic, "rename_from")) { Moves = true };
-        foreach (var name in (string[])["set", "setex", "psetex"])
+        foreach (var name in (string[])["set", "setex", "psetex", "msetex"])
             table[name] = new(KeyEvent.Set, KeyEvent.Delete) { SetsExpiry = true };
         foreach (var name in (string[])["expire", "pexpire", "expireat", "pexpireat"])
             table[name] = new(KeyEvent.Expire, KeyEvent.Delete);

@@ -1,3 +1,4 @@
+using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
@@ -56,6 +57,9 @@ internal sealed class Snapshotter(
 
     /// <summary>The longest pause that a chunk of the current or last snapshot caused.</summary>
     public TimeSpan LongestChunk { get; private set; }
+
+    /// <summary>Is told how long each chunk takes.</summary>
+    public LatencyMonitor? Latency { get; init; }
 
     /// <summary>Asks for a snapshot, which <see cref="BeginIfDue"/> begins as soon as it can.</summary>
     public void Request() => _isWanted = true;
@@ -123,6 +127,7 @@ internal sealed class Snapshotter(
         running.Cursor = cursor;
         running.Chunks++;
         var took = time.GetElapsedTime(began);
+        Latency?.Record(LatencyMonitor.Snapshot, took.TotalMilliseconds);
         if (took > LongestChunk)
             LongestChunk = took;
         if (running.HasAllChunks)

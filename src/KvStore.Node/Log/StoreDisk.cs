@@ -173,7 +173,10 @@ internal sealed class StoreDisk : IStoreLog
         var report = Recovery.Report!;
         var writer = Log.Open(tail);
         var schedule = new SnapshotSchedule(_disk, _settings, _replica, writer, report.LogBytes);
-        _snapshots = new(new(_disk, writer, tail), schedule, writer, _replica, _operatorLog, _time, _timers!);
+        _snapshots = new(new(_disk, writer, tail), schedule, writer, _replica, _operatorLog, _time, _timers!)
+        {
+            Latency = Log.Latency,
+        };
         // A snapshot removes the skipped damage from the folder before anything builds on what is left.
         if (report.AcceptedDamage)
             _snapshots.Request();

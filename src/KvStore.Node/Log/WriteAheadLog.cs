@@ -1,3 +1,4 @@
+using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
@@ -55,6 +56,9 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
 
     /// <summary>Their total duration.</summary>
     public TimeSpan SyncTime { get; private set; }
+
+    /// <summary>Is told how long each takes.</summary>
+    public LatencyMonitor? Latency { get; set; }
 
     /// <inheritdoc cref="IStoreLog.Awaited"/>
     public long Awaited => (Writer?.ItemsAppended ?? 0) + (replica.Persistence.HasUnwritten ? 1 : 0);
@@ -209,7 +213,9 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         }
         (_syncing, _synced) = (null, items);
         Syncs++;
-        SyncTime += time.GetElapsedTime(_lastSyncAt);
+        var took = time.GetElapsedTime(_lastSyncAt);
+        SyncTime += took;
+        Latency?.Record(LatencyMonitor.Fsync, took.TotalMilliseconds);
         replica.Persistence.SyncDone();
         ReportClaimed(writer);
     }

@@ -4,8 +4,10 @@ using KvStore.Commands.Messaging;
 using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
+using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Node.Log;
 using KvStore.Node.PubSub;
 using KvStore.Node.Reporting;
 using KvStore.Node.Shards;
@@ -29,6 +31,7 @@ internal sealed class NodeServices : IDisposable
     private readonly SharedSettings _settings;
     private readonly StatusReporter _reporter;
     private readonly MasterSwitch _switch;
+    private long? _tickedAtMs;
 
     public NodeServices(NodeEnvironment node, Shard shard, ClusterServices cluster, OperatorLog log, IActorRef store)
     {
@@ -46,6 +49,7 @@ internal sealed class NodeServices : IDisposable
         var views = CreateViews(shard, log);
         Commands = new CommandParts(StoreCommands.Table, views, settings.Limits);
         Commands.Tracking.MaxKeys = settings.TrackedKeys;
+        (shard.Log as StoreDisk)?.Log.Latency = Commands.Statistics.Latency;
         shard.Gate.Failed = Commands.Statistics.CountLateError;
         _notifier = new(Commands, Messages.Subscriptions, _replica, keyEvents) { Events = settings.KeyspaceEvents };
         _notifier.OtherGroups = Messages.OtherGroups;
@@ -88,8 +92,12 @@ internal sealed class NodeServices : IDisposable
     }
 
     /// <summary>Does the periodic work, and publishes the node's status.</summary>
-    public void Tick()
+    /// <param name="interval">The longest time between two calls while nothing holds the store.</param>
+    public void Tick(TimeSpan interval)
     {
+        var lateMs = _replica.ElapsedMs - _tickedAtMs - interval.TotalMilliseconds;
+        Commands.Statistics.Latency.Record(LatencyMonitor.Pause, lateMs ?? 0);
+        _tickedAtMs = _replica.ElapsedMs;
         _notifier.Tick();
         Messages.Tick();
         _switch.Tick();

@@ -86,7 +86,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                 _batches.Tick();
                 _shard.Tick(_services.IsStopping);
                 _cluster.Tick();
-                _services.Tick();
+                _services.Tick(TickInterval);
                 break;
             case ClusterEvent.IClusterDomainEvent change:
                 _cluster.Record(change);

@@ -58,7 +58,7 @@ public sealed class ClientRedisTests
         > CLIENT NO-EVICT OFF
         +OK\r\n
         > CLIENT NO-TOUCH on
-        -ERR unknown subcommand 'NO-TOUCH'. Try CLIENT HELP.\r\n
+        +OK\r\n
         > CLIENT PAUSE
         -ERR wrong number of arguments for 'client|pause' command\r\n
         > CLIENT PAUSE x

@@ -18,6 +18,26 @@ public sealed class LatencyHistogramTests
     public void A_time_falls_into_the_first_bucket_whose_bound_it_does_not_exceed(double microseconds, int bucket) =>
         LatencyHistogram.BucketOf(microseconds).ShouldBe(bucket);
 
+    [Fact]
+    public void The_monitor_keeps_the_commands_from_its_threshold_on_until_it_is_reset()
+    {
+        _store.Send("CONFIG SET latency-monitor-threshold 100\n");
+        foreach (var (command, milliseconds) in ((string, int)[])[("GET a", 70), ("KEYS a*", 300)])
+        {
+            _store.Time.Step = TimeSpan.FromMilliseconds(milliseconds);
+            _store.Send(command + "\n");
+        }
+        _store.Time.Step = TimeSpan.Zero;
+
+        _store.Send("LATENCY LATEST\n").ShouldMatch(@"^command\n\d+\n300\n300\n\n$");
+        _store.Send("LATENCY HISTORY command\n").ShouldMatch(@"^\d+\n300\n\n$");
+        _store.Resp("LATENCY", "GRAPH", "command").ShouldContain("300 ms ####");
+        _store.Resp("LATENCY", "DOCTOR").ShouldContain("SLOWLOG GET");
+        // The middle of the bucket from 268 to 537 ms.
+        _store.Resp("INFO", "latencystats").ShouldContain("latency_percentiles_usec_keys:p50=402653.184,p99=");
+        _store.Send("LATENCY RESET fsync\nLATENCY RESET\nLATENCY RESET\n").ShouldBe("0\n1\n0\n");
+    }
+
     // The steps are those in which redis-server 7.0.15 answered after DEBUG SLEEP 0.07, 0.3 and 1.2.
     [Fact]
     public void LATENCY_HISTOGRAM_answers_in_the_steps_of_Redis()

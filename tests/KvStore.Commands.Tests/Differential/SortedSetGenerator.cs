@@ -36,7 +36,9 @@ internal sealed class SortedSetGenerator(Random random) : CommandGenerator(rando
         < 7 => new(["ZADD", Key(), .. Several(2, AddOption), .. SeveralGroups(2, () => [Score(), Word()])]),
         7 => new("ZINCRBY", Key(), Score(), Word()),
         8 => new([OneOf("ZREM", "ZMSCORE"), Key(), .. Several(3, Word)]),
-        9 or 10 => new(OneOf("ZSCORE", "ZRANK", "ZREVRANK"), Key(), Word()),
+        9 => new("ZSCORE", Key(), Word()),
+        // These have an option since 7.2, so their bad arguments are compared with Redis 8.
+        10 => new(OneOf("ZRANK", "ZREVRANK"), Key(), Word()) { KeepsArguments = true },
         11 => new([OneOf("ZRANGE", "ZREVRANGE"), Key(), Rank(), Rank(), .. Maybe("WITHSCORES")]),
         12 or 13 => new([OneOf("ZRANGEBYSCORE", "ZREVRANGEBYSCORE"), Key(), Bound(), Bound(), .. RangeOptions()]),
         14 or 15 => new([.. OneOf<string[]>(["ZRANGE"], ["ZRANGESTORE", Key()]), Key(), .. Range(), .. RangeOptions()]),

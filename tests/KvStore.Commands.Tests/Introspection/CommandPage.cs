@@ -10,7 +10,6 @@ internal static class CommandPage
     private const string NoModules = "Not planned: there are no modules.";
     private const string Internal = "Not planned: internal to Redis.";
     private const string NoClusterMode = "Has no effect, and returns an error unless `kv.gateway.cluster-mode` is on.";
-    private const string NoLatencyMonitor = "There is no latency monitor.";
 
     private static readonly Dictionary<string, CommandSpec> Specs =
         StoreCommands.Table.WithSubcommands.ToDictionary(static c => c.Name, StringComparer.Ordinal);
@@ -59,11 +58,6 @@ internal static class CommandPage
         {
             ["asking"] = NoClusterMode,
             ["function"] = "",
-            ["latency|doctor"] = NoLatencyMonitor,
-            ["latency|graph"] = NoLatencyMonitor,
-            ["latency|history"] = NoLatencyMonitor,
-            ["latency|latest"] = NoLatencyMonitor,
-            ["latency|reset"] = NoLatencyMonitor,
             ["lolwut"] = "",
             ["memory|malloc-stats"] = "",
             ["memory|purge"] = "",

@@ -31,6 +31,16 @@ public sealed class LateEntryTests : IDisposable
 
     public void Dispose() => _cluster.Dispose();
 
+    [Fact]
+    public void A_late_entry_is_not_deleted_as_acknowledged()
+    {
+        Send(_old, "XADD s 2 f late");
+        Send(_new, $"XADD s 3 f b\n{Read}\nXACK s g 3");
+        Heal();
+
+        Send(_new, $"XDELEX s ACKED IDS 2 1 2\nXTRIM s MAXLEN 0 ACKED\n{Read}").ShouldBe("1 2 1 s 2-0 f late");
+    }
+
     [Theory]
     [InlineData("stream")]
     [InlineData("backfill")]

@@ -8,7 +8,7 @@ using KvStore.Core.Storage;
 namespace KvStore.Commands.Families.Bits;
 
 /// <summary>
-/// <c>BITOP AND | OR | XOR | NOT destkey key [key …]</c>. The result is as long as the longest value; the others are
+/// <c>BITOP operation destkey key [key …]</c>. The result is as long as the longest value; the others are
 /// taken for followed by zeros.
 /// </summary>
 internal static class BitOperationCommand
@@ -18,12 +18,27 @@ internal static class BitOperationCommand
     /// <summary>A result that is too long for one entry is computed in windows of this size.</summary>
     private const int WindowBytes = 256 * Chunks.Bytes;
 
+    // In the order of the operations.
+    private static readonly string[] Names = ["AND", "OR", "XOR", "NOT", "DIFF", "DIFF1", "ANDOR", "ONE"];
+
     private enum Operation
     {
         And,
         Or,
         Xor,
         Not,
+
+        /// <summary>The bits of the first source that no other has.</summary>
+        Diff,
+
+        /// <summary>The bits of the other sources that the first lacks.</summary>
+        Diff1,
+
+        /// <summary>The bits of the first source that some other has.</summary>
+        AndOr,
+
+        /// <summary>The bits that exactly one source has.</summary>
+        One,
     }
 
     public static void Combine(ref CommandContext context)
@@ -80,38 +95,65 @@ internal static class BitOperationCommand
 
     private static void Compute(ref readonly CommandContext context, Operation operation, int offset, Span<byte> result)
     {
-        context.Keyspace.TryGet(context[FirstSource], out var value);
-        value.CopyTo(offset, result);
-        if (operation == Operation.Not)
-            Invert(result);
-        for (var i = FirstSource + 1; i < context.Count; i++)
+        if (operation == Operation.One)
         {
-            context.Keyspace.TryGet(context[i], out value);
-            var done = 0;
-            while (done < result.Length && offset + done < value.Length)
-            {
-                var run = value.RunAt(offset + done, result.Length - done);
-                Combine(result[done..], run, operation);
-                done += run.Length;
-            }
-            if (operation == Operation.And)
-                result[done..].Clear();
+            ComputeOne(in context, offset, result);
+            return;
         }
+        var isAgainstUnion = operation > Operation.Not;
+        var first = isAgainstUnion ? FirstSource + 1 : FirstSource;
+        context.Keyspace.TryGet(context[first], out var value);
+        value.CopyTo(offset, result);
+        for (var i = first + 1; i < context.Count; i++)
+            Combine(in context, i, offset, result, isAgainstUnion ? Operation.Or : operation);
+        if (operation is Operation.Not or Operation.Diff)
+            Invert(result);
+        if (isAgainstUnion)
+            Combine(in context, FirstSource, offset, result, operation == Operation.Diff1 ? operation : Operation.And);
+    }
+
+    private static void ComputeOne(ref readonly CommandContext context, int offset, Span<byte> seen)
+    {
+        using ValueCopy repeated = new([], seen.Length), again = new([], seen.Length);
+        seen.Clear();
+        for (var i = FirstSource; i < context.Count; i++)
+        {
+            seen.CopyTo(again.Bytes);
+            Combine(in context, i, offset, again.Bytes, Operation.And);
+            Combine(repeated.Bytes, again.Bytes, Operation.Or);
+            Combine(in context, i, offset, seen, Operation.Or);
+        }
+        Combine(seen, repeated.Bytes, Operation.Xor);
     }
 
     private static bool TryOperation(ref CommandContext context, out Operation operation)
     {
-        operation = context.Is(1, "OR"u8) ? Operation.Or
-            : context.Is(1, "XOR"u8) ? Operation.Xor
-            : context.Is(1, "NOT"u8) ? Operation.Not
-            : Operation.And;
-        if (operation == Operation.And && !context.Is(1, "AND"u8))
-            context.Reply.Error(Errors.Syntax);
-        else if (operation == Operation.Not && context.Count != FirstSource + 1)
-            context.Reply.Error("ERR BITOP NOT must be called with a single source key."u8);
-        else
-            return true;
-        return false;
+        var name = context.Text(1).ToUpperInvariant();
+        operation = (Operation)Array.IndexOf(Names, name);
+        var hasOneSource = context.Count == FirstSource + 1;
+        return operation switch
+        {
+            < Operation.And => context.Refuse(Errors.Syntax),
+            Operation.Not => hasOneSource || context.Refuse("ERR BITOP NOT must be called with a single source key."u8),
+            Operation.Diff or Operation.Diff1 or Operation.AndOr when hasOneSource =>
+                context.Refuse($"ERR BITOP {name} must be called with at least two source keys."),
+            _ => true,
+        };
+    }
+
+    private static void Combine(
+        ref readonly CommandContext context, int source, int offset, Span<byte> result, Operation operation)
+    {
+        context.Keyspace.TryGet(context[source], out var value);
+        var done = 0;
+        while (done < result.Length && offset + done < value.Length)
+        {
+            var run = value.RunAt(offset + done, result.Length - done);
+            Combine(result[done..], run, operation);
+            done += run.Length;
+        }
+        if (operation == Operation.And)
+            result[done..].Clear();
     }
 
     private static void Combine(Span<byte> result, ReadOnlySpan<byte> value, Operation operation)
@@ -119,24 +161,18 @@ internal static class BitOperationCommand
         var mine = MemoryMarshal.Cast<byte, Vector<byte>>(result[..value.Length]);
         var theirs = MemoryMarshal.Cast<byte, Vector<byte>>(value);
         for (var i = 0; i < mine.Length; i++)
-        {
-            mine[i] = operation switch
-            {
-                Operation.And => mine[i] & theirs[i],
-                Operation.Or => mine[i] | theirs[i],
-                _ => mine[i] ^ theirs[i],
-            };
-        }
+            mine[i] = Combine(mine[i], theirs[i], operation);
         for (var i = mine.Length * Vector<byte>.Count; i < value.Length; i++)
-        {
-            result[i] = operation switch
-            {
-                Operation.And => (byte)(result[i] & value[i]),
-                Operation.Or => (byte)(result[i] | value[i]),
-                _ => (byte)(result[i] ^ value[i]),
-            };
-        }
+            result[i] = Combine(new Vector<byte>(result[i]), new Vector<byte>(value[i]), operation)[0];
     }
+
+    private static Vector<byte> Combine(Vector<byte> mine, Vector<byte> theirs, Operation operation) => operation switch
+    {
+        Operation.And => mine & theirs,
+        Operation.Or => mine | theirs,
+        Operation.Diff1 => mine & ~theirs,
+        _ => mine ^ theirs,
+    };
 
     private static void Invert(Span<byte> result)
     {

@@ -39,7 +39,7 @@ internal static class BitTable
         },
         new(Group, "bitop", -4, Write | DenyOom, new KeyPositions(2, -1, 1), BitOperationCommand.Combine)
         {
-            Syntax = "<AND | OR | XOR | NOT> destkey key [key ...]",
+            Syntax = "<AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey key [key ...]",
             Summary = "Perform bitwise operations between strings",
             Since = "2.6.0",
             Complexity = "O(N)",

@@ -72,17 +72,12 @@ internal static class ClientCommands
     /// <summary>
     /// <c>CLIENT NO-EVICT ON | OFF</c>: an operator's connection stays when all clients together hold too much input.
     /// </summary>
-    public static void NoEvict(ref CommandContext context)
-    {
-        var isOn = context.Is(2, "ON"u8);
-        if (!isOn && !context.Is(2, "OFF"u8))
-        {
-            context.Reply.Error(Errors.Syntax);
-            return;
-        }
-        context.Session.IsSpared = isOn;
-        context.Reply.Ok();
-    }
+    public static void NoEvict(ref CommandContext context) =>
+        context.Session.IsSpared = Switch(in context) ?? context.Session.IsSpared;
+
+    public static void NoTouch(ref CommandContext context) =>
+        context.Replica.Data.IgnoresUses = context.Session.IgnoresUses =
+            Switch(in context) ?? context.Session.IgnoresUses;
 
     /// <summary><c>CLIENT PAUSE milliseconds [WRITE | ALL]</c>.</summary>
     public static void Pause(ref CommandContext context)
@@ -212,7 +207,7 @@ internal static class ClientCommands
             + (session.Transaction is null ? "" : "x") + (session.Waiting is { IsBlocked: true } ? "b" : "")
             + (session.Tracking is null ? "" : "t") + (session.Tracking is { IsRedirectBroken: true } ? "R" : "")
             + (session.Tracking is { Mode: TrackingMode.Broadcast } ? "B" : "")
-            + (session.Closing ? "c" : "") + (session.IsSpared ? "e" : "");
+            + (session.Closing ? "c" : "") + (session.IsSpared ? "e" : "") + (session.IgnoresUses ? "T" : "");
         return flags.Length == 0 ? "N" : flags;
     }
 
@@ -233,4 +228,15 @@ internal static class ClientCommands
 
     // A clock that was set back must not show a negative age.
     private static long Seconds(long ms) => Math.Max(0, ms / 1000);
+
+    // Replies to ON or OFF, and returns which it was; null for another word.
+    private static bool? Switch(ref readonly CommandContext context)
+    {
+        bool? isOn = context.Is(2, "ON"u8) ? true : context.Is(2, "OFF"u8) ? false : null;
+        if (isOn is null)
+            context.Reply.Error(Errors.Syntax);
+        else
+            context.Reply.Ok();
+        return isOn;
+    }
 }

@@ -56,6 +56,12 @@ internal static class ClientTable
             Summary = "Instruct the server whether to reply to commands",
             Since = "3.2.0",
         },
+        new(Group, "client|no-touch", 3, OnSelf, NoKey, ClientCommands.NoTouch)
+        {
+            Syntax = "<ON | OFF>",
+            Summary = "Keep the commands of this connection from counting as uses of their keys",
+            Since = "7.2.0",
+        },
         new(Group, "client|no-evict", 3, OnOthers, NoKey, ClientCommands.NoEvict)
         {
             Syntax = "<ON | OFF>",

@@ -37,7 +37,7 @@ internal static class DiagnosticsTable
             Summary = "A container for latency diagnostics commands",
             Since = "2.8.13",
             Complexity = "Depends on subcommand.",
-            Difference = "Supports HISTOGRAM; other subcommands reply as Redis does with the latency monitor off.",
+            Difference = "It has its own [events](../operations/monitoring.md#latency-spikes), graph and advice.",
             Subcommands = LatencySubcommands(),
         },
         new(Group, "memory", -2, None, NoKey, ContainerCommands.Container)
@@ -75,24 +75,24 @@ internal static class DiagnosticsTable
 
     private static CommandSpec[] LatencySubcommands() =>
     [
-        new(Group, "latency|latest", 2, ForOperators, NoKey, LatencyCommands.Nothing)
+        new(Group, "latency|latest", 2, ForOperators, NoKey, SpikeCommands.Latest)
         {
             Summary = "Return the latest latency samples for all events",
             Since = "2.8.13",
         },
-        new(Group, "latency|history", 3, ForOperators, NoKey, LatencyCommands.Nothing)
+        new(Group, "latency|history", 3, ForOperators, NoKey, SpikeCommands.History)
         {
             Syntax = "event",
             Summary = "Return timestamp-latency samples for an event",
             Since = "2.8.13",
         },
-        new(Group, "latency|reset", -2, ForOperators, NoKey, LatencyCommands.Reset)
+        new(Group, "latency|reset", -2, ForOperators, NoKey, SpikeCommands.Reset)
         {
             Syntax = "[event [event ...]]",
             Summary = "Reset latency data for one or more events",
             Since = "2.8.13",
         },
-        new(Group, "latency|graph", 3, ForOperators, NoKey, LatencyCommands.Graph)
+        new(Group, "latency|graph", 3, ForOperators, NoKey, SpikeCommands.Graph)
         {
             Syntax = "event",
             Summary = "Return a latency graph for the event",
@@ -104,7 +104,7 @@ internal static class DiagnosticsTable
             Summary = "Return the cumulative distribution of latencies of a subset of commands or all",
             Since = "7.0.0",
         },
-        new(Group, "latency|doctor", 2, ForOperators, NoKey, LatencyCommands.Doctor)
+        new(Group, "latency|doctor", 2, ForOperators, NoKey, SpikeCommands.Doctor)
         {
             Summary = "Return a human readable latency analysis report",
             Since = "2.8.13",

@@ -3,16 +3,11 @@ using KvStore.Commands.Views.Statistics;
 
 namespace KvStore.Commands.Families.Diagnostics;
 
-/// <summary>
-/// LATENCY. The latency monitor answers as Redis's does while it is off, since there is none here; the histograms are
-/// kept always.
-/// </summary>
+/// <summary>LATENCY HISTOGRAM. The histograms are always kept.</summary>
 internal static class LatencyCommands
 {
     /// <summary>Redis's histogram ends at about a second, and counts all slower calls there.</summary>
     private const int LastBucket = 20;
-
-    public static void Nothing(ref CommandContext context) => context.Reply.Array(0);
 
     /// <summary>
     /// <c>LATENCY HISTOGRAM [command …]</c>: of each command that was called how many calls took at most so many
@@ -32,14 +27,6 @@ internal static class LatencyCommands
         foreach (var command in found)
             Write(ref context, command);
     }
-
-    public static void Reset(ref CommandContext context) => context.Reply.Integer(0);
-
-    public static void Graph(ref CommandContext context) =>
-        context.Reply.Error($"ERR No samples available for event '{context.Text(2)}'");
-
-    public static void Doctor(ref CommandContext context) => context.Reply.Verbatim(
-        "There is no latency monitor. Use LATENCY HISTOGRAM for latencies and SLOWLOG GET for slow commands.\n"u8);
 
     // Cumulative, and without the steps that add nothing.
     private static void Write(ref CommandContext context, CommandStatistics command)

@@ -124,7 +124,7 @@ internal static class HashTable
         new(Group, "hscan", -3, ReadOnly | Routed, OneKey, HashWalkCommands.Scan)
         {
             Difference = "COUNT is treated as at least 512.",
-            Syntax = "key cursor [MATCH pattern] [COUNT count]",
+            Syntax = "key cursor [MATCH pattern] [COUNT count] [NOVALUES]",
             Summary = "Incrementally iterate hash fields and associated values",
             Since = "2.8.0",
             Complexity = "O(log N + M) for a page of M fields of a hash of N.",

@@ -51,7 +51,7 @@ internal static class KeySpecifications
         WritePart(reply, "find_keys"u8, "keynum"u8, fields: 3);
         reply.Field("keynumidx", 0);
         reply.Field("firstkey", 1);
-        reply.Field("keystep", 1);
+        reply.Field("keystep", spec.Name == "msetex" ? 2 : 1);
     }
 
     private static void WriteKeyword(ReplyWriter reply, string keyword, int from, int last, int limit)

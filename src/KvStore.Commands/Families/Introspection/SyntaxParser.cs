@@ -96,7 +96,12 @@ internal sealed class SyntaxParser
     {
         var values = new List<SyntaxArgument>();
         while (_at < _words.Length && _words[_at] is not ("|" or "]" or ">" or "[" or "...") && !IsToken(_words[_at]))
+        {
             values.Add(ReadValue());
+            // What a count announces is an argument of its own, as after IDS.
+            if (_words[_at - 1].StartsWith("num", StringComparison.Ordinal))
+                break;
+        }
         return values.Count == 0
             ? new SyntaxArgument(token.ToLowerInvariant(), SyntaxArgument.PureToken) { Token = token }
             : Together(values) with { Token = token };

@@ -33,4 +33,12 @@ internal static class KeyCommands
 
     public static void Type(ref CommandContext context) =>
         context.Reply.Simple(context.Table.Types.NameOf(context.Keyspace.TypeOf(context[1])));
+
+    public static void Touch(ref CommandContext context)
+    {
+        var data = context.Replica.Data;
+        (var ignored, data.IgnoresUses) = (data.IgnoresUses, false);
+        Exists(ref context);
+        data.IgnoresUses = ignored;
+    }
 }

@@ -35,7 +35,7 @@ internal static class KeyTable
             Summary = "Determine if a key exists",
             Complexity = "O(N) where N is the number of keys to check.",
         },
-        new(Group, "touch", -2, ReadOnly | Fast | CountsKeys, AllKeys, KeyCommands.Exists)
+        new(Group, "touch", -2, ReadOnly | Fast | CountsKeys, AllKeys, KeyCommands.Touch)
         {
             Syntax = "key [key ...]",
             Summary = "Alters the last access time of a key(s). Returns the number of existing keys specified.",

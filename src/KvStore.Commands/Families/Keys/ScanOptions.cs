@@ -18,6 +18,9 @@ internal ref struct ScanOptions
     /// <summary>The only type that is taken; null for all.</summary>
     public KeyType? Type { get; private set; }
 
+    /// <summary>True after NOVALUES in HSCAN, or NOSCORES in ZSCAN.</summary>
+    public bool OmitsValues { get; private set; }
+
     /// <summary>Reads the options, or answers the error and returns false.</summary>
     /// <param name="context">The command.</param>
     /// <param name="first">The first argument behind the cursor.</param>
@@ -49,6 +52,13 @@ internal ref struct ScanOptions
             else if (hasValue && hasType && context.Is(i, "TYPE"u8))
             {
                 options.Type = context.Table.Types.Find(context[i + 1]);
+            }
+            else if (context.Is(i, "NOVALUES"u8) || context.Is(i, "NOSCORES"u8))
+            {
+                var (option, command) = context.Is(i--, "NOVALUES"u8) ? ("NOVALUES", "HSCAN") : ("NOSCORES", "ZSCAN");
+                if (!context.Spec.Name.Equals(command, StringComparison.OrdinalIgnoreCase))
+                    return context.Refuse($"ERR {option} option can only be used in {command}");
+                options.OmitsValues = true;
             }
             else
             {

@@ -47,6 +47,7 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
     /// <param name="minCount">A lower bound for COUNT.</param>
     public void Write(ReplyWriter reply, MemberValueWriter? writeValue, int minCount = 1)
     {
+        writeValue = _options.OmitsValues ? null : writeValue;
         var wanted = Math.Max(_options.Count, members.Count <= SinglePageMembers ? SinglePageMembers : minCount);
         var page = members.Page(CursorTag.Remove(cursor, replica.Incarnation, start: 0), wanted, out var next);
         var meter = default(ReplyMeter);

@@ -19,7 +19,7 @@ internal static class InfoCommand
         new("Modules", InfoSection.OfTheNode),
         new("Commandstats", StatisticsSections.Commands) { IsDetail = true },
         new("Errorstats", StatisticsSections.Errors),
-        new("Latencystats", InfoSection.OfTheNode) { IsDetail = true },
+        new("Latencystats", StatisticsSections.Latencies) { IsDetail = true },
         new("Cluster", ServerSections.Cluster),
         new("Keyspace", ServerSections.Keyspace),
     ];

@@ -42,6 +42,17 @@ internal static class StatisticsSections
         Describe("levelstat_", context.Statistics.Levels, info);
     }
 
+    public static void Latencies(ref readonly CommandContext context, InfoText info)
+    {
+        foreach (var command in context.Statistics.Commands.Where(static c => c.Calls > 0))
+        {
+            var counts = command.Durations;
+            var percentiles = ((double[])[50, 99, 99.9])
+                .Select(percent => $"p{percent}={LatencyHistogram.Percentile(counts, percent):F3}");
+            info.Field("latency_percentiles_usec_" + command.Name, string.Join(',', percentiles));
+        }
+    }
+
     private static void Describe(string prefix, IEnumerable<CommandStatistics> all, InfoText info)
     {
         foreach (var command in all)

@@ -65,14 +65,32 @@ internal static class MemberCommands
 
     private static void WriteRank(ref CommandContext context, bool isReverse)
     {
+        var withScore = context.Count > 3;
+        if (context.Count > 4)
+            context.Reply.Error(Errors.WrongArity(context.Spec));
+        else if (withScore && !context.Is(3, "WITHSCORE"u8))
+            context.Reply.Error(Errors.Syntax);
+        else
+            WriteRank(ref context, isReverse, withScore);
+    }
+
+    private static void WriteRank(ref CommandContext context, bool isReverse, bool withScore)
+    {
         var sets = context.Keyspace.SortedSets;
         var members = sets.Members(context[1]);
         if (!sets.TryGet(context[1], context[2], out var entry))
         {
-            context.Reply.Null();
+            if (withScore)
+                context.Reply.NullArray();
+            else
+                context.Reply.Null();
             return;
         }
         var rank = members.LowerBound(entry.Value, context[2]);
+        if (withScore)
+            context.Reply.Array(2);
         context.Reply.Integer(isReverse ? members.Count - 1 - rank : rank);
+        if (withScore)
+            context.Reply.Score(Score.Read(entry.Value));
     }
 }

@@ -57,16 +57,16 @@ internal static partial class SortedSetTable
             Since = "6.2.0",
             Complexity = "O(1) for each member",
         },
-        new(Group, "zrank", 3, ReadOnly | Fast, OneKey, MemberCommands.Rank)
+        new(Group, "zrank", -3, ReadOnly | Fast, OneKey, MemberCommands.Rank)
         {
-            Syntax = "key member",
+            Syntax = "key member [WITHSCORE]",
             Summary = "Get a member's rank, counted from the lowest score",
             Since = "2.0.0",
             Complexity = Logarithmic,
         },
-        new(Group, "zrevrank", 3, ReadOnly | Fast, OneKey, MemberCommands.ReverseRank)
+        new(Group, "zrevrank", -3, ReadOnly | Fast, OneKey, MemberCommands.ReverseRank)
         {
-            Syntax = "key member",
+            Syntax = "key member [WITHSCORE]",
             Summary = "Get a member's rank, counted from the highest score",
             Since = "2.0.0",
             Complexity = Logarithmic,
@@ -90,7 +90,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "zscan", -3, ReadOnly | Routed, OneKey, WalkCommands.Scan)
         {
-            Syntax = "key cursor [MATCH pattern] [COUNT count]",
+            Syntax = "key cursor [MATCH pattern] [COUNT count] [NOSCORES]",
             Summary = "Iterate over the members of a sorted set and their scores",
             Since = "2.8.0",
             Complexity = Ranged,

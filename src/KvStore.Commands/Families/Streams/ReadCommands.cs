@@ -131,10 +131,10 @@ internal static class ReadCommands
             }
             var isValid = context[key + request.StreamCount] switch
             {
-                [(byte)'$'] => !isGroup || context.Refuse(
-                    "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this "u8
-                    + "consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just "u8
-                    + "return an empty result set."u8),
+                [((byte)'$' or (byte)'+') and var id] => !isGroup || context.Refuse(
+                    $"ERR The {(char)id} ID is meaningless in the context of XREADGROUP: you want to read the history "
+                    + "of this consumer by specifying a proper ID, or use the > ID to get new messages. "
+                    + $"The {(char)id} ID would just return an empty result set."),
                 [(byte)'>'] => isGroup || context.Refuse(
                     "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> "u8
                     + "option."u8),
@@ -150,7 +150,8 @@ internal static class ReadCommands
     {
         var id = key + request.StreamCount;
         var after = context[id] is [(byte)'$'] ? StreamId.Max : context.Id(id);
-        return new StoredStream(ref context, key).Entries.After(after);
+        var entries = new StoredStream(ref context, key).Entries;
+        return context[id] is [(byte)'+'] ? entries.TakeLast(1) : entries.After(after);
     }
 
     private static void BeginStream(ref CommandContext context, int key)
@@ -247,13 +248,13 @@ internal static class ReadCommands
             context.Reply.NullArray();
     }
 
-    // The arguments with each $ replaced by the stream's last id; null if there is none.
+    // The arguments with each $ or + replaced by the stream's last id; null if there is none.
     private static byte[][]? Resolve(ref CommandContext context, ReadRequest request)
     {
         byte[][]? arguments = null;
         for (var key = request.Keys.First; key <= request.Keys.Last; key++)
         {
-            if (context[key + request.StreamCount] is not [(byte)'$'])
+            if (context[key + request.StreamCount] is not [(byte)'$' or (byte)'+'])
                 continue;
             if (arguments is null)
             {

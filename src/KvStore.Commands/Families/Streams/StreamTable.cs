@@ -13,7 +13,8 @@ internal static class StreamTable
     private const string Search = "O(log N)";
     private const string PerId = "O(log N) for each id";
     private const string PerEntry = "O(log N + M) for M entries returned";
-    private const string Trimming = "<MAXLEN | MINID> [= | ~] threshold [LIMIT count]";
+    private const string Trimming = $"<MAXLEN | MINID> [= | ~] threshold [LIMIT count] {References}";
+    private const string References = "[KEEPREF | DELREF | ACKED]";
     private const string SharedIds = "Entries that share an id after a partition come together, even beyond COUNT.";
     private const CommandFlags Writes = Write | Leader;
 
@@ -37,6 +38,20 @@ internal static class StreamTable
             Syntax = "key",
             Summary = "Count the entries of a stream",
             Since = Since5,
+        },
+        new(Group, "xdelex", -5, Writes | Fast, OneKey, DeleteCommands.Delete)
+        {
+            Syntax = $"key {References} IDS numids id [id ...]",
+            Summary = "Delete entries, with a rule for those that groups still need",
+            Since = "8.2.0",
+            Complexity = PerId,
+        },
+        new(Group, "xackdel", -6, Writes | Fast, OneKey, DeleteCommands.AcknowledgeAndDelete)
+        {
+            Syntax = $"key group {References} IDS numids id [id ...]",
+            Summary = "Acknowledge and delete entries",
+            Since = "8.2.0",
+            Complexity = PerId,
         },
         new(Group, "xdel", -3, Writes | Fast, OneKey, EntryCommands.Delete)
         {

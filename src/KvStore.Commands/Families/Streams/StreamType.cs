@@ -13,13 +13,15 @@ internal sealed class StreamType : CollectionType
 {
     // These commands name their events themselves, and their other writes have none.
     private static readonly string[] SilentCommands =
-        ["xack", "xreadgroup", "xclaim", "xautoclaim", "xgroup|delconsumer"];
+        ["xackdel", "xdelex", "xack", "xreadgroup", "xclaim", "xautoclaim", "xgroup|delconsumer"];
 
     // With one event each, whichever members they write or delete.
     private static readonly string[] PlainCommands =
         ["xadd", "xdel", "xtrim", "xsetid", "xgroup|create", "xgroup|setid", "xgroup|destroy", "xgroup|createconsumer"];
 
     public static KeyEvent Added { get; } = EventOf("xadd");
+
+    public static KeyEvent Deleted { get; } = EventOf("xdel");
 
     public static KeyEvent Trimmed { get; } = EventOf("xtrim");
 

@@ -18,6 +18,7 @@ internal struct TrimOptions
     private long? _maxLength;
     private StreamId? _minId;
     private long? _limit;
+    private ReferenceRule? _rule;
     private bool _isApproximate;
 
     public readonly bool Trims => _maxLength is not null || _minId is not null;
@@ -36,8 +37,12 @@ internal struct TrimOptions
     /// <summary>Reads trim options up to the first other argument. False if it has replied with an error.</summary>
     public bool TryRead(ref CommandContext context, ref int index)
     {
-        for (; index + 1 < context.Count; index += 2)
+        for (; index < context.Count; index += 2)
         {
+            if (_rule is null && (_rule = EntryDeleter.RuleAt(in context, index)) is not null)
+                index++;
+            if (index + 1 >= context.Count)
+                break;
             if (context.Is(index, "LIMIT"u8))
             {
                 if (!context.TryInteger(index + 1, out var limit))
@@ -80,6 +85,9 @@ internal struct TrimOptions
             : (int)Math.Max(0, entries.Count - (_maxLength ?? long.MaxValue));
         if (count > 0 && _isApproximate)
             count = RoundDown(count, entries, context.Encodings);
+        inSlices = null;
+        if (count > 0 && _rule is { } rule and not ReferenceRule.Keep)
+            return new EntryDeleter(ref context, rule).Trim(count, _minId);
         var first = members.Count - entries.Count;
         // The state is derived from the last entry, so it needs a write only when that one goes.
         if (count > 0 && count == entries.Count)

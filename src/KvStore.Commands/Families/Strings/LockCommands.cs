@@ -45,15 +45,6 @@ internal static class LockCommands
         context.Reply.Bulk(token);
     }
 
-    /// <summary><c>UNLOCK key token</c>: 1 where the lock was still that of the token; else 0.</summary>
-    public static void Unlock(ref CommandContext context)
-    {
-        var isHeld = IsHeld(ref context, context[2]);
-        if (isHeld)
-            context.Keyspace.Delete(context[1]);
-        context.Reply.Integer(isHeld ? 1 : 0);
-    }
-
     private static bool IsHeld(ref CommandContext context, ReadOnlySpan<byte> token) =>
         context.Keyspace.TryGet(context[1], out var entry) && entry.Is(token);
 }

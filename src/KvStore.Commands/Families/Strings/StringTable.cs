@@ -8,11 +8,49 @@ namespace KvStore.Commands.Families.Strings;
 internal static class StringTable
 {
     private const string Group = "string";
+    private const string Conditions = "IFEQ value | IFNE value | IFDEQ digest | IFDNE digest";
+
+    private const string Expiry =
+        "[EX seconds | PX milliseconds | EXAT unix-seconds | PXAT unix-milliseconds | KEEPTTL]";
+
     private const CommandFlags Lock = Write | Fast | Extension | OnlyLinearizable;
 
     private const string RangeComplexity = "O(N) where N is the length of the returned string.";
 
-    public static CommandSpec[] Commands { get; } = [.. Reading(), .. Setting(), .. Changing(), .. Comparing()];
+    public static CommandSpec[] Commands { get; } =
+        [.. Reading(), .. Setting(), .. Changing(), .. Comparing(), .. Conditional()];
+
+    private static CommandSpec[] Conditional() =>
+    [
+        new(Group, "delex", -2, Write | Fast, OneKey, CompareCommands.Delete)
+        {
+            Syntax = $"key [{Conditions}]",
+            Summary = "Delete a key, depending on its value",
+            Since = "8.4.0",
+            Complexity = "O(N) for a string of N bytes.",
+        },
+        new(Group, "delifeq", 3, Write | Fast, OneKey, CompareCommands.DeleteIfEqual)
+        {
+            Syntax = "key value",
+            Summary = "Delete a key if it has a value, as in Valkey",
+            Since = "9.0.0",
+        },
+        new(Group, "digest", 2, ReadOnly | Fast, OneKey, CompareCommands.Digest)
+        {
+            Syntax = "key",
+            Summary = "Get the XXH3 hash of a string",
+            Since = "8.4.0",
+            Complexity = "O(N) for a string of N bytes.",
+        },
+        new(Group, "msetex", -4, Write | DenyOom | Leader, NoKey, SetManyCommand.Run)
+        {
+            Syntax = $"numkeys key value [key value ...] [NX | XX] {Expiry}",
+            Summary = "Set several keys with one expiry",
+            Since = "8.4.0",
+            Complexity = "O(N) for N keys.",
+            MovableKeys = SetManyCommand.FindKeys,
+        },
+    ];
 
     private static CommandSpec[] Reading() =>
     [
@@ -72,8 +110,7 @@ internal static class StringTable
     [
         new(Group, "set", -3, Write | DenyOom | Blind, OneKey, SetCommand.Set)
         {
-            Syntax = "key value [NX | XX | IFVERSION version] [GET | VERSION] "
-                + "[EX seconds | PX milliseconds | EXAT unix-seconds | PXAT unix-milliseconds | KEEPTTL]",
+            Syntax = $"key value [NX | XX | {Conditions} | IFVERSION version] [GET | VERSION] {Expiry}",
             Summary = "Set the string value of a key",
             Difference = "also takes `IFVERSION`, with a version from GETV, or 0 for an absent key; "
                 + "with `VERSION` it returns the new version",
@@ -183,7 +220,7 @@ internal static class StringTable
             Syntax = "key milliseconds [token]",
             Summary = "Acquire or renew a lock and return its fencing token; requires level linearizable",
         },
-        new(Group, "unlock", 3, Lock, OneKey, LockCommands.Unlock)
+        new(Group, "unlock", 3, Lock, OneKey, CompareCommands.DeleteIfEqual)
         {
             Syntax = "key token",
             Summary = "Release a lock if the token still holds it; requires level linearizable",

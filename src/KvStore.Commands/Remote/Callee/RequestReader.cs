@@ -55,7 +55,9 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
         if (remote.Request is not null)
             throw from.Malformed("a second request for one session");
         var round = flags.HasFlag(RequestFlags.Round) ? ReadRound(ref from, caller) : default;
-        if ((session.Database = from.Byte()) >= StorageKey.Databases)
+        var database = from.Byte();
+        session.IgnoresUses = database >= RequestFormat.IgnoresUses;
+        if ((session.Database = database % RequestFormat.IgnoresUses) >= StorageKey.Databases)
             throw from.Malformed("an unknown database");
         session.RespVersion = flags.HasFlag(RequestFlags.Resp3) ? 3 : 2;
         session.Chosen = new ChosenLevels(ReadLevel(ref from), ReadLevel(ref from), ReadLevel(ref from));

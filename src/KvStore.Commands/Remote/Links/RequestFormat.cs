@@ -55,6 +55,9 @@ internal static class RequestFormat
     /// <summary>Where the level stands in a request for a round.</summary>
     public const int RoundOffset = 1;
 
+    /// <summary>Added to the database under CLIENT NO-TOUCH.</summary>
+    public const int IgnoresUses = 0x80;
+
     /// <summary>Whether a command in a transaction runs on the callee. The rest concern the client's node.</summary>
     public static bool RunsRemotely(CommandSpec spec) =>
         spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)

@@ -17,7 +17,6 @@ internal static class CommonSettings
         Setting.Fixed("databases", "16"),
         Setting.Fixed("hz", "10"),
         Setting.Fixed("io-threads", "1"),
-        Setting.Fixed("latency-monitor-threshold", "0"),
         Setting.Fixed("latency-tracking", "no"),
         Setting.Fixed("lazyfree-lazy-eviction", "no"),
         Setting.Fixed("lazyfree-lazy-expire", "no"),
@@ -35,9 +34,11 @@ internal static class CommonSettings
     ];
 
     /// <summary>The settings of one executor.</summary>
-    public static IEnumerable<Setting> Of(SlowLog slowLog) =>
+    public static IEnumerable<Setting> Of(SlowLog slowLog, LatencyMonitor latency) =>
     [
         .. Descriptions,
+        Setting.Number(
+            "latency-monitor-threshold", 0, long.MaxValue, () => latency.ThresholdMs, v => latency.ThresholdMs = v),
         Setting.Number(
             "slowlog-log-slower-than",
             -1,

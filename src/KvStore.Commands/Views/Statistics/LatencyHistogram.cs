@@ -27,6 +27,16 @@ public sealed class LatencyHistogram
     /// <summary>The longest time that a bucket takes, in nanoseconds; for the last one only the next step.</summary>
     public static long BoundNanoseconds(int bucket) => (long)FirstBoundNanoseconds << bucket;
 
+    /// <summary>A percentile of some <see cref="Counts"/> in microseconds, interpolated within its bucket.</summary>
+    public static double Percentile(IReadOnlyList<long> counts, double percent)
+    {
+        var (left, bucket) = (counts.Sum() * percent / 100, 0);
+        while (bucket < Buckets - 1 && counts[bucket] < left)
+            left -= counts[bucket++];
+        var lower = bucket == 0 ? 0 : BoundNanoseconds(bucket - 1);
+        return double.Lerp(lower, BoundNanoseconds(bucket), left / Math.Max(counts[bucket], 1)) / 1000;
+    }
+
     /// <summary>Counts calls that took about the same time.</summary>
     public void Add(int bucket, long calls) => _counts[bucket] += calls;
 

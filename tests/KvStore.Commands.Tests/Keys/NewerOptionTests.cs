@@ -1,0 +1,33 @@
+using KvStore.Commands.Tests.Routing;
+
+namespace KvStore.Commands.Tests.Keys;
+
+/// <summary>The newer commands that the differential tests cannot compare with Redis 8.</summary>
+public sealed class NewerOptionTests
+{
+    [Fact]
+    public void DELIFEQ_and_NOSCORES_answer_as_in_Valkey()
+    {
+        using var store = new TestStore();
+        store.Send("SET k v\nZADD z 1 a 2 b\n");
+
+        store.Send("DELIFEQ k w\nDELIFEQ k v\nDELIFEQ k v\n").ShouldBe("0\n1\n0\n");
+        store.Resp("DELIFEQ", "z", "v").ShouldStartWith("-WRONGTYPE");
+        store.Send("ZSCAN z 0 NOSCORES COUNT 5\n").ShouldBe("0\na\nb\n\n");
+        store.Send("SCAN 0 NOSCORES\n").ShouldBe("ERR NOSCORES option can only be used in ZSCAN\n");
+    }
+
+    [Theory]
+    [InlineData("one")]
+    [InlineData("linearizable")]
+    public void With_NO_TOUCH_only_TOUCH_counts_as_a_use(string level)
+    {
+        using var nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
+        nodes.Run(10_000);
+        var client = nodes.Connect("n3");
+        client.Lines($"CONSISTENCY {level}", "SET k v", "CLIENT NO-TOUCH ON").ShouldBe("OK OK OK");
+        nodes.Run(5_500);
+
+        client.Lines("GET k", "OBJECT IDLETIME k", "TOUCH k", "OBJECT IDLETIME k").ShouldBe("v 5 1 0");
+    }
+}
