@@ -32,6 +32,9 @@ public sealed class BackupReader : IDisposable
     /// <summary>The path of the file.</summary>
     public string FileName { get; }
 
+    /// <summary>The code of the function libraries that this pass has read.</summary>
+    public IReadOnlyList<byte[]> Libraries => _decoder?.Libraries ?? [];
+
     /// <summary>Starts a pass at the first record, and returns the file's format number.</summary>
     /// <exception cref="BackupException">It is not a backup, or has an unknown format.</exception>
     public uint Rewind()

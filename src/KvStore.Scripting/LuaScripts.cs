@@ -11,8 +11,11 @@ namespace KvStore.Scripting;
 /// The scripts of one node, in Lua. The interpreter is made when the first script comes, so that a node without scripts
 /// has none.
 /// </summary>
-public sealed class LuaScripts : IScripts, IDisposable
+public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
 {
+    /// <summary>Redis's limit on the code that registers a library's functions.</summary>
+    private static readonly TimeSpan LoadLimit = TimeSpan.FromMilliseconds(500);
+
     // By the SHA-1 of their text in hexadecimal digits, which clients may write in any case.
     private readonly Dictionary<string, CompiledScript> _scripts = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, CompiledScript>.AlternateLookup<ReadOnlySpan<char>> _byDigits;
@@ -28,6 +31,9 @@ public sealed class LuaScripts : IScripts, IDisposable
     private LuaSandbox? _sandbox;
     private long _runs;
     private long _sizeBytes;
+
+    // Functions have an interpreter of their own, which outlives SCRIPT FLUSH.
+    private LuaSandbox? _functions;
 
     /// <summary>Creates an empty cache.</summary>
     /// <param name="settings">What scripts may cost.</param>
@@ -58,6 +64,9 @@ public sealed class LuaScripts : IScripts, IDisposable
     /// <inheritdoc/>
     public IEnumerable<IScript> All => _scripts.Values;
 
+    /// <inheritdoc/>
+    public IFunctionEngine Functions => this;
+
     // The rest is left to the script that runs.
     private long MaxSizeBytes => _settings.MemoryBytes / 2;
 
@@ -84,11 +93,11 @@ public sealed class LuaScripts : IScripts, IDisposable
             error = "ERR " + error;
             return null;
         }
-        if (!TryStart(out error))
+        if (!TryStart(ref _sandbox, out error))
             return null;
         int function;
         long size;
-        while (!_sandbox!.TryCompile(text[header..], out function, out size, out error))
+        while (!_sandbox!.TryCompile(text[header..], "@user_script"u8, out function, out size, out error))
         {
             if (_sandbox.IsOutOfMemory && _scripts.Count > 0)
             {
@@ -129,14 +138,35 @@ public sealed class LuaScripts : IScripts, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => Flush();
+    public IReadOnlyList<LibraryFunction>? Compile(ReadOnlySpan<byte> body, bool isStored, out string error) =>
+        TryStart(ref _functions, out error)
+            ? _functions!.LoadLibrary(body, isStored ? LoadLimit + _settings.TimeLimit : LoadLimit, out error)
+            : null;
 
-    private bool TryStart(out string error)
+    /// <inheritdoc/>
+    public void Release(IReadOnlyList<LibraryFunction> functions)
+    {
+        foreach (var function in functions)
+            _functions!.Release(function.Handle);
+    }
+
+    /// <inheritdoc/>
+    public void Run(LibraryFunction callee, in ScriptCall call, ReplyWriter reply) =>
+        _functions!.Run(callee, in call, reply);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        Flush();
+        _functions?.Dispose();
+    }
+
+    private bool TryStart(ref LuaSandbox? sandbox, out string error)
     {
         error = "";
         try
         {
-            _sandbox ??= new LuaSandbox(_settings, _time, _seed, _log);
+            sandbox ??= new LuaSandbox(_settings, _time, _seed, _log);
             return true;
         }
         catch (Exception missing) when (missing.GetBaseException() is DllNotFoundException or BadImageFormatException)

@@ -26,6 +26,7 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             return await WriteFromOneNodeAsync(connection, nowMs, progress);
         using var export = new RangeExport(line, terminal, connection, layout);
         using var file = new BackupWriter(line.Data!.Words[0], nowMs);
+        await AddLibrariesAsync(connection, file);
         return Complete(file, await export.WriteAsync(file, progress), progress);
     }
 
@@ -39,6 +40,7 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             : ExportPage.Read(first);
         var hasPlainKeys = isOld && await HasPlainKeysAsync(connection);
         using var file = new BackupWriter(line.Data!.Words[0], nowMs);
+        await AddLibrariesAsync(connection, file);
         var keys = new KeyCounter();
         while (true)
         {
@@ -50,6 +52,21 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             if (page.Next == "0")
                 return Complete(file, keys.Count, progress);
             page = await AskAsync(connection, page.Next, isOld);
+        }
+    }
+
+    private async Task AddLibrariesAsync(NodeConnection connection, BackupWriter file)
+    {
+        var list = await connection.SendAsync("FUNCTION", "LIST", "WITHCODE");
+        if (!list.IsError)
+        {
+            foreach (var code in LibraryReplies.CodeIn(list))
+                file.AddLibrary(code.Span);
+        }
+        else if (!list.ToString().StartsWith("ERR unknown command", StringComparison.Ordinal))
+        {
+            // A user or a loading node that could back up the keys before there were libraries still can.
+            terminal.WriteError($"kv: warning: the backup has no function libraries: {list}");
         }
     }
 

@@ -55,6 +55,9 @@ internal sealed class BackupWriter : IDisposable
         page.AddTo(keys);
     }
 
+    /// <summary>Adds the code of a function library.</summary>
+    public void AddLibrary(ReadOnlySpan<byte> code) => _encoder.AddLibrary(code);
+
     /// <summary>The current end, for <see cref="Rewind"/>.</summary>
     public BackupMark Mark()
     {

@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Backup;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
@@ -52,7 +53,28 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         }
         _progress.Clear();
         terminal.WriteLine(Summary(restorer));
-        return ExitCode.Ok;
+        return await LoadLibrariesAsync(connection, file.Libraries);
+    }
+
+    // After the keys, which a refused library must not keep from being restored.
+    private async Task<int> LoadLibrariesAsync(NodeConnection connection, IReadOnlyList<byte[]> libraries)
+    {
+        string[] load = _onlyNewer ? ["FUNCTION", "LOAD"] : ["FUNCTION", "LOAD", "REPLACE"];
+        var exitCode = ExitCode.Ok;
+        foreach (var code in libraries)
+        {
+            var reply = await connection.SendAsync([.. load.Select(Encoding.ASCII.GetBytes), code]);
+            if (reply.IsError && !LibraryReplies.SaysExists(reply))
+            {
+                terminal.WriteError($"kv: a function library was not restored: {reply}");
+                exitCode = ExitCode.ErrorReply;
+            }
+            else if (!reply.IsError && !line.Json)
+            {
+                terminal.WriteLine($"function library {reply} restored");
+            }
+        }
+        return exitCode;
     }
 
     // Each group has its own keys, limits and disks. The writes then go through the node that was asked.

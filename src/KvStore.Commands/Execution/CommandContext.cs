@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Functions;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
@@ -122,6 +123,8 @@ public ref struct CommandContext
     internal readonly CheckedStreams CheckedStreams => _parts.CheckedStreams;
 
     internal readonly ScriptCaller ScriptCaller => _parts.ScriptCaller;
+
+    internal readonly FunctionLibraries Libraries => _parts.Libraries;
 
     internal readonly TimeProvider Time => _views.Time;
 

@@ -81,7 +81,7 @@ public enum CommandFlags
     /// <summary>Runs on the leader by default, even where it is a blind write, as SADD is.</summary>
     Leader = 1 << 24,
 
-    /// <summary>Reads this node's own replica, at any consistency level and whichever group owns the key.</summary>
+    /// <summary>Uses this node's own replica, at any consistency level and whichever group owns the key.</summary>
     OwnReplica = 1 << 25,
 
     /// <summary>May need other nodes at any level, even in a cluster without groups.</summary>

@@ -35,8 +35,9 @@ internal static class CommandLevels
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ConsistencyLevel OfWrite(CommandSpec spec, RequestArguments arguments, ConsistencyLevels levels) =>
         IsReadModifyWrite(spec, arguments) ? levels.OfConditionals
+            : !spec.Has(CommandFlags.Leader | CommandFlags.OwnReplica) ? levels.Write
             : spec.Has(CommandFlags.Leader) ? levels.OfOrderedWrites
-            : levels.Write;
+            : ConsistencyLevel.One;
 
     // WATCH inside MULTI, and EXEC outside, are errors on any node.
     private static bool NeedsLeader(CommandSpec spec, ClientSession session) => spec.Has(CommandFlags.Watches)

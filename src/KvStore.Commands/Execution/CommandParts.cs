@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Functions;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
@@ -45,6 +46,7 @@ public sealed class CommandParts
             Setting.Number(
                 "acllog-max-len", 0, IUsers.MaxLogLength, () => views.Users.LogLength, v => views.Users.LogLength = v),
         ]);
+        Libraries = new(views.Replica.Administration, views.Scripts);
         Executor = new(this);
         ScriptCaller = new(Executor, Admission, Running, table, views.Users, limits);
         Slices = new(Executor, Removals, views.Replica, views.Server, limits);
@@ -102,6 +104,8 @@ public sealed class CommandParts
     internal CheckedStreams CheckedStreams { get; }
 
     internal ScriptCaller ScriptCaller { get; }
+
+    internal FunctionLibraries Libraries { get; }
 
     /// <summary>Has CONFIG SET apply to the cluster. Call it once every setting can be read.</summary>
     public SharedSettings ShareSettings() => SharedSettings = new(Settings, Views.Replica.Administration);

@@ -119,8 +119,8 @@ public sealed class CommandSpec : CommandShape
     /// <summary>True when it executes other commands, and so may write though its own flags don't say so.</summary>
     public bool ExecutesOthers { get; init; }
 
-    /// <summary>True for EVAL and its variants.</summary>
-    internal bool IsScript => Group == "scripting" && Name.StartsWith("eval", StringComparison.Ordinal);
+    /// <summary>True for EVAL, FCALL and their variants.</summary>
+    internal bool IsScript => Name is "eval" or "eval_ro" or "evalsha" or "evalsha_ro" or "fcall" or "fcall_ro";
 
     /// <summary>For a write that depends on what it finds only with some options: whether it has one of them.</summary>
     internal Func<RequestArguments, bool>? IsConditional { get; init; }

@@ -171,7 +171,7 @@ internal sealed class Placement
         "wait" or "waitaof" => Reach.Wait,
         "session" => Reach.Session,
         "exec" => Reach.Transaction,
-        "eval" or "eval_ro" or "evalsha" or "evalsha_ro" => Reach.Script,
+        _ when spec.IsScript => Reach.Script,
         "kvcluster|on" => Reach.Node,
         "client|list" or "client|kill" or "client|unblock" => Reach.AllNodes,
         "kvdata|import" => Reach.Import,

@@ -44,6 +44,9 @@ public sealed class SharedScripts : IScripts, ISharedState
     public IEnumerable<IScript> All => _cache.All;
 
     /// <inheritdoc/>
+    public IFunctionEngine? Functions => _cache.Functions;
+
+    /// <inheritdoc/>
     public IReadOnlyList<SharedKind> Kinds { get; } = [SharedKind.ScriptFlush, SharedKind.Script];
 
     /// <inheritdoc/>
@@ -68,6 +71,14 @@ public sealed class SharedScripts : IScripts, ISharedState
 
     /// <inheritdoc/>
     public ISuspension AwaitPeers() => _links.AwaitPeers();
+
+    /// <inheritdoc/>
+    public ISuspension AwaitRoundTrip()
+    {
+        // Repeating the last flush changes nothing, and it leaves after this turn's messages.
+        _links.Announce(SharedKind.ScriptFlush, []);
+        return AwaitPeers();
+    }
 
     /// <inheritdoc/>
     public void Run(IScript script, in ScriptCall call, ReplyWriter reply) => _cache.Run(script, in call, reply);

@@ -42,5 +42,5 @@ internal static class FlagNames
     public static bool IsSort(CommandSpec spec) => spec.Name is "sort" or "sort_ro";
 
     /// <summary>True for commands that run a script: they say how many keys they have, and then which.</summary>
-    public static bool IsScript(CommandSpec spec) => spec.Name is "eval" or "eval_ro" or "evalsha" or "evalsha_ro";
+    public static bool IsScript(CommandSpec spec) => spec.IsScript;
 }

@@ -92,6 +92,9 @@ public interface IScripts
     /// <summary>All scripts, in no order. Not valid after the next change.</summary>
     IEnumerable<IScript> All { get; }
 
+    /// <summary>The engine of libraries, which <see cref="Flush"/> leaves alone; null if there is none.</summary>
+    IFunctionEngine? Functions => null;
+
     /// <summary>The script with a SHA-1, of 40 hexadecimal digits in any case; null when there is none.</summary>
     IScript? Find(ReadOnlySpan<byte> digest);
 
@@ -108,6 +111,9 @@ public interface IScripts
 
     /// <summary>A bounded wait until peers have the changes so far; null if the cache is not shared.</summary>
     ISuspension? AwaitPeers() => null;
+
+    /// <summary>Like <see cref="AwaitPeers"/>, for every message that this turn sends to peers.</summary>
+    ISuspension? AwaitRoundTrip() => null;
 
     /// <summary>Runs a script and answers what it returns, or the error that has ended it.</summary>
     void Run(IScript script, in ScriptCall call, ReplyWriter reply);

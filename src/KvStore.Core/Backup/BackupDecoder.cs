@@ -14,6 +14,7 @@ public sealed class BackupDecoder
 {
     private readonly BackupSource _source;
     private readonly long _length;
+    private readonly List<byte[]> _libraries = [];
     private byte[] _body = [];
     private long _position;
     private uint _checksum;
@@ -56,11 +57,25 @@ public sealed class BackupDecoder
     /// <summary>The number of records read so far.</summary>
     public long Entries { get; private set; }
 
-    /// <summary>Reads the next block; false at the verified end of the file.</summary>
+    /// <summary>The code of the function libraries read so far.</summary>
+    public IReadOnlyList<byte[]> Libraries => _libraries;
+
+    /// <summary>Reads the next block of records; false at the verified end of the file.</summary>
     /// <param name="records">Valid <see cref="EntryRecord"/>s without origin, usable until the next call.</param>
     /// <param name="count">The number of records.</param>
     /// <exception cref="FormatException">The file is damaged or truncated.</exception>
     public bool TryRead(out ReadOnlyMemory<byte> records, out int count)
+    {
+        while (TryReadBlock(out records, out count))
+        {
+            if (count != BackupFormat.LibraryCount)
+                return true;
+            _libraries.Add(records.ToArray());
+        }
+        return false;
+    }
+
+    private bool TryReadBlock(out ReadOnlyMemory<byte> records, out int count)
     {
         records = default;
         var at = _position;
@@ -86,7 +101,8 @@ public sealed class BackupDecoder
             CheckEnd(body.Span, at);
             return false;
         }
-        CheckRecords(body.Span, count, at);
+        if (count != BackupFormat.LibraryCount || Version <= BackupFormat.CollectionsVersion)
+            CheckRecords(body.Span, count, at);
         records = body;
         return true;
     }

@@ -59,6 +59,13 @@ public sealed class BackupEncoder
         Entries += count;
     }
 
+    /// <summary>Adds the code of a function library.</summary>
+    public void AddLibrary(ReadOnlySpan<byte> code)
+    {
+        ArgumentOutOfRangeException.ThrowIfZero(code.Length, nameof(code));
+        EmitBlock(code.Length, BackupFormat.LibraryCount, code);
+    }
+
     /// <summary>Ends the current block, and returns the state for <see cref="Rewind"/>.</summary>
     public BackupMark Mark()
     {

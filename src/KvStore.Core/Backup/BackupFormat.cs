@@ -7,9 +7,10 @@ namespace KvStore.Core.Backup;
 /// The file of a backup. Numbers are little-endian; each checksum, a CRC-32C, takes in the one before it, so that a
 /// block that is missing, changed or out of place is noticed, and the end says that nothing was cut off.
 /// <code>
-/// file   = header { block } end
+/// file   = header { block | code } end
 /// header = "KVBACKUP" version:4 created-ms:8 crc:4
 /// block  = length:4 crc:4 count:4 records:length     length > 0; count records (EntryRecord, without origin)
+/// code   = length:4 crc:4 -1:4 bytes:length          a function library, from format 4 on; not in the totals
 /// end    = 0:4 crc:4 0:4 entries:8 bytes:8           over all blocks; the file ends here
 /// </code>
 /// A chunked string is one record or more; see <see cref="StringPart"/>.
@@ -46,6 +47,9 @@ public static class BackupFormat
 
     /// <summary>What follows the head of the end.</summary>
     public const int TotalsBytes = 16;
+
+    /// <summary>The count of a block that is a function library.</summary>
+    internal const int LibraryCount = -1;
 
     /// <summary>How every file begins.</summary>
     public static ReadOnlySpan<byte> Magic => "KVBACKUP"u8;

@@ -100,6 +100,10 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// <param name="textBytes">The length of its text, which bounds its constants.</param>
     public void BeginScript(int textBytes) => _memory->Interval.LongestStringBytes = textBytes;
 
+    /// <summary>The same for a function, whose library may have kept any string that is still in memory.</summary>
+    public void BeginFunction() =>
+        _memory->Interval.LongestStringBytes = Math.Min(_memory->Interval.LongestStringBytes, MemoryBytes);
+
     /// <summary>
     /// For Lua to call around each resume: the coroutine in the first argument runs next, or else the caller does.
     /// </summary>

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using KvStore.Scripting.Native;
 
 namespace KvStore.Scripting.Sandbox;
 
@@ -19,6 +20,18 @@ internal static partial class ErrorText
         var old = WrongValue().Replace(text, "${what} ${name} (${value})");
         return old == text ? null : Encoding.Latin1.GetBytes(old);
     }
+
+    /// <summary>The error line for the raised value on top of the stack.</summary>
+    public static string OfRaised(LuaStack stack) => stack.TypeAt(-1) switch
+    {
+        LuaType.Table when stack.PushField(-1, "err"u8) == LuaType.String =>
+            Encoding.Latin1.GetString(stack.BytesAt(-1)),
+        LuaType.String => "ERR " + Encoding.Latin1.GetString(stack.BytesAt(-1)),
+        LuaType.Number => "ERR " + stack.NumberAt(-1).ToString("G14", null),
+        LuaType.Boolean => stack.IsTrue(-1) ? "ERR true" : "ERR false",
+        LuaType.Nil => "ERR nil",
+        _ => "ERR unknown error",
+    };
 
     // "attempt to index a nil value (local 't')" was "attempt to index local 't' (a nil value)".
     [GeneratedRegex(

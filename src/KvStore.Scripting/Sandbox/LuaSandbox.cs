@@ -12,7 +12,7 @@ namespace KvStore.Scripting.Sandbox;
 /// A Lua state with the globals of Redis's scripts, as the files beside this one make them, and what runs scripts in
 /// it.
 /// </summary>
-internal sealed class LuaSandbox : IDisposable
+internal sealed partial class LuaSandbox : IDisposable
 {
     private static readonly TimeSpan SetupLimit = TimeSpan.FromMinutes(1);
 
@@ -22,6 +22,8 @@ internal sealed class LuaSandbox : IDisposable
     private readonly Action _checkTime;
     private readonly int _globals;
     private readonly int _caught;
+    private readonly int _switchGlobals;
+    private readonly int _register;
 
     // References to the two names, which each run would otherwise hash again.
     private readonly int _keysName;
@@ -44,13 +46,16 @@ internal sealed class LuaSandbox : IDisposable
         Stack.Push("Sandbox"u8);
         Include(Stack);
         PushHost(seed);
-        if (!_machine.Call(1, 2, handler: 0, SetupLimit))
+        if (!_machine.Call(1, 3, handler: 0, SetupLimit))
             throw new InvalidOperationException(Encoding.Latin1.GetString(Stack.BytesAt(-1)));
+        _switchGlobals = Stack.TakeReference();
         // Chunks that are compiled from here on see the second result as their globals.
         LuaApi.RawSetAt(Stack.State, LuaApi.Registry, LuaApi.GlobalsReference);
         _globals = Stack.TakeReference();
         _machine.PushFunction(Caught, isHandler: true);
         _caught = Stack.TakeReference();
+        _machine.PushFunction(Register);
+        _register = Stack.TakeReference();
         Stack.Push("KEYS"u8);
         _keysName = Stack.TakeReference();
         Stack.Push("ARGV"u8);
@@ -72,10 +77,12 @@ internal sealed class LuaSandbox : IDisposable
 
     /// <summary>Compiles a script; false, and what is wrong with it, when it is none.</summary>
     /// <param name="text">The script, without its header.</param>
+    /// <param name="chunk">Its name in errors.</param>
     /// <param name="function">The reference to the function.</param>
     /// <param name="size">Bytes that the function takes, and what its compilation leaves to the collector.</param>
     /// <param name="error">What is wrong.</param>
-    public bool TryCompile(ReadOnlySpan<byte> text, out int function, out long size, out string error)
+    public bool TryCompile(
+        ReadOnlySpan<byte> text, ReadOnlySpan<byte> chunk, out int function, out long size, out string error)
     {
         Stack.Cut(0);
         (function, error) = (0, "");
@@ -85,7 +92,7 @@ internal sealed class LuaSandbox : IDisposable
         LuaApi.Collect(Stack.State, LuaApi.StopCollector);
         try
         {
-            isCompiled = _machine.Compile(Stack, SourceTranslator.Translate(text), "@user_script"u8);
+            isCompiled = _machine.Compile(Stack, SourceTranslator.Translate(text), chunk);
             if (isCompiled)
                 function = Stack.TakeReference();
             else
@@ -114,11 +121,16 @@ internal sealed class LuaSandbox : IDisposable
         SetList(_argumentsName, call.Arguments, firstArgument, call.Arguments.Count - firstArgument);
         Stack.PushReference(_caught);
         Stack.PushReference(script.Function);
-        _redis.Caller = call.Caller;
-        if (!_machine.Call(0, 1, handler: 2, _settings.TimeLimit))
-            reply.Error(Failure(script, call.Caller));
+        CallAndAnswer(script.Digest, arguments: 0, handler: 2, call.Caller, reply);
+    }
+
+    private void CallAndAnswer(string name, int arguments, int handler, IScriptCaller caller, ReplyWriter reply)
+    {
+        _redis.Caller = caller;
+        if (!_machine.Call(arguments, 1, handler, _settings.TimeLimit))
+            reply.Error(Failure(name, caller));
         else
-            Answer(call.Caller, reply);
+            Answer(caller, reply);
         Stack.Cut(0);
         _machine.Tidy();
     }
@@ -141,46 +153,29 @@ internal sealed class LuaSandbox : IDisposable
     private void SetList(int name, RequestArguments arguments, int first, int count)
     {
         Stack.PushReference(name);
+        PushList(arguments, first, count);
+        LuaApi.RawSet(Stack.State, -3);
+    }
+
+    private void PushList(RequestArguments arguments, int first, int count)
+    {
         Stack.PushTable(count, 0);
         for (var i = 0; i < count; i++)
         {
             Stack.Push(arguments[first + i]);
             Stack.SetAt(i + 1);
         }
-        LuaApi.RawSet(Stack.State, -3);
     }
 
-    private string Failure(CompiledScript script, IScriptCaller caller)
+    private string Failure(string name, IScriptCaller caller)
     {
-        var what = "ERR ";
-        if (_machine.IsStopped)
-        {
-            what = Stop(caller);
-        }
-        else if (_machine.IsOutOfMemory)
-        {
-            what = OutOfMemory;
-        }
-        else if (Stack.TypeAt(-1) == LuaType.Table)
-        {
-            what = Stack.PushField(-1, "err"u8) == LuaType.String
-                ? Encoding.Latin1.GetString(Stack.BytesAt(-1))
-                : "ERR unknown error";
-        }
-        else
-        {
-            what += Stack.TypeAt(-1) switch
-            {
-                LuaType.String => Encoding.Latin1.GetString(Stack.BytesAt(-1)),
-                LuaType.Number => Stack.NumberAt(-1).ToString("G14", null),
-                LuaType.Boolean => Stack.IsTrue(-1) ? "true" : "false",
-                var other => other == LuaType.Nil ? "nil" : "unknown error",
-            };
-        }
+        var what = _machine.IsStopped ? Stop(caller) : Raised();
         if (_machine.IsOutOfMemory || _machine.IsLackOfMemory(what))
             caller.ExceedLimit(OutOfMemory);
-        return _machine.ErrorPlace.Length > 0 ? $"{what} script: {script.Digest}, on @{_machine.ErrorPlace}." : what;
+        return _machine.ErrorPlace.Length > 0 ? $"{what} script: {name}, on @{_machine.ErrorPlace}." : what;
     }
+
+    private string Raised() => _machine.IsOutOfMemory ? OutOfMemory : ErrorText.OfRaised(Stack);
 
     private string Stop(IScriptCaller caller)
     {

@@ -1,6 +1,6 @@
 -- Makes what scripts see as their globals: the libraries of Lua 5.1 as Redis 7 gives them, out of those of Lua 5.4. Runs once for each
 -- Lua state. Its argument has the functions that are written in C#; it returns the table that holds KEYS, ARGV and all other globals,
--- and the one through which scripts see it.
+-- and the one through which scripts see it, and the switch of Registration.lua.
 local host = ...
 host.conversions = host.include('Conversions')()
 
@@ -220,4 +220,4 @@ shownBy[metatables['']].__index = globals.string
 stringMetatable.__index = strings
 
 setmetatable(globals, { __index = missing })
-return globals, view
+return globals, view, host.include('Registration')(host, globals, view, protect, missing)

@@ -9,15 +9,6 @@ namespace KvStore.Scripting.Sandbox;
 /// </summary>
 internal static class ScriptHeader
 {
-    private static readonly (string Name, ScriptFlags Flag)[] Names =
-    [
-        ("no-writes", ScriptFlags.NoWrites),
-        ("allow-oom", ScriptFlags.AllowOom),
-        ("allow-stale", ScriptFlags.AllowStale),
-        ("no-cluster", ScriptFlags.NoCluster),
-        ("allow-cross-slot-keys", ScriptFlags.AllowCrossSlotKeys),
-    ];
-
     /// <summary>Reads it; null, and why, when it is malformed.</summary>
     /// <param name="script">The whole text.</param>
     /// <param name="length">How long the line is without its end, which stays so that lines keep their numbers.</param>
@@ -41,7 +32,7 @@ internal static class ScriptHeader
                 return Fail($"Unknown lua shebang option: {word}", out error);
             foreach (var name in word["flags=".Length..].Split(',', StringSplitOptions.RemoveEmptyEntries))
             {
-                var (_, flag) = Array.Find(Names, n => n.Name == name);
+                var flag = ScriptFlagNames.Find(name);
                 if (flag == ScriptFlags.None)
                     return Fail($"Unexpected flag in script shebang: {name}", out error);
                 flags |= flag;

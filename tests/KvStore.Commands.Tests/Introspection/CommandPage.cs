@@ -57,7 +57,6 @@ internal static class CommandPage
         new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["asking"] = NoClusterMode,
-            ["function"] = "",
             ["lolwut"] = "",
             ["memory|malloc-stats"] = "",
             ["memory|purge"] = "",

@@ -13,6 +13,9 @@ internal sealed class CheckingSink(int maxValueBytes, Action onProgress) : IReco
     public void Dump(RecordKey key, ReadOnlySpan<byte> payload) => onProgress();
 
     /// <inheritdoc/>
+    public void Library(ReadOnlySpan<byte> name, ReadOnlySpan<byte> code) => onProgress();
+
+    /// <inheritdoc/>
     public void Skip(RecordKey key, string reason) => onProgress();
 
     /// <inheritdoc/>

@@ -7,7 +7,7 @@ namespace KvStore.Cli.Import.Records;
 /// valid only during the call. A call may block while the target catches up. The sink itself skips keys that have
 /// expired, exist already, exceed the target's limits, or are empty collections.
 /// <code>
-/// source = { String | Dump | Skip | Begin ( { Item } | { Field } | { Scored } | stream ) ( End | Abandon ) }
+/// source = { Library | String | Dump | Skip | Begin ( { Item } | { Field } | { Scored } | stream ) ( End | Abandon ) }
 /// stream = { Entry } [ Counters ] { Group { Consumer | Pending } }
 /// </code>
 /// </summary>
@@ -27,6 +27,9 @@ internal interface IRecordSink
 
     /// <summary>A value of any type as a payload of <c>DUMP</c>, footer included. It is written with RESTORE.</summary>
     void Dump(RecordKey key, ReadOnlySpan<byte> payload);
+
+    /// <summary>A function library.</summary>
+    void Library(ReadOnlySpan<byte> name, ReadOnlySpan<byte> code);
 
     /// <summary>A key that cannot be imported. It is counted under its <see cref="SkipReason"/>.</summary>
     void Skip(RecordKey key, string reason);

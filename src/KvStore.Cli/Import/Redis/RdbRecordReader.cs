@@ -119,8 +119,7 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
                 ReadProperty(ref input);
                 break;
             case Library:
-                var name = NameOfLibrary(RdbText.Read(ref input, _values.NextBudget()));
-                sink.Skip(new RecordKey(0, name), RedisSkipReason.Library);
+                ReadLibrary(ref input);
                 break;
             case ModuleData:
                 var module = Encoding.ASCII.GetBytes(ForeignValues.SkipModule(ref input));
@@ -141,6 +140,16 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
         // The later writes of an AOF are commands, which would be missed.
         if (RdbText.Read(ref input, _values.NextBudget()).SequenceEqual("1"u8) && marksLog)
             throw DamagedInputException.AtByte(file.RecordStart, RdbHeader.AppendOnlyFile);
+    }
+
+    private void ReadLibrary(ref ByteCursor input)
+    {
+        var budget = _values.NextBudget();
+        var code = RdbText.Read(ref input, budget);
+        if (budget.IsTooLong)
+            sink.Skip(new RecordKey(0, "a function library"u8), SkipReason.ValueTooLong);
+        else
+            sink.Library(NameOfLibrary(code), code);
     }
 
     // The code starts with a line such as "#!lua name=mylib".

@@ -6,7 +6,5 @@ internal static class RedisSkipReason
     /// <summary>Importing the fields without their expiry would keep data that was meant to disappear.</summary>
     public const string FieldsExpire = "hash with expiring fields (remove their expiry with HPERSIST)";
 
-    public const string Library = "function library (functions are not supported; rewrite them as scripts for EVAL)";
-
     public const string Forbidden = "the source's user may not read it";
 }

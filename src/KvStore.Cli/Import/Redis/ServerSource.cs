@@ -34,8 +34,8 @@ internal sealed class ServerSource(SourceUrl url, Endpoint? target, TimeSpan tim
         foreach (var node in primaries)
             parts.AddRange((await node.DatabasesAsync(url.Database)).Select(part => (node, part.Database, part.Keys)));
         (Position, Total) = (0, parts.Sum(static part => part.Keys));
-        foreach (var library in (await first.TryAsync("FUNCTION", "LIST"))?.Items ?? [])
-            sink.Skip(new RecordKey(0, library.Field("library_name").Bytes.Span), RedisSkipReason.Library);
+        foreach (var library in (await first.TryAsync("FUNCTION", "LIST", "WITHCODE"))?.Items ?? [])
+            sink.Library(library.Field("library_name").Bytes.Span, library.Field("library_code").Bytes.Span);
         foreach (var (node, database, _) in parts)
             await ScanAsync(node, database, sink);
     }

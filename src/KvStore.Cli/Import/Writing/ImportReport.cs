@@ -17,6 +17,9 @@ internal sealed class ImportReport
 
     public long Imported { get; set; }
 
+    /// <summary>The function libraries that were loaded.</summary>
+    public long Libraries { get; set; }
+
     /// <summary>Pending entries of streams that were left out; see <see cref="StreamBuffer"/>.</summary>
     public long LostPendingEntries { get; set; }
 
@@ -62,6 +65,8 @@ internal sealed class ImportReport
     public string ToText(bool isDryRun)
     {
         var text = new StringBuilder($"{Imported} {(Imported == 1 ? "key" : "keys")} ");
+        if (Libraries > 0)
+            text.Append($"and {Libraries} function {(Libraries == 1 ? "library" : "libraries")} ");
         text.Append(isDryRun ? "would be imported" : "imported").Append($", {Skipped} skipped");
         foreach (var (reason, skips) in Reasons)
             text.Append($"\n  {reason}: {skips.Count}").Append(skips.First is null ? "" : $" (first: {skips.First})");

@@ -1,3 +1,4 @@
+using KvStore.Backup;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
 using KvStore.Commands.Values.Rdb;
@@ -87,6 +88,22 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
     }
 
     /// <inheritdoc/>
+    public void Library(ReadOnlySpan<byte> name, ReadOnlySpan<byte> code)
+    {
+        if (_options.IsDryRun)
+        {
+            Report.Libraries++;
+            return;
+        }
+        var shown = name.ToArray();
+        _pipeline.Begin("FUNCTION"u8, "LOAD"u8, _options.Replaces ? 2 : 1, (_, reply) => OnLoaded(shown, reply));
+        if (_options.Replaces)
+            _pipeline.Add("REPLACE"u8);
+        _pipeline.Add(code);
+        _pipeline.SendIfFull();
+    }
+
+    /// <inheritdoc/>
     public void Skip(RecordKey key, string reason)
     {
         _onProgress();
@@ -135,6 +152,14 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
         if (reason is null)
             CommandPipeline.Require(key, reply);
         Count(key, reason);
+    }
+
+    private void OnLoaded(byte[] library, Reply reply)
+    {
+        if (reply.IsError)
+            Report.Skip(library, LibraryReplies.SaysExists(reply) ? SkipReason.Exists : $"function library ({reply})");
+        else
+            Report.Libraries++;
     }
 
     private void OnProbed(RecordKey key, Reply reply)

@@ -1,16 +1,48 @@
+using System.Buffers;
+using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Functions;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Families.Functions;
 
-/// <summary>FUNCTION, where there are no libraries and none can be loaded.</summary>
+/// <summary>
+/// The subcommands of FUNCTION that change or copy libraries. A dump is that of Redis:
+/// <code>
+/// dump = { F5, code as an RDB string }, the footer of a DUMP payload
+/// </code>
+/// </summary>
 internal static class FunctionCommands
 {
-    /// <summary>What Redis dumps of no libraries: nothing, the version of the format, and a checksum of that.</summary>
-    private static ReadOnlySpan<byte> EmptyDump => [0x0A, 0x00, 0x5D, 0x9B, 0x5C, 0x40, 0x0F, 0x7F, 0xA2, 0xDA];
+    private const byte LibraryRecord = 0xF5;
 
-    public static void Delete(ref CommandContext context) => context.Reply.Error("ERR Library not found"u8);
+    /// <summary><c>FUNCTION LOAD [REPLACE] code</c>.</summary>
+    public static void Load(ref CommandContext context)
+    {
+        for (var i = 2; i < context.Count - 1; i++)
+        {
+            if (context.Is(i, "REPLACE"u8))
+                continue;
+            context.Reply.Error($"ERR Unknown option given: {context.Text(i)}");
+            return;
+        }
+        var code = Encoding.Latin1.GetString(context[^1]);
+        var error = LibraryHeader.Read(code, out var name);
+        if (error is null && context.Count == 3 && Names(in context).Contains(name))
+            error = $"ERR Library '{name}' already exists";
+        if (Completes(in context, error ?? context.Libraries.Put([(name, code)], deletesOthers: false)))
+            context.Reply.Bulk(name);
+    }
 
-    public static void Dump(ref CommandContext context) => context.Reply.Bulk(EmptyDump);
+    public static void Delete(ref CommandContext context)
+    {
+        var name = Encoding.Latin1.GetString(context[2]);
+        if (Names(in context).Contains(name))
+            Delete(in context, [name]);
+        else
+            context.Reply.Error("ERR Library not found"u8);
+    }
 
     public static void Flush(ref CommandContext context)
     {
@@ -19,41 +51,75 @@ internal static class FunctionCommands
         else if (context.Count == 3 && !context.Is(2, "SYNC"u8) && !context.Is(2, "ASYNC"u8))
             context.Reply.Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option"u8);
         else
+            Delete(in context, Names(in context));
+    }
+
+    public static void Dump(ref CommandContext context)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        foreach (var (_, code) in context.Replica.Administration.Registry.Libraries)
+        {
+            output.Write([LibraryRecord]);
+            RdbText.Write(output, Encoding.Latin1.GetBytes(code));
+        }
+        context.Reply.Bulk(DumpPayload.Seal(output));
+    }
+
+    /// <summary><c>FUNCTION RESTORE dump [FLUSH|APPEND|REPLACE]</c>.</summary>
+    public static void Restore(ref CommandContext context)
+    {
+        var appends = context.Count == 3 || context.Is(3, "APPEND"u8);
+        var flushes = !appends && context.Is(3, "FLUSH"u8);
+        var added = new List<(string Name, string Code)>();
+        var error = context.Count > 4 ? Errors.WrongArguments(in context)
+            : !appends && !flushes && !context.Is(3, "REPLACE"u8)
+                ? "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE."
+            : Read(context[2], appends ? Names(in context) : new(StringComparer.Ordinal), added);
+        if (Completes(in context, error ?? context.Libraries.Put(added, deletesOthers: flushes)))
             context.Reply.Ok();
     }
 
-    /// <summary><c>FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE]</c>.</summary>
-    public static void List(ref CommandContext context)
+    private static string? Read(ReadOnlySpan<byte> dump, HashSet<string> taken, List<(string, string)> libraries)
     {
-        for (var i = 2; i < context.Count; i++)
+        if (!DumpPayload.IsSound(dump))
+            return "ERR DUMP payload version or checksum are wrong";
+        var input = new ByteCursor(dump[..^DumpPayload.FooterBytes]);
+        var roomBytes = UserRegistry.MaxLibraryBytes;
+        while (input.Remaining > 0)
         {
-            if (context.Is(i, "WITHCODE"u8))
-                continue;
-            if (!context.Is(i, "LIBRARYNAME"u8))
-            {
-                context.Reply.Error($"ERR Unknown argument {context.Text(i)}");
-                return;
-            }
-            if (++i == context.Count)
-            {
-                context.Reply.Error("ERR library name argument was not given"u8);
-                return;
-            }
+            if (input.Byte() != LibraryRecord)
+                return "ERR given type is not a function";
+            var budget = new DumpBudget(roomBytes);
+            var code = Encoding.Latin1.GetString(RdbText.Read(ref input, budget));
+            roomBytes -= code.Length;
+            if (budget.IsTooLong || roomBytes < 0 || libraries.Count == UserRegistry.MaxLibraries)
+                return "ERR too many libraries: the payload exceeds the limit on their number or size";
+            if (input.HasFailed)
+                return "ERR Failed loading library payload";
+            if (LibraryHeader.Read(code, out var name) is { } error)
+                return error;
+            if (!taken.Add(name))
+                return $"ERR Library {name} already exists";
+            libraries.Add((name, code));
         }
-        context.Reply.Array(0);
+        return null;
     }
 
-    public static void Stats(ref CommandContext context)
+    private static HashSet<string> Names(ref readonly CommandContext context) =>
+        context.Replica.Administration.Registry.Libraries.Select(static l => l.Name).ToHashSet(StringComparer.Ordinal);
+
+    private static void Delete(ref readonly CommandContext context, IEnumerable<string> names)
     {
-        var reply = context.Reply;
-        reply.Map(2);
-        reply.Bulk("running_script"u8);
-        reply.Null();
-        reply.Bulk("engines"u8);
-        reply.Map(1);
-        reply.Bulk("LUA"u8);
-        reply.Map(2);
-        reply.Field("libraries_count", 0);
-        reply.Field("functions_count", 0);
+        if (Completes(in context, context.Replica.Administration.PutLibraries([.. names.Select(static n => (n, ""))])))
+            context.Reply.Ok();
+    }
+
+    // Answers the error, or has the reply wait until the other nodes have the change.
+    private static bool Completes(ref readonly CommandContext context, string? error)
+    {
+        if (error is not null)
+            return context.Refuse(error);
+        context.Session.Announcement = context.Scripts.AwaitRoundTrip();
+        return true;
     }
 }

@@ -5,29 +5,50 @@ using static KvStore.Commands.Execution.KeyPositions;
 
 namespace KvStore.Commands.Families.Functions;
 
-/// <summary>The commands about functions, of which there are none: enough for clients that make sure of that.</summary>
+/// <summary>The commands that store function libraries and call their functions.</summary>
 internal static class FunctionTable
 {
     private const string Group = "scripting";
+    private const string CallSyntax = "function numkeys [key [key ...]] [arg [arg ...]]";
+    private const string DependsOnFunction = "Depends on the function that is executed.";
+    private const string AllCode = "O(N) where N is the size of all libraries";
+
+    // Libraries replicate as users do, so no consistency level applies.
+    private const CommandFlags Changes = Write | NoScript | OwnReplica;
 
     public static CommandSpec[] Commands { get; } =
     [
+        new(Group, "fcall", -3, NoScript | Stale, NoKey, EvalCommands.Call)
+        {
+            ExecutesOthers = true,
+            Syntax = CallSyntax,
+            Summary = "Call a function of a library",
+            Since = "7.0.0",
+            Complexity = DependsOnFunction,
+        },
+        new(Group, "fcall_ro", -3, NoScript | Stale | ReadOnly, NoKey, EvalCommands.CallReadOnly)
+        {
+            Syntax = CallSyntax,
+            Summary = "Call a function that has the flag no-writes",
+            Since = "7.0.0",
+            Complexity = DependsOnFunction,
+        },
         new(Group, "function", -2, None, NoKey, ContainerCommands.Container)
         {
             Summary = "A container for function commands",
             Since = "7.0.0",
             Complexity = "Depends on subcommand.",
-            Difference = "There are no libraries, and none can be loaded.",
+            Difference = "Libraries are [cluster-wide](protocol.md#functions).",
             Subcommands = Subcommands(),
         },
     ];
 
     private static CommandSpec[] Subcommands() =>
     [
-        new(Group, "function|delete", 3, Write | NoScript, NoKey, FunctionCommands.Delete)
+        new(Group, "function|delete", 3, Changes, NoKey, FunctionCommands.Delete)
         {
             Syntax = "library-name",
-            Summary = "Delete a function by name",
+            Summary = "Delete a library and its functions",
             Since = "7.0.0",
         },
         new(Group, "function|dump", 2, NoScript, NoKey, FunctionCommands.Dump)
@@ -35,7 +56,7 @@ internal static class FunctionTable
             Summary = "Dump all functions into a serialized binary payload",
             Since = "7.0.0",
         },
-        new(Group, "function|flush", -2, Write | NoScript, NoKey, FunctionCommands.Flush)
+        new(Group, "function|flush", -2, Changes, NoKey, FunctionCommands.Flush)
         {
             Syntax = "[ASYNC | SYNC]",
             Summary = "Deleting all functions",
@@ -46,13 +67,27 @@ internal static class FunctionTable
             Summary = "Kill the function currently in execution",
             Since = "7.0.0",
         },
-        new(Group, "function|list", -2, NoScript, NoKey, FunctionCommands.List)
+        new(Group, "function|list", -2, NoScript, NoKey, FunctionReports.List)
         {
             Syntax = "[LIBRARYNAME library-name-pattern] [WITHCODE]",
             Summary = "List information about all the functions",
             Since = "7.0.0",
         },
-        new(Group, "function|stats", 2, NoScript | AllowBusy, NoKey, FunctionCommands.Stats)
+        new(Group, "function|load", -3, Changes | DenyOom, NoKey, FunctionCommands.Load)
+        {
+            Syntax = "[REPLACE] function-code",
+            Summary = "Store a library on all nodes",
+            Since = "7.0.0",
+            Complexity = AllCode,
+        },
+        new(Group, "function|restore", -3, Changes | DenyOom, NoKey, FunctionCommands.Restore)
+        {
+            Syntax = "serialized-value [FLUSH | APPEND | REPLACE]",
+            Summary = "Store the libraries of a FUNCTION DUMP",
+            Since = "7.0.0",
+            Complexity = AllCode,
+        },
+        new(Group, "function|stats", 2, NoScript | AllowBusy, NoKey, FunctionReports.Stats)
         {
             Summary = "Return information about the function currently running",
             Since = "7.0.0",

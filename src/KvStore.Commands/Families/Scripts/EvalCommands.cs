@@ -4,7 +4,7 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Scripts;
 
-/// <summary>EVAL, EVALSHA and their read-only forms.</summary>
+/// <summary>EVAL, EVALSHA, FCALL and their read-only forms.</summary>
 internal static class EvalCommands
 {
     private const int FirstKey = 3;
@@ -17,12 +17,31 @@ internal static class EvalCommands
 
     public static void EvalShaReadOnly(ref CommandContext context) => EvalSha(ref context, isReadOnly: true);
 
+    public static void Call(ref CommandContext context) => Call(ref context, isReadOnly: false);
+
+    public static void CallReadOnly(ref CommandContext context) => Call(ref context, isReadOnly: true);
+
+    private static void Call(ref CommandContext context, bool isReadOnly)
+    {
+        if (context.Libraries.Find(context[1]) is not { } function)
+            context.Reply.Error(NotFound(in context));
+        else if (!AsciiInteger.TryParse(context[2], out _))
+            context.Reply.Error("ERR Bad number of keys provided"u8);
+        else if (TryKeyCount(ref context, out var keys))
+            Run(ref context, script: null, function, keys, isReadOnly);
+    }
+
+    private static string NotFound(ref readonly CommandContext context) =>
+        context.Libraries.All.FirstOrDefault(static library => library.Error is not null) is { } failed
+            ? $"ERR Function not found; library '{failed.Name}' did not load on this node: {failed.Error}"
+            : "ERR Function not found";
+
     private static void Eval(ref CommandContext context, bool isReadOnly)
     {
         if (!TryKeyCount(ref context, out var keys))
             return;
         if (context.Scripts.Load(context[1], out var error) is { } script)
-            Run(ref context, script, keys, isReadOnly);
+            Run(ref context, script, function: null, keys, isReadOnly);
         else
             context.Reply.Error(error);
     }
@@ -34,7 +53,7 @@ internal static class EvalCommands
         if (context[1].Length == 40 && !TryKeyCount(ref context, out keys))
             return;
         if (context.Scripts.Find(context[1]) is { } script)
-            Run(ref context, script, keys, isReadOnly);
+            Run(ref context, script, function: null, keys, isReadOnly);
         else
             context.Reply.Error("NOSCRIPT No matching script. Please use EVAL."u8);
     }
@@ -58,16 +77,19 @@ internal static class EvalCommands
         return true;
     }
 
-    private static void Run(ref CommandContext context, IScript script, int keys, bool isReadOnly)
+    // Runs either a script or a function.
+    private static void Run(
+        ref CommandContext context, IScript? script, LibraryFunction? function, int keys, bool isReadOnly)
     {
-        var declaresWrites = script.Flags.HasFlag(ScriptFlags.Declared) && !script.Flags.HasFlag(ScriptFlags.NoWrites);
+        var flags = function?.Flags ?? script!.Flags;
+        var declaresWrites = flags.HasFlag(ScriptFlags.Declared) && !flags.HasFlag(ScriptFlags.NoWrites);
         if (declaresWrites && isReadOnly)
         {
             context.Reply.Error(
                 context.Server.WriteRefusal ?? "ERR Can not execute a script with write flag using *_ro command.");
             return;
         }
-        if (declaresWrites && RefusalOf(in context, script.Flags) is { } refusal)
+        if (declaresWrites && RefusalOf(in context, flags) is { } refusal)
         {
             context.ExceedLimit(refusal);
             return;
@@ -75,8 +97,8 @@ internal static class EvalCommands
         var caller = context.ScriptCaller;
         var scope = caller.Begin(
             context.Session,
-            isReadOnly || script.Flags.HasFlag(ScriptFlags.NoWrites),
-            script.Flags.HasFlag(ScriptFlags.AllowOom));
+            isReadOnly || flags.HasFlag(ScriptFlags.NoWrites),
+            flags.HasFlag(ScriptFlags.AllowOom));
         scope.Arguments = context.Arguments;
         scope.Slots = context.Placement.Scopes.OfScript(context.Arguments, context.Session.Database);
         var call = new ScriptCall(context.Arguments, FirstKey, keys, caller);
@@ -85,7 +107,10 @@ internal static class EvalCommands
         var isOutermost = running.TryBegin();
         try
         {
-            context.Scripts.Run(script, in call, context.Reply);
+            if (function is null)
+                context.Scripts.Run(script!, in call, context.Reply);
+            else
+                context.Scripts.Functions!.Run(function, in call, context.Reply);
             if (!context.Reply.HasError)
                 running.ForgetExcess();
         }

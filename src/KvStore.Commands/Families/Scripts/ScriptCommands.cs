@@ -25,6 +25,14 @@ internal static class ScriptCommands
             context.Reply.Integer(context.Scripts.Find(context[i]) is null ? 0 : 1);
     }
 
+    public static void Show(ref CommandContext context)
+    {
+        if (context.Scripts.Find(context[2]) is { } script)
+            context.Reply.Bulk(script.Text.Span);
+        else
+            context.Reply.Error("NOSCRIPT No matching script."u8);
+    }
+
     /// <summary><c>SCRIPT FLUSH [ASYNC|SYNC]</c>, which is the same here.</summary>
     public static void Flush(ref CommandContext context)
     {

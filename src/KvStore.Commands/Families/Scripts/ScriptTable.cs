@@ -78,6 +78,13 @@ internal static class ScriptTable
             Since = "2.6.0",
             Complexity = "O(N) with N being the number of scripts in cache",
         },
+        new(Group, "script|show", 3, NoScript, NoKey, ScriptCommands.Show)
+        {
+            Difference = "From Valkey.",
+            Syntax = "sha1",
+            Summary = "Return the source of a cached script",
+            Since = "8.0.0",
+        },
         new(Group, "script|kill", 2, NoScript | AllowBusy, NoKey, ScriptCommands.Kill)
         {
             Summary = "Kill the currently executing Lua script",

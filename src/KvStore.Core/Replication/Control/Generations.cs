@@ -47,7 +47,7 @@ internal sealed class Generations(
                 .DistinctBy(static e => e.Name, StringComparer.Ordinal).Count();
             var isWritten = rebuild.HasContents
                 || origins.Pending.Last > 0
-                || users.Registry.Users.Any()
+                || users.Registry.HasContents
                 || peers.Serving().Any(static p => p.Entries > 0);
             return new GenerationStanding(
                 registry.Generation,

@@ -44,13 +44,24 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
             next = next.With(name, rules, context.NowMs);
         }
         if (changes.Any(static change => change.Rules.Length > 0)
-            && next.Bytes.Length > Math.Min(UserRegistry.MaxBytes, context.Settings.LongestMessageBytes))
+            && (next.Bytes.Length - next.LibraryBytes > UserRegistry.MaxBytes
+                || next.Bytes.Length > context.Settings.LongestMessageBytes))
             return "ERR too many users: all users and their rules must fit in one message between nodes";
-        Set(next);
-        if (Announce is not null)
-            Announce();
-        else if (peers.HasMembers)
-            context.Outbox.BroadcastAtOnce(new UsersUpdate(context.Identity.Incarnation, Registry));
+        Publish(next);
+        return null;
+    }
+
+    /// <inheritdoc cref="Facets.Administration.PutLibraries"/>
+    public string? PutLibraries(IReadOnlyList<(string Name, string Code)> changes)
+    {
+        var next = Registry.WithLibraries(changes, context.NowMs);
+        // Leaves room in a message for the libraries that other nodes accept at the same time.
+        var roomBytes = context.Settings.LongestMessageBytes - (next.Bytes.Length - next.LibraryBytes);
+        var maxBytes = Math.Min(UserRegistry.MaxLibraryBytes, roomBytes / 4);
+        if (changes.Any(static change => change.Code.Length > 0)
+            && (next.LibraryBytes > maxBytes || next.Libraries.Skip(UserRegistry.MaxLibraries).Any()))
+            return $"ERR too many libraries: the limit is {UserRegistry.MaxLibraries}, with {maxBytes} bytes in all";
+        Publish(next);
         return null;
     }
 
@@ -88,6 +99,15 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
         Registry = registry;
         Changed?.Invoke();
         SettingsChanged?.Invoke();
+    }
+
+    private void Publish(UserRegistry next)
+    {
+        Set(next);
+        if (Announce is not null)
+            Announce();
+        else if (peers.HasMembers)
+            context.Outbox.BroadcastAtOnce(new UsersUpdate(context.Identity.Incarnation, Registry));
     }
 
     private void Set(UserRegistry registry)

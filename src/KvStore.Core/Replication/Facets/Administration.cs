@@ -53,6 +53,9 @@ public sealed class Administration
     /// <summary>The users that were created at run time.</summary>
     public IEnumerable<RegisteredUser> Users => _users.Registry.Users;
 
+    /// <summary>The users, settings and function libraries. Another instance after each change.</summary>
+    public UserRegistry Registry => _users.Registry;
+
     /// <summary>True while the log is replayed, so that <see cref="Users"/> may be missing or outdated.</summary>
     public bool IsRestoringUsers => _lifecycle.IsRecovering;
 
@@ -112,6 +115,11 @@ public sealed class Administration
     /// <summary>Creates or changes users on all replicas, all or none. Empty rules delete a user.</summary>
     /// <returns>Null on success, otherwise a complete error line.</returns>
     public string? PutUsers(params IReadOnlyList<(string Name, string Rules)> changes) => _users.Put(changes);
+
+    /// <summary>Stores function libraries on all replicas, all or none. Empty code deletes one.</summary>
+    /// <returns>Null on success, otherwise a complete error line.</returns>
+    public string? PutLibraries(params IReadOnlyList<(string Name, string Code)> changes) =>
+        _users.PutLibraries(changes);
 
     /// <summary>Schedules anti-entropy with every serving peer, one at a time. Returns their number.</summary>
     public int Repair() => _scheduler.Repair();

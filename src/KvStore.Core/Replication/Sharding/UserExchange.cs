@@ -24,8 +24,8 @@ internal sealed class UserExchange(
         || _hasUsersOfServingNode
         || (!directory.AwaitsOtherGroups && !directory.Others.Any(n => directory.IsAlive(n.Replica) && Differs(n)));
 
-    /// <summary>True if users were created here, so that this node must not lose them to another cluster.</summary>
-    public bool HasUsers => users.Registry.Users.Any();
+    /// <summary>True if users or libraries were created here, which must not be lost to another cluster.</summary>
+    public bool HasUsers => users.Registry.HasContents;
 
     /// <summary>The current map with the users.</summary>
     public MapUpdate Update => new(context.Identity.Incarnation, store.Map) { Users = users.Registry };

@@ -33,9 +33,12 @@ internal sealed class BackupDownload(StoreConnection store, Func<ShardStatus> sh
         var groups = shards().Groups.Where(static group => !group.Slots.Owned.IsEmpty).ToList();
         foreach (var group in groups)
             await BeginRangeAsync(Enumerable.Range(0, RangeSet.Ranges).First(group.Slots.Owned.Ranges.Contains), http);
+        var libraries = await AskLibrariesAsync(http.Response);
         WriteHeaders(http.Response, groups);
         var encoded = new ArrayBufferWriter<byte>();
         var encoder = new BackupEncoder(encoded, time.GetUtcNow().ToUnixTimeMilliseconds());
+        foreach (var code in libraries)
+            encoder.AddLibrary(code.Span);
         for (var range = 0; range < RangeSet.Ranges; range++)
         {
             foreach (var (part, route, first) in await BeginRangeAsync(range, http))
@@ -78,6 +81,19 @@ internal sealed class BackupDownload(StoreConnection store, Func<ShardStatus> sh
     // The range is moving, or the chosen node has just failed.
     private static bool MayPass(ApiException error, KvValue[] route) =>
         error.Code == "TRYAGAIN" || (route.Length > 0 && error.Code is "ERR" or "TIMEOUT" or "LOADING");
+
+    private async Task<IEnumerable<ReadOnlyMemory<byte>>> AskLibrariesAsync(HttpResponse response)
+    {
+        try
+        {
+            return LibraryReplies.CodeIn(await store.AskAsync("FUNCTION", "LIST", "WITHCODE"));
+        }
+        catch (ApiException error) when (error.Code == "NOPERM")
+        {
+            response.Headers["KvStore-Libraries"] = "omitted";
+            return [];
+        }
+    }
 
     // The first page of each group's part, all under one division of the range.
     private async Task<List<(RangePart Part, KvValue[] Route, ExportPage Page)>> BeginRangeAsync(

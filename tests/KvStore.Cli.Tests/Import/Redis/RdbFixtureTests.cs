@@ -53,7 +53,7 @@ public sealed class RdbFixtureTests
                 + "consumer bob,pending 2-0 'bob' x5 at 1700000000002",
             $"0/stream:empty Stream last 0-0 added 0 deleted 0-0,group idle at 0-0 read {idleRead}",
         ];
-        string[] library = server == "redis-6.2.6" ? [] : [$"0/greetings skipped: {RedisSkipReason.Library}"];
+        string[] library = server == "redis-6.2.6" ? [] : ["0/greetings library"];
         lines.Where(static line => !line.StartsWith("9/", StringComparison.Ordinal))
             .ShouldBe([.. InEveryVersion, .. streams, .. library], ignoreOrder: true);
     }

@@ -31,6 +31,8 @@ internal sealed class RecordedKeys : IRecordSink
 
     public void Dump(RecordKey key, ReadOnlySpan<byte> payload) => throw new NotSupportedException();
 
+    public void Library(ReadOnlySpan<byte> name, ReadOnlySpan<byte> code) => Add(new RecordKey(0, name), "library");
+
     public void Skip(RecordKey key, string reason) => Add(key, $"skipped: {reason}");
 
     public void Begin(RecordKey key, CollectionKind kind)
