@@ -69,6 +69,9 @@ public static class ActorEngine
     /// <inheritdoc cref="LoopDispatcher.SendDeferred"/>
     public static void SendDeferred() => LoopDispatcher.SendDeferred();
 
+    /// <summary>Only sends: this engine runs no actor within the turn of another.</summary>
+    public static void ServeOthers() => SendDeferred();
+
     /// <summary>Has no effect: this engine sends every message at once.</summary>
     public static void LetSendsWait(bool mayWait) => _ = mayWait;
 

@@ -101,6 +101,9 @@ public static class ActorEngine
     /// <summary>Writes what this turn has sent to peers now, instead of at its end.</summary>
     public static void SendDeferred() => LoopTurns.Current?.SendDeferred();
 
+    /// <summary>Lets the sockets and actors that share this thread run once, in the middle of a long turn.</summary>
+    public static void ServeOthers() => LoopTurns.Current?.ServeOthers();
+
     /// <summary>Says whether this turn's next messages to peers may wait for more; see <see cref="Cork"/>.</summary>
     public static void LetSendsWait(bool mayWait) => LoopTurns.Current?.SendsMayWait = mayWait;
 

@@ -38,6 +38,9 @@ public sealed class PollLoop
     private bool _isRoundExtended;
     private int _found;
 
+    // Set when ServeNested has overwritten the list of ready files. Those that are still ready are reported again.
+    private bool _isReadyListStale;
+
     // 1 from before the loop looks for work the last time until its wait has ended: who posts then has to wake it.
     private int _isAsleep;
 
@@ -111,6 +114,24 @@ public sealed class PollLoop
     /// </summary>
     public void ExtendRound() => _isRoundExtended = true;
 
+    /// <summary>Serves one round without waiting, from within work that holds the loop for long.</summary>
+    public void ServeNested()
+    {
+        // An outer round that is ending still goes through its part of the list.
+        var (wasEnding, first) = (IsEndingRound, IsEndingRound ? _ends.Count : 0);
+        // Replies then leave at once.
+        (IsEndingRound, _isReadyListStale) = (true, true);
+        for (int i = 0, ready = _epoll.Wait(timeoutMs: 0); i < ready; i++)
+            Serve(i);
+        ExecutePosted();
+        var count = _ends.Count - first;
+        for (var i = 0; i < count; i++)
+            Execute(_ends[first + i]);
+        _ends.RemoveRange(first, count);
+        IsEndingRound = wasEnding;
+        Pause();
+    }
+
     /// <summary>Keeps the thread running until <see cref="Release"/>. Any thread, while another holds it.</summary>
     public void Hold() => Interlocked.Increment(ref _holders);
 
@@ -159,16 +180,13 @@ public sealed class PollLoop
             var isIdle = _posted.IsEmpty && _ends.Count == 0;
             var hasMore = !isIdle && _isRoundExtended && Spins && _roundSpin.Until(_look);
             var ready = hasMore ? _found : isIdle ? Sleep() : _epoll.Wait(timeoutMs: 0);
-            for (var i = 0; i < ready; i++)
+            _isReadyListStale = false;
+            for (var i = 0; i < ready && !_isReadyListStale; i++)
             {
-                // What was forgotten meanwhile has no name any more.
-                if (_epoll.Ready(i, out var name, out var events) && _watched.TryGetValue(name, out var polled))
-                    Serve(polled, events);
+                Serve(i);
                 EndRound(isForced: false);
             }
-            // What posts itself again waits for the sockets.
-            for (var left = _posted.Count; left > 0 && _posted.TryDequeue(out var work); left--)
-                Execute(work);
+            ExecutePosted();
             EndRound(isForced: ready == 0 && !hasMore);
         }
         _epoll.Dispose();
@@ -198,8 +216,18 @@ public sealed class PollLoop
         _atPause.Clear();
     }
 
-    private void Serve(IPolled polled, PollEvents events)
+    private void ExecutePosted()
     {
+        // What posts itself again waits for the sockets.
+        for (var left = _posted.Count; left > 0 && _posted.TryDequeue(out var work); left--)
+            Execute(work);
+    }
+
+    private void Serve(int index)
+    {
+        // What was forgotten meanwhile has no name any more.
+        if (!_epoll.Ready(index, out var name, out var events) || !_watched.TryGetValue(name, out var polled))
+            return;
         try
         {
             polled.OnReady(events);

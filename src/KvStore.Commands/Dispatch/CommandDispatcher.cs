@@ -18,7 +18,7 @@ namespace KvStore.Commands.Dispatch;
 /// Used on the store's turn, for one batch at a time.
 /// </summary>
 /// <param name="parts">The parts that execute commands.</param>
-public sealed class CommandDispatcher(CommandParts parts)
+public sealed partial class CommandDispatcher(CommandParts parts)
 {
     private readonly CommandExecutor _executor = parts.Executor;
     private readonly CommandViews _views = parts.Views;
@@ -65,9 +65,11 @@ public sealed class CommandDispatcher(CommandParts parts)
         }
         if (session.User == User.Anonymous)
             _views.Users.Admit(session);
+        _blocking = null;
         // A suspended command may already have been sent at the old levels.
         if (batch.Next == 0 && session.Waiting is null)
         {
+            _blocking = session.Remote is null ? _longScripts.Blocking : null;
             session.UpdateLevels();
             (session.IsCaughtUp, session.ExtraBarriers) = (false, 0);
             (session.DeletesOnLeader, session.DeletesHere) = (false, false);
@@ -105,7 +107,7 @@ public sealed class CommandDispatcher(CommandParts parts)
             if (batch.Output.Length >= _limits.MaxOutputBytes)
                 return BatchStatus.OutputFull;
             // A remote session is handed back instead. After a LOADING, the rest must be refused in this run.
-            if (_budget.IsSpent && session.Remote is null && state.Closed is null)
+            if (_budget.IsSpent && !IsInScript && session.Remote is null && state.Closed is null)
             {
                 session.Waiting = new BatchYield();
                 return BatchStatus.OutputFull;
@@ -116,7 +118,7 @@ public sealed class CommandDispatcher(CommandParts parts)
             batch.Reply.Begin(request.IsText ? ReplyFormat.Text : session.Format);
             context.Point(batch.ArgumentsOf(in request));
             _counters.Processed += counted;
-            if (session.Tracking is not null)
+            if (session.Tracking is not null && !IsInScript)
                 _tracked.BeginRequest((CommandSpec?)request.Command, in context);
             if (request.Command is null)
                 RejectUnknown(ref context, request.Error?.Message ?? Errors.UnknownCommand(in context), request.Error);
@@ -124,7 +126,7 @@ public sealed class CommandDispatcher(CommandParts parts)
                 Dispatch(batch, (CommandSpec)request.Command, ref context, ref state);
             if (context.IsSuspended)
                 return Suspend(batch, ref context);
-            if (_waiters.HasReady)
+            if (_waiters.HasReady && !IsInScript)
                 _waiters.Serve();
             if (request.IsText)
                 TypingHints.AppendTo(batch.Reply, context.Arguments);
@@ -160,7 +162,9 @@ public sealed class CommandDispatcher(CommandParts parts)
             : waiting is Removal removal ? RemovalRunner.Resume(removal, ref context)
             : waiting is BlockedClient client ? _blocked.Resume(client, batch, ref context)
             : null;
-        var verdict = resumed ?? _admission.Decide(spec, ref context, in state);
+        var verdict = resumed ?? (_blocking is null
+            ? _admission.Decide(spec, ref context, in state)
+            : DecideWhileBusy(spec, ref context, in state));
         if (spec.Has(CommandFlags.Blocking))
             verdict = WorkerDrain.Admit(verdict, ref context);
         if (verdict.Kind != VerdictKind.Run)

@@ -126,6 +126,8 @@ public ref struct CommandContext
 
     internal readonly FunctionLibraries Libraries => _parts.Libraries;
 
+    internal readonly LongScripts LongScripts => _parts.LongScripts;
+
     internal readonly TimeProvider Time => _views.Time;
 
     internal readonly RequestArguments Arguments => _arguments;

@@ -39,16 +39,18 @@ public sealed class CommandParts
         Placement = new(table, views.Replica, views.Server);
         Budget = new(views.Replica);
         Admission = new(views, limits, Pause, Removals, Placement, Statistics.Counters, Running, Budget);
+        LongScripts = new(views.Replica);
         Settings = new(
         [
             .. CommonSettings.Of(Statistics.SlowLog, Statistics.Latency),
             .. Encodings.Settings, Tracking.Setting, .. views.Settings,
+            .. LongScripts.Settings,
             Setting.Number(
                 "acllog-max-len", 0, IUsers.MaxLogLength, () => views.Users.LogLength, v => views.Users.LogLength = v),
         ]);
         Libraries = new(views.Replica.Administration, views.Scripts);
         Executor = new(this);
-        ScriptCaller = new(Executor, Admission, Running, table, views.Users, limits);
+        ScriptCaller = new(Executor, Admission, Running, table, views.Users, limits, LongScripts);
         Slices = new(Executor, Removals, views.Replica, views.Server, limits);
     }
 
@@ -66,6 +68,9 @@ public sealed class CommandParts
 
     /// <summary>The connections that are in a blocking command.</summary>
     public BlockedClients Blocked { get; }
+
+    /// <summary>The scripts for which clients get BUSY.</summary>
+    public LongScripts LongScripts { get; }
 
     /// <summary>Writes the slices of large removals.</summary>
     public RemovalRunner Slices { get; }

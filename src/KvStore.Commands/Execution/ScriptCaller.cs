@@ -12,15 +12,17 @@ internal sealed class ScriptCaller : IScriptCaller
     private readonly RunningTransaction _running;
     private readonly CommandTable _table;
     private readonly IUsers _users;
+    private readonly LongScripts _longScripts;
     private readonly ReplyBuffer _output;
     private readonly ReplyWriter _reply;
     private readonly ScriptScope _scope = new();
 
     public ScriptCaller(
         CommandExecutor executor, Admission admission, RunningTransaction running, CommandTable table, IUsers users,
-        RequestLimits limits)
+        RequestLimits limits, LongScripts longScripts)
     {
         (_executor, _admission, _running, _table, _users) = (executor, admission, running, table, users);
+        _longScripts = longScripts;
         _output = new ReplyBuffer(limits.MaxReplyBytes);
         _reply = new ReplyWriter(_output);
     }
@@ -30,6 +32,12 @@ internal sealed class ScriptCaller : IScriptCaller
 
     /// <inheritdoc/>
     public bool HasWritten => _scope.HasWritten;
+
+    /// <inheritdoc/>
+    public long BusyAfterMs => _longScripts.ThresholdMs;
+
+    /// <inheritdoc/>
+    public bool ServeOthers(long elapsedMs) => _longScripts.ServeOthers(_scope, elapsedMs);
 
     /// <summary>Whether a script receives this reply, and has therefore called the command that writes it.</summary>
     public bool Receives(ReplyWriter reply) => reply == _reply;

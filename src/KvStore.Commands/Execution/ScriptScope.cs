@@ -20,6 +20,9 @@ internal sealed class ScriptScope
     /// <summary>The command that runs it.</summary>
     public RequestArguments Arguments { get; set; }
 
+    /// <summary>Whether that command is FCALL or FCALL_RO.</summary>
+    public bool IsFunction { get; set; }
+
     /// <summary>The keys that it may use while keys are on several groups.</summary>
     public SlotScope Slots { get; set; }
 

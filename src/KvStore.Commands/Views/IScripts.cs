@@ -54,6 +54,12 @@ public interface IScriptCaller
     /// <summary>True when a command of this run may have written.</summary>
     bool HasWritten { get; }
 
+    /// <summary>After how long a script must begin to call <see cref="ServeOthers"/>; 0 for never.</summary>
+    long BusyAfterMs { get; }
+
+    /// <summary>Answers other clients, between two commands of the script. False if one has killed it.</summary>
+    bool ServeOthers(long elapsedMs);
+
     /// <summary>Executes a command and returns the bytes of its reply, which are valid until the next call.</summary>
     ReadOnlySpan<byte> Execute(ArgumentList arguments);
 

@@ -96,6 +96,24 @@ internal sealed class LoopTurns : IThreadPoolWorkItem
         }
     }
 
+    /// <summary>
+    /// Serves the sockets and the other residents once, from within a resident's turn. That resident is not entered
+    /// again: its mailbox counts as scheduled, and only queues.
+    /// </summary>
+    public void ServeOthers()
+    {
+        var resident = _resident;
+        try
+        {
+            EndBatch();
+            Loop.ServeNested();
+        }
+        finally
+        {
+            (_resident, _isInBatch) = (resident, true);
+        }
+    }
+
     /// <summary>Defers a socket write to the end of the batch; false outside of one.</summary>
     public bool TryDefer(IThreadPoolWorkItem send)
     {

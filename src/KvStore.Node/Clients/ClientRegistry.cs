@@ -40,6 +40,9 @@ public sealed class ClientRegistry
     private Action<long>? _close;
     private Func<bool> _needsLogin = static () => false;
 
+    /// <summary>Where batches go during a long script.</summary>
+    internal BusyInbox Busy { get; } = new();
+
     /// <summary>How many there may be.</summary>
     public int MaxClients
     {

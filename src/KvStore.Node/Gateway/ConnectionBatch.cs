@@ -25,7 +25,7 @@ internal sealed class ConnectionBatch(ClientSession session, IActorRef connectio
         if (session.Waiting is IOutsideWork { IsOver: false } work)
             _ = SubmitAfterAsync(work);
         else
-            gateway.Store.Tell(this, ActorRefs.NoSender);
+            Send();
     }
 
     /// <inheritdoc/>
@@ -49,6 +49,12 @@ internal sealed class ConnectionBatch(ClientSession session, IActorRef connectio
         return true;
     }
 
+    private void Send()
+    {
+        if (!gateway.Clients.Busy.TryAdd(this))
+            gateway.Store.Tell(this, ActorRefs.NoSender);
+    }
+
     private void Return(object outcome)
     {
         if (!Release())
@@ -60,7 +66,7 @@ internal sealed class ConnectionBatch(ClientSession session, IActorRef connectio
         try
         {
             await OutsideWork.DoAsync(work, gateway.Time);
-            gateway.Store.Tell(this, ActorRefs.NoSender);
+            Send();
         }
         catch (Exception error)
         {

@@ -20,6 +20,8 @@ internal sealed class ClusterLink
 
     public Cluster Cluster => _membership.Cluster;
 
+    public ActorSystem System => _membership.System;
+
     /// <summary>The DistributedPubSub mediator. The simulator replaces it, to observe what is published.</summary>
     public IActorRef Mediator { get; set; }
 

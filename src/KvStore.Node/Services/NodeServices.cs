@@ -50,6 +50,8 @@ internal sealed class NodeServices : IDisposable
         Commands = new CommandParts(StoreCommands.Table, views, settings.Limits);
         Commands.Tracking.MaxKeys = settings.TrackedKeys;
         (shard.Log as StoreDisk)?.Log.Latency = Commands.Statistics.Latency;
+        // Clients wait for a script unless an operator lowers this.
+        Commands.LongScripts.ThresholdMs = (long)settings.Scripts.TimeLimit.TotalMilliseconds;
         shard.Gate.Failed = Commands.Statistics.CountLateError;
         _notifier = new(Commands, Messages.Subscriptions, _replica, keyEvents) { Events = settings.KeyspaceEvents };
         _notifier.OtherGroups = Messages.OtherGroups;

@@ -37,6 +37,8 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     // When the timer for blocking commands fires, on the replica's clock.
     private long _timerAtMs = long.MaxValue;
 
+    public CommandDispatcher Dispatcher => _dispatcher;
+
     private RemoteExecution Remote => _dispatcher.Remote;
 
     /// <summary>Call it before the first batch.</summary>

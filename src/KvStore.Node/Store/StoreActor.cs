@@ -23,13 +23,14 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private readonly ClusterServices _cluster;
     private readonly NodeServices _services;
     private readonly BusySignal _busy;
+    private readonly LongScriptHost _scripts;
 
     /// <summary>Creates the store of one node.</summary>
     public StoreActor(NodeEnvironment node)
     {
         ArgumentNullException.ThrowIfNull(node);
         _time = node.Time;
-        (_shard, _batches, _cluster, _services, _busy) = StoreParts.Create(node, Self, Context.GetLogger());
+        (_shard, _batches, _cluster, _services, _busy, _scripts) = StoreParts.Create(node, Self, Context.GetLogger());
     }
 
     /// <inheritdoc/>
@@ -106,6 +107,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                 break;
             case NamedMutations named:
                 _services.Receive(named, mutations => _shard.Receive(mutations, Sender));
+                break;
+            case LongScript script:
+                _scripts.Receive(script, Sender);
                 break;
             case ServiceMessage:
                 _services.Receive(message);

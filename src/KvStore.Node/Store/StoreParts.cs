@@ -13,8 +13,10 @@ namespace KvStore.Node.Store;
 /// <param name="Cluster">The node's membership and the healing of splits.</param>
 /// <param name="Services">Users, scripts, publish/subscribe and status.</param>
 /// <param name="Busy">Keeps the peers from giving up on the store during a long turn.</param>
+/// <param name="Scripts">Serves clients and peers during a long script.</param>
 internal sealed record StoreParts(
-    Shard Shard, BatchRunner Batches, ClusterServices Cluster, NodeServices Services, BusySignal Busy)
+    Shard Shard, BatchRunner Batches, ClusterServices Cluster, NodeServices Services, BusySignal Busy,
+    LongScriptHost Scripts)
 {
     /// <summary>A turn counts as hung when it exceeds the time limit of scripts by this much.</summary>
     private static readonly TimeSpan HungAfter = TimeSpan.FromSeconds(5);
@@ -33,7 +35,10 @@ internal sealed record StoreParts(
         var services = new NodeServices(node, shard, cluster, operatorLog, store);
         var batches = new BatchRunner(shard, services.Commands, services.Links, store);
         var busy = new BusySignal(shard.Peers, node.Time, node.Settings.Scripts.TimeLimit + HungAfter);
-        return new(shard, batches, cluster, services, busy);
+        var scripts = services.Commands.LongScripts;
+        var host = new LongScriptHost(scripts, batches.Dispatcher, node.Clients.Busy, shard.Peers, link, store);
+        scripts.Host = host;
+        return new(shard, batches, cluster, services, busy, host);
     }
 
     /// <summary>Creates a replica that does not know its cluster member yet.</summary>

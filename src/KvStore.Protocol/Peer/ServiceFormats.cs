@@ -10,6 +10,8 @@ namespace KvStore.Protocol.Peer;
 /// named      count 4, each: class 4, name as short text, database 4, key block; then mutations
 /// update     sender 8, receiver 8, epoch 8, receiver's epoch 8, sequence 8, acknowledged 8,
 ///            count 4, each: kind 1, name block, number 8, text block
+/// script     sender 8, run 8, ended 1, elapsed 8, count 4, each: word block
+/// kill       receiver 8, run 8
 /// </code>
 /// </summary>
 internal static class ServiceFormats
@@ -25,7 +27,36 @@ internal static class ServiceFormats
         new ByteFormat<PeerMessage, PublishedBatch>((byte)'p', Write, ReadPublished, SizeOf),
         new ByteFormat<PeerMessage, NamedMutations>((byte)'n', Write, ReadNamed, SizeOf),
         new ByteFormat<PeerMessage, SharedUpdate>((byte)'u', Write, ReadUpdate, SizeOf),
+        new ByteFormat<PeerMessage, LongScript>((byte)'f', Write, ReadScript),
+        new ByteFormat<PeerMessage, KillScript>(
+            (byte)'j', Write, static (ref from) => new(from.Incarnation(), from.Number())),
     ];
+
+    private static void Write(ByteWriter to, KillScript kill)
+    {
+        to.Incarnation(kill.Receiver);
+        to.Int64(kill.Run);
+    }
+
+    private static void Write(ByteWriter to, LongScript script)
+    {
+        to.Incarnation(script.Sender);
+        to.Int64(script.Run);
+        to.Flag(script.HasEnded);
+        to.Int64(script.ElapsedMs);
+        to.Int32(script.Call.Count);
+        foreach (var word in script.Call)
+            to.Block(word);
+    }
+
+    private static LongScript ReadScript(ref ByteReader from)
+    {
+        var script = new LongScript(from.Incarnation(), from.Number(), from.Flag(), from.Number(), []);
+        var words = new byte[from.Count(sizeof(int))][];
+        for (var i = 0; i < words.Length; i++)
+            words[i] = from.Block().ToArray();
+        return script with { Call = words };
+    }
 
     private static int SizeOf(PublishedBatch batch) =>
         sizeof(ulong) + sizeof(long) + (2 * sizeof(int)) + batch.Messages.Length

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
+using KvStore.Commands.Views;
 
 namespace KvStore.Scripting.Native;
 
@@ -34,16 +34,12 @@ internal sealed unsafe class LuaMachine : IDisposable
     private const int MaxLevels = 32;
 
     private readonly List<(LuaFunction Body, bool IsHandler)> _functions = [];
-    private readonly TimeProvider _time;
     private readonly long _memoryLimit;
     private readonly LuaStateHandle _state;
     private readonly LuaMemory* _memory;
 
     // A reference that keeps the running coroutine from being collected while the allocator has its address.
     private readonly int _running;
-    private long _startedAt;
-    private long _timeLimit = long.MaxValue;
-    private Exception? _failure;
 
     // What was in use behind the last full collection.
     private long _lastingBytes;
@@ -53,7 +49,7 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// <param name="memoryLimit">Bytes that the state may take while a script runs.</param>
     public LuaMachine(TimeProvider time, long memoryLimit)
     {
-        _time = time;
+        Clock = new(time);
         _memoryLimit = memoryLimit;
         _state = new LuaStateHandle(this);
         _memory = _state.Memory;
@@ -83,18 +79,11 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// <summary>The hook that reads the clock.</summary>
     public static nint CountHook => (nint)(delegate* unmanaged[Cdecl]<nint, nint, void>)&OnInstructions;
 
-    /// <summary>True when the limit of the current call or compilation has passed.</summary>
-    public bool IsTimeUp => _time.GetTimestamp() - _startedAt > _timeLimit;
+    /// <summary>Times the current call or compilation.</summary>
+    public ScriptClock Clock { get; }
 
     /// <inheritdoc/>
     public void Dispose() => _state.Dispose();
-
-    /// <summary>Starts the time limit of a call or compilation.</summary>
-    public void StartClock(TimeSpan timeLimit)
-    {
-        _startedAt = _time.GetTimestamp();
-        _timeLimit = (long)(timeLimit.TotalSeconds * _time.TimestampFrequency);
-    }
 
     /// <summary>Forgets the strings of earlier scripts. Called before the next one's arguments are pushed.</summary>
     /// <param name="textBytes">The length of its text, which bounds its constants.</param>
@@ -170,12 +159,13 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// <param name="results">How many are left on the stack.</param>
     /// <param name="handler">The place of the message handler; 0 for none.</param>
     /// <param name="timeLimit">How long it may run.</param>
-    public bool Call(int arguments, int results, int handler, TimeSpan timeLimit)
+    /// <param name="caller">The store, for a script.</param>
+    public bool Call(int arguments, int results, int handler, TimeSpan timeLimit, IScriptCaller? caller = null)
     {
         IsStopped = false;
         _memory->WasRefused = false;
         ErrorPlace = "";
-        StartClock(timeLimit);
+        Clock.Start(timeLimit, caller);
         _memory->Interval.Running = Stack.State;
         WatchTime(Stack.State);
         _memory->Limit = _memoryLimit;
@@ -185,11 +175,7 @@ internal sealed unsafe class LuaMachine : IDisposable
         Stack.Push(value: false);
         LuaApi.RawSetAt(Stack.State, LuaApi.Registry, _running);
         IsOutOfMemory = status == LuaApi.OutOfMemory;
-        if (_failure is { } failure)
-        {
-            _failure = null;
-            ExceptionDispatchInfo.Throw(failure);
-        }
+        Clock.ThrowIfFailed();
         // A script may have caught the end of its coroutine, and have come to its own before it was stopped too.
         return status == 0 && !IsStopped;
     }
@@ -211,7 +197,7 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// <summary>Throws, and so ends the script, when its time is up: for functions that take long.</summary>
     public void CheckTime()
     {
-        if (IsTimeUp)
+        if (Clock.MustStop())
             throw new TimeoutException();
     }
 
@@ -234,7 +220,7 @@ internal sealed unsafe class LuaMachine : IDisposable
     public void Caught(LuaStack stack)
     {
         // The count begins anew, so a loop around errors would never reach its end.
-        if (!IsStopped && IsTimeUp)
+        if (!IsStopped && Clock.MustStop())
             Stop(stack.State);
         else if (!IsStopped)
             WatchTime(stack.State);
@@ -279,7 +265,7 @@ internal sealed unsafe class LuaMachine : IDisposable
     private static void OnInstructions(nint state, nint activation)
     {
         var machine = LuaStateHandle.MachineOf(state);
-        if (machine.IsStopped || machine.IsTimeUp)
+        if (machine.IsStopped || machine.Clock.MustStop())
             machine.Stop(state);
         else if (machine._memory->Interval.HasEnded)
             machine.WatchTime(state);
@@ -292,7 +278,7 @@ internal sealed unsafe class LuaMachine : IDisposable
     {
         stack.TryInteger(LuaApi.Registry - 1, out var index);
         var (function, isHandler) = _functions[(int)index];
-        if (!isHandler && (IsStopped || IsTimeUp))
+        if (!isHandler && (IsStopped || Clock.MustStop()))
         {
             Stop(stack.State);
             return 0;
@@ -321,7 +307,7 @@ internal sealed unsafe class LuaMachine : IDisposable
         catch (Exception error)
         {
             // The store has to see it, and the script must not: it ends, and Call throws this again.
-            _failure = error;
+            Clock.Failure = error;
             Stop(stack.State);
             results = 0;
         }

@@ -25,7 +25,7 @@ internal unsafe struct SourceReader(byte* source, int length)
     {
         var start = reader->_position;
         var count = Math.Min(reader->_length - start, PieceBytes);
-        reader->HasTimedOut |= start > 0 && count > 0 && LuaStateHandle.MachineOf(state).IsTimeUp;
+        reader->HasTimedOut |= start > 0 && count > 0 && LuaStateHandle.MachineOf(state).Clock.MustStop();
         if (reader->HasTimedOut)
             count = 0;
         reader->_position += count;

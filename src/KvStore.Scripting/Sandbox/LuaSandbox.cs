@@ -88,7 +88,7 @@ internal sealed partial class LuaSandbox : IDisposable
         (function, error) = (0, "");
         var before = MemoryBytes;
         var isCompiled = false;
-        _machine.StartClock(_settings.TimeLimit);
+        _machine.Clock.Start(_settings.TimeLimit);
         LuaApi.Collect(Stack.State, LuaApi.StopCollector);
         try
         {
@@ -127,7 +127,7 @@ internal sealed partial class LuaSandbox : IDisposable
     private void CallAndAnswer(string name, int arguments, int handler, IScriptCaller caller, ReplyWriter reply)
     {
         _redis.Caller = caller;
-        if (!_machine.Call(arguments, 1, handler, _settings.TimeLimit))
+        if (!_machine.Call(arguments, 1, handler, _settings.TimeLimit, caller))
             reply.Error(Failure(name, caller));
         else
             Answer(caller, reply);
@@ -144,6 +144,7 @@ internal sealed partial class LuaSandbox : IDisposable
         }
         catch (TimeoutException)
         {
+            _machine.Clock.ThrowIfFailed();
             reply.Rollback();
             reply.Error(Stop(caller));
         }
@@ -179,9 +180,11 @@ internal sealed partial class LuaSandbox : IDisposable
 
     private string Stop(IScriptCaller caller)
     {
-        var error = $"ERR Script stopped after {_settings.TimeLimit.TotalMilliseconds:0} ms (kv.scripts.time-limit)";
+        var error = _machine.Clock.IsKilled
+            ? "ERR Script killed by user with SCRIPT KILL..."
+            : $"ERR Script stopped after {_settings.TimeLimit.TotalMilliseconds:0} ms (kv.scripts.time-limit)";
         caller.ExceedLimit(error);
-        return caller.HasWritten ? error : error + ", it had written nothing";
+        return caller.HasWritten || _machine.Clock.IsKilled ? error : error + ", it had written nothing";
     }
 
     // The table that Sandbox.lua gets.

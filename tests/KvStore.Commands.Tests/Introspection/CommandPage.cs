@@ -65,7 +65,6 @@ internal static class CommandPage
             ["readwrite"] = NoClusterMode,
             ["replicaof"] = "",
             ["script|debug"] = "Accepts only NO: there is no debugger.",
-            ["script|kill"] = "Always returns NOTBUSY. `kv.scripts.time-limit` ends a long script.",
             ["slaveof"] = "",
         };
 

@@ -9,6 +9,7 @@ public sealed partial class ErrorPageTests
 
     private static readonly (string Code, string Meaning, string SafeToRetry)[] Codes =
     [
+        ("BUSY", "A script has run for longer than busy-reply-threshold. The command did not run.", "Yes"),
         ("BUSYGROUP", "XGROUP CREATE found that the group exists.", Permanent),
         ("BUSYKEY", "RESTORE found that the key exists, and REPLACE was not given.", Permanent),
         ("CLUSTERDOWN", "No node of the key's group is serving. The command did not run.", NotApplied + ", later"),
@@ -39,7 +40,7 @@ public sealed partial class ErrorPageTests
         ("NOQUORUM", "Above level `leader`, no leader had enough voters within `kv.consistency.timeout`. "
             + "The command did not run.", NotApplied + ", later or on another node"),
         ("NOSCRIPT", "This node has no script with that SHA-1.", NotApplied + ", with EVAL or after SCRIPT LOAD"),
-        ("NOTBUSY", "SCRIPT KILL or FUNCTION KILL found no running script.", "Yes, but the reply is always the same"),
+        ("NOTBUSY", "SCRIPT KILL or FUNCTION KILL found no script beyond busy-reply-threshold.", "Yes"),
         ("OOM", "The data has reached `kv.limits.memory`, and the command could make it grow.",
             NotApplied + ", once memory is free"),
         ("SESSIONLOST", "SESSION: a write that the token covers was lost with the node that accepted it.",

@@ -115,6 +115,8 @@ public sealed class PeerCodecTests
         new AcknowledgeRequest(new(7), new(8), 9),
         new MutationsPart(3, 9, new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new StillBusy(new(1)),
+        new LongScript(new(1), 2, HasEnded: true, 3, [[4], [5, 6]]),
+        new KillScript(new(1), 2),
         new KeysRead([[1, 2], []]),
         new ReplicaStatus(new(7), "", "", Ready: true, 0, Vector) { Leader = new(1, new(2), 3, true, false) },
         new LeaderMove(new(9)),
@@ -169,7 +171,7 @@ public sealed class PeerCodecTests
     /// <summary>If this fails, the bytes of a message have changed: raise <see cref="PeerCodec.Version"/>.</summary>
     [Fact]
     public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("0D4DD1C4181B5A13", "version 13");
+        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("0802C637195BE17F", "version 13");
 
     private static string HashOf(IEnumerable<PeerMessage> messages) =>
         Convert.ToHexString(

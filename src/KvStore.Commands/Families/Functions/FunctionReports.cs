@@ -3,6 +3,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Functions;
 using KvStore.Commands.Values;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Functions;
@@ -48,16 +49,38 @@ internal static class FunctionReports
     public static void Stats(ref CommandContext context)
     {
         var (reply, libraries) = (context.Reply, context.Libraries);
-        libraries.Refresh();
+        var running = context.LongScripts.Find(isFunction: true);
+        if (running is { IsFunction: false })
+        {
+            reply.Error(LongScripts.BusyError(running));
+            return;
+        }
+        if (context.LongScripts.Own is null)
+            libraries.Refresh();
         reply.Map(2);
         reply.Bulk("running_script"u8);
-        reply.Null();
+        if (running is null)
+            reply.Null();
+        else
+            Write(reply, running);
         reply.Bulk("engines"u8);
         reply.Map(1);
         reply.Bulk("LUA"u8);
         reply.Map(2);
         reply.Field("libraries_count", libraries.All.Count);
         reply.Field("functions_count", libraries.All.Sum(static library => library.Functions.Count));
+    }
+
+    private static void Write(ReplyWriter reply, LongScript running)
+    {
+        reply.Map(3);
+        reply.Bulk("name"u8);
+        reply.Bulk(running.Call[1]);
+        reply.Bulk("command"u8);
+        reply.Array(running.Call.Count);
+        foreach (var word in running.Call)
+            reply.Bulk(word);
+        reply.Field("duration_ms", running.ElapsedMs);
     }
 
     private static void Write(ReplyWriter reply, Library library, bool hasCode)

@@ -64,6 +64,7 @@ internal static class FunctionTable
         },
         new(Group, "function|kill", 2, NoScript | AllowBusy, NoKey, ScriptCommands.Kill)
         {
+            Difference = "Works through any node, and undoes the writes.",
             Summary = "Kill the function currently in execution",
             Since = "7.0.0",
         },

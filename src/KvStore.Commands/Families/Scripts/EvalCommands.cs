@@ -99,7 +99,7 @@ internal static class EvalCommands
             context.Session,
             isReadOnly || flags.HasFlag(ScriptFlags.NoWrites),
             flags.HasFlag(ScriptFlags.AllowOom));
-        scope.Arguments = context.Arguments;
+        (scope.Arguments, scope.IsFunction) = (context.Arguments, function is not null);
         scope.Slots = context.Placement.Scopes.OfScript(context.Arguments, context.Session.Database);
         var call = new ScriptCall(context.Arguments, FirstKey, keys, caller);
         // A script in EXEC belongs to that transaction.
@@ -124,6 +124,7 @@ internal static class EvalCommands
             scope.End();
             if (isOutermost)
                 End(in context);
+            context.LongScripts.End();
         }
     }
 

@@ -46,9 +46,24 @@ internal static class ScriptCommands
         context.Reply.Ok();
     }
 
-    /// <summary>Never finds one: while a script runs the store does nothing else, and it ends by itself.</summary>
-    public static void Kill(ref CommandContext context) =>
-        context.Reply.Error("NOTBUSY No scripts in execution right now."u8);
+    /// <summary>SCRIPT KILL and FUNCTION KILL. Writes are undone, so no script is unkillable.</summary>
+    public static void Kill(ref CommandContext context)
+    {
+        var isFunction = context.Is(0, "FUNCTION"u8);
+        if (context.LongScripts.Find(isFunction) is not { } script)
+        {
+            context.Reply.Error("NOTBUSY No scripts in execution right now."u8);
+        }
+        else if (script.IsFunction != isFunction)
+        {
+            context.Reply.Error(LongScripts.BusyError(script));
+        }
+        else
+        {
+            context.LongScripts.Kill(script);
+            context.Reply.Ok();
+        }
+    }
 
     /// <summary><c>SCRIPT DEBUG YES|SYNC|NO</c>: there is no debugger, and so nothing to switch off either.</summary>
     public static void Debug(ref CommandContext context)

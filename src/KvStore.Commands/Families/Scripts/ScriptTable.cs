@@ -87,6 +87,7 @@ internal static class ScriptTable
         },
         new(Group, "script|kill", 2, NoScript | AllowBusy, NoKey, ScriptCommands.Kill)
         {
+            Difference = "Works through any node, and undoes the writes.",
             Summary = "Kill the currently executing Lua script",
             Since = "2.6.0",
         },
