@@ -204,7 +204,7 @@ public sealed class PeerCodecTests
             new ReplicaStatus(new(7), "", "", Ready: true, 0, VersionVector.Empty) { Limits = Limits });
         PeerCodec.Decode(bytes, "S").ShouldBeOfType<ReplicaStatus>().Limits.ShouldBe(Limits);
         const int LeaderViewBytes = 26;
-        bytes[^((3 * sizeof(long)) + sizeof(int) + LeaderViewBytes + (2 * sizeof(int)) + 1)] = 2;
+        bytes[^((3 * sizeof(long)) + sizeof(int) + LeaderViewBytes + (2 * sizeof(int)) + 1)] = 200;
         Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, "S")).Message.ShouldContain("eviction");
     }
 

@@ -31,8 +31,9 @@ internal sealed class SortedSetType : CollectionType
         {
             foreach (var name in (string[])["zremrangebyrank", "zremrangebyscore", "zremrangebylex"])
                 yield return (name, new(null, Removal(name)));
-            foreach (var name in (string[])["zrangestore", "zunionstore", "zinterstore", "zdiffstore", "geosearchstore"])
+            foreach (var name in (string[])["zrangestore", "zunionstore", "zinterstore", "zdiffstore"])
                 yield return (name, new(Event(name), KeyEvent.Delete));
+            yield return ("geosearchstore", new(Event("geosearchstore"), KeyEvent.Delete));
             foreach (var name in (string[])["georadius", "georadiusbymember"])
                 yield return (name, new(Event("georadiusstore"), KeyEvent.Delete));
         }
