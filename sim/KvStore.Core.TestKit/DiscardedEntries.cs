@@ -30,7 +30,7 @@ internal sealed class DiscardedEntries
     /// <summary>Calls <paramref name="onEntry"/> with the name, version and expiry of every live entry.</summary>
     public static void Visit(Replica replica, Action<string, VersionStamp, long> onEntry)
     {
-        var visitor = new Visitor(onEntry);
+        var visitor = new Visitor(replica, onEntry);
         ulong cursor = 0;
         do
             cursor = replica.Data.Scan(cursor, budget: 1024, ref visitor);
@@ -74,9 +74,15 @@ internal sealed class DiscardedEntries
             : $"{lost.Count} entries that are in no set-aside backup, such as {lost[0].Key} at {lost[0].Value.Version}";
     }
 
-    private readonly struct Visitor(Action<string, VersionStamp, long> onEntry) : IEntryVisitor
+    private readonly struct Visitor(Replica replica, Action<string, VersionStamp, long> onEntry) : IEntryVisitor
     {
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
-            onEntry(Encoding.Latin1.GetString(key), entry.Version, entry.ExpiresAtMs);
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
+        {
+            // In a backup, each chunk has the version of its whole string.
+            var version = StorageKey.Parse(key) is { Collection: KeyType.Chunks } chunk
+                ? replica.Data.NewestVersion(new StorageKey(chunk.Database, chunk.Key).ToArray())
+                : entry.Version;
+            onEntry(Encoding.Latin1.GetString(key), version, entry.ExpiresAtMs);
+        }
     }
 }
