@@ -188,7 +188,9 @@ internal sealed class NodeClock
         var isLenient = !_isServing && StepMs <= _setBackMs + SmallStepMs;
         var heard = _peers.HeardAt(_monotonicMs).ToList();
         var near = heard.Count(peer => (peer.IsServing || isLenient) && IsNearWallClock(peer.OriginMs - _originMs));
-        return near > 0 && (isLenient ? 2 * near >= heard.Count : 2 * near > heard.Count);
+        // The only peer that is heard may be such a node, so it cannot confirm a step forward.
+        var least = isLenient || StepMs < 0 ? 1 : 2;
+        return near >= least && (isLenient ? 2 * near >= heard.Count : 2 * near > heard.Count);
     }
 
     private bool IsNearWallClock(long aheadMs) =>

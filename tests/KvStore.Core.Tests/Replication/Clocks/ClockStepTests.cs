@@ -144,6 +144,18 @@ public sealed class ClockStepTests
     }
 
     [Fact]
+    public void One_serving_peer_does_not_confirm_a_step_forward()
+    {
+        var clock = new NodeClock(new ReplicaSettings());
+        clock.Advance(StepMs, 0);
+        clock.Advance(2 * StepMs, 0);
+        clock.Hear("started during the jump", new(2 * StepMs, 2 * StepMs, IsServing: true), isServing: false);
+        clock.NowMs.ShouldBe(StepMs);
+        clock.Hear("another", new(2 * StepMs, 2 * StepMs, IsServing: true), isServing: false);
+        clock.NowMs.ShouldBe(2 * StepMs);
+    }
+
+    [Fact]
     public void A_second_wrong_clock_does_not_confirm_an_old_step_before_the_delay()
     {
         using var cluster = WithKey(3);
