@@ -36,6 +36,16 @@ internal sealed class KeyReader(NodeConnection connection)
         }
     }
 
+    /// <summary>HPEXPIRETIME of fields. Null if the key is gone, or if the node or user lacks the command.</summary>
+    public async Task<IReadOnlyList<Reply>?> DeadlinesAsync(byte[] key, byte[][] fields)
+    {
+        var reply = await connection.SendAsync(
+            [Ascii("HPEXPIRETIME"), key, Ascii("FIELDS"), Ascii($"{fields.Length}"), .. fields]);
+        var isLacking = reply.IsError
+            && (reply.Bytes.Span.StartsWith("ERR unknown command"u8) || reply.Bytes.Span.StartsWith("NOPERM"u8));
+        return isLacking ? null : Check(reply)?.Array(fields.Length);
+    }
+
     /// <summary>Runs commands in a transaction, so that they see the same time. Null if the key is gone.</summary>
     public async Task<IReadOnlyList<Reply>?> AskTogetherAsync(params byte[][][] commands)
     {

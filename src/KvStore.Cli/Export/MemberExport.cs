@@ -14,7 +14,11 @@ internal sealed class MemberExport(KeyReader reader, RecordWriter writer, Action
         {
             var command = type switch { "hash" => "HSCAN", "set" => "SSCAN", _ => "ZSCAN" };
             var (scan, _) = await reader.PageAsync(command, key, count => [position, "COUNT", $"{count}"]);
-            return scan is null ? null : new(scan.Array(2)[1].Items, scan.Items[0].ToString());
+            MemberPage? page = scan is null ? null : new(scan.Array(2)[1].Items, scan.Items[0].ToString());
+            if (type != "hash" || page is not { Items.Count: > 0 })
+                return page;
+            var fields = page.Items.Chunk(2).Select(static pair => pair[0].Bytes.ToArray());
+            return page with { Deadlines = await reader.DeadlinesAsync(key, [.. fields]) };
         }
         var start = long.Parse(position, CultureInfo.InvariantCulture);
         var (range, asked) = await reader.PageAsync("LRANGE", key, count => [position, $"{start + count - 1}"]);
@@ -45,7 +49,14 @@ internal sealed class MemberExport(KeyReader reader, RecordWriter writer, Action
     private void Write(ExportedKey key, MemberPage page)
     {
         var hasPairs = key.Type is "hash" or "zset";
-        var lines = RecordWriter.Split(page.Items.Chunk(hasPairs ? 2 : 1), static m => m.Sum(RecordWriter.SizeOf));
+        var all = page.Items.Chunk(hasPairs ? 2 : 1);
+        // -1 is no deadline, and -2 a field that has expired or was deleted since the scan.
+        if (page.Deadlines is { } deadlines)
+        {
+            all = all.Zip(deadlines).Where(static field => field.Second.Integer >= -1)
+                .Select(static field => field.Second.Integer < 0 ? field.First : [.. field.First, field.Second]);
+        }
+        var lines = RecordWriter.Split(all, static m => m.Take(2).Sum(RecordWriter.SizeOf));
         foreach (var members in lines)
         {
             writer.Begin(key);
@@ -75,5 +86,8 @@ internal sealed class MemberExport(KeyReader reader, RecordWriter writer, Action
 /// <summary>Members, with their values or scores in turn, and the position of the next page.</summary>
 internal sealed record MemberPage(IReadOnlyList<Reply> Items, string Next)
 {
+    /// <summary>Of a hash: the reply of HPEXPIRETIME for each field.</summary>
+    public IReadOnlyList<Reply>? Deadlines { get; init; }
+
     public bool IsLast => Next == "0";
 }

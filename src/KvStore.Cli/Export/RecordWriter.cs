@@ -94,7 +94,7 @@ internal sealed class RecordWriter : IDisposable
     public void WritePairs(IReadOnlyList<Reply[]> pairs, Action<Reply> writeValue)
     {
         // An entry of a stream may repeat a name, and tools drop such properties.
-        if (pairs.All(static pair => Utf8.IsValid(pair[0].Bytes.Span))
+        if (pairs.All(static pair => pair.Length == 2 && Utf8.IsValid(pair[0].Bytes.Span))
             && pairs.DistinctBy(static pair => pair[0].Value).Count() == pairs.Count)
         {
             Json.WriteStartObject();
@@ -112,6 +112,8 @@ internal sealed class RecordWriter : IDisposable
             Json.WriteStartArray();
             WriteBytes(pair[0]);
             writeValue(pair[1]);
+            if (pair is [_, _, var deadline])
+                Json.WriteNumberValue(deadline.Integer);
             Json.WriteEndArray();
         }
         Json.WriteEndArray();

@@ -124,7 +124,7 @@ public sealed class KeyspaceNotifier(
     {
         var isEvicted = entry.Kind == EntryKind.Deleted && HasEvicted();
         var name = StorageKey.Parse(key);
-        if (entry.Kind == EntryKind.Value && !name.IsExpiry && !IsDrafting)
+        if (entry.Kind == EntryKind.Value && !name.IsExpiry && !name.IsFieldDeadline && !IsDrafting)
             Expiries.OnWritten(key, entry);
         if (Wanted == KeyspaceEventClasses.None || IsLoading || !IsOwned(key))
             return;
@@ -152,8 +152,18 @@ public sealed class KeyspaceNotifier(
     public void OnExpired(ReadOnlySpan<byte> key)
     {
         var name = StorageKey.Parse(key);
-        if (!_local.IsSilent && !IsLoading && IsOwned(key) && (!name.IsMember || IsLastMember(name)))
+        if (_local.IsSilent || IsLoading || !IsOwned(key) || name.IsFieldDeadline)
+            return;
+        if (replica.Data.FieldDeadlineOf(key) is not 0 and var deadlineMs && deadlineMs <= replica.NowMs)
+        {
+            _local.Publish(KeyEvent.FieldExpired, name.Database, name.Key);
+            if (IsLastMember(name))
+                _local.Publish(KeyEvent.Delete, name.Database, name.Key);
+        }
+        else if (!name.IsMember || IsLastMember(name))
+        {
             Expiries.Add(key);
+        }
     }
 
     void IKeyspaceObserver.OnMissing(ReadOnlySpan<byte> key) => Expiries.Cancel(key);
@@ -187,6 +197,7 @@ public sealed class KeyspaceNotifier(
         (true, KeyType.None or KeyType.Chunks) => KeyEvent.Set,
         (false, KeyType.None or KeyType.Chunks) => KeyEvent.Delete,
         (_, KeyTypes.Expiry) => KeyEvent.Expire,
+        (_, KeyTypes.FieldDeadline) => isWritten ? KeyEvent.FieldExpire : KeyEvent.FieldPersist,
         (true, _) => _types[collection].MemberWritten,
         (false, _) => _types[collection].MemberRemoved,
     };

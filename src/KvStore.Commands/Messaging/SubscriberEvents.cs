@@ -71,7 +71,8 @@ internal sealed class SubscriberEvents(
     private void Hold(KeyEvent keyEvent, int database, byte[] key, bool relays) => transaction.Hold(
         () => Deliver(keyEvent, database, key, relays),
         key.Length,
-        survivesRollback: keyEvent == KeyEvent.Expired || keyEvent == KeyEvent.Evicted);
+        survivesRollback: keyEvent == KeyEvent.Expired || keyEvent == KeyEvent.Evicted
+            || keyEvent == KeyEvent.FieldExpired);
 
     private void Deliver(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key, bool relays)
     {

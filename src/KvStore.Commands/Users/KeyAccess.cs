@@ -42,6 +42,8 @@ internal static class KeyAccess
         ([ReadsAndDeletes, "OW insert"], "renamenx"),
         ([ReadsAndDeletes, Overwrites], "rename"),
         ([ReadsAndDeletes, "RW insert"], "blmove brpoplpush lmove rpoplpush smove"),
+        ([ReadsAndDeletes], "hgetdel"),
+        ([Changes], "hexpire hexpireat hpersist hpexpire hpexpireat hsetex"),
         (["RW access insert", "RO access"], "pfmerge"),
         ([ReadsAndChanges], "eval evalsha"),
         (["RW access update variable_flags"], "bitfield set"),

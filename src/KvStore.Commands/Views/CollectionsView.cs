@@ -70,6 +70,27 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
             data.Set(Name(key, member), value, expiresAtMs);
     }
 
+    /// <inheritdoc/>
+    public long DeadlineOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field) => data.FieldDeadlineOf(Name(key, field));
+
+    /// <inheritdoc/>
+    public IReadOnlyList<(byte[] Field, long DeadlineMs)> Deadlines(ReadOnlySpan<byte> key)
+    {
+        if (!data.HasFieldDeadlines(Name(key)))
+            return [];
+        var deadlines = new List<(byte[], long)>();
+        foreach (var member in Members(key))
+        {
+            if (DeadlineOf(key, member.Name) is not 0 and var deadlineMs)
+                deadlines.Add((member.Name.ToArray(), deadlineMs));
+        }
+        return deadlines;
+    }
+
+    /// <inheritdoc/>
+    public void SetDeadline(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field, long deadlineMs) =>
+        data.SetFieldDeadline(Name(key, field), deadlineMs);
+
     /// <summary>Finds a member, whatever the type of its key.</summary>
     public bool TryRead(ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> member, out EntryView entry) =>
         data.TryGet(Name(key, member), out entry);

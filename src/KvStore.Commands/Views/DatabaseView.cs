@@ -132,7 +132,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
         var members = new List<(byte[] Name, byte[] Value)>();
         foreach (var member in Collections(type).Members(source))
             members.Add((member.Name.ToArray(), member.Value.ToArray()));
-        target.Store(destination, type, members, expiresAtMs);
+        target.Store(destination, type, members, expiresAtMs, Collections(type).Deadlines(source));
         return true;
     }
 

@@ -40,6 +40,17 @@ public interface ICollections
     /// </summary>
     bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member);
 
+    /// <summary>The deadline of an existing field of a hash, in Unix milliseconds; 0 for none.</summary>
+    long DeadlineOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field);
+
+    /// <summary>Copies the names and deadlines of the fields that have one.</summary>
+    IReadOnlyList<(byte[] Field, long DeadlineMs)> Deadlines(ReadOnlySpan<byte> key);
+
+    /// <summary>
+    /// Gives an existing field of a hash a deadline, until it is set again; 0 for none. A past time deletes it.
+    /// </summary>
+    void SetDeadline(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field, long deadlineMs);
+
     /// <summary>Visits all members by name, in the order of their type.</summary>
     /// <param name="key">The collection; nothing is visited if it does not exist.</param>
     /// <param name="visitor">Must not write.</param>

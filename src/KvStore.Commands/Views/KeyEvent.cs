@@ -15,6 +15,12 @@ internal readonly record struct KeyEvent(Classes Class, string Name)
 
     public static KeyEvent Expired { get; } = new(Classes.Expired, "expired");
 
+    public static KeyEvent FieldExpire { get; } = new(Classes.Hashes, "hexpire");
+
+    public static KeyEvent FieldPersist { get; } = new(Classes.Hashes, "hpersist");
+
+    public static KeyEvent FieldExpired { get; } = new(Classes.Hashes, "hexpired");
+
     public static KeyEvent Evicted { get; } = new(Classes.Evicted, "evicted");
 
     public static KeyEvent Miss { get; } = new(Classes.Misses, "keymiss");

@@ -14,6 +14,7 @@ namespace KvStore.Core.Backup;
 /// end    = 0:4 crc:4 0:4 entries:8 bytes:8           over all blocks; the file ends here
 /// </code>
 /// A chunked string is one record or more; see <see cref="StringPart"/>.
+/// A field with a deadline is one record; see <see cref="ExpiringField"/>.
 /// The checksum of a block or of the end is of the previous checksum, the length, the count, and what follows.
 /// </summary>
 public static class BackupFormat
@@ -59,6 +60,7 @@ public static class BackupFormat
     {
         KeyType.None or KeyType.Hash => HashesOnlyVersion,
         KeyType.Chunks => Version,
+        KeyTypes.FieldDeadline => Version,
         _ => CollectionsVersion,
     };
 

@@ -105,7 +105,7 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
         var name = StorageKey.Parse(key);
         // The last step of a range may run on into the next.
         if (name.IsMember && name.Collection != KeyType.Chunks && Slot.Of(key) / RangeSet.SlotsPerRange == _range)
-            output.Visit(key, entry);
+            output.Visit(ExpiringField.Join(key, data.FieldDeadlineOf(key)), entry);
     }
 
     void IKeyVisitor.Visit(ReadOnlySpan<byte> key, KeyType type)

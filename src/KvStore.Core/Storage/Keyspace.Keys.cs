@@ -153,7 +153,7 @@ public sealed unsafe partial class Keyspace
     {
         var members = MembersOfOwner(member);
         var own = members.OfType(StorageKey.Parse(member).Collection);
-        if (!own.Exists || own.Live != 1)
+        if (!own.Exists || own.Live != 1 || !own.HasValues)
             return null;
         var other = members.First;
         while (other.Exists && (other.Large == own.Large || !members.HasLiveMember(other, _nowMs)))
@@ -192,7 +192,7 @@ public sealed unsafe partial class Keyspace
     public (ulong Clock, bool HasMissing) LapsedMembers(ReadOnlySpan<byte> key)
     {
         var place = Find(key, out var partition);
-        return partition.Expirer.LapsedMembers(place);
+        return partition.Expirer.LapsedMembers(place, _nowMs);
     }
 
     /// <summary>

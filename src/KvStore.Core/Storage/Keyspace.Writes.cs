@@ -123,7 +123,10 @@ public sealed unsafe partial class Keyspace
     {
         // Observers were told that the key has expired, and its deletion changes nothing for them.
         var isSeen = _observer is not null && (entry.Kind != EntryKind.Deleted || !HasOnlyLapsed(partition, place));
-        var stored = entry.IsLapsed ? StoreAndReview(partition, ref place, key, entry, ref previous)
+        var hasDeadlines = place.Type == KeyTypes.FieldDeadline
+            || (place.Type == KeyType.Hash && !entry.IsLapsed && FieldExpirer.DeadlinesOf(place.Key) != null);
+        var stored = hasDeadlines ? StoreWithDeadlines(partition, ref place, key, entry)
+            : entry.IsLapsed ? StoreAndReview(partition, ref place, key, entry, ref previous)
             : place.IsMember ? StoreMember(partition, ref place, key, entry)
             : place.Type == KeyType.None && (place.Key == null || place.Key->Form == RecordForm.Plain)
                 ? StoreString(partition, ref place, key, entry)

@@ -31,6 +31,7 @@ internal sealed unsafe partial class Partition
         Large = new LargeSets(arena, codec, seed);
         Members = new MemberStore(this);
         Expirer = new Expirer(this);
+        Fields = new FieldExpirer(this);
     }
 
     public MemberCodec Codec { get; }
@@ -44,6 +45,8 @@ internal sealed unsafe partial class Partition
     public MemberStore Members { get; }
 
     public Expirer Expirer { get; }
+
+    public FieldExpirer Fields { get; }
 
     public PartitionCounts Counts { get; } = new();
 

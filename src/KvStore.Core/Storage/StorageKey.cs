@@ -10,6 +10,7 @@ namespace KvStore.Core.Storage;
 ///   key                        a key of database 0 that does not begin with FF, as the client gave it
 ///   FF 0d key                  any other key, of database d
 ///   FF td length key member    a member of the collection under a key of database d; the key's length is a varint
+///   FF Ed length key field     the deadline entry of a field of a hash
 ///   FF Fd length key "x"       the expiry entry of a key, which is stored and replicated like a member
 /// </code>
 /// The half byte t is the collection's <see cref="KeyType"/> minus 1.
@@ -63,6 +64,12 @@ public readonly ref struct StorageKey
     /// <summary>The name of the key's expiry entry.</summary>
     public StorageKey Expiry => new(Database, Key, KeyTypes.Expiry, "x"u8);
 
+    /// <summary>Whether this names the deadline entry of a field. <see cref="IsMember"/> is true for it too.</summary>
+    public bool IsFieldDeadline => Collection == KeyTypes.FieldDeadline;
+
+    /// <summary>The member of the same name and another type: a field's deadline entry, or the reverse.</summary>
+    public StorageKey As(KeyType collection) => new(Database, Key, collection, Member);
+
     /// <summary>Whether an encoded storage key names an expiry entry.</summary>
     public static bool NamesExpiry(ReadOnlySpan<byte> name) =>
         name.Length >= 2 && name[0] == Marker && Parse(name).IsExpiry;
@@ -96,7 +103,8 @@ public readonly ref struct StorageKey
         if (type == KeyType.String)
             return new StorageKey(database, rest);
         return TryReadLength(ref rest, out var length)
-            && (type.IsCollection() || (type == KeyTypes.Expiry && rest[length..] is [(byte)'x']))
+            && (type.IsCollection() || type == KeyTypes.FieldDeadline
+                || (type == KeyTypes.Expiry && rest[length..] is [(byte)'x']))
             ? new StorageKey(database, rest[..length], type, rest[length..])
             : new StorageKey(0, name);
     }
@@ -135,7 +143,7 @@ public readonly ref struct StorageKey
     {
         if (Database is < 0 or >= Databases)
             throw new InvalidOperationException($"There is no database {Database}.");
-        if (IsMember && !IsExpiry && !Collection.IsCollection())
+        if (IsMember && !IsExpiry && !Collection.IsCollection() && !IsFieldDeadline)
             throw new InvalidOperationException($"A key of type {Collection} has no members.");
         destination[0] = Marker;
         destination[1] = (byte)((IsMember ? (Collection - KeyType.String) << TypeShift : 0) | Database);
@@ -178,7 +186,7 @@ public readonly ref struct StorageKey
 /// <summary>
 /// The type of a key. Every type after <see cref="String"/> is a collection: each of its members is an entry of its
 /// own. The numbers are stored as part of each member's <see cref="StorageKey"/>, so they never change, and a new type
-/// takes the next one, up to 15. If a key gets members of two types concurrently, the higher number wins.
+/// takes the next one, up to 14. If a key gets members of two types concurrently, the higher number wins.
 /// </summary>
 public enum KeyType : byte
 {
@@ -214,6 +222,12 @@ public static class KeyTypes
 {
     /// <summary>Takes the place of the type in the name of a key's expiry entry. No key has this type.</summary>
     public const KeyType Expiry = (KeyType)16;
+
+    /// <summary>
+    /// The type of the hidden members that give fields of a hash their deadlines. Each has its field's name, no value,
+    /// and the deadline as its own. No key has this type.
+    /// </summary>
+    public const KeyType FieldDeadline = (KeyType)15;
 
     private static readonly KeyType Last = Enum.GetValues<KeyType>()[^1];
 

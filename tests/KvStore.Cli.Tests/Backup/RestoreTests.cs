@@ -154,6 +154,19 @@ public sealed class RestoreTests : IDisposable
         _kv.Output.ShouldStartWith("0 keys restored, 1 skipped");
     }
 
+    [Theory]
+    [InlineData("--newer")]
+    [InlineData("--replace")]
+    public async Task A_field_is_restored_with_its_deadline_unless_that_has_passed(string flag)
+    {
+        Write(4, ("\u00ff\u00e0\u0001h\0\0\u0002\0\0\0\0\0f", "v"), ("\u00ff\u00e0\u0001h\0\0\0\0\0\0\0\u0001g", "v"));
+
+        (await RestoreAsync(flag)).ShouldBe(ExitCode.Ok, _kv.Error);
+
+        _node.Replica.Data.CountMembers("h"u8).Live.ShouldBe(1);
+        _node.Replica.Data.FieldDeadlineOf([0xFF, 0x10, 1, .. "hf"u8]).ShouldBe(1L << 41);
+    }
+
     [Fact]
     public async Task Newer_gives_a_missing_field_the_later_expiry_of_its_hash()
     {

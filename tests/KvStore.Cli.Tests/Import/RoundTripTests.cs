@@ -48,6 +48,23 @@ public sealed class RoundTripTests : IDisposable
         Directory.GetFiles(_folder).ShouldBe([FilePath]);
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(2_000)]
+    public async Task Fields_come_back_with_their_deadlines(int count)
+    {
+        string[] fields = [.. Enumerable.Range(0, count).Select(static i => $"f{i}")];
+        for (var i = 1; i < count; i++)
+            _source.Call("HSETEX", "h", "EXAT", $"{4_000_000_000 + i}", "FIELDS", "1", fields[i], new string('v', 200));
+        _source.Call("HSET", "h", fields[0], "stays");
+
+        (await _source.RunAsync("export", FilePath)).ShouldBe(0, _source.Kv.Error);
+        (await _target.RunAsync("import", FilePath)).ShouldBe(0, _target.Kv.Error);
+
+        _target.Call(["HEXPIRETIME", "h", "FIELDS", $"{count}", .. fields]).Items.Select(static time => time.Integer)
+            .ShouldBe(Enumerable.Range(0, count).Select(static i => i == 0 ? -1 : 4_000_000_000L + i));
+    }
+
     [Fact]
     [Trait("Category", "Slow")]
     public async Task A_string_beyond_the_limit_on_values_comes_back_in_parts()

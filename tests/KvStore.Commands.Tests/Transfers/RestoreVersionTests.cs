@@ -60,19 +60,16 @@ public sealed class RestoreVersionTests : IDisposable
     [InlineData(
         "Redis 8.8.0",
         "1900c8a3f9b90100001e1e00000006008161020101f400c8a3f9b9010000098162028178020001ff0e00484eeb9f9a48e8f6",
-        "own expiry")]
-    [InlineData("Redis 8.8.0", "1802c8a3f9b9010000020001620178010161c0010e0062a5aeb3cc70ab67", "own expiry")]
+        1898268837888)]
+    [InlineData("Redis 8.8.0", "1802c8a3f9b9010000020001620178010161c0010e0062a5aeb3cc70ab67", 1898268837890)]
     [InlineData(
         "Valkey 9.1.0",
         "16020161c0011bc8a3f9b901000001620178ffffffffffffffff5000ef28c3a033587332",
-        "own expiry")]
-    public void What_cannot_be_stored_is_refused_with_the_reason(string server, string payload, string reason)
+        1898268837915)]
+    public void Fields_are_restored_with_their_deadlines(string server, string payload, long deadlineMs)
     {
-        _store.Resp("SET", "k", "old");
-        var reply = Restore(Convert.FromHexString(payload));
-        reply.ShouldStartWith("-ERR Bad data format: ", customMessage: server);
-        reply.ShouldContain(reason);
-        _store.Send("GET k\n").ShouldBe("old\n");
+        Restore(Convert.FromHexString(payload)).ShouldBe("+OK\r\n", server);
+        _store.Resp("HPEXPIRETIME", "k", "FIELDS", "2", "a", "b").ShouldBe($"*2\r\n:{deadlineMs}\r\n:-1\r\n");
     }
 
     [Theory]

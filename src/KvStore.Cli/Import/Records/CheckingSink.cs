@@ -25,7 +25,7 @@ internal sealed class CheckingSink(int maxValueBytes, Action onProgress) : IReco
     public void Item(ReadOnlySpan<byte> value) => onProgress();
 
     /// <inheritdoc/>
-    public void Field(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => onProgress();
+    public void Field(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long deadlineMs = 0) => onProgress();
 
     /// <inheritdoc/>
     public void Scored(ReadOnlySpan<byte> member, double score) => onProgress();

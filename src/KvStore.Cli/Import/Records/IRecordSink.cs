@@ -40,8 +40,8 @@ internal interface IRecordSink
     /// <summary>The next element of a list, a member of a set, or the next part of a string.</summary>
     void Item(ReadOnlySpan<byte> value);
 
-    /// <summary>A field of a hash.</summary>
-    void Field(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value);
+    /// <summary>A field of a hash, with its own deadline in Unix milliseconds, or 0.</summary>
+    void Field(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long deadlineMs = 0);
 
     /// <summary>A member of a sorted set. The score may be infinite, but not NaN.</summary>
     void Scored(ReadOnlySpan<byte> member, double score);

@@ -118,11 +118,12 @@ internal sealed partial class PagedKeyReader(
         {
             var reply = (await AskAsync(command, name, cursor, "COUNT", _pageMembers)).Array(2);
             cursor = reply[0].ToString();
-            var members = reply[1].Items.Chunk(kind == CollectionKind.Set ? 1 : 2).ToList();
+            var members = reply[1].Items.Chunk(kind == CollectionKind.Set ? 1 : 2)
+                .Where(member => recent.TryAdd(member[0].Bytes.ToArray())).ToList();
             if (kind == CollectionKind.Hash && members.Count > 0)
-                await SkipIfFieldsExpireAsync(members);
-            foreach (var member in members.Where(member => recent.TryAdd(member[0].Bytes.ToArray())))
-                Pass(kind, member[0].Bytes.Span, member[^1].Bytes.Span);
+                await PassFieldsAsync(members);
+            else
+                members.ForEach(member => Pass(kind, member[0].Bytes.Span, member[^1].Bytes.Span));
         }
         while (cursor != "0");
     }
@@ -131,21 +132,24 @@ internal sealed partial class PagedKeyReader(
     {
         if (kind == CollectionKind.Set)
             sink.Item(member);
-        else if (kind == CollectionKind.Hash)
-            sink.Field(member, value);
         else if (DoubleText.TryParse(value, out var score))
             sink.Scored(member, score);
         else
             throw new FailedException($"the source {node.Endpoint} sent a score that is not a number");
     }
 
-    private async Task SkipIfFieldsExpireAsync(List<Reply[]> fields)
+    private async Task PassFieldsAsync(List<Reply[]> fields)
     {
         var names = fields.Select(static field => field[0].Value);
-        var times = await node.SendAsync(["HPTTL", name, "FIELDS", fields.Count, .. names]);
+        var times = await node.SendAsync(["HPEXPIRETIME", name, "FIELDS", fields.Count, .. names]);
         // A server that does not know the command has no such fields.
-        if (SourceNode.CodeOf(times) != "ERR" && Check(times, "HPTTL").Items.Any(static time => time.Integer >= 0))
-            throw new SkippedException(RedisSkipReason.FieldsExpire);
+        var deadlines = SourceNode.CodeOf(times) == "ERR" ? null : Check(times, "HPEXPIRETIME").Array(fields.Count);
+        for (var i = 0; i < fields.Count; i++)
+        {
+            // -1 is no deadline, and -2 a field that has expired or was deleted since the scan.
+            if ((deadlines?[i].Integer ?? -1) is >= -1 and var deadlineMs)
+                sink.Field(fields[i][0].Bytes.Span, fields[i][^1].Bytes.Span, Math.Max(deadlineMs, 0));
+        }
     }
 
     private void Begin(CollectionKind kind)

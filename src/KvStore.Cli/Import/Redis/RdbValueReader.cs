@@ -45,9 +45,8 @@ internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
         var budget = NextBudget();
         var kind = KindOf(format)!.Value;
         sink.Begin(key, kind);
-        if (!TryReadMembers(kind, format, ref input, budget))
-            sink.Abandon(RedisSkipReason.FieldsExpire);
-        else if (budget.IsTooLong)
+        ReadMembers(kind, format, ref input, budget);
+        if (budget.IsTooLong)
             sink.Abandon(SkipReason.ValueTooLong);
         else
             sink.End();
@@ -76,12 +75,13 @@ internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
         : StreamDumpReader.CanRead(format) ? CollectionKind.Stream
         : null;
 
-    private bool TryReadMembers(CollectionKind kind, DumpFormat format, ref ByteCursor input, DumpBudget budget)
+    private void ReadMembers(CollectionKind kind, DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {
         switch (kind)
         {
             case CollectionKind.Hash:
-                return HashDump.TryRead(format, ref input, budget, sink.Field);
+                HashDump.Read(format, ref input, budget, sink.Field);
+                break;
             case CollectionKind.List:
                 ListDump.Read(format, ref input, budget, sink.Item);
                 break;
@@ -95,6 +95,5 @@ internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
                 StreamDumpReader.Read(format, ref input, budget, this);
                 break;
         }
-        return true;
     }
 }

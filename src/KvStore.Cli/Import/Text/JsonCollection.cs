@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using KvStore.Cli.Import.Records;
+using KvStore.Commands.Families.Hashes;
 
 namespace KvStore.Cli.Import.Text;
 
@@ -10,7 +11,7 @@ namespace KvStore.Cli.Import.Text;
 /// <code>
 /// string     = bytes
 /// list, set  = [ bytes, ... ]
-/// hash, zset = { name: value, ... } | [ [ name, value ], ... ]
+/// hash, zset = { name: value, ... } | [ [ name, value ], ... ]     a field may be [ name, value, deadline ]
 /// stream     = { entries: [ { id, fields: like a hash } ], lastId, entriesAdded, maxDeletedId, groups: [ group ] }
 /// group      = { name, lastDeliveredId, entriesRead, consumers: [ { name, seenAt } ],
 ///                pending: [ { id, consumer, deliveredAt, deliveries } ] }
@@ -19,6 +20,8 @@ namespace KvStore.Cli.Import.Text;
 /// </summary>
 internal sealed class JsonCollection(RecordKey key, CollectionKind kind, IRecordSink sink)
 {
+    private const string NoPairs = "fields and scores must be an object, or an array of [name, value] pairs";
+
     private readonly int _database = key.Database;
     private readonly byte[] _key = key.Name.ToArray();
     private readonly ArrayBufferWriter<byte> _name = new();
@@ -42,6 +45,10 @@ internal sealed class JsonCollection(RecordKey key, CollectionKind kind, IRecord
         var root = document.RootElement;
         switch (kind)
         {
+            case CollectionKind.Hash when root.ValueKind == JsonValueKind.Array:
+                foreach (var field in root.EnumerateArray())
+                    ReadField(field);
+                break;
             case CollectionKind.Hash:
                 ReadPairs(root, (name, value) => sink.Field(name, JsonBytes.Read(value, _value)));
                 break;
@@ -101,9 +108,20 @@ internal sealed class JsonCollection(RecordKey key, CollectionKind kind, IRecord
             : EntryId.TryParse(Encoding.UTF8.GetBytes(Get(owner, name).ToString()), out id) ? id
             : throw new FormatException($"\"{name}\" must be an ID such as \"1700000000000-0\"");
 
+    private void ReadField(JsonElement field)
+    {
+        if (field.ValueKind != JsonValueKind.Array || field.GetArrayLength() is not (2 or 3))
+            throw new FormatException(NoPairs);
+        var deadlineMs = 0L;
+        if (field.GetArrayLength() == 3
+            && (field[2].ValueKind != JsonValueKind.Number || !field[2].TryGetInt64(out deadlineMs)
+                || deadlineMs is < 1 or > FieldArguments.MaxDeadlineMs))
+            throw new FormatException("the deadline of a field must be a time in Unix milliseconds");
+        sink.Field(JsonBytes.Read(field[0], _name), JsonBytes.Read(field[1], _value), deadlineMs);
+    }
+
     private void ReadPairs(JsonElement pairs, PairHandler handler)
     {
-        const string error = "fields and scores must be an object, or an array of [name, value] pairs";
         if (pairs.ValueKind == JsonValueKind.Object)
         {
             foreach (var property in pairs.EnumerateObject())
@@ -111,11 +129,11 @@ internal sealed class JsonCollection(RecordKey key, CollectionKind kind, IRecord
             return;
         }
         if (pairs.ValueKind != JsonValueKind.Array)
-            throw new FormatException(error);
+            throw new FormatException(NoPairs);
         foreach (var pair in pairs.EnumerateArray())
         {
             if (pair.ValueKind != JsonValueKind.Array || pair.GetArrayLength() != 2)
-                throw new FormatException(error);
+                throw new FormatException(NoPairs);
             handler(JsonBytes.Read(pair[0], _name), pair[1]);
         }
     }

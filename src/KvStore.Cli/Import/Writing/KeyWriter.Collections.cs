@@ -8,6 +8,9 @@ namespace KvStore.Cli.Import.Writing;
 /// <content>Collections: a small one becomes a payload of RESTORE, and a large one a <see cref="LargeKey"/>.</content>
 internal sealed partial class KeyWriter
 {
+    /// <summary>A field with less than a day to live may expire while its hash is written.</summary>
+    private const long LongestImportMs = 24 * 60 * 60 * 1000;
+
     // The collection between Begin and End.
     private (int Database, byte[] Name, long? ExpiresAtMs, CollectionKind Kind) _key;
     private MemberBuffer? _members;
@@ -15,6 +18,7 @@ internal sealed partial class KeyWriter
     private LargeKey? _large;
     private string? _skipReason;
     private bool _isLarge;
+    private long _shortLived;
 
     private RecordKey Key => new(_key.Database, _key.Name, _key.ExpiresAtMs);
 
@@ -23,7 +27,7 @@ internal sealed partial class KeyWriter
     {
         _key = (_options.Database ?? key.Database, key.Name.ToArray(), key.ExpiresAtMs, kind);
         _skipReason = ReasonToSkip(key, valueBytes: 0);
-        _isLarge = false;
+        (_isLarge, _shortLived) = (false, 0);
         _members = kind == CollectionKind.Stream ? null : new MemberBuffer(kind);
         _stream = kind == CollectionKind.Stream ? new StreamBuffer(_target) : null;
     }
@@ -38,8 +42,13 @@ internal sealed partial class KeyWriter
     }
 
     /// <inheritdoc/>
-    public void Field(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
-        AddMember(name, value, score: 0, (long)name.Length + value.Length);
+    public void Field(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long deadlineMs = 0)
+    {
+        if (deadlineMs != 0 && deadlineMs - _options.NowMs < LongestImportMs)
+            _shortLived++;
+        if (deadlineMs == 0 || deadlineMs > _options.NowMs)
+            AddMember(name, value, score: deadlineMs, (long)name.Length + value.Length);
+    }
 
     /// <inheritdoc/>
     public void Scored(ReadOnlySpan<byte> member, double score) =>
@@ -96,7 +105,7 @@ internal sealed partial class KeyWriter
         }
         if (_skipReason is not null || (!_isLarge && _members is { Count: 0 }))
         {
-            Abandon(SkipReason.Empty);
+            Abandon(_shortLived > 0 ? SkipReason.Expired : SkipReason.Empty);
             return;
         }
         if (_isLarge)
@@ -187,7 +196,7 @@ internal sealed partial class KeyWriter
         }
         // An error for an earlier key must surface before this one exists.
         _pipeline.Drain();
-        _large = new LargeKey(_pipeline, Report, _key.Name, _key.Kind);
+        _large = new LargeKey(_pipeline, Report, _key.Name, _key.Kind) { ShortLived = () => _shortLived };
         _large.Create(payload, _options.Replaces);
     }
 

@@ -25,6 +25,9 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
     /// <summary>Null, or the reason why the node does not accept the key.</summary>
     public string? Refusal => _error is null ? null : ImportTarget.SkipReasonOf(_error);
 
+    /// <summary>Counts the fields that may have expired since they were written.</summary>
+    public required Func<long> ShortLived { get; init; }
+
     private ReadOnlySpan<byte> LengthCommand => kind switch
     {
         CollectionKind.List => "LLEN"u8,
@@ -96,6 +99,19 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
             pipeline.Ask("DEL"u8, key);
     }
 
+    /// <summary>Gives a field that was just written its deadline.</summary>
+    public void ExpireField(byte[] field, long deadlineMs)
+    {
+        if (Refusal is not null)
+            return;
+        pipeline.Begin("HPEXPIREAT"u8, key, 4, OnWritten);
+        pipeline.Add(deadlineMs);
+        pipeline.Add("FIELDS"u8);
+        pipeline.Add(1);
+        pipeline.Add(field);
+        pipeline.SendIfFull();
+    }
+
     private void Check()
     {
         if (Refusal is not null)
@@ -114,7 +130,8 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
                     + "imported members; delete it to import it again");
         }
         ThrowIfFailed();
-        if (Refusal is null && _length + _added is { } expected && length != expected)
+        if (Refusal is null && _length + _added is { } expected
+            && (length > expected || length < expected - ShortLived()))
             throw Failure($"has {length} members instead of {expected}: the leader changed, or a client wrote it");
         (_length, _added) = (length, 0);
     }

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using KvStore.Cli.Import.Records;
+using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Core.Memory;
 
@@ -14,6 +15,7 @@ internal sealed class MemberBuffer(CollectionKind kind)
     /// <summary>The most that the encoding of a member adds, in a payload or in a request.</summary>
     private const int MemberOverhead = 48;
 
+    // The score of a field is its deadline, or 0.
     private readonly List<(byte[] Name, byte[]? Value, double Score)> _members = [];
 
     public int Count => _members.Count;
@@ -41,14 +43,14 @@ internal sealed class MemberBuffer(CollectionKind kind)
         var members = kind == CollectionKind.List
             ? _members
             : [.. Enumerable.Reverse(_members).DistinctBy(static m => m.Name, BytesComparer.Instance).Reverse()];
+        if (kind == CollectionKind.Hash)
+            return HashDump.PayloadOf(members.ConvertAll(static m => (m.Name, m.Value!, (long)m.Score)));
         var output = DumpPayload.Begin(RdbType(), (int)Bytes);
         RdbText.WriteLength(output, members.Count);
         Span<byte> bits = stackalloc byte[sizeof(double)];
-        foreach (var (name, value, score) in members)
+        foreach (var (name, _, score) in members)
         {
             RdbText.Write(output, name);
-            if (value is not null)
-                RdbText.Write(output, value);
             if (kind != CollectionKind.SortedSet)
                 continue;
             BinaryPrimitives.WriteDoubleLittleEndian(bits, score);
@@ -76,6 +78,11 @@ internal sealed class MemberBuffer(CollectionKind kind)
                 words.Add(value);
         }
         key.Write(CommandName(), words, _members.Count);
+        if (kind != CollectionKind.Hash || _members.TrueForAll(static m => m.Score == 0))
+            return;
+        var fields = Enumerable.Reverse(_members).DistinctBy(static m => m.Name, BytesComparer.Instance);
+        foreach (var (name, _, deadlineMs) in fields.Where(static m => m.Score != 0))
+            key.ExpireField(name, (long)deadlineMs);
     }
 
     /// <summary>Removes the only member of this buffer from a key.</summary>
@@ -101,7 +108,6 @@ internal sealed class MemberBuffer(CollectionKind kind)
     {
         CollectionKind.List => 1,
         CollectionKind.Set => 2,
-        CollectionKind.Hash => 4,
         _ => 5,
     };
 

@@ -10,7 +10,8 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Families.Administration;
 
 /// <summary>
-/// KVDATA IMPORT, for <c>kv restore</c>. A name is a <see cref="StorageKey"/>, and an expiry of 0 is none.
+/// KVDATA IMPORT, for <c>kv restore</c>. A name is a <see cref="StorageKey"/> or an <see cref="ExpiringField"/>,
+/// and an expiry of 0 is none.
 /// <code>
 /// IMPORT name value ms                          = OK
 /// IMPORT name value ms NEWER clock incarnation  = 1 if written, 0 if the node has that version or a later one
@@ -30,7 +31,9 @@ public static class KvImportCommand
     public static string? RefusalOf(ReadOnlySpan<byte> name, int valueLength, RequestLimits limits)
     {
         ArgumentNullException.ThrowIfNull(limits);
-        var parsed = StorageKey.Parse(name);
+        var parsed = StorageKey.Parse(ExpiringField.Split(name, out _));
+        if (parsed.IsFieldDeadline)
+            return "ERR the deadline of a field is malformed";
         if (parsed.IsExpiry)
             return "ERR an expiry entry cannot be imported";
         if (parsed.Collection == KeyType.Chunks && !Chunks.IsValid(parsed.Member, valueLength: 0))
@@ -96,7 +99,7 @@ public static class KvImportCommand
         }
         else
         {
-            Store(ref context, inBackup, expiresAtMs);
+            StoreJoined(ref context, inBackup, expiresAtMs);
             if (inBackup is null)
                 context.Reply.Ok();
             else
@@ -135,6 +138,9 @@ public static class KvImportCommand
 
     private static bool IsOutdated(ReplicaData data, ReadOnlySpan<byte> name, VersionStamp inBackup, long expiresAtMs)
     {
+        name = ExpiringField.Split(name, out var fieldMs);
+        if (fieldMs != 0 && fieldMs <= data.NowMs)
+            return true;
         if (OtherCollection(data, name).Count > 0)
             return data.NewestVersion(KeyOf(name)) > inBackup;
         var newest = data.NewestVersion(name);
@@ -142,14 +148,30 @@ public static class KvImportCommand
             return newest > inBackup;
         // The same value with another deadline was renewed where the backup was made. The node's own renewal wins.
         return data.RuleOf(name).Exists
+            || data.FieldDeadlineOf(name) != 0
             || (expiresAtMs != 0 && expiresAtMs <= data.NowMs)
             || (data.TryGet(name, out var entry) && entry.ExpiresAtMs == expiresAtMs);
     }
 
-    private static void Store(ref CommandContext context, VersionStamp? inBackup, long expiresAtMs)
+    private static void StoreJoined(ref CommandContext context, VersionStamp? inBackup, long expiresAtMs)
     {
         var data = context.Replica.Data;
-        var name = context[2];
+        var name = ExpiringField.Split(context[2], out var fieldMs);
+        // Like an expired key, it is left out, and replaces nothing.
+        if (fieldMs != 0 && fieldMs <= data.NowMs)
+            return;
+        var hasBegun = fieldMs != 0 && data.TryBeginCommand();
+        Store(ref context, name, inBackup, expiresAtMs);
+        if (fieldMs != 0)
+            data.SetFieldDeadline(name, fieldMs);
+        if (hasBegun)
+            data.EndTransaction();
+    }
+
+    private static void Store(
+        ref CommandContext context, scoped ReadOnlySpan<byte> name, VersionStamp? inBackup, long expiresAtMs)
+    {
+        var data = context.Replica.Data;
         RemoveOtherCollection(data, name, keepsKeyVersion: inBackup is not null);
         if (inBackup is { } version)
         {

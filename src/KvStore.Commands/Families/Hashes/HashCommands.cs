@@ -23,7 +23,7 @@ internal static class HashCommands
 
     public static void SetIfAbsent(ref CommandContext context)
     {
-        if (!Fit(ref context))
+        if (!Fit(ref context, 2, context.Count))
             return;
         var isSet = !context.Keyspace.Hashes.TryGet(context[1], context[2], out _);
         if (isSet)
@@ -108,7 +108,7 @@ internal static class HashCommands
             return;
         }
         Span<byte> digits = stackalloc byte[AsciiInteger.MaxLength];
-        context.Keyspace.Hashes.Set(context[1], context[2], digits[..AsciiInteger.Write(digits, sum)]);
+        SetKeepingDeadline(context.Keyspace.Hashes, context[1], context[2], digits[..AsciiInteger.Write(digits, sum)]);
         context.Reply.Integer(sum);
     }
 
@@ -137,8 +137,16 @@ internal static class HashCommands
             return;
         }
         var printed = sum.Print();
-        context.Keyspace.Hashes.Set(context[1], context[2], printed);
+        SetKeepingDeadline(context.Keyspace.Hashes, context[1], context[2], printed);
         context.Reply.Bulk(printed);
+    }
+
+    public static void SetKeepingDeadline(
+        ICollections hashes, ReadOnlySpan<byte> key, ReadOnlySpan<byte> field, ReadOnlySpan<byte> value)
+    {
+        var deadlineMs = hashes.DeadlineOf(key, field);
+        if (!hashes.Set(key, field, value) && deadlineMs != 0)
+            hashes.SetDeadline(key, field, deadlineMs);
     }
 
     private static bool TrySet(ref CommandContext context, out int added)
@@ -149,7 +157,7 @@ internal static class HashCommands
             context.Reply.Error(Errors.WrongArity(context.Spec));
             return false;
         }
-        if (!Fit(ref context))
+        if (!Fit(ref context, 2, context.Count))
             return false;
         WriteLimit.Check(context[1].Length, (context.Count - 2) / 2);
         var i = 2;
@@ -167,9 +175,9 @@ internal static class HashCommands
     }
 
     // The parser has bounded each by itself, and two of that length are too much for one message between the nodes.
-    private static bool Fit(ref CommandContext context)
+    public static bool Fit(ref CommandContext context, int first, int end)
     {
-        for (var i = 2; i < context.Count; i += 2)
+        for (var i = first; i < end; i += 2)
         {
             var bytes = (long)context[i].Length + context[i + 1].Length;
             if (bytes <= context.Limits.MaxValueBytes)

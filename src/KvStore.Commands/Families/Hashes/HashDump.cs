@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Buffers.Binary;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Types;
@@ -21,15 +23,18 @@ internal static class HashDump
     private const byte ListpackWithExpiry = 25;
 
     // Written only while a field has an expiry:
-    //   22, Valkey 9                  count, { field, value, time (8 bytes) }
-    //   24, Redis 7.4                 time (8 bytes), count, { time as a length, field, value }
+    //   22, Valkey 9                  count, { field, value, time (8 bytes, -1 for none) }
+    //   24, Redis 7.4                 minimum (8 bytes), count, { 0 or time - minimum + 1 as a length, field, value }
     //   22 and 23, Redis 7.4 RC       24 and 25 without the first time
     private const byte Expiring = 22;
     private const byte EarlyListpackWithExpiry = 23;
     private const byte ExpiringWithMinimum = 24;
 
-    private const string FieldsExpire = "the hash has fields with their own expiry, which is not supported; "
-        + "remove it with HPERSIST before DUMP";
+    // The first RDB version with type 24.
+    private const ushort ExpiringVersion = 12;
+
+    // Begins a length of 8 bytes.
+    private const byte LongLength = 0x81;
 
     public static void Write(ICollections hashes, ReadOnlySpan<byte> key, ReplyWriter reply)
     {
@@ -38,14 +43,33 @@ internal static class HashDump
         reply.ThrowIfTooLong(size.MinBytes);
         var fields = new MemberCopies();
         hashes.Visit(key, ref fields);
-        var output = DumpPayload.Begin(Plain);
-        RdbText.WriteLength(output, fields.All.Count);
+        var all = new List<(byte[], byte[], long)>(fields.All.Count);
         foreach (var (field, value) in fields.All)
+            all.Add((field, value, hashes.DeadlineOf(key, field)));
+        reply.Bulk(PayloadOf(all));
+    }
+
+    /// <summary>Encodes fields with their deadlines, or 0. Without any deadline, Redis 7.0 can read it.</summary>
+    public static ReadOnlySpan<byte> PayloadOf(List<(byte[] Name, byte[] Value, long DeadlineMs)> fields)
+    {
+        var minimumMs = fields.Select(static f => f.DeadlineMs).Where(static ms => ms != 0).DefaultIfEmpty().Min();
+        var output = DumpPayload.Begin(minimumMs == 0 ? Plain : ExpiringWithMinimum);
+        Span<byte> time = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(time, minimumMs);
+        output.Write(minimumMs == 0 ? [] : time);
+        RdbText.WriteLength(output, fields.Count);
+        foreach (var (field, value, deadlineMs) in fields)
         {
+            if (minimumMs != 0)
+            {
+                BinaryPrimitives.WriteInt64BigEndian(time, deadlineMs == 0 ? 0 : deadlineMs - minimumMs + 1);
+                output.Write([LongLength]);
+                output.Write(time);
+            }
             RdbText.Write(output, field);
             RdbText.Write(output, value);
         }
-        reply.Bulk(DumpPayload.Seal(output));
+        return minimumMs == 0 ? DumpPayload.Seal(output) : DumpPayload.Seal(output, ExpiringVersion);
     }
 
     public static bool CanRead(DumpFormat format) => format.Type is Plain or Ziplist or Listpack or Expiring
@@ -55,54 +79,64 @@ internal static class HashDump
     {
         if (!CanRead(format))
             return null;
-        var fields = new List<(byte[] Name, byte[] Value)>();
-        return TryRead(format, ref input, budget, (name, value) => fields.Add((name.ToArray(), value.ToArray())))
-            ? new(fields)
-            : new([], FieldsExpire);
+        var hash = new DumpedMembers([]);
+        Read(format, ref input, budget, (name, value, deadlineMs) =>
+        {
+            hash.All.Add((name.ToArray(), value.ToArray()));
+            if (deadlineMs != 0)
+                hash.Deadlines.Add((hash.All[^1].Name, deadlineMs));
+        });
+        return hash;
     }
 
-    /// <summary>Reads a hash field by field. If any field has an expiry, it passes none and returns false.</summary>
-    public static bool TryRead(
+    /// <summary>Reads a hash field by field: the name, the value, and the deadline or 0.</summary>
+    public static void Read(
         DumpFormat format,
         ref ByteCursor input,
         DumpBudget budget,
-        Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> onField)
+        Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>, long> onField)
     {
-        if (format.Type is ExpiringWithMinimum or ListpackWithExpiry)
-            input.Take(sizeof(long));
-        switch (format.Type)
+        var minimumMs = format.Type is ExpiringWithMinimum or ListpackWithExpiry ? input.LittleEndian(sizeof(long)) : 1;
+        if (format.Type is not (Plain or Expiring or ExpiringWithMinimum))
         {
-            case Plain:
-                for (var left = RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
-                    onField(RdbText.Read(ref input, budget).ToArray(), RdbText.Read(ref input, budget));
-                return true;
-            case Expiring or ExpiringWithMinimum:
-                SkipExpiring(format, ref input, budget);
-                return false;
+            ReadPacked(format, ref input, budget, onField);
+            return;
         }
+        for (var left = RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
+        {
+            var offset = format.Type == Plain || format.IsValkey ? 0 : (long)RdbText.ReadLength(ref input);
+            var deadlineMs = offset == 0 ? 0 : unchecked(minimumMs + offset - 1);
+            var name = RdbText.Read(ref input, budget).ToArray();
+            var value = RdbText.Read(ref input, budget);
+            if (format is { Type: Expiring, IsValkey: true })
+            {
+                // The next read may reuse the input's buffer.
+                value = value.ToArray();
+                deadlineMs = input.LittleEndian(sizeof(long)) switch { -1 => 0, 0 => 1, var ms => ms };
+            }
+            if (deadlineMs < 0)
+                input.Fail();
+            onField(name, value, Math.Min(deadlineMs, FieldArguments.MaxDeadlineMs));
+        }
+    }
+
+    private static void ReadPacked(
+        DumpFormat format,
+        ref ByteCursor input,
+        DumpBudget budget,
+        Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>, long> onField)
+    {
         var parts = RdbText.ReadPacked(
             ref input, budget, format.Type == Ziplist ? PackedList.ReadZiplist : PackedList.ReadListpack);
         var step = format.Type is Ziplist or Listpack ? 2 : 3;
-        if (format.Type == EarlyListpackWithExpiry
-            || (step == 3 && parts.Chunk(3).Any(static triple => triple is [_, _, not [(byte)'0']])))
-            return false;
         if (parts.Count % step != 0)
             input.Fail();
         for (var i = 0; i + step <= parts.Count; i += step)
-            onField(parts[i], parts[i + 1]);
-        return true;
-    }
-
-    private static void SkipExpiring(DumpFormat format, ref ByteCursor input, DumpBudget budget)
-    {
-        for (var left = RdbText.ReadLength(ref input); left > 0 && !input.HasFailed; left--)
         {
-            if (!format.IsValkey)
-                RdbText.ReadLength(ref input);
-            RdbText.Read(ref input, budget);
-            RdbText.Read(ref input, budget);
-            if (format.IsValkey)
-                input.Take(sizeof(long));
+            var deadlineMs = 0L;
+            if (step == 3 && (!AsciiInteger.TryParse(parts[i + 2], out deadlineMs) || deadlineMs < 0))
+                input.Fail();
+            onField(parts[i], parts[i + 1], Math.Min(deadlineMs, FieldArguments.MaxDeadlineMs));
         }
     }
 

@@ -10,7 +10,8 @@ internal static class HashTable
     private const string Group = "hash";
     private const string Since2 = "2.0.0";
 
-    public static CommandSpec[] Commands { get; } = [.. OnFields(), .. OnNumbers(), .. OnWholes()];
+    public static CommandSpec[] Commands { get; } =
+        [.. OnFields(), .. OnNumbers(), .. OnWholes(), .. FieldExpiryTable.Commands];
 
     private static CommandSpec[] OnFields() =>
     [

@@ -10,13 +10,17 @@ namespace KvStore.Commands.Families.Hashes;
 /// <summary>A hash is a collection whose members are named by their fields.</summary>
 internal sealed class HashType : CollectionType
 {
+    public static KeyEvent FieldSet { get; } = new(KeyspaceEventClasses.Hashes, "hset");
+
+    public static KeyEvent FieldDeleted { get; } = new(KeyspaceEventClasses.Hashes, "hdel") { RemovesMembers = true };
+
     public override KeyType Type => KeyType.Hash;
 
     public override ReadOnlySpan<byte> Name => "hash"u8;
 
-    public override KeyEvent MemberWritten => new(KeyspaceEventClasses.Hashes, "hset");
+    public override KeyEvent MemberWritten => FieldSet;
 
-    public override KeyEvent MemberRemoved => new(KeyspaceEventClasses.Hashes, "hdel") { RemovesMembers = true };
+    public override KeyEvent MemberRemoved => FieldDeleted;
 
     public override IEnumerable<(string Command, CommandEvents Events)> Events =>
     [

@@ -66,7 +66,7 @@ internal static class SwapCommand
             if (copy.Members is null)
                 target.Set(copy.Key, copy.Value, copy.ExpiresAtMs);
             else
-                target.Store(copy.Key, copy.Type, copy.Members, copy.ExpiresAtMs);
+                target.Store(copy.Key, copy.Type, copy.Members, copy.ExpiresAtMs, copy.Deadlines);
         }
         return true;
     }
@@ -78,6 +78,8 @@ internal static class SwapCommand
         public byte[]? Value { get; set; }
 
         public List<(byte[] Name, byte[] Value)>? Members { get; set; }
+
+        public IReadOnlyList<(byte[] Field, long DeadlineMs)>? Deadlines { get; set; }
     }
 
     /// <summary>Copies keys until they exceed a limit.</summary>
@@ -148,6 +150,9 @@ internal static class SwapCommand
                     return;
                 copy.Members.Add((member.Name.ToArray(), member.Value.ToArray()));
             }
+            copy.Deadlines = copy.Source.Collections(copy.Type).Deadlines(copy.Key);
+            foreach (var (field, _) in copy.Deadlines)
+                Count(SizeOf(copy.Key.Length + field.Length, 0));
         }
     }
 }

@@ -73,7 +73,7 @@ internal static class DumpCommands
         else if (value.Type == KeyType.String)
             context.Keyspace.SetCompact(context[1], value.Text, expiresAtMs);
         else
-            context.Keyspace.Store(context[1], value.Type, value.Members, expiresAtMs);
+            context.Keyspace.Store(context[1], value.Type, value.Members, expiresAtMs, value.Deadlines);
         context.Reply.Ok();
     }
 

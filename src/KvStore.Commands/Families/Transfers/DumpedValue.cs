@@ -24,7 +24,7 @@ internal readonly ref struct DumpedValue
         for (var i = 0; i < types.All.Length && Type == KeyType.None; i++)
         {
             if (types.All[i].ReadDump(format, ref input, budget) is { } members)
-                (Type, Members, Unsupported) = (types.All[i].Type, members.All, members.Unsupported);
+                (Type, (Members, Unsupported), Deadlines) = (types.All[i].Type, members, members.Deadlines);
         }
         if (Type == KeyType.None)
             Unsupported = Describe(format.Type);
@@ -41,6 +41,9 @@ internal readonly ref struct DumpedValue
 
     /// <summary>The members of a collection; empty for a string.</summary>
     public List<(byte[] Name, byte[] Value)> Members { get; } = [];
+
+    /// <inheritdoc cref="DumpedMembers.Deadlines"/>
+    public List<(byte[] Field, long DeadlineMs)>? Deadlines { get; }
 
     /// <summary>Whether it can be stored.</summary>
     public bool IsValid { get; }

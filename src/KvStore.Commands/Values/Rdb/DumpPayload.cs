@@ -51,9 +51,9 @@ internal static class DumpPayload
     }
 
     /// <summary>Appends the version and the checksum, and returns the payload.</summary>
-    public static ReadOnlySpan<byte> Seal(ArrayBufferWriter<byte> output)
+    public static ReadOnlySpan<byte> Seal(ArrayBufferWriter<byte> output, ushort version = FormatVersion)
     {
-        BinaryPrimitives.WriteUInt16LittleEndian(output.GetSpan(VersionBytes), FormatVersion);
+        BinaryPrimitives.WriteUInt16LittleEndian(output.GetSpan(VersionBytes), version);
         output.Advance(VersionBytes);
         var checksum = Crc64.Of(output.WrittenSpan);
         BinaryPrimitives.WriteUInt64LittleEndian(output.GetSpan(sizeof(ulong)), checksum);

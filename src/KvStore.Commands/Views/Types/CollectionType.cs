@@ -52,4 +52,8 @@ internal abstract class CollectionType
 /// <param name="Unsupported">
 /// Why it cannot be stored here although Redis or Valkey can store it; otherwise null.
 /// </param>
-internal sealed record DumpedMembers(List<(byte[] Name, byte[] Value)> All, string? Unsupported = null);
+internal sealed record DumpedMembers(List<(byte[] Name, byte[] Value)> All, string? Unsupported = null)
+{
+    /// <summary>The fields of a hash that have a deadline, in Unix milliseconds.</summary>
+    public List<(byte[] Field, long DeadlineMs)> Deadlines { get; } = [];
+}

@@ -9,12 +9,17 @@ internal static class WholeCollections
     {
         /// <summary>Stores members that were copied or restored.</summary>
         public void Store(
-            ReadOnlySpan<byte> key, KeyType type, List<(byte[] Name, byte[] Value)> members, long expiresAtMs)
+            ReadOnlySpan<byte> key, KeyType type, List<(byte[] Name, byte[] Value)> members, long expiresAtMs,
+            IReadOnlyList<(byte[] Field, long DeadlineMs)>? deadlines = null)
         {
+            if (deadlines is { Count: > 0 })
+                WriteLimit.Check(key.Length, members.Count + deadlines.Count);
             if (type == KeyType.List)
                 keyspace.StoreList(key, members.Select(static member => member.Value), expiresAtMs);
             else
                 keyspace.Collections(type).Replace(key, members, expiresAtMs);
+            foreach (var (name, deadlineMs) in deadlines ?? [])
+                keyspace.Collections(type).SetDeadline(key, name, deadlineMs);
         }
 
         /// <summary>

@@ -29,7 +29,7 @@ internal sealed class ConflictDetector(
     {
         context.Counters.Applied++;
         NoteTypeConflict(record, isPossible: false);
-        if (previous <= record.Replaced || StorageKey.NamesExpiry(record.Key))
+        if (previous <= record.Replaced || IsDeadline(record.Key))
             return;
         context.Counters.Conflicts++;
         AddOverwrite(record, previous, isPossible: false);
@@ -42,7 +42,7 @@ internal sealed class ConflictDetector(
         // A loser that the own write's predecessor had replaced already is only late.
         if (winner.Incarnation != context.Identity.Incarnation
             || winner <= record.Version
-            || StorageKey.NamesExpiry(record.Key)
+            || IsDeadline(record.Key)
             || record.Version.Incarnation == context.Identity.Incarnation)
             return;
         if (!_ownWrites.TryGetReplaced(KeyHash(record.Key), winner, out var replaced) || replaced >= record.Version)
@@ -63,7 +63,7 @@ internal sealed class ConflictDetector(
             NoteTypeConflict(record, isPossible: true);
         if (!lifecycle.IsServing
             || previous.Incarnation != context.Identity.Incarnation
-            || StorageKey.NamesExpiry(record.Key))
+            || IsDeadline(record.Key))
             return;
         context.Counters.PossibleConflicts++;
         AddOverwrite(record, previous, isPossible: true);
@@ -93,6 +93,9 @@ internal sealed class ConflictDetector(
             context.Counters.Conflicts++;
         Journal.Add(StorageKey.Parse(record.Key).Owner.ToArray(), winner, loser, context.NowMs, isPossible);
     }
+
+    private static bool IsDeadline(ReadOnlySpan<byte> name) =>
+        StorageKey.Parse(name).Collection is KeyTypes.Expiry or KeyTypes.FieldDeadline;
 
     private ulong KeyHash(ReadOnlySpan<byte> key) => ByteHash.Of(key, context.HashSeed);
 }

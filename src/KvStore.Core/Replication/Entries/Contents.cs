@@ -87,8 +87,12 @@ internal sealed class Contents : IDisposable
     /// <summary>As above, and gives the type of the key. The entry of a collection's key is never returned.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type)
     {
+        if (Keyspace.UsesFieldDeadlines && StorageKey.Parse(key).Collection == KeyType.Hash)
+            ExpireFields(key);
         if (!Keyspace.TryRead(key, out entry, out var hasMembers))
         {
+            if (hasMembers && Keyspace.UsesFieldDeadlines && ExpireFields(key))
+                return TryGet(key, out entry, out type);
             type = hasMembers ? Keyspace.TypeOfCollection(key, _context.NowMs) : KeyType.None;
             if (hasMembers && type == KeyType.None)
                 ExpireMembers(key);
@@ -180,6 +184,8 @@ internal sealed class Contents : IDisposable
     /// </summary>
     public MemberList Members(ReadOnlySpan<byte> key, out KeyType type)
     {
+        if (Keyspace.UsesFieldDeadlines)
+            ExpireFields(key);
         var members = Keyspace.Members(key, _context.NowMs, out var mayHaveExpired);
         type = members.Type;
         if (type == KeyType.None)
@@ -229,6 +235,10 @@ internal sealed class Contents : IDisposable
         return chunks;
     }
 
+    /// <summary>The name under which an entry is copied; see <see cref="ExpiringField"/>.</summary>
+    public ReadOnlySpan<byte> JoinedName(ReadOnlySpan<byte> name) =>
+        ExpiringField.Join(name, Keyspace.ExpiryOfField(name).TimeMs);
+
     /// <summary>Frees a slice of the memory of deleted collections, and the copies of abandoned backups.</summary>
     public void Reclaim()
     {
@@ -256,6 +266,8 @@ internal sealed class Contents : IDisposable
     public void VisitMembers<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct
     {
+        if (Keyspace.UsesFieldDeadlines)
+            ExpireFields(key);
         if (Keyspace.VisitMembers(key, _context.NowMs, ref visitor) is > 0 and var expired)
             Expiry.NoteFound(expired);
     }
@@ -295,10 +307,21 @@ internal sealed class Contents : IDisposable
 
     public void Dispose() => Keyspace.Dispose();
 
+    private bool IsExpiredField(ReadOnlySpan<byte> name) =>
+        Keyspace.ExpiryOfField(name).TimeMs is not 0 and var deadlineMs && deadlineMs <= _context.NowMs;
+
+    private bool ExpireFields(ReadOnlySpan<byte> name)
+    {
+        var expired = Keyspace.ExpireFields(name, _context.NowMs);
+        if (expired > 0)
+            Expiry.NoteFound(expired);
+        return expired > 0;
+    }
+
     private void NoteIfExpired(ReadOnlySpan<byte> name, KeyType type)
     {
         if (FoundExpired is { } found && type == KeyType.None && Keyspace.HasLapsed(name))
-            found.Add(StorageKey.Parse(name).Owner.ToArray());
+            found.Add(IsExpiredField(name) ? name.ToArray() : StorageKey.Parse(name).Owner.ToArray());
     }
 
     private sealed class OldestClock : IEntryVisitor

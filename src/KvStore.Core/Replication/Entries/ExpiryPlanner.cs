@@ -38,6 +38,7 @@ internal sealed class ExpiryPlanner(ReplicaContext context, Contents contents)
         // The base of a chunked string is a part of it, and not an earlier value.
         if (contents.TryGetBase(key, out _))
             oldestClock = ownClock;
+        oldestClock = Math.Min(oldestClock, Keyspace.OldestRenewableField(key));
         var fromClock = Math.Max(old.FromClock, Math.Min(oldestClock, goneClock + 1));
         return new(VersionStamp.None, deadlineMs, fromClock, Math.Max(context.NowMs, 1));
     }

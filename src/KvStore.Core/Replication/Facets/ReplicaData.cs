@@ -132,7 +132,8 @@ public sealed class ReplicaData
     public bool TryGetOwn(ReadOnlySpan<byte> key, out EntryView entry) => _contents.TryGetOwn(key, out entry);
 
     /// <summary>Whether a key has expired here and is not collected yet, so that a renewal may be in flight.</summary>
-    public bool HasExpired(ReadOnlySpan<byte> key) => !_contents.Exists(key) && _contents.Keyspace.HasLapsed(key);
+    public bool HasExpired(ReadOnlySpan<byte> key) =>
+        (!_contents.Exists(key) && _contents.Keyspace.HasLapsed(key)) || _contents.Keyspace.HasMissingFields(key);
 
     /// <inheritdoc cref="Keyspace.FetchAhead"/>
     public void FetchAhead(ReadOnlySpan<byte> key) => _contents.Keyspace.FetchAhead(key);
@@ -161,6 +162,16 @@ public sealed class ReplicaData
 
     /// <inheritdoc cref="Keyspace.ExpiryOfCollection"/>
     public long ExpiryOfCollection(ReadOnlySpan<byte> key) => _contents.Keyspace.ExpiryOfCollection(key);
+
+    /// <inheritdoc cref="Keyspace.HasFieldDeadlines"/>
+    public bool HasFieldDeadlines(ReadOnlySpan<byte> name) => _contents.Keyspace.HasFieldDeadlines(name);
+
+    /// <summary>A field's own deadline in Unix milliseconds, also if it has expired; 0 for none.</summary>
+    public long FieldDeadlineOf(ReadOnlySpan<byte> field) => _contents.Keyspace.ExpiryOfField(field).TimeMs;
+
+    /// <inheritdoc cref="ClientWrites.SetFieldDeadline"/>
+    public void SetFieldDeadline(ReadOnlySpan<byte> field, long deadlineMs) =>
+        _writes.SetFieldDeadline(field, deadlineMs);
 
     /// <inheritdoc cref="Keyspace.CountMembers"/>
     public MemberCounts CountMembers(ReadOnlySpan<byte> key) => _contents.Keyspace.CountMembers(key);

@@ -82,6 +82,11 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
     private void ReadChange(byte[] name)
     {
         var parsed = StorageKey.Parse(name);
+        if (parsed.IsFieldDeadline)
+        {
+            ReadChange(parsed.As(KeyType.Hash).ToArray());
+            return;
+        }
         var key = parsed.IsMember ? parsed.Owner.ToArray() : name;
         // A change of the key's own entry, its expiry or its type may change every member.
         if (!parsed.IsMember || parsed.IsExpiry || contents.TypeOfCollection(key) != parsed.Collection)
@@ -153,6 +158,7 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
 
     private void AddValue(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs)
     {
+        name = contents.JoinedName(name);
         MakeRoom(name.Length + value.Length);
         MovedRecord.WriteValue(_chunk, name, value, expiresAtMs);
         Entries += _isReadingChange ? 0 : 1;

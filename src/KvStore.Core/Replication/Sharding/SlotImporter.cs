@@ -65,7 +65,7 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
         if (!Move.Region.Contains(Pins.PlaceOf(record.Name.Span)))
             return;
         if (record.Value is { } value)
-            parts.Writes.Set(record.Name.Span, value.Span, record.ExpiresAtMs);
+            parts.Writes.SetJoined(record.Name.Span, value.Span, record.ExpiresAtMs);
         else
             parts.Writes.Delete(record.Name.Span);
     }

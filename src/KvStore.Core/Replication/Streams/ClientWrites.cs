@@ -12,7 +12,7 @@ namespace KvStore.Core.Replication.Streams;
 /// What clients write: stamped, applied, numbered and queued in one step, while there is memory for it. What a peer
 /// accepted is applied in any case: a replica that refused it would never be equal to the others again.
 /// </summary>
-internal sealed class ClientWrites(
+internal sealed partial class ClientWrites(
     ReplicaContext context,
     ClockReservation clock,
     Peers peers,
@@ -75,6 +75,8 @@ internal sealed class ClientWrites(
         Erase(key);
         if (StorageKey.NamesMember(key))
             ResetIfEmpty(key, contents.Keyspace.RuleOf(key));
+        if (contents.Keyspace.UsesFieldDeadlines)
+            DropFieldDeadline(key);
         return exists;
     }
 
@@ -190,7 +192,7 @@ internal sealed class ClientWrites(
         foreach (var member in members.Names)
         {
             if (contents.TryGet(member, out var entry))
-                Set(member, entry.Value, expiresAtMs);
+                SetJoined(contents.JoinedName(member), entry.Value, expiresAtMs);
         }
         // As chunks, because writing the key's own entry would remove the others.
         foreach (var (chunk, value) in contents.ChunksOfBase(key))

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
@@ -21,7 +22,7 @@ internal unsafe struct LargeSet
     /// <summary>All members, by name in a list or stream, and otherwise by the hash of the name.</summary>
     public PageTree Names;
 
-    /// <summary>Of a sorted set: the members with a value once more, by score.</summary>
+    /// <summary>The members with a value once more: of a sorted set by score, and deadline entries by time.</summary>
     public PageTree Scores;
 
     public MemberSums Sums;
@@ -125,7 +126,10 @@ internal sealed unsafe class LargeSets
         var mark = _codec.Scratch.Mark;
         for (var walk = new MemberWalk(null, &set->Names, 0, set->Names.Live, step: 1); walk.MoveNext();)
         {
-            Index(set, _codec.NameOf(walk.Page, walk.Current), _codec.ValueOf(walk.Page, walk.Header));
+            if (set->Type == KeyTypes.FieldDeadline)
+                IndexDeadline(set, _codec.NameOf(walk.Page, walk.Current), walk.Header.ExpiresAtMs);
+            else
+                Index(set, _codec.NameOf(walk.Page, walk.Current), _codec.ValueOf(walk.Page, walk.Header));
             _codec.Scratch.Release(mark);
         }
     }
@@ -182,15 +186,26 @@ internal sealed unsafe class LargeSets
         set->FirstClock = Math.Min(set->FirstClock, member.Entry.Version.Clock);
         if (set->Type == KeyType.SortedSet && member.Entry.Kind == EntryKind.Value)
             Index(set, member.Name, member.Entry.Value);
+        else if (set->Type == KeyTypes.FieldDeadline && member.Entry.Kind == EntryKind.Value)
+            IndexDeadline(set, member.Name, member.Entry.ExpiresAtMs);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void IndexDeadline(LargeSet* set, ReadOnlySpan<byte> name, long deadlineMs)
+    {
+        Span<byte> score = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(score, deadlineMs);
+        Index(set, name, score);
     }
 
     private void Dismiss(LargeSet* set, in MemberHeader old, ReadOnlySpan<byte> name)
     {
         set->Sums.Tally.Add(old.Kind, old.ExpiresAtMs, -1);
-        if (set->Type != KeyType.SortedSet || old.Kind != EntryKind.Value || set->Scores.First == null)
+        if (old.Kind != EntryKind.Value || set->Scores.First == null)
             return;
+        var score = set->Type == KeyType.SortedSet ? MemberCodec.ScoreOf(old) : (ulong)old.ExpiresAtMs;
         // A corrupt member is not found, and anti-entropy must still be able to replace it.
-        var page = _writer.Find(&set->Scores, new(MemberCodec.ScoreOf(old), name), out var offset, out var isFound);
+        var page = _writer.Find(&set->Scores, new(score, name), out var offset, out var isFound);
         if (!isFound)
             return;
         _writer.Remove(&set->Scores, page, offset);
@@ -207,8 +222,11 @@ internal sealed unsafe class LargeSets
         _writer.Insert(&set->Scores, page, offset, copy, isNew: true);
     }
 
-    private void Open(PageTree* tree, LargeSet* set, PageOrder order, in PageMember first) =>
-        _store.Add(tree, after: null, first.PageFor(set, set->Type, order, _codec), isFresh: false);
+    private void Open(PageTree* tree, LargeSet* set, PageOrder order, in PageMember first)
+    {
+        var type = order == PageOrder.Score ? KeyType.SortedSet : set->Type;
+        _store.Add(tree, after: null, first.PageFor(set, type, order, _codec), isFresh: false);
+    }
 
     private (int Members, bool IsGone) Free(LargeSet* set, int budget)
     {

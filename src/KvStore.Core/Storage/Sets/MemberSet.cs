@@ -38,8 +38,9 @@ internal readonly unsafe struct MemberSet(Record* key, LargeSet* large, PackedSe
     /// <inheritdoc cref="LargeSet.IsRetired"/>
     public bool IsRetired => large != null && large->IsRetired;
 
-    /// <summary>Whether it has values that were not found to have expired.</summary>
-    public bool HasValues => !IsRetired && Live > 0;
+    /// <summary>Whether it has values that were not found to have expired. Deadline entries are none.</summary>
+    public bool HasValues =>
+        (large == null || (!large->IsRetired && large->Type != KeyTypes.FieldDeadline)) && Live > 0;
 
     /// <summary>Those of a packed set take a walk, and are valid until those of another are asked for.</summary>
     public ref readonly MemberSums Sums => ref large != null ? ref large->Sums : ref packed.SumsOf(key);

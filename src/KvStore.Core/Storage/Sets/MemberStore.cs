@@ -221,7 +221,7 @@ internal sealed unsafe class MemberStore(Partition partition)
     private LargeSet* Open(ref EntryPlace place, ReadOnlySpan<byte> name, in PageMember member, bool mayPack)
     {
         var key = place.Key;
-        if (mayPack && SizeOf(member) <= PageView.MaxBytes
+        if (mayPack && SizeOf(member) <= PageView.MaxBytes && place.Type != KeyTypes.FieldDeadline
             && (key == null || (!partition.MembersOf(key).First.Exists
                 && (key->IsBare || (key->Kind == EntryKind.Deleted && !key->HasExpiry && Record.Body(key).IsEmpty)))))
         {

@@ -95,7 +95,8 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
 
     private readonly bool IsCollectable(Partition partition, EntryPlace place, EntryKind kind, ulong clock) =>
         clock <= upToClock
-        && (kind == EntryKind.Deleted || (kind == EntryKind.Expired && partition.Expirer.IsDue(place, expired)));
+        && (kind == EntryKind.Deleted || (kind == EntryKind.Expired && partition.Expirer.IsDue(place, expired)))
+        && (kind == EntryKind.Deleted || !partition.Fields.IsNeeded(place));
 
     private readonly bool IsSpent(Partition partition, EntryPlace expiry) =>
         expiry.Whole->Clock <= Math.Min(upToClock, expired.Clock)

@@ -85,9 +85,13 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
         if (page != null && nowMs != 0 && new MemberSet(key, member.Set, partition.Packed) is var set
             && (set.IsRetired || set.Lapsed > 0 || partition.MembersOf(key).MayHaveExpired(set, nowMs)))
             VisitExpiry(key, ref visitor);
+        // The same goes for a field and its deadline entry.
+        var showsDeadlines = nowMs != 0 && member.Type == KeyType.Hash && FieldExpirer.DeadlinesOf(key) != null;
         var (count, mark) = (0, partition.Codec.Scratch.Mark);
         for (; member.IsInPage; member.Skip(), count++, partition.Codec.Scratch.Release(mark))
         {
+            if (showsDeadlines && partition.Fields.PartnerOf(member) is { Exists: true } deadline)
+                visitor.Visit(partition.NameOf(deadline), deadline.Read(partition.Codec));
             if (liveAtMs == Keyspace.Everything)
                 visitor.Visit(partition.NameOf(member), member.Read(partition.Codec));
             else
@@ -106,6 +110,8 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
     private void VisitIfLive<TVisitor>(EntryPlace place, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct
     {
+        if (place.Type == KeyTypes.FieldDeadline || partition.Fields.HasPassed(place, liveAtMs))
+            return;
         var entry = partition.Expirer.Effective(place);
         if (entry.IsLive(liveAtMs) && !partition.MembersOf(place.Key).Hides(place, liveAtMs))
             visitor.Visit(partition.NameOf(place), entry);

@@ -41,8 +41,11 @@ internal sealed unsafe class Expirer(Partition partition)
     public ExpiryBound ExpiryOf(EntryPlace place)
     {
         var (rule, version) = (RuleOf(place), place.Version(partition.Codec));
-        var ownMs = place.IsMember ? place.Header.ExpiresAtMs : Record.ExpiresAtMs(place.Key);
-        return new(rule.DeadlineOf(version, ownMs), Math.Max(version.Clock, rule.Version.Clock));
+        var ownMs = place.Type == KeyTypes.FieldDeadline ? 0
+            : place.IsMember ? place.Header.ExpiresAtMs : Record.ExpiresAtMs(place.Key);
+        var ofKey = new ExpiryBound(rule.DeadlineOf(version, ownMs), Math.Max(version.Clock, rule.Version.Clock));
+        var ofField = place.Page == null ? default : partition.Fields.ExpiryOf(place);
+        return ofField.TimeMs != 0 && (ofKey.TimeMs == 0 || ofField.TimeMs <= ofKey.TimeMs) ? ofField : ofKey;
     }
 
     /// <summary>Whether the deadline of a string or member is within a bound.</summary>
@@ -52,6 +55,11 @@ internal sealed unsafe class Expirer(Partition partition)
     /// <summary>Turns a value that has expired into a tombstone of the same version.</summary>
     public void Expire(ref EntryPlace place, long nowMs, ulong upToClock = ulong.MaxValue)
     {
+        if (place.Type == KeyTypes.FieldDeadline)
+        {
+            partition.Fields.Expire(ref place, nowMs, upToClock);
+            return;
+        }
         if (place.Page != null && place.Set->Sums.Newest.Clock <= upToClock)
             TryRetire(place.Set, nowMs);
         var isRetired = IsRetired(place);
@@ -111,7 +119,7 @@ internal sealed unsafe class Expirer(Partition partition)
                 if (members.Place.Header is not { Kind: >= EntryKind.Expired } lapsed)
                     continue;
                 ReviewLapsed(ref members.Place, nowMs);
-                areFinal &= lapsed.Clock < fromClock;
+                areFinal &= lapsed.Clock < fromClock || partition.Fields.HasPassed(members.Place, nowMs);
                 key = members.Place.Own;
             }
         }
@@ -126,6 +134,7 @@ internal sealed unsafe class Expirer(Partition partition)
         // Without a rule, a deadline in the future means that some clock is wrong. EarlySweep decides which.
         var wasMissing = KindOf(place) == EntryKind.Missing;
         var isMissing = deadlineMs == 0 || ((RuleOf(place).Exists || wasMissing) && deadlineMs > nowMs);
+        isMissing |= deadlineMs > nowMs && partition.Fields.PartnerOf(place).Exists;
         if (!isMissing)
             LatestExpiredMs = Math.Max(LatestExpiredMs, deadlineMs);
         if (isMissing != wasMissing)
@@ -133,11 +142,13 @@ internal sealed unsafe class Expirer(Partition partition)
     }
 
     /// <summary>The newest clock among a key's expired members, and whether one of them is missing.</summary>
-    public (ulong Clock, bool HasMissing) LapsedMembers(EntryPlace key)
+    public (ulong Clock, bool HasMissing) LapsedMembers(EntryPlace key, long nowMs)
     {
         var (clock, hasMissing) = (0UL, false);
         for (var set = partition.MembersOf(key.Key).First; set.Exists; set = set.Next)
         {
+            if (set.Type == KeyTypes.FieldDeadline)
+                continue;
             hasMissing |= set.Missing > 0;
             if (set.IsRetired)
             {
@@ -148,7 +159,11 @@ internal sealed unsafe class Expirer(Partition partition)
             if (set.Lapsed == 0)
                 continue;
             for (var members = new PlaceWalk(key, set.Large, isOfTombstones: true); members.MoveNext();)
-                clock = members.Place.Header is { Kind: >= EntryKind.Expired } one ? Math.Max(clock, one.Clock) : clock;
+            {
+                // A field that has expired by itself says nothing about older fields that are still in flight.
+                if (members.Place.Header.Kind >= EntryKind.Expired && !partition.Fields.HasPassed(members.Place, nowMs))
+                    clock = Math.Max(clock, members.Place.Header.Clock);
+            }
         }
         return (clock, hasMissing);
     }

@@ -54,6 +54,7 @@ internal unsafe struct ExpirySweep(ExpiryBound bound) : ISweep
 
     private readonly bool MayBeDue(Partition partition, in MemberSet set) =>
         set.IsRetired || set.Missing > 0
+        || (set.Type == KeyTypes.FieldDeadline && FieldExpirer.IsAnyDue(set.Large, bound.TimeMs))
         || (set.Live > 0 && partition.MembersOf(set.Key).MayHaveExpired(set, bound.TimeMs));
 
     private readonly bool IsDue(Partition partition, EntryPlace place) =>

@@ -100,7 +100,7 @@ internal sealed unsafe class Scrubber
             return;
         page->Checksum = page->DeriveChecksum();
         DeriveDigests(partition, set->Key);
-        if (set->Type == KeyType.SortedSet)
+        if (set->Type is KeyType.SortedSet or KeyTypes.FieldDeadline)
             partition.Large.Reindex(set);
     }
 

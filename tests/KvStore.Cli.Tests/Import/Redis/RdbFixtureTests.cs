@@ -62,12 +62,12 @@ public sealed class RdbFixtureTests
     [InlineData("redis-7.4.7")]
     [InlineData("redis-8.8.0")]
     [InlineData("valkey-9.1.0")]
-    public async Task A_hash_is_skipped_only_while_one_of_its_fields_expires(string server)
+    public async Task The_fields_of_a_hash_keep_their_deadlines(string server)
     {
         var lines = await RecordedKeys.OfFileAsync(Fixture(server));
 
-        lines.ShouldContain($"9/fields:packed skipped: {RedisSkipReason.FieldsExpire}");
-        lines.ShouldContain($"9/fields:table skipped: {RedisSkipReason.FieldsExpire}");
+        string.Join('\n', lines).ShouldMatch(@"9/fields:packed Hash .*@\d{13}\b");
+        string.Join('\n', lines).ShouldMatch(@"9/fields:table Hash .*@\d{13}\b");
         lines.ShouldContain("9/fields:persisted Hash a=1");
     }
 

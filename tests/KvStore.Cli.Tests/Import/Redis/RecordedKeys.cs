@@ -48,7 +48,8 @@ internal sealed class RecordedKeys : IRecordSink
         OnItem?.Invoke();
     }
 
-    public void Field(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => _members.Add($"{Text(name)}={Text(value)}");
+    public void Field(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long deadlineMs = 0) =>
+        _members.Add($"{Text(name)}={Text(value)}" + (deadlineMs == 0 ? "" : $"@{deadlineMs}"));
 
     public void Scored(ReadOnlySpan<byte> member, double score) =>
         _members.Add($"{Text(member)}={score.ToString(CultureInfo.InvariantCulture)}");

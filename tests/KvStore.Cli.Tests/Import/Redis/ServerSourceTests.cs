@@ -144,12 +144,12 @@ public sealed partial class ServerSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task A_paged_hash_with_an_expiring_field_is_skipped()
+    public async Task A_paged_hash_keeps_the_deadlines_of_its_fields()
     {
         await RunAsync(_node, "HSET h a 1 b 2");
-        (_server.Replies["DUMP"], _server.Replies["HPTTL"]) = (Unknown, "*2\r\n:-1\r\n:500\r\n");
+        (_server.Replies["DUMP"], _server.Replies["HPEXPIRETIME"]) = (Unknown, "*2\r\n:-1\r\n:500\r\n");
 
-        (await ReadAsync()).ShouldBe([$"0/h skipped: {RedisSkipReason.FieldsExpire}"]);
+        (await ReadAsync()).ShouldBe(["0/h Hash a=1,b=2@500"]);
     }
 
     [Fact]

@@ -9,18 +9,25 @@ public sealed class RenewalConvergenceTests
 
     [Theory]
     [InlineData(0, 40)]
-    public void Replicas_end_with_the_same_digest_contents_and_deadline(int firstSeed, int seeds)
+    [InlineData(0, 40, true)]
+    public void Replicas_end_with_the_same_digest_contents_and_deadline(
+        int firstSeed, int seeds, bool expiresFields = false)
     {
         for (var seed = firstSeed; seed < firstSeed + seeds; seed++)
-            Should.NotThrow(() => Run(new Random(seed)), $"seed {seed}");
+            Should.NotThrow(() => Run(new Random(seed), expiresFields), $"seed {seed}");
     }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Replicas_with_expiring_fields_converge_for_many_more_seeds() =>
+        Replicas_end_with_the_same_digest_contents_and_deadline(firstSeed: 40, seeds: 1_000, expiresFields: true);
 
     [Fact]
     [Trait("Category", "Slow")]
     public void Replicas_converge_for_many_more_seeds() =>
         Replicas_end_with_the_same_digest_contents_and_deadline(firstSeed: 40, seeds: 1_000);
 
-    private static void Run(Random random)
+    private static void Run(Random random, bool expiresFields)
     {
         using var stage = new RenewalStage(replicas: 3);
         var cluster = stage.Cluster;
@@ -30,7 +37,7 @@ public sealed class RenewalConvergenceTests
         cluster.Loses = (_, _, _) => random.Next(100) < lossPercent;
         for (var step = 0; step < Steps; step++)
         {
-            Command(stage, cluster.Replicas[random.Next(3)], random);
+            Command(stage, cluster.Replicas[random.Next(3)], random, expiresFields);
             for (var i = random.Next(4); i > 0 && cluster.UnderWay.Count > 0; i--)
                 cluster.Deliver(random.Next(cluster.UnderWay.Count), keep: random.Next(5) == 0);
             cluster.NowMs += random.Next(50);
@@ -44,7 +51,7 @@ public sealed class RenewalConvergenceTests
         stage.AllShouldShow(contents, deadlineMs);
     }
 
-    private static void Command(RenewalStage stage, Replica replica, Random random)
+    private static void Command(RenewalStage stage, Replica replica, Random random, bool expiresFields)
     {
         var deadlineMs = random.Next(6) switch
         {
@@ -52,7 +59,7 @@ public sealed class RenewalConvergenceTests
             1 => stage.In(1_000_000),
             _ => stage.In(300 + random.Next(1_500)),
         };
-        switch (random.Next(20))
+        switch (random.Next(expiresFields ? 32 : 20))
         {
             case 0:
                 stage.Delete(replica);
@@ -65,6 +72,9 @@ public sealed class RenewalConvergenceTests
                 break;
             case < 12:
                 stage.SetField(replica, $"f{random.Next(4)}");
+                break;
+            case >= 20:
+                stage.ExpireField(replica, $"f{random.Next(4)}", deadlineMs);
                 break;
             default:
                 stage.Expire(replica, deadlineMs);

@@ -46,6 +46,13 @@ internal sealed class RenewalStage : IDisposable
 
     public void Expire(Replica replica, long deadlineMs) => Turn(replica, r => r.Data.SetExpiry(Key, deadlineMs));
 
+    /// <summary>As HPEXPIREAT, or as HPERSIST for 0.</summary>
+    public void ExpireField(Replica replica, string field, long deadlineMs) => Turn(replica, r =>
+    {
+        if (r.Data.TryGet(Field(field), out _))
+            r.Data.SetFieldDeadline(Field(field), deadlineMs);
+    });
+
     public void Delete(Replica replica) => Turn(replica, static r => r.Data.Delete(Key));
 
     public void DeleteField(Replica replica, string field) => Turn(replica, r => r.Data.Delete(Field(field)));
@@ -75,7 +82,7 @@ internal sealed class RenewalStage : IDisposable
 
     public void Dispose() => Cluster.Dispose();
 
-    private static byte[] Field(string name) =>
+    public static byte[] Field(string name) =>
         new StorageKey(0, Key, KeyType.Hash, Encoding.UTF8.GetBytes(name)).ToArray();
 
     // A millisecond passes, so that versions are in the order of the story.

@@ -1,0 +1,110 @@
+using KvStore.Core.Storage.Pages;
+using KvStore.Core.Storage.Sets;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Storage.Sweeps;
+
+/// <summary>
+/// Joins the fields of a partition's hashes with their deadline entries (<see cref="KeyTypes.FieldDeadline"/>). Such an
+/// entry governs its field if it is the newer of the two. It expires after that field, so the index of the unexpired
+/// entries leads to every field that is due. Its set is never packed, so neither write moves the other's place.
+/// </summary>
+internal sealed unsafe class FieldExpirer(Partition partition)
+{
+    /// <summary>The deadline entries of a key; null if it has none.</summary>
+    public static LargeSet* DeadlinesOf(Record* key) =>
+        key != null && key->HasHead && Record.Head(key)->Sets is var set && set != null
+        && set->Type == KeyTypes.FieldDeadline
+            ? set
+            : null;
+
+    /// <summary>Whether the earliest unexpired entry of such a set is due.</summary>
+    public static bool IsAnyDue(LargeSet* set, long nowMs) =>
+        set->Sums.Tally.Live > 0 && set->Sums.Bounds.EarliestOwnMs <= nowMs
+        && (long)MemberCodec.ScoreOf(Earliest(set).Header) <= nowMs;
+
+    /// <summary>The entry that governs a field, or the field that an entry governs. Tombstones count.</summary>
+    public EntryPlace PartnerOf(EntryPlace place)
+    {
+        var isField = place.Type == KeyType.Hash;
+        if (!place.Exists || !(isField || place.Type == KeyTypes.FieldDeadline) || DeadlinesOf(place.Key) == null)
+            return default;
+        var (codec, mark) = (partition.Codec, partition.Codec.Scratch.Mark);
+        var other = place.Own with { Type = isField ? KeyTypes.FieldDeadline : KeyType.Hash };
+        partition.Members.Find(ref other, codec.NameOf(place.Members, place.Members.Start + place.Offset));
+        codec.Scratch.Release(mark);
+        return other.Exists && (other.Version(codec) > place.Version(codec)) == isField ? other : default;
+    }
+
+    /// <summary>The deadline and clock of a deadline entry, or of the one that governs a field; 0 for none.</summary>
+    public ExpiryBound ExpiryOf(EntryPlace place) =>
+        (place.Type == KeyTypes.FieldDeadline ? place : PartnerOf(place)) is { Exists: true } entry
+            ? new(entry.Header.ExpiresAtMs, entry.Header.Clock)
+            : default;
+
+    /// <summary>Whether that deadline has been reached.</summary>
+    public bool HasPassed(EntryPlace place, long nowMs) => ExpiryOf(place).TimeMs is not 0 and var ms && ms <= nowMs;
+
+    /// <summary>Whether this is a deadline entry without which its field would seem to have no deadline.</summary>
+    public bool IsNeeded(EntryPlace place) =>
+        place.Type == KeyTypes.FieldDeadline
+        && PartnerOf(place) is { Exists: true, Header.Kind: not EntryKind.Deleted };
+
+    /// <summary>Expires the due fields of a key, in O(log n) each, and returns how many entries were due.</summary>
+    public int ExpireDue(EntryPlace key, long nowMs)
+    {
+        var set = DeadlinesOf(key.Key);
+        var (expired, mark) = (0, partition.Codec.Scratch.Mark);
+        for (var left = set == null ? 0 : set->Sums.Tally.Live; left > 0 && IsAnyDue(set, nowMs); left--)
+        {
+            var first = Earliest(set);
+            var entry = key.Own with { Type = KeyTypes.FieldDeadline };
+            partition.Large.Find(set, partition.Codec.NameOf(first.Page, first.Current), ref entry);
+            partition.Codec.Scratch.Release(mark);
+            // Only if memory is corrupt. The scrub then derives the index again.
+            if (entry is not { Exists: true, Header.Kind: EntryKind.Value })
+                break;
+            Expire(ref entry, nowMs, ulong.MaxValue);
+            expired++;
+        }
+        return expired;
+    }
+
+    /// <summary>Expires a deadline entry that is due, after the field that it governs.</summary>
+    public void Expire(ref EntryPlace entry, long nowMs, ulong upToClock)
+    {
+        // No renewal of the key brings such a field back, so the next one need not walk the hash.
+        var areFinal = Record.Head(entry.Key)->LapsedAreFinal && HasPassed(entry, nowMs);
+        if (PartnerOf(entry) is { Exists: true, Header.Kind: EntryKind.Value } field)
+            partition.Expirer.Expire(ref field, nowMs, upToClock);
+        partition.Expirer.Lapse(ref entry);
+        Record.Head(entry.Key)->LapsedAreFinal = areFinal;
+    }
+
+    /// <summary>Call after writing a field or a deadline entry, whose partner may have expired before.</summary>
+    public void Review(EntryPlace written, long nowMs)
+    {
+        if (PartnerOf(written) is not { Exists: true, Header.Kind: >= EntryKind.Expired } other)
+            return;
+        if (other.Type == KeyType.Hash)
+        {
+            Record.Head(other.Key)->LapsedAreFinal = false;
+            partition.Expirer.ReviewLapsed(ref other, nowMs);
+        }
+        else if (written.Header.Kind == EntryKind.Value)
+        {
+            partition.Write(ref other, partition.NameOf(other), Unexpired(other.Read(partition.Codec)));
+        }
+    }
+
+    /// <summary>A deadline entry as it was written. It has no value, so its tombstone lacks nothing.</summary>
+    public static EntryView Unexpired(scoped in EntryView entry) =>
+        new(entry.Version, EntryKind.Value, entry.ExpiresAtMs, []);
+
+    private static MemberWalk Earliest(LargeSet* set)
+    {
+        var walk = new MemberWalk(null, &set->Scores, 0, 1, step: 1);
+        walk.MoveNext();
+        return walk;
+    }
+}
