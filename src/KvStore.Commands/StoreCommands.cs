@@ -10,6 +10,7 @@ using KvStore.Commands.Families.Geo;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Families.HyperLogLogs;
 using KvStore.Commands.Families.Introspection;
+using KvStore.Commands.Families.Json;
 using KvStore.Commands.Families.Keys;
 using KvStore.Commands.Families.Lists;
 using KvStore.Commands.Families.PubSub;
@@ -45,6 +46,7 @@ public static class StoreCommands
             .. SortedSetTable.Commands,
             .. GeoTable.Commands,
             .. StreamTable.Commands,
+            .. JsonTable.Commands,
             .. HyperLogLogTable.Commands,
             .. KeyTable.Commands,
             .. SortTable.Commands,
@@ -67,6 +69,7 @@ public static class StoreCommands
         ],
         [("delete", "del"), ("exit", "quit")])
     {
-        Types = new(new HashType(), new ListType(), new SetType(), new SortedSetType(), new StreamType()),
+        Types = new(
+            new HashType(), new ListType(), new SetType(), new SortedSetType(), new StreamType(), new JsonType()),
     };
 }

@@ -1,5 +1,6 @@
 using KvStore.Cli.Connections;
 using KvStore.Client;
+using KvStore.Commands.Families.Json;
 
 namespace KvStore.Cli.Export;
 
@@ -85,7 +86,9 @@ internal sealed class DatabaseExport
 
     private async Task<(ExportedKey Key, Reply? Text, MemberPage? Page)> ReadStartAsync(ExportedKey key)
     {
-        var text = key is { Type: "string", Bytes: <= LongestWholeBytes } ? _reader.AskAsync("GET", key.Name) : null;
+        var text = key is { Type: "string", Bytes: <= LongestWholeBytes } ? _reader.AskAsync("GET", key.Name)
+            : key.Type == JsonType.TypeName ? _reader.AskAsync("JSON.GET", key.Name)
+            : null;
         var page = key.Type is "hash" or "list" or "set" or "zset" ? _members.ReadAsync(key.Name, key.Type, "0") : null;
         var expiry = await _reader.AskAsync("PEXPIRETIME", key.Name);
         key = key with { ExpiresAtMs = expiry!.Integer };
@@ -142,7 +145,13 @@ internal sealed class DatabaseExport
             case "stream":
                 await _streams.WriteAsync(key);
                 break;
-            case not ("string" or "none"):
+            case JsonType.TypeName when text is not null:
+                _writer.Begin(key);
+                // The validation would refuse more than 64 levels.
+                _writer.Json.WriteRawValue(text.Bytes.Span, skipInputValidation: true);
+                _writer.End(hasMore: false);
+                break;
+            case not ("string" or JsonType.TypeName or "none"):
                 _unsupported++;
                 break;
         }

@@ -4,6 +4,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
+using KvStore.Commands.Families.Json;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Text;
 
@@ -56,6 +57,7 @@ internal sealed class ConflictsCommand(CommandLine line, Terminal terminal)
         "list" => KeyType.List,
         "stream" => KeyType.Stream,
         "string" => KeyType.Chunks,
+        JsonType.TypeName => KeyType.Json,
         _ => KeyType.Hash,
     };
 

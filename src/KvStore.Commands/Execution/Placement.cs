@@ -162,7 +162,7 @@ internal sealed class Placement
 
     private static Reach Classify(CommandSpec spec) => spec.Name switch
     {
-        "mget" or "mset" or "del" or "unlink" or "exists" or "touch" => Reach.EachKey,
+        "mget" or "mset" or "del" or "unlink" or "exists" or "touch" or "json.mget" => Reach.EachKey,
         "dbsize" or "keys" or "randomkey" or "flushdb" or "flushall" => Reach.Database,
         "copy" or "move" => Reach.Transfer,
         "swapdb" => Reach.Swap,

@@ -43,7 +43,7 @@ public enum KeyspaceEventClasses
     /// <summary><c>t</c>: commands on streams.</summary>
     Streams = 1 << 10,
 
-    /// <summary><c>d</c>: modules, of which there are none.</summary>
+    /// <summary><c>d</c>: commands on JSON documents, which are a module in Redis.</summary>
     Modules = 1 << 11,
 
     /// <summary><c>m</c>: a command has looked for a key that is not there.</summary>

@@ -28,7 +28,7 @@ public static class BackupFormat
     /// <summary>The format that is written. Its keys are storage keys (<see cref="StorageKey"/>).</summary>
     public const uint Version = 4;
 
-    /// <summary>The last format without chunked strings. It has the same layout.</summary>
+    /// <summary>The last format without chunked strings and JSON. It has the same layout.</summary>
     public const uint CollectionsVersion = 3;
 
     /// <summary>The last format whose only collections are hashes. It has the same layout.</summary>
@@ -59,8 +59,7 @@ public static class BackupFormat
     public static uint VersionNeededBy(ReadOnlySpan<byte> name) => StorageKey.Parse(name).Collection switch
     {
         KeyType.None or KeyType.Hash => HashesOnlyVersion,
-        KeyType.Chunks => Version,
-        KeyTypes.FieldDeadline => Version,
+        KeyType.Chunks or KeyType.Json or KeyTypes.FieldDeadline => Version,
         _ => CollectionsVersion,
     };
 

@@ -215,6 +215,9 @@ public enum KeyType : byte
 
     /// <summary>A large string in <see cref="Storage.Chunks"/>, ordered by name. Clients see a string.</summary>
     Chunks = 7,
+
+    /// <summary>A JSON document: its only member has the text.</summary>
+    Json = 8,
 }
 
 /// <summary>Questions about a <see cref="KeyType"/>.</summary>

@@ -38,9 +38,14 @@ internal sealed class StoreServer : IDisposable
 
     public KvRun Kv { get; } = new();
 
+    public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+
+    /// <summary>Serves one more connection at a time. All of them share a session.</summary>
+    public void AllowAnotherConnection() => _ = ServeAsync();
+
     /// <summary>Runs <c>kv</c> against this server.</summary>
     public Task<int> RunAsync(params string[] words) =>
-        Kv.RunAsync([.. words, "--at", $"127.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}"]);
+        Kv.RunAsync([.. words, "--at", $"127.0.0.1:{Port}"]);
 
     public Task<int> ImportAsync(string text, params string[] options) =>
         ImportAsync(Encoding.UTF8.GetBytes(text), options);

@@ -27,9 +27,11 @@ public sealed class EveryTypeTests : IDisposable
 
     public void Dispose() => _store.Dispose();
 
+    // A JSON document has no members to add; see JsonStorageTests.
     [Fact]
     public void Every_type_of_collection_has_a_sample() =>
-        Samples.Count.ShouldBe(Enum.GetValues<KeyType>().Count(static type => type.ForClients().IsCollection()));
+        Samples.Count.ShouldBe(Enum.GetValues<KeyType>().Count(static type =>
+            type != KeyType.Json && type.ForClients().IsCollection()));
 
     [Theory]
     [MemberData(nameof(Types))]

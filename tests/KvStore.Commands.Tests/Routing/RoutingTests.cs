@@ -7,6 +7,15 @@ namespace KvStore.Commands.Tests.Routing;
 public sealed class RoutingTests : RoutingSpec
 {
     [Fact]
+    public void JSON_MGET_takes_its_path_to_every_group()
+    {
+        Client.Lines($"JSON.SET {Far} $ [1]", $"JSON.SET {Near} $ [2]").ShouldBe("OK OK");
+        Client.Resp($"JSON.MGET {Far} none {Near} [0]").ShouldBe("*3 $1 1 $-1 $1 2");
+        Client.Resp($"JSON.MGET {Far} {Near} [").ShouldContain("position");
+        Client.Resp($"JSON.MSET {Far} $ 1 {Near} $ 2").ShouldStartWith("-CROSSSLOT");
+    }
+
+    [Fact]
     public void A_key_is_stored_only_in_its_group_and_read_through_any_gateway()
     {
         Client.Lines($"SET {Near} a", $"SET {Far} b", $"GET {Far}").ShouldBe("OK OK b");

@@ -8,6 +8,17 @@ public sealed partial class KvClientTests
     private static readonly TimeSpan Instant = TimeSpan.FromMilliseconds(1);
 
     [Fact]
+    public async Task JSON_documents_are_set_merged_read_and_deleted()
+    {
+        (await _two.JsonSetAsync("json", "$", """{"a":1}""")).ShouldBeTrue();
+        (await _two.JsonSetAsync("json", "$.x.y", 1)).ShouldBeFalse();
+        (await _two.JsonMergeAsync("json", "$", """{"b":2}""")).ShouldBeTrue();
+        (await _two.JsonDeleteAsync("json", "$.a")).ShouldBe(1);
+        (await _two.JsonGetAsync("json")).ToString().ShouldBe("""{"b":2}""");
+        (await _two.JsonGetManyAsync(["json", "no-json"], "$.b")).ShouldBe(["[2]", default]);
+    }
+
+    [Fact]
     public async Task Lists_are_pushed_edited_and_popped()
     {
         (await _two.ListPushManyAsync("list", ["b", "c", "b", "d", "e", "f"])).ShouldBe(6);

@@ -18,6 +18,16 @@ async function openCollection(t, command, ...words) {
   return { redis: node.redis, page, panel, edit };
 }
 
+test("A JSON document is edited as a whole, and keeps its type", async t => {
+  const { redis, panel } = await openCollection(t, "JSON.SET", "$", '{"a":1}');
+
+  await textbox(panel, "Value").fill('{ "a": 2 }');
+  await button(panel, "Save").click();
+
+  await see(panel, "Saved.");
+  assert.equal(await redis.call("JSON.GET", "k", "$.a"), "[2]");
+});
+
 test("A hash's fields are renamed, added and removed", async t => {
   const { redis, panel, edit } = await openCollection(t, "HSET", "a", "1", "b", "2");
 

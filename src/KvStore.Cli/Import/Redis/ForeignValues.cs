@@ -12,32 +12,26 @@ namespace KvStore.Cli.Import.Redis;
 /// </summary>
 internal static class ForeignValues
 {
-    private const byte ModuleType = 7;
-
     /// <summary>Since Redis 8.8.</summary>
     private const byte ArrayType = 28;
 
     // With this budget, every string is skipped instead of loaded.
     private static DumpBudget NoStrings => new(maxLength: 0);
 
-    public static bool CanSkip(DumpFormat format) =>
-        format.Type == ModuleType || (format.Type == ArrayType && !format.IsValkey);
+    public static bool CanSkip(DumpFormat format) => format.Type == ArrayType && !format.IsValkey;
 
     /// <summary>Skips a value for which <see cref="CanSkip"/> is true, and returns its type as TYPE names it.</summary>
-    public static string Skip(DumpFormat format, ref ByteCursor input)
+    public static string Skip(ref ByteCursor input)
     {
-        if (format.Type == ModuleType)
-            return SkipModule(ref input);
         SkipArray(ref input);
         return "array";
     }
 
-    /// <summary>Skips the ID of a module's type and its data, and returns the type's name.</summary>
-    public static string SkipModule(ref ByteCursor input)
+    /// <summary>Skips the data after the ID of a module's type, and returns the type's name.</summary>
+    public static string SkipModule(ulong id, ref ByteCursor input)
     {
         // The ID is nine characters of six bits each, then a version of ten bits.
         const string alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-        var id = RdbText.ReadLength(ref input);
         SkipModuleData(ref input);
         return string.Concat(Enumerable.Range(0, 9).Select(i => alphabet[(int)(id >> (58 - (6 * i))) & 0x3F]));
     }

@@ -1,5 +1,6 @@
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
+using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values.Rdb;
 
 namespace KvStore.Cli.Import.Redis;
@@ -96,6 +97,9 @@ internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink 
         // The sink cannot take back members, so the payload is checked first.
         var input = new ByteCursor(payload[1..^DumpPayload.FooterBytes]);
         var trial = input;
+        if (format.Type == JsonDump.ModuleType && !JsonDump.CanRead(RdbText.ReadLength(ref trial)))
+            return false;
+        trial = input;
         _checker.Read(key, format, ref trial);
         if (trial.HasFailed)
             return false;

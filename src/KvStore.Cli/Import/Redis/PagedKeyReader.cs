@@ -2,6 +2,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
+using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values;
 
 namespace KvStore.Cli.Import.Redis;
@@ -19,7 +20,7 @@ internal sealed partial class PagedKeyReader(
 
     private RecordKey Key => new(database, name, expiresAtMs);
 
-    /// <summary>The command for the length of a key of this TYPE; null if this store does not have the type.</summary>
+    /// <summary>The command for the length of a key of this TYPE; null if there is none.</summary>
     public static string? LengthCommandOf(string type) => type switch
     {
         "string" => "STRLEN",
@@ -38,6 +39,11 @@ internal sealed partial class PagedKeyReader(
             var type = (await AskAsync("TYPE", name)).ToString();
             if (type == "none")
                 throw new SkippedException(SkipReason.Deleted);
+            if (type == JsonType.TypeName)
+            {
+                await ReadDocumentAsync();
+                return;
+            }
             var lengthCommand = LengthCommandOf(type)
                 ?? throw new SkippedException($"{SkipReason.UnsupportedType} {type}");
             var length = (await AskAsync(lengthCommand, name)).Integer;
@@ -52,6 +58,14 @@ internal sealed partial class PagedKeyReader(
         {
             sink.Skip(Key, skipped.Message);
         }
+    }
+
+    private async Task ReadDocumentAsync()
+    {
+        var text = await AskAsync("JSON.GET", name);
+        if (text.Kind == ReplyKind.Null)
+            throw new SkippedException(SkipReason.Deleted);
+        sink.Dump(Key, JsonDump.PayloadOf(text.Bytes.Span));
     }
 
     private async Task ReadStringAsync(long length)

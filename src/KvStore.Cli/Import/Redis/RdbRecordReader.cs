@@ -87,7 +87,7 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
         var key = new RecordKey(_database, _key.WrittenSpan, _expiresAtMs);
         _expiresAtMs = null;
         if (ForeignValues.CanSkip(format))
-            sink.Skip(key, $"{SkipReason.UnsupportedType} {ForeignValues.Skip(format, ref input)}");
+            sink.Skip(key, $"{SkipReason.UnsupportedType} {ForeignValues.Skip(ref input)}");
         else
             _values.Read(key, format, ref input);
     }
@@ -122,7 +122,8 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
                 ReadLibrary(ref input);
                 break;
             case ModuleData:
-                var module = Encoding.ASCII.GetBytes(ForeignValues.SkipModule(ref input));
+                var id = RdbText.ReadLength(ref input);
+                var module = Encoding.ASCII.GetBytes(ForeignValues.SkipModule(id, ref input));
                 sink.Skip(new RecordKey(0, module), SkipReason.ModuleState);
                 break;
             case KeyData when !format.IsValkey:

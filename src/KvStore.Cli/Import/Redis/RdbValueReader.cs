@@ -1,5 +1,6 @@
 using KvStore.Cli.Import.Records;
 using KvStore.Commands.Families.Hashes;
+using KvStore.Commands.Families.Json;
 using KvStore.Commands.Families.Lists;
 using KvStore.Commands.Families.Sets;
 using KvStore.Commands.Families.SortedSets;
@@ -22,9 +23,9 @@ internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
     private DumpBudget? _budget;
     private DumpBudget? _strings;
 
-    /// <summary>Whether the format is that of a type which this store has.</summary>
+    /// <summary>Whether the format is that of a type which this store has, or of any module.</summary>
     public static bool CanRead(DumpFormat format) =>
-        format.Type == DumpPayload.StringType || KindOf(format) is not null;
+        format.Type is DumpPayload.StringType or JsonDump.ModuleType || KindOf(format) is not null;
 
     /// <summary>A budget in which no string has been too long yet.</summary>
     public DumpBudget NextBudget() => _budget is { IsTooLong: false } ? _budget : _budget = new(_maxLength);
@@ -43,6 +44,11 @@ internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
             return;
         }
         var budget = NextBudget();
+        if (format.Type == JsonDump.ModuleType)
+        {
+            ReadModule(key, ref input, budget);
+            return;
+        }
         var kind = KindOf(format)!.Value;
         sink.Begin(key, kind);
         ReadMembers(kind, format, ref input, budget);
@@ -74,6 +80,21 @@ internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
         : SortedSetDump.CanRead(format) ? CollectionKind.SortedSet
         : StreamDumpReader.CanRead(format) ? CollectionKind.Stream
         : null;
+
+    private void ReadModule(scoped RecordKey key, ref ByteCursor input, DumpBudget budget)
+    {
+        var id = RdbText.ReadLength(ref input);
+        if (!JsonDump.CanRead(id))
+        {
+            sink.Skip(key, $"{SkipReason.UnsupportedType} {ForeignValues.SkipModule(id, ref input)}");
+            return;
+        }
+        var text = JsonDump.Read(id, ref input, budget);
+        if (budget.IsTooLong)
+            sink.Skip(key, SkipReason.ValueTooLong);
+        else
+            sink.Dump(key, JsonDump.PayloadOf(text));
+    }
 
     private void ReadMembers(CollectionKind kind, DumpFormat format, ref ByteCursor input, DumpBudget budget)
     {

@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Text.Json;
 using KvStore.Cli.Import.Records;
+using KvStore.Commands.Families.Json;
+using KvStore.Commands.Values.Json;
 
 namespace KvStore.Cli.Import.Text;
 
@@ -39,8 +41,11 @@ internal sealed class JsonLine
 
     public RecordKey Key => new(_database, _key.WrittenSpan, _expiresAtMs);
 
-    /// <summary>The type; null for a string.</summary>
+    /// <summary>The type; null for a string or a document.</summary>
     public CollectionKind? Kind { get; private set; }
+
+    /// <summary>Whether <see cref="Value"/> is a JSON document.</summary>
+    public bool IsDocument { get; private set; }
 
     /// <summary>The value as JSON.</summary>
     public ReadOnlyMemory<byte> Value { get; private set; }
@@ -67,8 +72,8 @@ internal sealed class JsonLine
     public void Parse(ReadOnlyMemory<byte> line)
     {
         (_seen, _database, _expiresAtMs, _isDecoded) = (Property.None, 0, null, false);
-        (Kind, HasMore, IsDeleted) = (null, false, false);
-        var reader = new Utf8JsonReader(line.Span);
+        (Kind, HasMore, IsDeleted, IsDocument) = (null, false, false, false);
+        var reader = CompactJson.ReaderOf(line.Span);
         if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
             throw new FormatException("expected one JSON object on each line; jq -c '.[]' converts an array");
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
@@ -125,7 +130,7 @@ internal sealed class JsonLine
             return null;
         return isText && Array.IndexOf(TypeNames, reader.GetString()) is >= 0 and var index
             ? (CollectionKind)index
-            : throw new FormatException("\"type\" must be string, hash, list, set, zset or stream");
+            : throw new FormatException("\"type\" must be string, hash, list, set, zset, stream or ReJSON-RL");
     }
 
     private void ReadProperty(ref Utf8JsonReader reader, Property property, ReadOnlyMemory<byte> line)
@@ -145,7 +150,8 @@ internal sealed class JsonLine
                 _database = (int)Integer(ref reader, int.MaxValue, "\"db\" must be the number of a database");
                 break;
             case Property.Type:
-                Kind = KindOf(ref reader);
+                IsDocument = reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(JsonType.TypeName);
+                Kind = IsDocument ? null : KindOf(ref reader);
                 break;
             case Property.ExpiresAt when reader.TokenType != JsonTokenType.Null:
                 _expiresAtMs = Integer(ref reader, long.MaxValue, "\"expiresAt\" must be Unix time in milliseconds");
@@ -179,7 +185,9 @@ internal sealed class JsonLine
             throw new FormatException("\"key\" is missing");
         if ((_seen & Property.Value) == Property.None && !IsDeleted)
             throw new FormatException("\"value\" is missing");
-        if (Kind is not null)
+        if (IsDocument && (HasMore || IsDeleted))
+            throw new FormatException("a JSON document must be on one line");
+        if (Kind is not null || IsDocument)
             return;
         if (!IsDeleted && !_isDecoded && !JsonBytes.TryRead(Value.Span, _text))
             throw new FormatException($"\"value\" must be {JsonBytes.Forms}; a collection needs a \"type\"");

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using KvStore.Cli.Import.Records;
+using KvStore.Commands.Families.Json;
 
 namespace KvStore.Cli.Import.Text;
 
@@ -100,6 +101,11 @@ internal sealed class JsonLinesSource(TextFile file) : IImportSource
             if (_line.IsEnd && _line.Keys != _keys)
                 throw new FormatException($"the export had {_line.Keys} keys, but the file has {_keys}; {Edited}");
             (_awaitsEnd, _keys) = (_line.IsHeader, 0);
+        }
+        else if (_line.IsDocument)
+        {
+            _keys++;
+            sink.Dump(_line.Key, JsonDump.PayloadOf(_line.Value.Span));
         }
         else if (_line.Kind is not null || _line.HasMore || _line.IsDeleted || _continued is not null)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Families.Json;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
@@ -87,6 +88,11 @@ public static class KvImportCommand
         else if (StorageKey.Parse(context[2]).Collection == KeyType.Chunks)
         {
             WritePart(ref context, inBackup, expiresAtMs);
+        }
+        else if (StorageKey.Parse(context[2]) is { Collection: KeyType.Json } name
+            && !JsonType.IsValid(name.Member, context[3]))
+        {
+            context.Reply.Error("ERR the JSON document is malformed"u8);
         }
         else if (inBackup is { } version && IsOutdated(context.Replica.Data, context[2], version, expiresAtMs))
         {

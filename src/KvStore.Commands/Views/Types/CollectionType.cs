@@ -14,7 +14,7 @@ internal abstract class CollectionType
     /// <summary>The tag in the storage keys of its members.</summary>
     public abstract KeyType Type { get; }
 
-    /// <summary>Its name for TYPE and SCAN, in lower case.</summary>
+    /// <summary>Its name for TYPE and SCAN.</summary>
     public abstract ReadOnlySpan<byte> Name { get; }
 
     /// <summary>

@@ -4,7 +4,7 @@ using KvStore.Host.Web.Access;
 
 namespace KvStore.Host.Web.Api;
 
-/// <summary>A string, or one page of a collection.</summary>
+/// <summary>A string, the text of a JSON document, or one page of a collection.</summary>
 /// <param name="Length">The bytes of a string, or the members of the whole collection.</param>
 /// <param name="Value">The string, or an array of members; null for a string that is too long.</param>
 /// <param name="Cursor">Where the next page starts; null after the last one.</param>
@@ -20,6 +20,7 @@ internal sealed record ValuePage(long Length, object? Value, string? Cursor)
         "list" => await RangeAsync(store, ["LLEN", key], ["LRANGE", key], [], cursor, count),
         "zset" => await RangeAsync(store, ["ZCARD", key], ["ZRANGE", key], ["WITHSCORES"], cursor, count),
         "stream" => await StreamAsync(store, key, cursor, count),
+        "ReJSON-RL" => Whole(await store.AskAsync("JSON.GET", key)),
         _ => null,
     };
 
@@ -29,9 +30,11 @@ internal sealed record ValuePage(long Length, object? Value, string? Cursor)
         if (await store.SendAsync([["STRLEN", key]]) is [{ IsError: false } length]
             && length.Integer > StoreConnection.MaxReplyBytes)
             return new(length.Integer, Value: null, Cursor: null);
-        var value = await store.AskAsync("GET", key);
-        return value.Kind == ReplyKind.Null ? null : new(value.Bytes.Length, value, Cursor: null);
+        return Whole(await store.AskAsync("GET", key));
     }
+
+    private static ValuePage? Whole(Reply value) =>
+        value.Kind == ReplyKind.Null ? null : new(value.Bytes.Length, value, Cursor: null);
 
     private static async Task<ValuePage> ScanAsync(
         StoreConnection store, KvValue[] length, KvValue[] scan, bool isPairs)

@@ -14,6 +14,7 @@ namespace KvStore.Core.Tests.Replication.Parts;
 public sealed class FirstFormatTests
 {
     private const string LikeExpiry = "\u00ff\u00f0\u0001kx";
+    private const string LikeDocument = "\u00ff\u0070\u0001k$";
     private const string LikeSetMember = "\u00ff\u0020\u0001km";
 
     [Theory]
@@ -36,10 +37,12 @@ public sealed class FirstFormatTests
         }
     }
 
-    [Fact]
-    public void A_name_like_that_of_a_chunk_is_a_key_in_a_backup_of_format_3()
+    [Theory]
+    [InlineData(KeyType.Chunks)]
+    [InlineData(KeyType.Json)]
+    public void A_name_of_a_later_type_is_a_key_in_a_backup_of_format_3(KeyType type)
     {
-        var like = new StorageKey(0, "k"u8, KeyType.Chunks, [0, 0, 0, 1]).ToArray();
+        var like = new StorageKey(0, "k"u8, type, [0, 0, 0, 1]).ToArray();
         byte[] buffer = [];
 
         var name = BackupKeys.StorageKeyOf(like, new BackupKeys(3).Encoded, ref buffer);
@@ -64,6 +67,8 @@ public sealed class FirstFormatTests
     [InlineData(2, LikeSetMember, "\u00ff\0" + LikeSetMember)]
     [InlineData(3, LikeSetMember, "\u00ff\0" + LikeSetMember)]
     [InlineData(4, LikeSetMember, LikeSetMember)]
+    [InlineData(6, LikeDocument, "\u00ff\0" + LikeDocument)]
+    [InlineData(7, LikeDocument, LikeDocument)]
     public void A_name_of_a_kind_that_its_format_lacks_is_a_plain_key(int format, string written, string expected)
     {
         var bytes = new ByteWriter();

@@ -104,6 +104,14 @@ public sealed class KeyRouteTests(SharedNode shared)
     }
 
     [Fact]
+    public async Task A_JSON_document_is_read_as_text()
+    {
+        await Api.RunAsync(["JSON.SET document $ [1.0]"]);
+        var page = await Api.GetAsync("keys/document");
+        (page["type"], page["length"], page["value"]).ShouldBe(("ReJSON-RL", "5", "[1.0]"));
+    }
+
+    [Fact]
     public async Task Keys_are_listed_by_pattern_and_type_page_by_page()
     {
         await Api.RunAsync(

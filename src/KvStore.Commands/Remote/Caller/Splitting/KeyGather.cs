@@ -5,7 +5,7 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller.Splitting;
 
-/// <summary>MGET, MSET, DEL, UNLINK, EXISTS and TOUCH with keys in several groups.</summary>
+/// <summary>MGET, JSON.MGET, MSET, DEL, UNLINK, EXISTS and TOUCH with keys in several groups.</summary>
 /// <param name="spec">The command.</param>
 /// <param name="count">The number of its arguments.</param>
 internal sealed class KeyGather(CommandSpec spec, int count) : Gather
@@ -13,6 +13,10 @@ internal sealed class KeyGather(CommandSpec spec, int count) : Gather
     // By the position of the key: its value for MGET, and otherwise the reply to its part. Empty until it has run.
     private readonly ReadOnlyMemory<byte>[] _replies = new ReadOnlyMemory<byte>[count];
     private long _sum;
+
+    private bool HasPath => spec.Name == "json.mget";
+
+    private bool ReturnsValues => HasPath || spec.Name == "mget";
 
     /// <inheritdoc/>
     public override List<Part> Split(SlotMap map, ref readonly CommandContext context)
@@ -38,6 +42,8 @@ internal sealed class KeyGather(CommandSpec spec, int count) : Gather
                 for (var i = key; i < key + spec.Keys.Step; i++)
                     arguments.Add(context[i]);
             }
+            if (HasPath)
+                arguments.Add(context[count - 1]);
             parts.Add(new(group, arguments.Take(0, arguments.Count), region, keys));
         }
         return parts;
@@ -46,10 +52,10 @@ internal sealed class KeyGather(CommandSpec spec, int count) : Gather
     /// <inheritdoc/>
     public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply)
     {
-        var values = spec.Name == "mget" ? RespValues.ElementsOf(reply) : default;
+        var values = ReturnsValues ? RespValues.ElementsOf(reply) : default;
         foreach (var key in handle.Items)
-            _replies[key] = spec.Name == "mget" ? RespValues.Take(ref values) : reply;
-        if (spec.Name is not ("mget" or "mset"))
+            _replies[key] = ReturnsValues ? RespValues.Take(ref values) : reply;
+        if (!ReturnsValues && spec.Name != "mset")
             _sum += RespValues.NumberOf(reply);
     }
 
@@ -60,11 +66,11 @@ internal sealed class KeyGather(CommandSpec spec, int count) : Gather
         {
             context.Reply.Ok();
         }
-        else if (spec.Name == "mget")
+        else if (ReturnsValues)
         {
             context.Reply.ThrowIfTooLong(_replies.Sum(static value => (long)value.Length));
-            context.Reply.Array(count - 1);
-            foreach (var value in _replies.AsSpan(1))
+            context.Reply.Array(spec.Keys.Count(count));
+            foreach (var value in _replies.AsSpan(1, spec.Keys.Count(count)))
                 context.Reply.Relay(value.Span);
         }
         else

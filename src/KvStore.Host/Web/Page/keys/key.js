@@ -46,7 +46,7 @@ export function keyPanel(place, { onChanged, onClosed }) {
     fill(
       body,
       facts(place, page, type, afterEdit),
-      page.type === "string" ? stringForm(place, page, afterEdit) : members(place, page, type, afterEdit),
+      (type.rows ? members : valueForm)(place, page, type, afterEdit),
       buttons,
       versions(place),
     );
@@ -88,12 +88,12 @@ function facts(place, { length, ttlMs }, type, afterEdit) {
   );
 }
 
-function stringForm(place, { value, length }, afterEdit) {
+function valueForm(place, { value, length }, type, afterEdit) {
   const download = button("Download", () => save(new Blob([toArray(value)]), "value.bin"));
   if (length > maxEditedBytes)
     return h("div", {}, empty(`Values above ${size(maxEditedBytes)} are not shown here.`), value !== null && download);
   const editor = valueEditor("Value", value, 12);
-  const store = () => afterEdit(write(place, [["SET", editor.read(), "KEEPTTL"]], [[["GET"], value]]));
+  const store = () => afterEdit(write(place, type.change([value], [editor.read()]), [type.guard([value])]));
   return form(store, editor.element, submit("Save"), download);
 }
 

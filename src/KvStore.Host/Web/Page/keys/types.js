@@ -10,6 +10,8 @@ export const types = new Map(
       title: "string",
       inputs: [{ label: "Value", isLong: true }],
       add: ([value]) => [["SET", value]],
+      guard: ([value]) => [["GET"], value],
+      change: (_, [value]) => [["SET", value, "KEEPTTL"]],
     },
     hash: {
       title: "hash",
@@ -83,6 +85,13 @@ export const types = new Map(
       cells: ([id, fields]) => [id, fields.map(([field, value]) => `${name(field)}: ${preview(value)}`).join("\n")],
       add: fields => [["XADD", "*", ...fields]],
       remove: ([id]) => [["XDEL", id]],
+    },
+    "ReJSON-RL": {
+      title: "JSON",
+      inputs: [{ label: "Value", isLong: true }],
+      add: ([value]) => [["JSON.SET", "$", value]],
+      guard: ([value]) => [["JSON.GET"], value],
+      change: (_, [value]) => [["JSON.SET", "$", value]],
     },
   }),
 );

@@ -1,0 +1,79 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Values.Json;
+
+namespace KvStore.Commands.Families.Json;
+
+/// <summary>The commands that change arrays.</summary>
+internal static class ArrayCommands
+{
+    /// <summary>The element nearest to an index, which counts from the end if it is negative; 0 if empty.</summary>
+    public static int Nearest(long index, int count) =>
+        Math.Min(PathSegment.Slice.Clamp(index, count), Math.Max(count - 1, 0));
+
+    public static void Append(ref CommandContext context, JsonBudget budget) => Add(ref context, budget, index: null);
+
+    public static void Insert(ref CommandContext context, JsonBudget budget)
+    {
+        if (context.TryInteger(3, out var index))
+            Add(ref context, budget, index);
+    }
+
+    public static void Pop(ref CommandContext context, JsonBudget budget)
+    {
+        var index = -1L;
+        if (context.Count > 3 && !context.TryInteger(3, out index))
+            return;
+        new MatchEdit(ref context, budget, JsonKind.Array) { IsBackwards = true }.Run<ReadOnlyMemory<byte>>(
+            ref context,
+            array =>
+            {
+                var elements = ElementsToMove(array);
+                if (elements.Count == 0)
+                    return null;
+                var at = Nearest(index, elements.Count);
+                var text = new JsonOutput(array.Text.Length).TextOf(elements[at]);
+                budget.SpendBytes(text.Length);
+                elements.RemoveAt(at);
+                return text;
+            },
+            static (reply, text) => reply.Bulk(text.Span));
+    }
+
+    public static void Trim(ref CommandContext context, JsonBudget budget)
+    {
+        if (!context.TryInteger(3, out var start) || !context.TryInteger(4, out var stop))
+            return;
+        new MatchEdit(ref context, budget, JsonKind.Array).Run(ref context, array =>
+        {
+            var elements = ElementsToMove(array);
+            var count = elements.Count;
+            var end = Math.Min(Nearest(stop, count) + 1, count);
+            elements.RemoveRange(end, count - end);
+            elements.RemoveRange(0, Math.Min(PathSegment.Slice.Clamp(start, count), end));
+            return elements.Count;
+        });
+    }
+
+    private static List<JsonItem> ElementsToMove(JsonItem array)
+    {
+        array.Budget.SpendBytes(array.Children.Count);
+        return array.Children;
+    }
+
+    private static void Add(ref CommandContext context, JsonBudget budget, long? index)
+    {
+        List<JsonItem> values = [];
+        for (var i = index is null ? 3 : 4; i < context.Count; i++)
+            values.Add(CompactJson.Parse(context[i], budget));
+        new MatchEdit(ref context, budget, JsonKind.Array).Run(ref context, array =>
+        {
+            var elements = ElementsToMove(array);
+            var at = (index < 0 ? index + elements.Count : index) ?? elements.Count;
+            if (at < 0 || at > elements.Count)
+                throw new JsonRefusedException("ERR index out of bounds");
+            budget.Spend(values.Count);
+            elements.InsertRange((int)at, values);
+            return elements.Count;
+        });
+    }
+}

@@ -1,0 +1,70 @@
+using System.Buffers;
+
+namespace KvStore.Commands.Values.Json;
+
+/// <summary>Prints one value, in <see cref="CompactJson"/> unless it is given white space.</summary>
+/// <param name="maxBytes">The longest text.</param>
+/// <param name="setting">The setting to name if the text is longer.</param>
+internal sealed class JsonOutput(int maxBytes, string setting = "kv.limits.value")
+{
+    private readonly ArrayBufferWriter<byte> _bytes = new();
+
+    public byte[] Indent { get; set; } = [];
+
+    public byte[] Newline { get; set; } = [];
+
+    public byte[] Space { get; set; } = [];
+
+    private bool IsCompact => Indent.Length + Newline.Length + Space.Length == 0;
+
+    public ReadOnlyMemory<byte> TextOf(JsonItem item)
+    {
+        if (IsCompact && !item.IsOpen && item.Text.Length <= maxBytes)
+            return item.Text;
+        Write(item, depth: 0);
+        return _bytes.WrittenMemory;
+    }
+
+    private void Write(JsonItem item, int depth)
+    {
+        if (!item.IsContainer || (IsCompact && !item.IsOpen))
+        {
+            Write(item.Text.Span);
+            return;
+        }
+        var (children, isObject) = (item.Children, item.Kind == JsonKind.Object);
+        item.Budget.Spend(children.Count);
+        Write(isObject ? "{"u8 : "["u8);
+        for (var i = 0; i < children.Count; i++)
+        {
+            if (i > 0)
+                Write(","u8);
+            BeginLine(depth + 1);
+            if (isObject)
+            {
+                Write(children[i].Name.Span);
+                Write(":"u8);
+                Write(Space);
+            }
+            Write(children[i], depth + 1);
+        }
+        if (children.Count > 0)
+            BeginLine(depth);
+        Write(isObject ? "}"u8 : "]"u8);
+    }
+
+    private void BeginLine(int depth)
+    {
+        Write(Newline);
+        for (var i = 0; i < depth && Indent.Length > 0; i++)
+            Write(Indent);
+    }
+
+    private void Write(ReadOnlySpan<byte> text)
+    {
+        if (text.Length > maxBytes - _bytes.WrittenCount)
+            throw JsonRefusedException.Limit($"the JSON text would be longer than {maxBytes} bytes ({setting})");
+        if (!text.IsEmpty)
+            _bytes.Write(text);
+    }
+}
