@@ -35,6 +35,9 @@ namespace KvStore.Commands;
 /// </summary>
 public static class StoreCommands
 {
+    /// <summary>The newest version of Redis whose data commands are all in the table.</summary>
+    public const string RedisVersion = "7.4.0";
+
     /// <summary>The one table that drives lookup, arity, gates, key positions, help and introspection.</summary>
     public static CommandTable Table { get; } = new(
         [

@@ -18,6 +18,7 @@ public sealed class NodeSettingsTests
     [InlineData("kv.limits.key = 2m", "kv.limits.key")]
     [InlineData("kv.scripts.time-limit = 0s", "kv.scripts.time-limit")]
     [InlineData("kv.limits.memory = 100k", "kv.limits.memory")]
+    [InlineData("kv.gateway.redis-version = 7", "kv.gateway.redis-version")]
     [InlineData("kv.limits.eviction = volatile-newest", "kv.limits.eviction")]
     [InlineData("kv.limits.value = 16m", "maximum-frame-size")]
     [InlineData("kv.limits.subscriber = 1k", "kv.limits.subscriber")]

@@ -68,6 +68,9 @@ public ref struct CommandContext
     /// <summary>Who has subscribed to what.</summary>
     public readonly ISubscriptions Subscriptions => _views.Subscriptions;
 
+    /// <inheritdoc cref="CommandParts.RedisVersion"/>
+    public readonly string RedisVersion => _parts.RedisVersion;
+
     /// <summary>All commands.</summary>
     public readonly CommandTable Table => _parts.Table;
 

@@ -69,6 +69,9 @@ public sealed class CommandParts
     /// <summary>The connections that are in a blocking command.</summary>
     public BlockedClients Blocked { get; }
 
+    /// <summary>The version that INFO and HELLO report. Clients choose their commands by it.</summary>
+    public string RedisVersion { get; set; } = StoreCommands.RedisVersion;
+
     /// <summary>The scripts for which clients get BUSY.</summary>
     public LongScripts LongScripts { get; }
 

@@ -13,18 +13,16 @@ internal static class AbsentCommands
         @array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
         arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop
         arring arscan arseek arset client|capa client|import-source clusterscan cluster|cancelslotmigrations
-        cluster|flushslot cluster|getslotmigrations cluster|migrateslots cluster|migration cluster|myshardid
-        cluster|slot-stats cluster|syncslots commandlog commandlog|get commandlog|help commandlog|len commandlog|reset
-        failover fcall fcall_ro function|load function|restore hexpire hexpireat hexpiretime hgetdel hgetex hotkeys
-        hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop hpersist hpexpire hpexpireat hpexpiretime
-        hpttl hsetex httl increx migrate module|load module|loadex module|unload pfselftest psync replconf script|show
-        sync trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
-        xcfgset xidmprecord xnack
+        cluster|flushslot cluster|getslotmigrations cluster|migrateslots cluster|migration cluster|slot-stats
+        cluster|syncslots commandlog commandlog|get commandlog|help commandlog|len commandlog|reset failover hotkeys
+        hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop increx migrate module|load module|loadex
+        module|unload pfselftest psync replconf sync trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks
+        vrandmember vrange vrem vsetattr vsim xcfgset xidmprecord xnack
         """;
 
     // The commands of the modules that come with Redis 8.
     private static readonly string[] ModulePrefixes =
-        ["bf.", "cf.", "cms.", "ft.", "json.", "tdigest.", "topk.", "ts."];
+        ["bf.", "cf.", "cms.", "ft.", "tdigest.", "topk.", "ts."];
 
     private static readonly FrozenSet<string> All =
         Names.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries).ToFrozenSet(StringComparer.Ordinal);

@@ -49,6 +49,7 @@ internal sealed class NodeServices : IDisposable
         var views = CreateViews(shard, log);
         Commands = new CommandParts(StoreCommands.Table, views, settings.Limits);
         Commands.Tracking.MaxKeys = settings.TrackedKeys;
+        Commands.RedisVersion = settings.RedisVersion;
         (shard.Log as StoreDisk)?.Log.Latency = Commands.Statistics.Latency;
         // Clients wait for a script unless an operator lowers this.
         Commands.LongScripts.ThresholdMs = (long)settings.Scripts.TimeLimit.TotalMilliseconds;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using KvStore.Commands;
 using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
@@ -57,6 +58,9 @@ public sealed record NodeSettings
     /// <summary><c>kv.limits.tracked-keys</c>: the size of the table of CLIENT TRACKING.</summary>
     public int TrackedKeys { get; init; } = ClientTracking.DefaultMaxKeys;
 
+    /// <summary><c>kv.gateway.redis-version</c>: the version that INFO and HELLO report.</summary>
+    public string RedisVersion { get; init; } = StoreCommands.RedisVersion;
+
     /// <summary>The data on disk; null to keep all in memory.</summary>
     public DurabilitySettings? Durability { get; init; } = new();
 
@@ -109,6 +113,7 @@ public sealed record NodeSettings
                 : throw new NodeSettingsException("kv.notify-keyspace-events: " + KeyspaceEvents.Refusal),
             Limits = limits,
             TrackedKeys = Number(config, "kv.limits.tracked-keys", 0, int.MaxValue),
+            RedisVersion = ReadRedisVersion(config),
             Scripts = new ScriptSettings
             {
                 TimeLimit = TimeSpan.FromMilliseconds(Milliseconds(config, "kv.scripts.time-limit", 1)),
@@ -137,6 +142,15 @@ public sealed record NodeSettings
                 LongestMessageBytes = longestMessage,
             },
         };
+    }
+
+    private static string ReadRedisVersion(Config config)
+    {
+        var text = Text(config, "kv.gateway.redis-version");
+        return Version.TryParse(text, out var version) && version is { Build: >= 0, Revision: < 0 }
+            ? version.ToString()
+            : throw new NodeSettingsException(
+                $"kv.gateway.redis-version is \"{text}\"; it must be three numbers, such as 7.0.15.");
     }
 
     private static EvictionPolicy ReadEviction(Config config) =>

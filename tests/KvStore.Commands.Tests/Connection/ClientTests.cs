@@ -62,6 +62,15 @@ public sealed class ClientTests
     }
 
     [Fact]
+    public void KILL_with_MAXAGE_spares_younger_connections()
+    {
+        _store.Replica.Advance(Other(4).ConnectedAtMs + 100_000);
+
+        _store.Send("CLIENT KILL MAXAGE 101\nCLIENT KILL MAXAGE 100\nCLIENT KILL MAXAGE 0\n")
+            .ShouldBe("0\n1\nERR maxage should be greater than 0\n");
+    }
+
+    [Fact]
     public void KILL_of_oneself_is_answered_first()
     {
         Other(4);

@@ -12,7 +12,7 @@ public sealed class StoreReplyTests
     public void HELLO_switches_the_connection_and_tells_who_answers()
     {
         const string rest =
-            "$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$6\r\n7.0.15\r\n$5\r\nproto\r\n:{0}\r\n$2\r\nid\r\n:3\r\n"
+            "$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.4.0\r\n$5\r\nproto\r\n:{0}\r\n$2\r\nid\r\n:3\r\n"
             + "$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n";
         _store.Resp("HELLO").ShouldBe("*14\r\n" + string.Format(rest, 2));
         _store.Resp("HELLO", "3", "AUTH", "default", "any", "SETNAME", "me")
@@ -73,7 +73,7 @@ public sealed class StoreReplyTests
         _store.Send("SET a 1\nSET b 1 EX 100\nGET a\nGET nope\n");
         var info = _store.Resp("INFO");
         foreach (var field in (string[])
-            ["# Server", "redis_version:7.0.15", "kvstore_version:0.1.0", "redis_mode:standalone", "process_id:42", "tcp_port:6100",
+            ["# Server", "redis_version:7.4.0", "kvstore_version:0.1.0", "redis_mode:standalone", "process_id:42", "tcp_port:6100",
              "run_id:0123456789abcdef0123456789abcdef01234567", "uptime_in_seconds:90000", "uptime_in_days:1", "# Clients", "connected_clients:1",
              "used_memory:1000000", "used_memory_rss:2000000", "maxmemory:0", "loading:0", "total_connections_received:5",
              "total_commands_processed:5", "keyspace_hits:1", "keyspace_misses:1", "evicted_keys:0", "maxmemory_policy:noeviction", "role:master", "mutations_published:2",

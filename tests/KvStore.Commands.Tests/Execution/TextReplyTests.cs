@@ -57,7 +57,7 @@ public sealed class TextReplyTests
     {
         var lines = _store.Send("INFO server keyspace\n").Split('\n');
         lines[0].ShouldBe("# Server");
-        lines[1].ShouldBe("redis_version:7.0.15");
+        lines[1].ShouldBe("redis_version:7.4.0");
         lines[^1].ShouldBeEmpty();
         lines[^2].ShouldBeEmpty();
         lines[..^2].ShouldAllBe(l => l.Length > 0 && !l.Contains('\r', StringComparison.Ordinal));

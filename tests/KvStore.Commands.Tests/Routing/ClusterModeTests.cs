@@ -23,6 +23,15 @@ public sealed class ClusterModeTests : IDisposable
     public void Dispose() => _groups.Dispose();
 
     [Fact]
+    public void The_nodes_of_a_group_share_a_shard_id()
+    {
+        var ids = _groups.Hosts.Select(static host => host.Store.Send("CLUSTER MYSHARDID\n").TrimEnd()).ToList();
+
+        ids.Select(id => ids.IndexOf(id)).ShouldBe([0, 0, 2, 2]);
+        ids[0].ShouldMatch("^[0-9a-f]{40}$");
+    }
+
+    [Fact]
     public void The_topology_lists_each_groups_leader_as_its_master()
     {
         var ids = _groups.Hosts.Select(static host => host.Store.Send("CLUSTER MYID\n").TrimEnd()).ToList();

@@ -32,7 +32,7 @@ public sealed class ReplicationTests : NodeSpec
     [Fact]
     public async Task Info_says_what_operators_ask_for()
     {
-        await using var fixture = await StartNodeAsync("kv.node.name = tested");
+        await using var fixture = await StartNodeAsync("kv { node.name = tested, gateway.redis-version = 7.0.15 }");
         // In one turn with the deletion, which a tick may collect.
         (await fixture.TalkAsync("SET a 1\nSET b 2\nDEL a\nINFO\n")).ShouldContain("\nentries_with_tombstones:2\n");
         var info = await fixture.TalkAsync("*1\r\n$4\r\nINFO\r\n");

@@ -48,6 +48,7 @@ internal static class ClusterTable
         Topology("getkeysinslot", 4, TopologyCommands.GetKeysInSlot, "Return keys of a slot on this node"),
         Topology("keyslot", 3, TopologyCommands.KeySlot, "Return the slot of a key"),
         Topology("myid", 2, TopologyCommands.MyId, "Return the id of this node"),
+        Topology("myshardid", 2, TopologyCommands.MyShardId, "Return the id of this node's group", "7.2.0"),
         Topology("nodes", 2, TopologyCommands.Nodes, "Return the nodes with their roles and slots"),
         Topology("shards", 2, TopologyCommands.Shards, "Return the groups with their slots and nodes", "7.0.0"),
         Topology("slots", 2, TopologyCommands.Slots, "Return the nodes for each run of slots"),

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
@@ -85,6 +86,12 @@ internal static class TopologyCommands
 
     public static void MyId(ref CommandContext context) =>
         context.Reply.Bulk(ClusterTopology.IdOf(context.Replica.Groups.Self.ReplicaId));
+
+    public static void MyShardId(ref CommandContext context)
+    {
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(context.Replica.Groups.Self.Group));
+        context.Reply.Bulk(Convert.ToHexStringLower(hash, 0, 20));
+    }
 
     public static void KeySlot(ref CommandContext context) => context.Reply.Integer(Slot.OfKey(context[2]));
 

@@ -64,6 +64,13 @@ internal static class ClientKillCommand
             filter.Type = type;
             return isKnown ? null : $"ERR Unknown client type '{value}'";
         }
+        if (context.Is(at, "MAXAGE"u8))
+        {
+            if (!AsciiInteger.TryParse(context[at + 1], out var seconds))
+                return "ERR maxage is not an integer or out of range";
+            filter.ConnectedByMs = context.Keyspace.NowMs - (Math.Clamp(seconds, 0, uint.MaxValue) * 1000);
+            return seconds > 0 ? null : "ERR maxage should be greater than 0";
+        }
         if (context.Is(at, "ADDR"u8))
             filter.Address = value;
         else if (context.Is(at, "LADDR"u8))
@@ -83,6 +90,8 @@ internal static class ClientKillCommand
 
         public long Id { get; set; }
 
+        public long ConnectedByMs { get; set; } = long.MaxValue;
+
         public User? User { get; set; }
 
         public string? Address { get; set; }
@@ -97,6 +106,7 @@ internal static class ClientKillCommand
             && (Type is null || ClientTypes.Of(client) == Type)
             && (User is null || client.User == User || (client.User == User.Anonymous && User.Name == User.Default))
             && (Id == 0 || client.Id == Id)
+            && client.ConnectedAtMs <= ConnectedByMs
             && !(SkipsSelf && ReferenceEquals(client, self));
     }
 }

@@ -84,7 +84,7 @@ internal static class ClientTable
         new(Group, "client|kill", -3, OnOthers | Routed, NoKey, ClientKillCommand.Kill)
         {
             Syntax = "<ip:port | [ID client-id] [TYPE <NORMAL | MASTER | REPLICA | PUBSUB>] [USER username] "
-                + "[ADDR ip:port] [LADDR ip:port] [SKIPME <YES | NO>]>",
+                + "[ADDR ip:port] [LADDR ip:port] [SKIPME <YES | NO>] [MAXAGE maxage]>",
             Summary = "Close connections",
             Since = "2.4.0",
             Complexity = Each,

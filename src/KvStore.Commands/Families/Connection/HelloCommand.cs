@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Server;
 using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 
@@ -65,7 +64,7 @@ internal static class HelloCommand
         reply.SwitchTo(context.Session.Format);
         reply.Map(7);
         reply.Field("server", "redis");
-        reply.Field("version", ServerCommands.RedisVersion);
+        reply.Field("version", context.RedisVersion);
         reply.Field("proto", context.Session.RespVersion);
         reply.Field("id", context.Session.Id);
         reply.Field("mode", context.Mode);

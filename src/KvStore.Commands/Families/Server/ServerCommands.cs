@@ -7,9 +7,6 @@ namespace KvStore.Commands.Families.Server;
 /// <summary>TIME, ROLE, LOLWUT and REPLICAOF.</summary>
 internal static class ServerCommands
 {
-    /// <summary>The version whose replies this store gives.</summary>
-    public const string RedisVersion = "7.0.15";
-
     public static void Time(ref CommandContext context)
     {
         var (seconds, micros) = Math.DivRem(context.Server.NowMicroseconds, 1_000_000);
@@ -54,7 +51,7 @@ internal static class ServerCommands
         if (context.Count > 2 && context.Is(1, "VERSION"u8) && !context.TryInteger(2, out _))
             return;
         context.Reply.Verbatim(Encoding.ASCII.GetBytes(
-            $"KvStore {context.Server.Version}, with the commands of Redis ver. {RedisVersion}\n"));
+            $"KvStore {context.Server.Version}, with the commands of Redis ver. {context.RedisVersion}\n"));
     }
 
     /// <summary><c>REPLICAOF NO ONE</c>, which every node is, always.</summary>

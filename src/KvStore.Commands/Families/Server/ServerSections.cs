@@ -13,7 +13,7 @@ internal static class ServerSections
     {
         var server = context.Server;
         var uptimeSeconds = Math.Max(server.NowMicroseconds - (server.StartedAtMs * 1000), 0) / 1_000_000;
-        info.Field("redis_version", ServerCommands.RedisVersion);
+        info.Field("redis_version", context.RedisVersion);
         info.Field("kvstore_version", server.Version);
         info.Field("redis_mode", context.Mode);
         info.Field("os", RuntimeInformation.OSDescription);
