@@ -7,7 +7,7 @@ using KvStore.Bench.Servers;
 Part[] all =
 [
     .. Throughput.Parts, .. Lifecycle.Parts, Growth.Part, .. Collections.Parts, Patterns.Part, Sharding.Part,
-    Importing.Part, .. Footprint.Parts, .. Resting.Parts, Bitmaps.Part, HitRates.Part,
+    Importing.Part, .. Footprint.Parts, .. Resting.Parts, Bitmaps.Part, HitRates.Part, Features.Part,
 ];
 var names = new Argument<string[]>("PART")
 {
