@@ -32,6 +32,9 @@ internal readonly record struct JsonNumber(Int128? Integer, double Real)
         if (Integer is { } integer)
             return integer.ToString(Invariant);
         var text = Real.ToString("R", Invariant);
+        // .NET prints 2^-25 and 2^-958 one digit short, which reads back as the double below.
+        if (double.IsPow2(Math.Abs(Real)) && double.Parse(text, Invariant).CompareTo(Real) != 0)
+            text = Real.ToString("G17", Invariant);
         var e = text.IndexOf('E', StringComparison.Ordinal);
         if (Math.Abs(Real) is >= 1e16 or (> 0 and < 1e-5))
         {
