@@ -49,6 +49,13 @@ public sealed class JsonPathTests
             .Message.ShouldContain(limit);
     }
 
+    [Theory]
+    [InlineData("^.{1,20000}$")]
+    [InlineData("^(?=a)")]
+    public void A_valid_pattern_that_cannot_be_run_is_refused(string pattern) =>
+        Should.Throw<JsonRefusedException>(() => Find("""["a"]""", $"$[?!(@ =~ '{pattern}')]"))
+            .Message.ShouldContain("regular expression");
+
     private static string Find(string document, string path)
     {
         var budget = new JsonBudget();

@@ -43,9 +43,14 @@ internal sealed class JsonBudget(TimeProvider? time = null)
             return Regex.IsMatch(
                 text, pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, MaxPatternTime);
         }
-        catch (Exception error) when (error is ArgumentException or NotSupportedException)
+        catch (ArgumentException)
         {
             return false;
+        }
+        catch (NotSupportedException)
+        {
+            throw JsonRefusedException.Limit(
+                "a regular expression is too complex; avoid lookarounds, backreferences and large counts");
         }
         catch (RegexMatchTimeoutException)
         {
