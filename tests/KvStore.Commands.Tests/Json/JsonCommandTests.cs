@@ -91,6 +91,14 @@ public sealed class JsonCommandTests : IDisposable
     }
 
     [Fact]
+    public void Documents_that_MSET_builds_and_replaces_count_as_work()
+    {
+        var round = $" k $ [{string.Join(',', new int[1_000])}] k $.* \"{new string('x', 1_000)}\"";
+        Run("JSON.MSET" + string.Concat(Enumerable.Repeat(round, 150))).ShouldContain("steps");
+        Run("JSON.GET k").ShouldEndWith(Document);
+    }
+
+    [Fact]
     public void Only_changes_have_events_and_they_are_named_after_the_command()
     {
         var subscriber = TestStore.Connect(4);

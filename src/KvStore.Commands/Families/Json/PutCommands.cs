@@ -43,6 +43,7 @@ internal static class PutCommands
         {
             var key = context[i].ToArray();
             var old = texts.TryGetValue(key, out var earlier) ? new(earlier, budget) : context.Load(budget, i);
+            budget.SpendBytes(earlier.Length);
             var root = Put(old, context.PathAt(i + 1, budget), CompactJson.Parse(context[i + 2], budget), Mode.Set);
             hasSetAll &= root is not null;
             if (root is null)
