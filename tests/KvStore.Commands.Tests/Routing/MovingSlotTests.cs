@@ -27,6 +27,27 @@ public sealed class MovingSlotTests : RoutingSpec
         Groups.Hosts.Select(host => ReplicaCluster.Get(host.Replica, Far)).ShouldBe(["1", "1", null, null]);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(20_000)]
+    public void A_document_moves_with_its_deadline_and_every_update(int length)
+    {
+        var text = $"\"{new string('x', length)}\"";
+        Client.Resp($"JSON.SET {Far} $ [0,{text}]", $"EXPIRE {Far} 9000").ShouldBe("+OK :1");
+        var deadline = Client.Resp($"PEXPIRETIME {Far}");
+        Groups.Cluster.Plan(0, "g2");
+        var updates = 0;
+        while (!Groups["g2-1"].Replica.Groups.Served.IsEmpty)
+        {
+            (++updates).ShouldBeLessThan(1_000);
+            Client.Resp($"JSON.NUMINCRBY {Far} [0] 1").ShouldEndWith($" {updates}");
+            Groups.Run(100);
+        }
+        Groups.RunUntil(() => Groups.Cluster.IsAtRest);
+
+        Client.Resp($"JSON.GET {Far}", $"PEXPIRETIME {Far}").ShouldEndWith($" [{updates},{text}] {deadline}");
+    }
+
     [Fact]
     public void A_fence_that_lasts_too_long_gets_TRYAGAIN_and_other_keys_go_on()
     {
