@@ -21,6 +21,7 @@ public sealed class KvValueTests
         ((string?)value).ShouldBe("-12");
         ((long)value).ShouldBe(-12);
         ((double)(KvValue)1.5).ShouldBe(1.5);
+        ((double)(KvValue)Math.ScaleB(1, -25)).ShouldBe(Math.ScaleB(1, -25));
         ((string?)(KvValue)ulong.MaxValue).ShouldBe("18446744073709551615");
         ((byte[]?)(KvValue)"é").ShouldBe([0xc3, 0xa9]);
         Should.Throw<FormatException>(() => (long)(KvValue)"12 apples").Message.ShouldContain("12 apples");

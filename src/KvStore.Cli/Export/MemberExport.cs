@@ -77,7 +77,7 @@ internal sealed class MemberExport(KeyReader reader, RecordWriter writer, Action
     private void WriteScore(Reply score)
     {
         if (double.TryParse(score.Bytes.Span, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number))
-            writer.Json.WriteNumberValue(number);
+            writer.Json.WriteRawValue(((KvValue)number).ToString());
         else
             writer.WriteBytes(score);
     }

@@ -71,7 +71,14 @@ public readonly struct KvValue : IEquatable<KvValue>
         number <= long.MaxValue ? (long)number : number.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>A floating point number, as its shortest text.</summary>
-    public static implicit operator KvValue(double number) => number.ToString("R", CultureInfo.InvariantCulture);
+    public static implicit operator KvValue(double number)
+    {
+        // .NET prints 2^-25 and 2^-958 one digit short.
+        var text = number.ToString("R", CultureInfo.InvariantCulture);
+        return double.IsPow2(Math.Abs(number)) && !double.Parse(text, CultureInfo.InvariantCulture).Equals(number)
+            ? number.ToString("G17", CultureInfo.InvariantCulture)
+            : text;
+    }
 
     /// <summary>The text; null for what is not there.</summary>
     public static implicit operator string?(KvValue value) => value.IsNull ? null : value.ToString();

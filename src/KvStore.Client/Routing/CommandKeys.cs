@@ -21,6 +21,7 @@ internal readonly record struct CommandKeys(int First, int Step = 0, bool UsesAl
         (new(1, Step: 1), "DEL DELETE EXISTS JSON.MGET MGET TOUCH UNLINK"),
         (new(1, Step: 2), "MSET"),
         (new(2), "BITOP JSON.DEBUG LMPOP MEMORY OBJECT SINTERCARD XGROUP XINFO ZDIFF ZINTER ZINTERCARD ZMPOP ZUNION"),
+        (new(2), "MSETEX"),
         (new(3), "BLMPOP BZMPOP EVAL EVAL_RO EVALSHA EVALSHA_RO FCALL FCALL_RO"),
         (new(AfterStreams), "XREAD XREADGROUP"),
     }.SelectMany(static kind => kind.Names.Split(' ').Select(name => KeyValuePair.Create(name, kind.Keys)))

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Text;
 using KvStore.Cli.Import.Records;
+using KvStore.Client;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Core.Memory;
@@ -100,7 +100,7 @@ internal sealed class MemberBuffer(CollectionKind kind)
     }
 
     private static string ScoreText(double score) =>
-        double.IsFinite(score) ? score.ToString("R", CultureInfo.InvariantCulture) : score > 0 ? "inf" : "-inf";
+        double.IsFinite(score) ? ((KvValue)score).ToString() : score > 0 ? "inf" : "-inf";
 
     private byte[] Joined() => [.. _members.SelectMany(static part => part.Name)];
 
