@@ -31,7 +31,14 @@ internal sealed unsafe class KeyUses(ulong seed)
     private ulong _lastHash;
     private uint _now;
 
-    public bool CountsFrequency { get; set; }
+    // Keys keep their counters after a change to an LRU policy, until their next use.
+    private bool _hasCounted;
+
+    public bool CountsFrequency
+    {
+        get;
+        set => (field, _hasCounted) = (value, _hasCounted || value);
+    }
 
     /// <summary>While true, only new keys are noted.</summary>
     public bool IsSuspended { get; set; }
@@ -57,10 +64,11 @@ internal sealed unsafe class KeyUses(ulong seed)
     public long IdleMs(Record* key) => (long)IdleUnits(key) << UnitShift;
 
     /// <summary>From 0 to 255. It falls by one for each minute without a use.</summary>
-    public int Frequency(Record* key) => Math.Max(Counter(key) - (IdleUnits(key) / UnitsPerDecay), 0);
+    public int Frequency(Record* key) =>
+        CountsFrequency ? Math.Max(Counter(key) - (IdleUnits(key) / UnitsPerDecay), 0) : 0;
 
     private int Counter(Record* key) =>
-        CountsFrequency ? (int)((_now - key->LastAccess + SetBackUnits) >> CounterShift) : 0;
+        _hasCounted ? (int)((_now - key->LastAccess + SetBackUnits) >> CounterShift) : 0;
 
     private int IdleUnits(Record* key) => Math.Max((int)(_now - key->LastAccess) - (Counter(key) << CounterShift), 0);
 

@@ -61,6 +61,17 @@ public sealed class EvictionPolicyTests
         store.Send("OBJECT IDLETIME k\n").ShouldStartWith("ERR An LFU maxmemory policy is selected");
     }
 
+    [Fact]
+    public void After_a_change_to_LRU_a_counter_is_not_taken_for_idle_time()
+    {
+        using var store = Start(EvictionPolicy.AllKeysLfu);
+        Repeat(store, 1, static _ => "SET k v");
+
+        store.Replica.Administration.ChangeMemoryLimit(2 << 20, EvictionPolicy.AllKeysLru);
+
+        Repeat(store, 1, static _ => "OBJECT IDLETIME k").ShouldBe(["0\n"]);
+    }
+
     private static TestStore Start(EvictionPolicy policy) =>
         new(settings: new() { MemoryLimitBytes = 2 << 20, Eviction = policy });
 

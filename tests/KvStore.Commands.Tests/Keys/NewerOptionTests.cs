@@ -17,6 +17,17 @@ public sealed class NewerOptionTests
         store.Send("SCAN 0 NOSCORES\n").ShouldBe("ERR NOSCORES option can only be used in ZSCAN\n");
     }
 
+    [Fact]
+    public void Only_an_exact_trim_looks_behind_a_long_backlog_of_pending_entries()
+    {
+        using var store = new TestStore();
+        for (var i = 1; i <= 1_001; i++)
+            store.Send($"XADD s {i} f v\n");
+        store.Send("XGROUP CREATE s g 0\nXREADGROUP GROUP g c STREAMS s >\nXACK s g 1001\n");
+
+        store.Send("XTRIM s MAXLEN ~ 0 ACKED\nXTRIM s MAXLEN 0 ACKED\n").ShouldBe("0\n1\n");
+    }
+
     [Theory]
     [InlineData("one")]
     [InlineData("linearizable")]

@@ -19,6 +19,9 @@ internal enum ReferenceRule
 /// <summary>Deletes entries of a command's stream under a <see cref="ReferenceRule"/>.</summary>
 internal readonly ref struct EntryDeleter
 {
+    // An approximate trim comes with every XADD, and must not walk a long backlog of pending entries each time.
+    private const int MostSkipped = 1_000;
+
     private readonly StoredStream _stream;
     private readonly ReferenceRule _rule;
     private readonly List<byte[]> _groups = [];
@@ -78,10 +81,10 @@ internal readonly ref struct EntryDeleter
     }
 
     /// <summary>Deletes so many of the oldest entries that the rule allows, below an id. Returns how many.</summary>
-    public int Trim(int count, StreamId? below)
+    public int Trim(int count, StreamId? below, bool isApproximate)
     {
-        var deleted = 0;
-        for (var kept = 0; deleted < count && kept < _stream.Entries.Count;)
+        var (deleted, mostKept) = (0, isApproximate ? MostSkipped : int.MaxValue);
+        for (var kept = 0; deleted < count && kept < Math.Min(_stream.Entries.Count, mostKept);)
         {
             var id = _stream.Entries[kept].Id;
             if (id > _delivered || id >= below)

@@ -86,8 +86,8 @@ internal struct TrimOptions
         if (count > 0 && _isApproximate)
             count = RoundDown(count, entries, context.Encodings);
         inSlices = null;
-        if (count > 0 && _rule is { } rule and not ReferenceRule.Keep)
-            return new EntryDeleter(ref context, rule).Trim(count, _minId);
+        if (count > 0 && _rule is { } rule and not ReferenceRule.Keep && ConsumerGroup.CountIn(stream) > 0)
+            return new EntryDeleter(ref context, rule).Trim(count, _minId, _isApproximate);
         var first = members.Count - entries.Count;
         // The state is derived from the last entry, so it needs a write only when that one goes.
         if (count > 0 && count == entries.Count)
