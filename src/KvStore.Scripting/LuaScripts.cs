@@ -67,6 +67,12 @@ public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
     /// <inheritdoc/>
     public IFunctionEngine Functions => this;
 
+    /// <inheritdoc/>
+    public TimeSpan CompileTime { get; private set; }
+
+    /// <inheritdoc/>
+    public TimeSpan CompileLimit => LoadLimit + _settings.TimeLimit;
+
     // The rest is left to the script that runs.
     private long MaxSizeBytes => _settings.MemoryBytes / 2;
 
@@ -138,10 +144,15 @@ public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
     }
 
     /// <inheritdoc/>
-    public IReadOnlyList<LibraryFunction>? Compile(ReadOnlySpan<byte> body, bool isStored, out string error) =>
-        TryStart(ref _functions, out error)
-            ? _functions!.LoadLibrary(body, isStored ? LoadLimit + _settings.TimeLimit : LoadLimit, out error)
-            : null;
+    public IReadOnlyList<LibraryFunction>? Compile(ReadOnlySpan<byte> body, bool isStored, out string error)
+    {
+        if (!TryStart(ref _functions, out error))
+            return null;
+        var startedAt = _time.GetTimestamp();
+        var functions = _functions!.LoadLibrary(body, isStored ? CompileLimit : LoadLimit, out error);
+        CompileTime += _time.GetElapsedTime(startedAt);
+        return functions;
+    }
 
     /// <inheritdoc/>
     public void Release(IReadOnlyList<LibraryFunction> functions)

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Scripting.Tests;
@@ -77,6 +78,61 @@ public sealed class FunctionTests : IDisposable
         var digest = _store.Send("SCRIPT LOAD return\n").Trim();
         _store.Resp("SCRIPT", "SHOW", digest).ShouldBe("$6\r\nreturn\r\n");
         _store.Resp("SCRIPT", "SHOW", "0").ShouldStartWith("-NOSCRIPT");
+    }
+
+    [Fact]
+    public void Slow_libraries_are_compiled_over_several_commands_and_refused_in_one_dump()
+    {
+        using var scripts = Scripts.Create(
+            new ScriptSettings { TimeLimit = TimeSpan.FromMilliseconds(100) }, time: new SteppingTime());
+        using var store = Scripts.Store(scripts);
+        store.Replica.Administration.PutLibraries(
+            [.. Enumerable.Range(100, 300).Select(static i => ($"l{i}", Code($"l{i}", $"f{i}", "return 1")))]);
+
+        store.Resp("FCALL", "f399", "0").ShouldContain("still compiling");
+        store.Resp("FUNCTION", "LOAD", Code("new", "f399", "")).ShouldContain("still compiling");
+        store.Send(string.Concat(Enumerable.Repeat("FCALL f399 0\n", 20))).ShouldEndWith("\n1\n");
+
+        var dump = store.Resp("FUNCTION", "DUMP").Split("\r\n", 2)[1][..^2];
+        store.Resp("FUNCTION", "RESTORE", dump, "FLUSH").ShouldContain("too long");
+        store.Resp("FCALL", "f100", "0").ShouldBe(":1\r\n");
+    }
+
+    [Fact]
+    public void A_library_that_lacked_memory_is_retried_after_a_pause()
+    {
+        const string Grow = "for i = 1, 2^18 do t[i] = i end";
+        using var scripts = Scripts.Create(new ScriptSettings { MemoryBytes = 8 << 20 });
+        using var store = Scripts.Store(scripts);
+        store.Replica.Administration.PutLibraries(
+            ("a", $"\nlocal t = {{}} {Grow} redis.register_function('free', function() t = nil return 0 end)"),
+            ("b", $"{Code("b", "f", "return 1")} local t = {{}} {Grow}"));
+        store.Send("FCALL f 0\nFCALL f 0\nFCALL free 0\n").ShouldEndWith("\n0\n");
+        store.Resp("FCALL", "f", "0").ShouldContain("not enough memory");
+
+        store.Replica.Advance(store.Replica.NowMs + 1500);
+
+        store.Resp("FCALL", "f", "0").ShouldBe(":1\r\n");
+    }
+
+    [Fact]
+    public void Of_many_changes_in_one_turn_only_the_newest_registry_is_logged_and_sent()
+    {
+        using var store = new TestStore(settings: new() { Durable = true });
+        var (libraries, outbox) = (store.Replica.Administration, store.Replica.Outbox);
+        store.Serve();
+        store.Replica.MemberUp("node-2");
+
+        for (var i = 0; i < 3; i++)
+            libraries.PutLibraries(("lib", $"code {i}"));
+
+        UserRegistry.Decode(outbox.Items.OfType<UsersItem>().ShouldHaveSingleItem().State)
+            .Libraries.ShouldBe([("lib", "code 2")]);
+        outbox.Effects.Select(static effect => effect.Message).OfType<UsersUpdate>().ShouldHaveSingleItem()
+            .Registry.ShouldBeSameAs(libraries.Registry);
+        outbox.Clear();
+        libraries.PutLibraries();
+        outbox.Effects.ShouldBeEmpty();
     }
 
     public void Dispose()

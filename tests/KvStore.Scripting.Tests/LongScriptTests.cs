@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 
@@ -16,6 +17,7 @@ public sealed class LongScriptTests : ILongScriptHost, IDisposable
     private readonly TestStore _store;
     private readonly List<LongScript> _announced = [];
     private readonly CommandBatch _other = new(RequestLimits.Default);
+    private readonly ClientSession _session = TestStore.Connect(2);
 
     public LongScriptTests()
     {
@@ -59,9 +61,21 @@ public sealed class LongScriptTests : ILongScriptHost, IDisposable
         _store.Resp("SCRIPT", "KILL").ShouldStartWith("-NOTBUSY");
     }
 
+    [Fact]
+    public void A_transaction_does_not_commit_after_its_watch_was_refused()
+    {
+        var commands = new ReadOnlySequence<byte>("WATCH j\nSCRIPT KILL\n"u8.ToArray());
+        new RequestParser(_store.Limits, StoreCommands.Table).Parse(commands, _other);
+        _store.Resp("EVAL", Endless, "0");
+
+        _store.SendAs(_session, "MULTI\nSET j 1\nEXEC\n").ShouldStartWith("OK\nQUEUED\n");
+
+        _store.Resp("EXISTS", "j").ShouldBe(":0\r\n");
+    }
+
     void ILongScriptHost.Announce(LongScript script) => _announced.Add(script);
 
-    void ILongScriptHost.ServeClients() => _store.Dispatcher.RunInScript(_other, TestStore.Connect(2));
+    void ILongScriptHost.ServeClients() => _store.Dispatcher.RunInScript(_other, _session);
 
     public void Dispose()
     {

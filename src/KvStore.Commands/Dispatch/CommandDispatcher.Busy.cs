@@ -12,6 +12,7 @@ namespace KvStore.Commands.Dispatch;
 public sealed partial class CommandDispatcher
 {
     private readonly LongScripts _longScripts = parts.LongScripts;
+    private readonly RunningTransaction _running = parts.Running;
 
     // The script for which the current batch is refused.
     private LongScript? _blocking;
@@ -26,22 +27,32 @@ public sealed partial class CommandDispatcher
     {
         ArgumentNullException.ThrowIfNull(batch);
         ArgumentNullException.ThrowIfNull(session);
-        var isNewOrLoggingIn = (batch.Next == 0 && session.Waiting is null) || session.Waiting is IOutsideWork;
-        if (!isNewOrLoggingIn || session.Closing || session.Routes is { HasReplies: true })
+        if (session.Closing || session.Routes is { HasReplies: true })
             return BatchStatus.Suspended;
         if (session.User == User.Anonymous)
             _views.Users.Admit(session);
-        var context = _executor.ContextFor(session, batch.Reply);
+        if (!TryBegin(batch, session) && !IsLoggingIn(batch, session))
+            return BatchStatus.Suspended;
         _blocking = _longScripts.Own;
+        var excess = _running.Excess;
         try
         {
-            return Run(batch, ref context);
+            return RunAndRecover(batch, session);
         }
         finally
         {
             _blocking = null;
+            // Another client's failure must not roll the script back.
+            _running.ForgetExcess();
+            if (excess is not null)
+                _running.Exceed(excess);
         }
     }
+
+    // Other outside work, such as that of ACL SAVE, has already had its effect.
+    private static bool IsLoggingIn(CommandBatch batch, ClientSession session) =>
+        session.Waiting is IOutsideWork && batch[batch.Next].Command is CommandSpec spec
+        && spec.Has(CommandFlags.NoAuth);
 
     private Verdict DecideWhileBusy(CommandSpec spec, ref CommandContext context, ref readonly NodeState state)
     {
@@ -51,7 +62,12 @@ public sealed partial class CommandDispatcher
             : spec.Has(CommandFlags.AllowBusy) && !spec.Has(CommandFlags.Watches);
         var needsLogin = context.Session.User == User.Anonymous && !spec.Has(CommandFlags.NoAuth);
         if (!isAllowed && !needsLogin)
+        {
+            // The client may already have sent the transaction, which must not commit unguarded.
+            if (spec.Has(CommandFlags.Watches))
+                (context.Session.Watch ??= new Watch()).IsBroken = true;
             return Verdict.Refuse(LongScripts.BusyError(_blocking!), spec.Role);
+        }
         var verdict = _admission.Decide(spec, ref context, in state);
         if (verdict.Kind != VerdictKind.Run || !IsInScript)
             return verdict;

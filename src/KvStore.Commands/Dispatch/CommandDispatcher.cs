@@ -65,26 +65,34 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         }
         if (session.User == User.Anonymous)
             _views.Users.Admit(session);
-        _blocking = null;
-        // A suspended command may already have been sent at the old levels.
-        if (batch.Next == 0 && session.Waiting is null)
-        {
-            _blocking = session.Remote is null ? _longScripts.Blocking : null;
-            session.UpdateLevels();
-            (session.IsCaughtUp, session.ExtraBarriers) = (false, 0);
-            (session.DeletesOnLeader, session.DeletesHere) = (false, false);
-        }
+        _blocking = TryBegin(batch, session) && session.Remote is null ? _longScripts.Blocking : null;
         _executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
         _views.Replica.Data.IgnoresUses = session.IgnoresUses;
+        var status = RunAndRecover(batch, session);
+        session.KnownNumber = _views.Replica.Status.LastNumber;
+        _views.Replica.Data.IgnoresUses = false;
+        return status;
+    }
+
+    // False for a batch that resumes: a suspended command may already have been sent at the old levels.
+    private static bool TryBegin(CommandBatch batch, ClientSession session)
+    {
+        if (batch.Next != 0 || session.Waiting is not null)
+            return false;
+        session.UpdateLevels();
+        (session.IsCaughtUp, session.ExtraBarriers) = (false, 0);
+        (session.DeletesOnLeader, session.DeletesHere) = (false, false);
+        return true;
+    }
+
+    private BatchStatus RunAndRecover(CommandBatch batch, ClientSession session)
+    {
         var context = _executor.ContextFor(session, batch.Reply);
         while (true)
         {
             try
             {
-                var status = Run(batch, ref context);
-                session.KnownNumber = _views.Replica.Status.LastNumber;
-                _views.Replica.Data.IgnoresUses = false;
-                return status;
+                return Run(batch, ref context);
             }
             catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))
             {

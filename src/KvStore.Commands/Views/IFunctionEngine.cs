@@ -12,6 +12,12 @@ public sealed record LibraryFunction(string Name, byte[]? Description, ScriptFla
 /// <summary>Compiles and runs the functions of libraries. Called on the store's turn only.</summary>
 public interface IFunctionEngine
 {
+    /// <summary>The time that all calls of <see cref="Compile"/> have taken.</summary>
+    TimeSpan CompileTime { get; }
+
+    /// <summary>The time after which a series of compilations starts no further one.</summary>
+    TimeSpan CompileLimit { get; }
+
     /// <summary>Runs a library's code, and returns the functions that it registers; null if it fails.</summary>
     /// <param name="body">The code after its header.</param>
     /// <param name="isStored">True if a node has already accepted it. It then gets more time.</param>

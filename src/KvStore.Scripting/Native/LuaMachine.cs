@@ -160,7 +160,10 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// <param name="handler">The place of the message handler; 0 for none.</param>
     /// <param name="timeLimit">How long it may run.</param>
     /// <param name="caller">The store, for a script.</param>
-    public bool Call(int arguments, int results, int handler, TimeSpan timeLimit, IScriptCaller? caller = null)
+    /// <param name="isTrusted">True for the sandbox's own code, which must also run when the memory is full.</param>
+    public bool Call(
+        int arguments, int results, int handler, TimeSpan timeLimit, IScriptCaller? caller = null,
+        bool isTrusted = false)
     {
         IsStopped = false;
         _memory->WasRefused = false;
@@ -168,7 +171,7 @@ internal sealed unsafe class LuaMachine : IDisposable
         Clock.Start(timeLimit, caller);
         _memory->Interval.Running = Stack.State;
         WatchTime(Stack.State);
-        _memory->Limit = _memoryLimit;
+        _memory->Limit = isTrusted ? long.MaxValue : _memoryLimit;
         var status = LuaApi.Call(Stack.State, arguments, results, handler, 0, 0);
         _memory->Limit = long.MaxValue;
         _memory->Interval.Running = 0;

@@ -23,22 +23,23 @@ internal sealed partial class LuaSandbox
             error = "ERR Error compiling function: " + error;
             return null;
         }
-        SwitchGlobals(isLoading: true);
-        Stack.PushReference(_caught);
-        Stack.PushReference(chunk);
-        Release(chunk);
-        if (!_machine.Call(0, 0, handler: 1, limit))
-            error = "ERR Error registering functions: " + (_machine.IsStopped ? "ERR FUNCTION LOAD timeout" : Raised());
-        else if (_registered.Count == 0)
-            error = "ERR No functions registered";
-        SwitchGlobals(isLoading: false);
-        var functions = _registered.Values.ToList();
-        _registered.Clear();
-        _registeredBytes = 0;
-        if (error.Length > 0)
-            functions.ForEach(function => Release(function.Handle));
-        _machine.Tidy();
-        return error.Length > 0 ? null : functions;
+        List<LibraryFunction>? functions = null;
+        try
+        {
+            error = RunLibrary(chunk, limit);
+            functions = error.Length == 0 ? [.. _registered.Values] : null;
+            return functions;
+        }
+        finally
+        {
+            Release(chunk);
+            if (functions is null)
+                _registered.Values.ToList().ForEach(function => Release(function.Handle));
+            _registered.Clear();
+            _registeredBytes = 0;
+            SwitchGlobals(isLoading: false);
+            _machine.Tidy();
+        }
     }
 
     /// <summary>Runs a function and answers what it returns, or the error that has ended it.</summary>
@@ -54,6 +55,17 @@ internal sealed partial class LuaSandbox
         CallAndAnswer(function.Name, arguments: 2, handler: 1, call.Caller, reply);
     }
 
+    // Returns an error line, or nothing.
+    private string RunLibrary(int chunk, TimeSpan limit)
+    {
+        SwitchGlobals(isLoading: true);
+        Stack.PushReference(_caught);
+        Stack.PushReference(chunk);
+        if (!_machine.Call(0, 0, handler: 1, limit))
+            return "ERR Error registering functions: " + (_machine.IsStopped ? "ERR FUNCTION LOAD timeout" : Raised());
+        return _registered.Count == 0 ? "ERR No functions registered" : "";
+    }
+
     private void SwitchGlobals(bool isLoading)
     {
         Stack.Cut(0);
@@ -62,7 +74,7 @@ internal sealed partial class LuaSandbox
             Stack.PushReference(_register);
         else
             Stack.PushNil();
-        if (!_machine.Call(1, 0, handler: 0, SetupLimit))
+        if (!_machine.Call(1, 0, handler: 0, SetupLimit, isTrusted: true))
             throw new InvalidOperationException("the globals of libraries could not be switched");
     }
 

@@ -21,30 +21,47 @@ internal sealed class FunctionLibraries(Administration store, IScripts scripts)
     /// <summary>A longer name is looked up through the heap.</summary>
     private const int MaxStackName = 128;
 
+    // Failed libraries are retried after a pause, plus a multiple of the time that they took.
+    private const long RetryAfterMs = 1000;
+    private const long RetryTimeFactor = 10;
+
+    /// <summary>The error of a library that is left for the next command.</summary>
+    private const string Pending = "ERR this node is still compiling its libraries, try again";
+
     private readonly Dictionary<string, LibraryFunction>.AlternateLookup<ReadOnlySpan<char>> _functions =
         new Dictionary<string, LibraryFunction>(StringComparer.OrdinalIgnoreCase)
             .GetAlternateLookup<ReadOnlySpan<char>>();
 
     private Dictionary<string, Library> _libraries = new(StringComparer.Ordinal);
-    private UserRegistry _compiled = UserRegistry.Empty;
+    private long _retryAtMs;
+
+    // Null while a rebuild is unfinished.
+    private UserRegistry? _compiled = UserRegistry.Empty;
 
     /// <summary>The libraries as of the last <see cref="Refresh"/>.</summary>
     public IReadOnlyCollection<Library> All => _libraries.Values;
 
-    /// <summary>The function with a name, in any case; null if there is none.</summary>
-    public LibraryFunction? Find(ReadOnlySpan<byte> name)
+    private TimeSpan CompileTime => scripts.Functions?.CompileTime ?? TimeSpan.Zero;
+
+    /// <summary>The function with a name, in any case; or null. A miss retries the libraries that failed.</summary>
+    public LibraryFunction? Find(ReadOnlySpan<byte> name, long elapsedMs)
     {
+        var mayRetry = store.Registry == _compiled && elapsedMs >= _retryAtMs;
         Refresh();
         var text = name.Length <= MaxStackName ? stackalloc char[name.Length] : new char[name.Length];
         Encoding.Latin1.GetChars(name, text);
-        return _functions.TryGetValue(text, out var function) ? function : null;
+        if (_functions.TryGetValue(text, out var function) || !mayRetry || All.All(static l => l.Error is null))
+            return function;
+        _retryAtMs = elapsedMs + RetryAfterMs;
+        Rebuild(retriesFailed: true);
+        return _functions.TryGetValue(text, out function) ? function : null;
     }
 
-    /// <summary>Compiles the libraries that have changed. Must not be called while a function runs.</summary>
+    /// <summary>Compiles changed libraries, for a limited time. Must not be called while a function runs.</summary>
     public void Refresh()
     {
         if (store.Registry != _compiled)
-            Rebuild();
+            Rebuild(retriesFailed: _compiled is not null);
     }
 
     /// <summary>Stores libraries on all nodes, all or none. Returns null, or a complete error line.</summary>
@@ -69,17 +86,23 @@ internal sealed class FunctionLibraries(Administration store, IScripts scripts)
             Release(_libraries.GetValueOrDefault(library.Name));
             _libraries[library.Name] = library;
         }
-        Rebuild();
+        Rebuild(retriesFailed: false);
         return null;
     }
 
     private string? CompileBeside(
         List<Library> kept, IReadOnlyList<(string Name, string Code)> added, List<Library> compiled)
     {
+        // The names of their functions are not known yet.
+        if (kept.Exists(static library => library.Error is Pending))
+            return Pending;
+        var start = CompileTime;
         var taken = kept.SelectMany(static library => library.Functions).Select(static function => function.Name)
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (var (name, code) in added)
         {
+            if (IsOutOfTime(start))
+                return "ERR the libraries take too long to load together (kv.scripts.time-limit)";
             var library = Compile(name, code, isStored: false);
             compiled.Add(library);
             if (library.Error is not null)
@@ -90,27 +113,45 @@ internal sealed class FunctionLibraries(Administration store, IScripts scripts)
         return null;
     }
 
-    private void Rebuild()
+    private void Rebuild(bool retriesFailed)
     {
-        _compiled = store.Registry;
-        var (old, stored) = (_libraries, _compiled.Libraries.ToDictionary(StringComparer.Ordinal));
-        foreach (var outdated in old.Values.Where(l => stored.GetValueOrDefault(l.Name) != l.Code).ToList())
+        _compiled = null;
+        ReadRegistry(retriesFailed);
+        var start = CompileTime;
+        foreach (var (name, code, _, _) in All.Where(static library => library.Error is Pending).ToList())
         {
-            old.Remove(outdated.Name);
-            Release(outdated);
+            if (IsOutOfTime(start))
+                break;
+            var before = CompileTime;
+            _libraries[name] = Compile(name, code, isStored: true);
+            if (_libraries[name].Error is not null)
+                _retryAtMs += RetryTimeFactor * (long)(CompileTime - before).TotalMilliseconds;
         }
-        _libraries = new(StringComparer.Ordinal);
         _functions.Dictionary.Clear();
-        foreach (var (name, code) in _compiled.Libraries)
-        {
-            _libraries[name] = old.GetValueOrDefault(name) is { Error: null } known
-                ? known
-                : Compile(name, code, isStored: true);
-            // Two nodes may have accepted one function name at once. On every node, the first library by name has it.
-            foreach (var function in _libraries[name].Functions)
-                _functions.Dictionary.TryAdd(function.Name, function);
-        }
+        // Two nodes may have accepted one function name at once. On every node, the first library by name has it.
+        foreach (var function in store.Registry.Libraries.SelectMany(library => _libraries[library.Name].Functions))
+            _functions.Dictionary.TryAdd(function.Name, function);
+        if (All.All(static library => library.Error is not Pending))
+            _compiled = store.Registry;
     }
+
+    private void ReadRegistry(bool retriesFailed)
+    {
+        var old = _libraries;
+        _libraries = new(StringComparer.Ordinal);
+        foreach (var (name, code) in store.Registry.Libraries)
+        {
+            var isKept = old.TryGetValue(name, out var known) && known.Code == code
+                && (known.Error is null || !retriesFailed);
+            _libraries[name] = isKept ? known! : new(name, code, [], Pending);
+            if (isKept)
+                old.Remove(name);
+        }
+        foreach (var outdated in old.Values)
+            Release(outdated);
+    }
+
+    private bool IsOutOfTime(TimeSpan start) => CompileTime - start > scripts.Functions?.CompileLimit;
 
     private Library Compile(string name, string code, bool isStored)
     {

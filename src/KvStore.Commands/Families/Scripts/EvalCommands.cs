@@ -23,7 +23,7 @@ internal static class EvalCommands
 
     private static void Call(ref CommandContext context, bool isReadOnly)
     {
-        if (context.Libraries.Find(context[1]) is not { } function)
+        if (context.Libraries.Find(context[1], context.Replica.ElapsedMs) is not { } function)
             context.Reply.Error(NotFound(in context));
         else if (!AsciiInteger.TryParse(context[2], out _))
             context.Reply.Error("ERR Bad number of keys provided"u8);

@@ -56,6 +56,27 @@ public sealed class Outbox
 
     internal void Persist(LogItem item) => _items.Add(item);
 
+    /// <summary>Replaces the last registry that waits to be written. False if there is none.</summary>
+    internal bool TryReplaceUsers(UsersItem item)
+    {
+        // In its place, because a slot map must be stored after the users that came with it.
+        var index = _items.FindLastIndex(static waiting => waiting is UsersItem);
+        if (index >= 0)
+            _items[index] = item;
+        return index >= 0;
+    }
+
+    /// <summary>Sends at once to all, in place of a waiting message that this one outdates.</summary>
+    internal void Supersede(EffectKind kind, PeerMessage message, Func<PeerMessage, bool> isOutdated)
+    {
+        var effect = new Effect(kind, IncarnationId.None, message, AfterWrite: false);
+        var index = _effects.FindLastIndex(waiting => waiting.Kind == kind && isOutdated(waiting.Message));
+        if (index >= 0)
+            _effects[index] = effect;
+        else
+            _effects.Add(effect);
+    }
+
     /// <summary>Publishes what promises nothing that waits to be written.</summary>
     internal void PublishAtOnce(PeerMessage message) =>
         _effects.Add(new Effect(EffectKind.Publish, IncarnationId.None, message, AfterWrite: false));

@@ -101,22 +101,28 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
         SettingsChanged?.Invoke();
     }
 
+    // One transaction may make thousands of changes, so the outbox keeps only the newest registry.
     private void Publish(UserRegistry next)
     {
-        Set(next);
+        if (next.Hash == Registry.Hash)
+            return;
+        Set(next, isOwnChange: true);
+        var update = new UsersUpdate(context.Identity.Incarnation, Registry);
         if (Announce is not null)
             Announce();
         else if (peers.HasMembers)
-            context.Outbox.BroadcastAtOnce(new UsersUpdate(context.Identity.Incarnation, Registry));
+            context.Outbox.Supersede(EffectKind.Broadcast, update, static old => old is UsersUpdate);
     }
 
-    private void Set(UserRegistry registry)
+    private void Set(UserRegistry registry, bool isOwnChange = false)
     {
         if (registry.Hash == Registry.Hash)
             return;
         Registry = registry;
         // In this turn: a client that is told so waits for it as for a write.
-        log.PersistNow(new UsersItem(registry.Bytes));
+        var item = new UsersItem(registry.Bytes);
+        if (!isOwnChange || !context.Outbox.TryReplaceUsers(item))
+            log.PersistNow(item);
         Changed?.Invoke();
         SettingsChanged?.Invoke();
     }

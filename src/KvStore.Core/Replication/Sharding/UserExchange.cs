@@ -34,8 +34,7 @@ internal sealed class UserExchange(
     public bool HasFounded(SlotMap map) => lifecycle.IsComplete && map.Lineage == registrations.Registry.Generation;
 
     /// <summary>Takes over from the exchange within the group once there is a map.</summary>
-    public void OnMapChanged() =>
-        users.Announce = store.Map.Lineage == 0 ? null : () => context.Outbox.Announce(Update);
+    public void OnMapChanged() => users.Announce = store.Map.Lineage == 0 ? null : Announce;
 
     /// <summary>Sends the users to a node that has others.</summary>
     public void OnHeartbeat(NodeHeartbeat heartbeat)
@@ -68,6 +67,9 @@ internal sealed class UserExchange(
         users.Replace(theirs);
         return true;
     }
+
+    private void Announce() => context.Outbox.Supersede(
+        EffectKind.Announce, Update, old => old is MapUpdate update && ReferenceEquals(update.Map, store.Map));
 
     private bool IsExchanging(ulong lineage) => lineage != 0 && lineage == store.Map.Lineage && !lifecycle.IsRecovering;
 
