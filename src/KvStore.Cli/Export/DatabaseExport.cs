@@ -33,6 +33,9 @@ internal sealed class DatabaseExport
         _streams = new StreamExport(_reader, writer, onProgress);
     }
 
+    /// <inheritdoc cref="KeyReader.WasRefusedDeadlines"/>
+    public bool WasRefusedDeadlines => _reader.WasRefusedDeadlines;
+
     /// <summary>Sentences about data that is not in the export.</summary>
     public IEnumerable<string> Omissions
     {

@@ -51,6 +51,8 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
         progress.Clear();
         if (path is not null)
             terminal.WriteLine(line.Json ? $$"""{"keys":{{writer.Keys}}}""" : $"{Keys(writer)} exported: {path}");
+        if (export.WasRefusedDeadlines)
+            terminal.WriteError("kv: this user may not run HPEXPIRETIME, so any deadlines of hash fields are left out");
         foreach (var omission in export.Omissions)
             terminal.WriteError($"kv: {omission}");
         return export.Omissions.Any() ? ExitCode.ErrorReply : ExitCode.Ok;

@@ -11,6 +11,9 @@ internal sealed class KeyReader(NodeConnection connection)
     /// <summary>Members in a reply: enough to hide the round trip.</summary>
     public const int PageMembers = 512;
 
+    /// <summary>True once the user was refused the deadlines of a hash's fields.</summary>
+    public bool WasRefusedDeadlines { get; private set; }
+
     public static byte[] Ascii(string text) => Encoding.ASCII.GetBytes(text);
 
     /// <summary>Sends a command with the key between two lists of words. Null if the key is gone.</summary>
@@ -41,8 +44,9 @@ internal sealed class KeyReader(NodeConnection connection)
     {
         var reply = await connection.SendAsync(
             [Ascii("HPEXPIRETIME"), key, Ascii("FIELDS"), Ascii($"{fields.Length}"), .. fields]);
-        var isLacking = reply.IsError
-            && (reply.Bytes.Span.StartsWith("ERR unknown command"u8) || reply.Bytes.Span.StartsWith("NOPERM"u8));
+        var isRefused = reply.IsError && reply.Bytes.Span.StartsWith("NOPERM"u8);
+        WasRefusedDeadlines |= isRefused;
+        var isLacking = isRefused || (reply.IsError && reply.Bytes.Span.StartsWith("ERR unknown command"u8));
         return isLacking ? null : Check(reply)?.Array(fields.Length);
     }
 

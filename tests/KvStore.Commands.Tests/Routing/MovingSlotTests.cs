@@ -49,6 +49,23 @@ public sealed class MovingSlotTests : RoutingSpec
     }
 
     [Fact]
+    public void A_field_moves_with_its_last_renewal()
+    {
+        Client.Resp($"HSET {Far} a 1 b 2").ShouldBe(":2");
+        Groups.Cluster.Plan(0, "g2");
+        var deadline = 9_000_000_000;
+        while (!Groups["g2-1"].Replica.Groups.Served.IsEmpty)
+        {
+            (++deadline).ShouldBeLessThan(9_000_001_000);
+            Client.Resp($"HEXPIREAT {Far} {deadline} FIELDS 1 a").ShouldBe("*1 :1");
+            Groups.Run(100);
+        }
+        Groups.RunUntil(() => Groups.Cluster.IsAtRest);
+
+        Client.Resp($"HEXPIRETIME {Far} FIELDS 2 a b", $"HGET {Far} a").ShouldBe($"*2 :{deadline} :-1 $1 1");
+    }
+
+    [Fact]
     public void A_fence_that_lasts_too_long_gets_TRYAGAIN_and_other_keys_go_on()
     {
         RunUntilFenced();
