@@ -62,7 +62,7 @@ public sealed partial class ErrorPageTests
 
     // Words in capitals that begin a string and are neither an error code nor the name of a command.
     private static readonly string[] OtherWords =
-        ["BYRADIUS", "FIELDS", "FROMMEMBER", "JSON", "MKSTREAM", "POST", "RESP", "SBR", "SLEEP", "STORE"];
+        ["BYRADIUS", "FIELDS", "FROMMEMBER", "IFEQ", "JSON", "MKSTREAM", "POST", "RESP", "SBR", "SLEEP", "STORE"];
 
     [Fact]
     public void The_error_reference_is_current()
