@@ -43,7 +43,7 @@ await subscriber.subscribe("js:news");
 await eventually(async () => (await one.publish("js:news", "hello"), (await Promise.race([heard, null])) !== null));
 assert.equal(await heard, "js:news hello");
 subscriber.disconnect();
-assert.match(await one.info("server"), /redis_version:7\.0\.15/);
+assert.match(await one.info("server"), /redis_version:7\.4\.0/);
 assert((await one.del(await one.keys("js:*"))) >= 100);
 for (const client of [one, two, three]) client.disconnect();
 console.log("ok");
