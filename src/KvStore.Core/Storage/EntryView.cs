@@ -54,6 +54,20 @@ public readonly ref struct EntryView
     /// <summary>True for the tombstone of an expired value, whether or not it was renewed since.</summary>
     public bool IsLapsed => Kind >= EntryKind.Expired;
 
+    /// <summary>
+    /// The clock by which version vectors and the watermark count the entry. It is that of the version, except for a
+    /// <see cref="Backdated"/> deletion.
+    /// </summary>
+    public ulong WrittenClock =>
+        Kind == EntryKind.Deleted ? Math.Max(Version.Clock, (ulong)ExpiresAtMs) : Version.Clock;
+
+    /// <summary>
+    /// A deletion that merges as if it had been written at an earlier clock. It keeps its real clock in the place of a
+    /// deadline.
+    /// </summary>
+    public static EntryView Backdated(VersionStamp written, ulong clock) =>
+        new(written with { Clock = clock }, EntryKind.Deleted, (long)written.Clock, []);
+
     /// <summary>True when a client sees the key at <paramref name="nowMs"/>.</summary>
     public bool IsLive(long nowMs) => Kind == EntryKind.Value && (ExpiresAtMs == 0 || ExpiresAtMs > nowMs);
 }

@@ -25,7 +25,7 @@ internal sealed unsafe partial class Partition
                 var record = KeyTable.RecordAt(link);
                 if (MembersOf(record).TypeAt(nowMs) == KeyType.None && !MembersOf(record).HasLiveString(nowMs))
                     continue;
-                if ((mustFree && !FreesMemory(record)) || (isVolatile && DeadlineOf(record, nowMs) == 0))
+                if ((mustFree && !FreesMemory(record, isVolatile)) || (isVolatile && DeadlineOf(record, nowMs) == 0))
                     continue;
                 // Each of a chain with an equal chance.
                 if ((random >> 32) % ++seen == 0)
@@ -57,6 +57,6 @@ internal sealed unsafe partial class Partition
         : Expirer.ExpiryOf(new() { Key = key, Exists = true }).TimeMs;
 
     // A collection leaves one tombstone, whatever its size.
-    private bool FreesMemory(Record* key) =>
-        MembersOf(key).WithValues.Exists || Arena.Capacity(key->TombstoneSize) < Arena.Capacity(key->Size);
+    private bool FreesMemory(Record* key, bool isBackdated) =>
+        MembersOf(key).WithValues.Exists || Arena.Capacity(key->TombstoneSize(isBackdated)) < Arena.Capacity(key->Size);
 }

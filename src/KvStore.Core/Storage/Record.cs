@@ -75,7 +75,7 @@ internal unsafe struct Record
     public readonly int OwnSize => SizeOf(_keyLength, IsPacked ? 0 : _valueLength, HasExpiry, RecordForm.Plain);
 
     /// <summary>The size of a tombstone in this record's place.</summary>
-    public readonly int TombstoneSize => SizeOf(_keyLength, 0, hasExpiry: false, RecordForm.Plain);
+    public readonly int TombstoneSize(bool isBackdated) => SizeOf(_keyLength, 0, isBackdated, RecordForm.Plain);
 
     private readonly bool HasKeptHash => _valueLength >= LongValueBytes && Kind == EntryKind.Value && !IsPacked;
 

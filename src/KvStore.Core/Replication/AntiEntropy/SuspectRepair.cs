@@ -103,7 +103,7 @@ internal sealed class SuspectRepair(
             return RestoreAbsent(repair, slot, theirs, record);
         if (mine.Version > record.Version)
         {
-            if (!IsRefuted(repair, mine.Version))
+            if (!IsRefuted(repair, mine))
             {
                 if (!Keyspace.IsNewerThanSuspicion(slot, mine.Version))
                     repair.InDoubt.Add(slot);
@@ -140,8 +140,8 @@ internal sealed class SuspectRepair(
     /// Whether a version can't be: nothing so new was ever here, or the donor would have to know it, and shows
     /// something older.
     /// </summary>
-    private bool IsRefuted(SlotRepair repair, VersionStamp version) =>
-        Keyspace.IsImpossible(version) || version.Clock <= repair.Held[version.Incarnation].Clock;
+    private bool IsRefuted(SlotRepair repair, in EntryView entry) =>
+        Keyspace.IsImpossible(entry.Version) || entry.WrittenClock <= repair.Held[entry.Version.Incarnation].Clock;
 
     /// <summary>
     /// The donor has shown all that it has in the slots: what it has not shown may have to go, and what is in no doubt
@@ -169,9 +169,9 @@ internal sealed class SuspectRepair(
                 return true;
             // The donor has collected the deletion. It is not for this replica to forget it before it may, and it does
             // no harm.
-            if (entry.Kind != EntryKind.Value && entry.Version.Clock <= collectedClock)
+            if (entry.Kind != EntryKind.Value && entry.WrittenClock <= collectedClock)
                 return true;
-            if (owner.IsRefuted(repair, entry.Version))
+            if (owner.IsRefuted(repair, entry))
                 return false;
             var slot = Slot.Of(key);
             if (!owner.Keyspace.IsNewerThanSuspicion(slot, entry.Version))

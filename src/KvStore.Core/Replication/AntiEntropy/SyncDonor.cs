@@ -167,7 +167,7 @@ internal sealed class SyncDonor(
 
         private readonly bool IsAskedFor(ReadOnlySpan<byte> key, in EntryView entry) => request.Step switch
         {
-            TransferStep.News => entry.Version.Clock > request.Held[entry.Version.Incarnation].Clock,
+            TransferStep.News => entry.WrittenClock > request.Held[entry.Version.Incarnation].Clock,
             TransferStep.Wanted => _wanted!.Contains(StorageKey.Hash(key, request.Seed)),
             _ => true,
         };
@@ -175,8 +175,10 @@ internal sealed class SyncDonor(
         private readonly int List(ReadOnlySpan<byte> key, in EntryView entry)
         {
             var member = StorageKey.NamesMember(key) ? key : [];
+            // By its version, a backdated deletion would look collected.
+            var version = entry.Version with { Clock = entry.WrittenClock };
             var listed = new ListedEntry(
-                StorageKey.Hash(key, request.Seed), entry.Version, (uint)ContentHash.OfEntry(entry), member);
+                StorageKey.Hash(key, request.Seed), version, (uint)ContentHash.OfEntry(entry), member);
             listed.Write(donor._buffer.AsSpan(_length));
             return listed.Size;
         }

@@ -115,7 +115,7 @@ internal sealed class Contents : IDisposable
     /// must not come back.
     /// </summary>
     public bool IsCollected(in EntryRecord record) =>
-        record.Version.Clock <= _watermark.Clock
+        record.WrittenClock <= _watermark.Clock
             && record.Kind < RecordKind.Flush
             && !Keyspace.TryGet(record.Key, out _);
 
@@ -137,7 +137,7 @@ internal sealed class Contents : IDisposable
     public bool Apply(in EntryRecord record, out VersionStamp previous)
     {
         previous = VersionStamp.None;
-        _context.Clock.Observe(record.Version.Clock);
+        _context.Clock.Observe(record.WrittenClock);
         if (record.Kind == RecordKind.Receipt)
             return false;
         if (record.Kind == RecordKind.Flush)

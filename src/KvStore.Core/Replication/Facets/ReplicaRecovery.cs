@@ -147,11 +147,11 @@ internal sealed class ReplicaRecovery(
         for (var i = 0; i < entries.Count; i++)
         {
             var record = records.Read();
-            if (!contents.IsPossible(record.Version.Clock))
+            if (!contents.IsPossible(record.WrittenClock))
                 continue;
             if (FirstFormat.IsUnconverted(record.Key))
                 record = FirstFormat.Convert(record);
-            origins.Of(record.Version.Incarnation).Saw(record.Version.Clock);
+            origins.Of(record.Version.Incarnation).Saw(record.WrittenClock);
             contents.Apply(record, out _);
         }
         if (!records.Rest.IsEmpty)

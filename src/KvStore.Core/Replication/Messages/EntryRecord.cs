@@ -30,7 +30,7 @@ public enum RecordKind : byte
 ///   clock     8   version's clock, little-endian like all below
 ///   [start    8]  version's incarnation id; without it the one of the stream's origin
 ///   [replaced 16] clock and incarnation id of the version that this one replaced
-///   [expiry   8]  Unix milliseconds
+///   [expiry   8]  Unix milliseconds; for a backdated deletion, the clock at which it was written
 ///   key           varint length, bytes
 ///   value         varint length, bytes
 /// </code>
@@ -81,6 +81,9 @@ public readonly ref struct EntryRecord
 
     /// <summary>The entry, as the keyspace takes it. Not for a Flush.</summary>
     public EntryView Entry => new(Version, (EntryKind)Kind, ExpiresAtMs, Value);
+
+    /// <inheritdoc cref="EntryView.WrittenClock"/>
+    public ulong WrittenClock => Entry.WrittenClock;
 
     /// <summary>The record that transfers or stores an entry of a keyspace.</summary>
     public static EntryRecord Of(ReadOnlySpan<byte> key, scoped in EntryView entry) => new(
@@ -169,7 +172,7 @@ public readonly ref struct EntryRecord
     {
         for (var i = 0; i < count; i++)
         {
-            if (Read(ref source, IncarnationId.None).Version.Clock is var clock
+            if (Read(ref source, IncarnationId.None).WrittenClock is var clock
                 && clock >= clockLimit
                 && clockLimit != ulong.MaxValue)
                 throw Malformed("a version at a time more than a century ahead of this node's clock");

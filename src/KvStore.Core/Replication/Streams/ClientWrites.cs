@@ -21,20 +21,6 @@ internal sealed partial class ClientWrites(
     MutationStream stream,
     Draft draft)
 {
-    /// <summary>
-    /// Keys and members that one command may evict: about two milliseconds of the owner's turn. A command that this
-    /// does not make room for is refused, and the next goes on.
-    /// </summary>
-    private const int MaxEvictionsPerCommand = 1_000;
-
-    /// <summary>
-    /// An eviction leaves a tombstone until all replicas have it. While these take less than this part of the limit,
-    /// keys are evicted that free no more than will be collected; beyond it, only ones that free memory at once.
-    /// Otherwise a database of small values would be deleted to the last while collection waits for a replica that is
-    /// down.
-    /// </summary>
-    private const int TombstonePart = 8;
-
     /// <summary>The time that an entry may take from its draft to its commit, if it renews a collection.</summary>
     private const long CommitMarginMs = 5_000;
 
@@ -46,7 +32,6 @@ internal sealed partial class ClientWrites(
 
     private readonly ExpiryPlanner _planner = new(context, contents);
     private NewCollection? _created;
-    private byte[] _evicted = [];
     private byte[] _owner = [];
     private byte[] _expiry = [];
 
@@ -60,6 +45,9 @@ internal sealed partial class ClientWrites(
 
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
     {
+        // The clock right after a key's last write is reserved for its eviction.
+        if (expiresAtMs == 0 && MayBeEvictedByPeer)
+            clock.Stamp();
         if (StorageKey.NamesMember(key) && contents.Keyspace.RuleOf(key) is { IsOfCollection: true } rule)
             SetMember(key, value, expiresAtMs, rule);
         else
@@ -104,6 +92,8 @@ internal sealed partial class ClientWrites(
         var currentMs = isString ? entry.ExpiresAtMs : contents.Keyspace.ExpiryOfCollection(key);
         // Every replica may let the value expire before the entry is committed.
         var isAtRisk = draft.IsOpen && currentMs != 0 && currentMs - context.NowMs < CommitMarginMs;
+        // An eviction that is in flight would take the value from under the entry.
+        isAtRisk |= currentMs != 0 && expiresAtMs == 0 && MayBeEvictedByPeer;
         var mustRewrite = isAtRisk || (draft.IsOpen && isString) || _planner.MayBeCollected(key, currentMs);
         if (isString && mustRewrite)
         {
@@ -143,14 +133,6 @@ internal sealed partial class ClientWrites(
         var version = NextStamp();
         contents.RaiseFlushVersion(version);
         Queue(new EntryRecord(RecordKind.Flush, version, VersionStamp.None, 0, [], []));
-    }
-
-    public bool MakeRoom()
-    {
-        var limit = context.Settings.MemoryLimitBytes;
-        return limit == 0
-            || contents.Keyspace.MemoryBytes <= limit
-            || (context.Settings.Eviction.Order() is { } order && Evict(limit, order));
     }
 
     /// <summary>Queues the mutation of an entry that was written here.</summary>
@@ -222,43 +204,6 @@ internal sealed partial class ClientWrites(
             draft.Add(record);
         else
             stream.Queue(record);
-    }
-
-    private bool Evict(long limit, EvictionOrder order)
-    {
-        var isVolatile = context.Settings.Eviction.IsVolatile();
-        for (var evicted = 0L; evicted < MaxEvictionsPerCommand;)
-        {
-            var before = contents.Keyspace.Count;
-            // A limit below the size of an empty keyspace must still leave room for some tombstones.
-            var mustFree = contents.Keyspace.TombstoneBytes > Math.Max(limit, Keyspace.DigestBytes) / TombstonePart;
-            // Of a collection that is still being imported, only the rest would arrive.
-            if (!contents.Keyspace.SampleForEviction(
-                context.NowMs, mustFree, out var key, contents.Owned, order, isVolatile))
-                return false;
-            // Counted first, so that an observer of the keyspace can tell an eviction from a client's deletion.
-            context.Counters.Evicted++;
-            Delete(KeyOf(key));
-            // A key leaves a tombstone, and its members leave nothing.
-            evicted += 1 + before - contents.Keyspace.Count;
-            if (contents.Keyspace.MemoryBytes <= limit)
-                return true;
-        }
-        return false;
-    }
-
-    /// <summary>
-    /// A copy of the key that an entry belongs to, for a member its collection. The entry lies in the keyspace: a
-    /// delete moves the record, and queues the key after that.
-    /// </summary>
-    private ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> entry)
-    {
-        if (_evicted.Length < entry.Length)
-            _evicted = new byte[entry.Length];
-        // A name that is not plain is in the buffer already, and is copied onto itself.
-        var key = StorageKey.Parse(entry).Owner.In(ref _evicted);
-        key.CopyTo(_evicted);
-        return _evicted.AsSpan(0, key.Length);
     }
 
     /// <summary>The storage keys of a database's keys, for the same reason as <see cref="MemberNames"/>.</summary>

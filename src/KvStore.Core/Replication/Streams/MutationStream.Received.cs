@@ -75,12 +75,12 @@ internal sealed partial class MutationStream
     {
         if (contents.IsCollected(record))
         {
-            context.Clock.Observe(record.Version.Clock);
+            context.Clock.Observe(record.WrittenClock);
             context.Counters.Refused++;
             return false;
         }
         if (record.Version.Incarnation != context.Identity.Incarnation)
-            origins.Of(record.Version.Incarnation).Saw(record.Version.Clock);
+            origins.Of(record.Version.Incarnation).Saw(record.WrittenClock);
         var diverged = context.Counters.Diverged;
         if (!contents.Apply(record, out var previous))
             return context.Counters.Diverged > diverged;
@@ -98,12 +98,12 @@ internal sealed partial class MutationStream
         for (var i = 0; i < message.Count; i++)
         {
             var record = records.Read();
-            if (!contents.IsPossible(record.Version.Clock))
+            if (!contents.IsPossible(record.WrittenClock))
             {
                 isWhole = false;
                 continue;
             }
-            clock = record.Version.Clock;
+            clock = record.WrittenClock;
             if (FirstFormat.IsUnconverted(record.Key))
             {
                 record = FirstFormat.Convert(record);
@@ -197,7 +197,7 @@ internal sealed partial class MutationStream
     private static ulong ClockOfFirst(Mutations message)
     {
         var records = message.Records.Span;
-        return EntryRecord.Read(ref records, message.Origin).Version.Clock;
+        return EntryRecord.Read(ref records, message.Origin).WrittenClock;
     }
 
     // Returns the clock of the last one.
@@ -208,7 +208,7 @@ internal sealed partial class MutationStream
         for (var number = message.First; number <= message.Last; number++)
         {
             var record = records.Read();
-            clock = record.Version.Clock;
+            clock = record.WrittenClock;
             // A deletion may confirm an expiry, which observers must learn of as such.
             if (record.Kind == RecordKind.Deleted && message.Origin == registrations.CommitOrigin)
                 contents.Exists(record.Key);

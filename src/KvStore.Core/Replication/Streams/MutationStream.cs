@@ -64,10 +64,10 @@ internal sealed partial class MutationStream(
 
     /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
     public bool HasReaders =>
-        context.Settings is { Durable: true } or { PublishesAlone: true } or { MutationTap: not null } || NeedsBacklog;
+        context.Settings is { Durable: true } or { PublishesAlone: true } or { MutationTap: not null } || HasPeers;
 
-    // Nobody can ask the only replica for a backfill: one that joins later copies the contents first.
-    private bool NeedsBacklog => peers.HasMembers || registrations.Registry.Entries.Count > 1;
+    /// <summary>False for the only replica. It needs no backlog, since a joiner copies the contents first.</summary>
+    public bool HasPeers => peers.HasMembers || registrations.Registry.Entries.Count > 1;
 
     private bool MayAcknowledge => lifecycle.IsServing
         && _acknowledge.Count > 0
@@ -268,7 +268,7 @@ internal sealed partial class MutationStream(
 
     private void Publish(Mutations message)
     {
-        if (NeedsBacklog)
+        if (HasPeers)
             _backlog.Add(message);
         context.Settings.MutationTap?.Invoke(message);
         log.PersistNow(new MutationsItem(message));

@@ -46,7 +46,8 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
         }
         if ((place = place.Expiry).Exists && IsSpent(partition, place))
             Remove(partition, ref place);
-        if ((place = place.Own).Exists && IsCollectable(partition, place, place.Key->Kind, place.Key->Clock))
+        if ((place = place.Own).Exists
+            && IsCollectable(partition, place, place.Key->Kind, place.Read(partition.Codec).WrittenClock))
             Remove(partition, ref place);
         return cost;
     }
