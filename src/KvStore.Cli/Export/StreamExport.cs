@@ -90,24 +90,41 @@ internal sealed class StreamExport(KeyReader reader, RecordWriter writer, Action
         foreach (var consumers in RecordWriter.Split(group.Field("consumers").Items, RecordWriter.SizeOf))
             WriteGroupLine(group, "consumers", consumers, WriteConsumer);
         byte[][] pending = [Ascii("XPENDING"), _key.Name, group.Field("name").Bytes.ToArray()];
+        var owner = group.Field("consumers").Items.MaxBy(static c => c.Number("pel-count"))
+            ?.Field("name").Bytes.ToArray() ?? [];
         for (var start = "-"; group.Number("pel-count") > 0 && start != $"({MaxId}";)
         {
             // XPENDING gives idle times. The first pending entry, whose time XINFO gives, shows what they refer to.
             var replies = await reader.AskTogetherAsync(
                 [Ascii("XINFO"), Ascii("STREAM"), _key.Name, Ascii("FULL"), Ascii("COUNT"), Ascii("1")],
                 [.. pending, Ascii("-"), Ascii("+"), Ascii("1")],
+                [.. pending, Ascii("-"), Ascii("+"), Ascii("1"), owner],
                 [.. pending, Ascii(start), Ascii("+"), Ascii($"{PageMembers}")]);
-            if (replies is not [var info, { Items: [var first, ..] }, { Items: { Count: > 0 } page }])
+            if (replies is not [var info, { Items: [var first, ..] }, var owned, { Items: { Count: > 0 } page }])
                 return;
             var current = info.Field("groups").Items.FirstOrDefault(g => g.Field("name").Value == pending[2]);
             if (current?.Field("pending").Items is not [var timed, ..])
                 return;
-            var nowMs = timed.Items[2].Integer + first.Items[2].Integer;
+            var nowMs = IsReleased(first)
+                ? NowMsByOwner(current, owner, owned)
+                : timed.Items[2].Integer + first.Items[2].Integer;
             WriteGroupLine(group, "pending", page, entry => WritePending(entry, nowMs));
             if (page.Count < PageMembers)
                 return;
             start = $"({page[^1].Items[0]}";
         }
+    }
+
+    // An entry that XNACK has released has no idle time.
+    private static bool IsReleased(Reply pending) => pending.Items[2].Integer < 0;
+
+    // The server's time by one consumer's first pending entry. If that has none left, the local clock must do.
+    private static long NowMsByOwner(Reply group, byte[] owner, Reply owned)
+    {
+        var consumer = group.Field("consumers").Items.FirstOrDefault(c => c.Field("name").Value == owner);
+        return consumer?.Field("pending").Items is [var timed, ..] && owned.Items is [var first] && !IsReleased(first)
+            ? timed.Items[1].Integer + first.Items[2].Integer
+            : TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
     }
 
     private void WriteGroupLine(Reply group, string name, IEnumerable<Reply> items, Action<Reply> write)
@@ -133,7 +150,7 @@ internal sealed class StreamExport(KeyReader reader, RecordWriter writer, Action
     {
         WriteBytes("id", entry.Items[0]);
         WriteBytes("consumer", entry.Items[1]);
-        Json.WriteNumber("deliveredAt"u8, nowMs - entry.Items[2].Integer);
+        Json.WriteNumber("deliveredAt"u8, IsReleased(entry) ? 0 : nowMs - entry.Items[2].Integer);
         Json.WriteNumber("deliveries"u8, entry.Items[3].Integer);
     }
 

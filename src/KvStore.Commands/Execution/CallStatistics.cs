@@ -13,7 +13,7 @@ public sealed class CallStatistics
     {
         (_time, Commands) = (time, [.. table.WithSubcommands.Select(static c => new CommandStatistics(c.Name))]);
         Latency = new(time);
-        SlowLog.ThresholdChanged = TimeNextCalls;
+        SlowLog.ThresholdChanged = LargeRequests.ThresholdChanged = LargeReplies.ThresholdChanged = TimeNextCalls;
     }
 
     /// <summary>The events that took long.</summary>
@@ -32,6 +32,13 @@ public sealed class CallStatistics
     internal ErrorStatistics Errors { get; } = new();
 
     internal SlowLog SlowLog { get; } = new();
+
+    internal SlowLog LargeRequests { get; } = new() { Threshold = -1 };
+
+    internal SlowLog LargeReplies { get; } = new() { Threshold = -1 };
+
+    /// <summary>Only timed calls are measured, so all are timed while a log of large commands is on.</summary>
+    internal bool LogsSizes => LargeRequests.Threshold >= 0 || LargeReplies.Threshold >= 0;
 
     internal RateMeter Rate { get; } = new();
 

@@ -82,7 +82,7 @@ public sealed partial class CommandExecutor
         if (!context.IsNested)
             PassTime(microseconds);
         var isSampled = context.Count <= spec.MaxQuickArguments
-            && !_statistics.SlowLog.TimesAll && statistics.Calls >= FirstCalls;
+            && !_statistics.SlowLog.TimesAll && !_statistics.LogsSizes && statistics.Calls >= FirstCalls;
         statistics.AddTime(microseconds, isSampled ? CallsPerSample : 1);
         if (!context.IsNested)
             _parts.Budget.SpendTime(microseconds * (isSampled ? CallsPerSample : 1));
@@ -91,5 +91,16 @@ public sealed partial class CommandExecutor
         // What a transaction executes is there by itself.
         if (_statistics.SlowLog.Takes(microseconds) && spec.Name != "exec")
             _statistics.SlowLog.Add(SlowCommand.Describe(ref context, (long)microseconds));
+        if (_statistics.LogsSizes && spec.Name != "exec")
+        {
+            LogSize(_statistics.LargeRequests, in context, SlowCommand.SizeOf(in context).Request);
+            LogSize(_statistics.LargeReplies, in context, context.Reply.WrittenBytes);
+        }
+    }
+
+    private static void LogSize(SlowLog log, ref readonly CommandContext context, long bytes)
+    {
+        if (log.Takes(bytes))
+            log.Add(SlowCommand.Describe(in context, bytes));
     }
 }

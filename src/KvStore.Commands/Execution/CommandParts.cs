@@ -42,7 +42,8 @@ public sealed class CommandParts
         LongScripts = new(views.Replica);
         Settings = new(
         [
-            .. CommonSettings.Of(Statistics.SlowLog, Statistics.Latency),
+            .. CommonSettings.Of(
+                Statistics.SlowLog, Statistics.LargeRequests, Statistics.LargeReplies, Statistics.Latency),
             .. Encodings.Settings, Tracking.Setting, .. views.Settings,
             .. LongScripts.Settings,
             Setting.Number(

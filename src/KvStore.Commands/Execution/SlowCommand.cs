@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Views.Statistics;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
 
@@ -15,7 +16,7 @@ internal static class SlowCommand
     /// <summary>What stands in the place of a name or a password.</summary>
     public static ReadOnlySpan<byte> Redacted => "(redacted)"u8;
 
-    public static SlowLogEntry Describe(ref readonly CommandContext context, long microseconds)
+    public static SlowLogEntry Describe(ref readonly CommandContext context, long amount)
     {
         var isCut = context.Count > MaxArguments;
         var arguments = new byte[Math.Min(context.Count, MaxArguments)][];
@@ -24,7 +25,7 @@ internal static class SlowCommand
         if (isCut)
             arguments[^1] = Encoding.ASCII.GetBytes($"... ({context.Count - MaxArguments + 1} more arguments)");
         var unixSeconds = context.Server.NowMicroseconds / 1_000_000;
-        return new SlowLogEntry(0, unixSeconds, microseconds, arguments, context.Session.Address, context.Session.Name);
+        return new SlowLogEntry(0, unixSeconds, amount, arguments, context.Session.Address, context.Session.Name);
     }
 
     /// <summary>True where argument <paramref name="index"/> may be a name or a password.</summary>
@@ -37,6 +38,19 @@ internal static class SlowCommand
         "hello" => index > 2 && (context.Is(index - 1, "AUTH"u8) || context.Is(index - 2, "AUTH"u8)),
         _ => false,
     };
+
+    /// <summary>The bytes of the request as RESP, and of its arguments alone.</summary>
+    public static (long Request, long Arguments) SizeOf(ref readonly CommandContext context)
+    {
+        Span<byte> digits = stackalloc byte[AsciiInteger.MaxLength];
+        var (frames, arguments) = (3L + AsciiInteger.Write(digits, context.Count), 0L);
+        for (var i = 0; i < context.Count; i++)
+        {
+            frames += 5 + AsciiInteger.Write(digits, context[i].Length);
+            arguments += context[i].Length;
+        }
+        return (frames + arguments, arguments);
+    }
 
     private static bool IsSecretSetting(string name) =>
         name.Contains("pass", StringComparison.OrdinalIgnoreCase)

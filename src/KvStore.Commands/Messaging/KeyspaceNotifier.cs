@@ -101,12 +101,9 @@ public sealed class KeyspaceNotifier(
     void ICommandObserver.OnExecuted(ref readonly CommandContext context)
     {
         _depth--;
-        // A removal in slices has its events with the last one.
-        if (context.IsSuspended)
-        {
-            _named.Clear();
+        // A removal in slices has its events with the last one, unless it names one earlier.
+        if (context.IsSuspended && _named.Count == 0)
             _changes.Clear();
-        }
         if (_changes.Count == 0 && _named.Count == 0)
             return;
         var events = _eventsByCommand.GetValueOrDefault(context.Spec.Name);

@@ -84,6 +84,9 @@ public sealed class ClientSession
     /// <summary>The library's version.</summary>
     public string LibraryVersion { get; internal set; } = "";
 
+    /// <summary>Set by <c>CLIENT CAPA redirect</c>. Only filters read it, because a node forwards commands.</summary>
+    internal bool FollowsRedirects { get; set; }
+
     /// <summary>The database that it works on: from 0 to 15, as <c>SELECT</c> says.</summary>
     public int Database { get; internal set; }
 

@@ -12,12 +12,11 @@ internal static class AbsentCommands
     private const string Names = """
         @array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk
         arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop
-        arring arscan arseek arset client|capa client|import-source clusterscan cluster|cancelslotmigrations
-        cluster|flushslot cluster|getslotmigrations cluster|migrateslots cluster|migration cluster|slot-stats
-        cluster|syncslots commandlog commandlog|get commandlog|help commandlog|len commandlog|reset failover hotkeys
-        hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop increx migrate module|load module|loadex
+        arring arscan arseek arset client|import-source clusterscan cluster|cancelslotmigrations cluster|flushslot
+        cluster|getslotmigrations cluster|migrateslots cluster|migration cluster|slot-stats cluster|syncslots failover
+        hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop migrate module|load module|loadex
         module|unload pfselftest psync replconf sync trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks
-        vrandmember vrange vrem vsetattr vsim xcfgset xidmprecord xnack
+        vrandmember vrange vrem vsetattr vsim xcfgset xidmprecord
         """;
 
     // The commands of the modules that come with Redis 8.

@@ -54,7 +54,7 @@ internal static class KeyAccess
             "append hsetnx linsert lpush lpushx pfadd rpush rpushx sadd xgroup|create xgroup|createconsumer"),
         ([Changes],
             "expire expireat hmset hset lset persist pexpire pexpireat setrange xack xadd xclaim xgroup|setid "
-            + "xsetid zadd geoadd"),
+            + "xnack xsetid zadd geoadd"),
         ([Changes, "RO access"], "sinterstore"),
         (["not_key"], "spublish ssubscribe sunsubscribe"),
     ];

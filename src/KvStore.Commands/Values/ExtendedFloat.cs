@@ -40,6 +40,21 @@ internal readonly partial struct ExtendedFloat
     /// <summary>False for an infinity.</summary>
     public bool IsFinite => !_isInfinite;
 
+    /// <summary>The greatest finite number.</summary>
+    public static ExtendedFloat Max => new(isNegative: false, ulong.MaxValue, MaxBits - SignificandBits);
+
+    public ExtendedFloat Negated => new(!_isNegative, _significand, _exponent, _isInfinite);
+
+    private int InfiniteSign => !_isInfinite ? 0 : _isNegative ? -1 : 1;
+
+    public bool IsBelow(ExtendedFloat other)
+    {
+        if (_isInfinite || other._isInfinite)
+            return InfiniteSign < other.InfiniteSign;
+        var exponent = Math.Min(_exponent, other._exponent);
+        return Scaled(exponent) < other.Scaled(exponent);
+    }
+
     /// <summary>Adds two numbers; false when that gives no number: an infinity, or one less another.</summary>
     public static bool TryAdd(ExtendedFloat left, ExtendedFloat right, out ExtendedFloat sum)
     {

@@ -150,6 +150,24 @@ public sealed class RoundTripTests : IDisposable
         _target.Contents().ShouldBe(_source.Contents());
     }
 
+    [Theory]
+    [InlineData("1-0", "1-0")]
+    [InlineData("2-0", "2-0")]
+    [InlineData("1-0", "2-0")]
+    public async Task Released_entries_come_back_released_and_the_others_with_their_times(string one, string other)
+    {
+        _source.Call("XGROUP", "CREATE", "jobs", "workers", "0", "MKSTREAM");
+        _source.Call("XADD", "jobs", "1-0", "n", "1");
+        _source.Call("XADD", "jobs", "2-0", "n", "2");
+        _source.Call("XREADGROUP", "GROUP", "workers", "w", "STREAMS", "jobs", ">");
+        _source.Call("XNACK", "jobs", "workers", "FATAL", "IDS", "2", one, other).Integer.ShouldBe(2);
+        await _source.RunAsync("export");
+
+        (await _target.ImportAsync(_source.Kv.Output)).ShouldBe(0);
+
+        _target.Contents().ShouldBe(_source.Contents());
+    }
+
     [Fact]
     public async Task Users_without_MULTI_and_TIME_can_export_and_import_pending_entries()
     {

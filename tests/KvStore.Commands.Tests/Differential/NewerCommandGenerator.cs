@@ -5,7 +5,7 @@ internal sealed class NewerCommandGenerator(Random random) : Redis8Generator(ran
 {
     private const string DigestOfX = "eaf06c6480b2cd11";
 
-    public override Step Next() => Random.Next(12) switch
+    public override Step Next() => Random.Next(14) switch
     {
         0 or 1 => new(["SET", Key(), Value(), .. Options(), .. Maybe(Condition())]),
         // Redis sends two replies for GET with a malformed digest.
@@ -18,9 +18,12 @@ internal sealed class NewerCommandGenerator(Random random) : Redis8Generator(ran
             Replay = static (arguments, reply) => arguments.Contains("EXAT") ? new(arguments, reply) : null,
         },
         6 or 7 => new(["BITOP", OneOf("DIFF", "diff1", "ANDOR", "ONE"), Key(), .. Several(4, Key)]),
-        8 => new("ZADD", "z", Number(-3, 3), Word()),
+        8 => new("ZADD", OneOf("y", "z"), Number(-3, 3), Word()),
         9 => new([OneOf("ZRANK", "ZREVRANK"), OneOf("z", Key()), Word(), .. Maybe("WITHSCORE")]),
         10 => new Step(["HSCAN", Key(), "0", "NOVALUES", .. Maybe("MATCH", "[a-c]")]).ScanPage(),
+        11 or 12 => new([
+            OneOf("ZUNION", "ZINTER"), "2", "z", OneOf("y", Key()), .. Maybe("WEIGHTS", Number(1, 3), Number(-5, -4)),
+            "AGGREGATE", "COUNT", "WITHSCORES"]) { KeepsArguments = true },
         _ => ReadAll(Key()),
     };
 

@@ -1,11 +1,13 @@
 namespace KvStore.Commands.Tests.Differential;
 
-/// <summary>Deletes and trims entries that two consumer groups may still need.</summary>
+/// <summary>Deletes, trims and releases entries that two consumer groups may still need.</summary>
 internal sealed class StreamDeletionGenerator(Random random) : Redis8Generator(random)
 {
+    private const string OnlyReleased = "99999999999999";
+
     private int _last;
 
-    public override Step Next() => Random.Next(16) switch
+    public override Step Next() => Random.Next(22) switch
     {
         < 4 => Exact(["XADD", Stream(), .. Maybe([.. Rule(), "MAXLEN", "6"]), $"{++_last}-0", "f", Word()]),
         4 => Exact("XGROUP", "CREATE", Stream(), Group(), "0", "MKSTREAM"),
@@ -15,6 +17,15 @@ internal sealed class StreamDeletionGenerator(Random random) : Redis8Generator(r
         12 => Exact(["XTRIM", Stream(), .. OneOf<string[]>(["MAXLEN", Number(0, 5)], ["MINID", Id()]), .. Rule()]),
         13 => Exact("XREAD", "STREAMS", Stream(), "+"),
         14 => Exact("XPENDING", Stream(), Group()),
+        15 or 16 or 17 => new([
+            "XNACK", Stream(), Group(), OneOf("SILENT", "fail", "FATAL"), .. Maybe("FORCE"), "IDS", "2", Id(), Id(),
+            .. Maybe(Maybe("RETRYCOUNT", Number(-1, 3)))]),
+        18 or 19 => Exact("XPENDING", Stream(), Group(), "IDLE", OnlyReleased, "-", "+", "99"),
+        20 => Exact("XCLAIM", Stream(), Group(), "d", OnlyReleased, Id(), Id()) with
+        {
+            // Redis 8 creates the consumer even if it claims nothing, so the events are not compared.
+            Replay = static (arguments, reply) => new(arguments, reply),
+        },
         _ => ReadAll(Stream()),
     };
 

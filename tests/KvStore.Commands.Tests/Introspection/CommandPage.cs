@@ -97,7 +97,33 @@ internal static class CommandPage
         page.Table("Command", "Description");
         foreach (var spec in StoreCommands.Table.WithSubcommands.Where(IsExtension))
             page.Row($"{Title(spec.Name)} {spec.Syntax}".TrimEnd(), spec.Summary);
+        CompareWithNewer(page);
         return page;
+    }
+
+    private static void CompareWithNewer(ReferencePage page)
+    {
+        page.Heading("Differences from Redis 8.8 and Valkey 9.1");
+        page.List(
+            "A consumer with an empty name owns the entries that XNACK releases: it can read them, and deleting it "
+            + "acknowledges them.",
+            "COMMANDLOG's logs of large requests and replies are "
+            + "[off by default](../operations/monitoring.md#command-timing).",
+            "CLIENT CAPA causes no REDIRECT, because a node forwards commands.",
+            "CLIENT LIST and KILL take Valkey's filters, such as NAME, IDLE and NOT-DB. Of a repeated filter, the last "
+            + "counts.",
+            "GEOSEARCH BYPOLYGON takes at most 4,096 vertices. Edges do not cross the date line.",
+            "XINFO, ACL LOG and CLIENT LIST lack newer fields, such as `inactive`, `entry-id` and `watch`.");
+        page.Table("Absent", "Use instead");
+        page.Row("XREADGROUP CLAIM", "XAUTOCLAIM, then XREADGROUP");
+        page.Row("XADD IDMP and IDMPAUTO, XCFGSET, XIDMPRECORD", "a script with SET NX and XADD");
+        page.Row("BITCOUNT with a start and no end", "-1 as the end");
+        page.Row("CLUSTERSCAN", "SCAN");
+        page.Row("HOTKEYS, CLUSTER SLOT-STATS", "`redis-cli --hotkeys`");
+        page.Row("TRIMSLOTS, and CLUSTER's subcommands that migrate or flush slots", "`kv rebalance`");
+        page.Row("CLIENT IMPORT-SOURCE", "`kv import`");
+        page.Row("BGSAVE CANCEL, SHUTDOWN SAFE and FAILOVER, ACL rules for databases", "");
+        page.Row("Arrays, vector sets, search, time series and the probabilistic types of modules", "");
     }
 
     private static void Introduce(ReferencePage page, List<string> names)

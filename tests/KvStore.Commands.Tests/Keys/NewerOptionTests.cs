@@ -41,4 +41,36 @@ public sealed class NewerOptionTests
 
         client.Lines("GET k", "OBJECT IDLETIME k", "TOUCH k", "OBJECT IDLETIME k").ShouldBe("v 5 1 0");
     }
+
+    // The replies are those of Valkey 9.1.
+    [Theory]
+    [InlineData("3 0 0 6 0 2 4 WITHDIST ASC", "c 41366.6647 b 104780.9186 a 189059.0444")]
+    [InlineData("4 0 0 6 0 1.5 1.5 0 6", "a")]
+    [InlineData("4 0 0 6 0 2 4", "ERR GEOSEARCH BYPOLYGON must have at least 3 vertices")]
+    [InlineData("3 0 0 6 0 2 4 FROMMEMBER a", "ERR syntax error")]
+    public void BYPOLYGON_finds_the_places_inside(string polygon, string reply)
+    {
+        using var store = new TestStore();
+        store.Send("GEOADD g 1 1 a 2 2 b 3 1.5 c 9 9 d\n");
+
+        store.Send($"GEOSEARCH g BYPOLYGON {polygon}\n").Replace('\n', ' ').Trim().ShouldBe(reply);
+    }
+
+    [Theory]
+    [InlineData("NAME me LIB-NAME lib DB 2 CAPA r FLAGS e NOT-ID 98 99 NOT-TYPE primary", true)]
+    [InlineData("NOT-NAME me", false)]
+    [InlineData("NAME me DB 0", false)]
+    [InlineData("ID 98 99 NAME me", false)]
+    [InlineData("NOT-CAPA r", false)]
+    [InlineData("FLAGS eP", false)]
+    [InlineData("IDLE 5", false)]
+    public void CLIENT_LIST_and_KILL_take_the_filters_of_Valkey(string filters, bool matches)
+    {
+        using var store = new TestStore();
+        store.Send("CLIENT SETNAME me\nCLIENT SETINFO LIB-NAME lib\nSELECT 2\nCLIENT NO-EVICT ON\n");
+        store.Send("CLIENT CAPA unknown redirect\n").ShouldBe("OK\n");
+
+        store.Send($"CLIENT LIST {filters}\n").Contains("name=me", StringComparison.Ordinal).ShouldBe(matches);
+        store.Send($"CLIENT KILL {filters} SKIPME no\n").ShouldBe(matches ? "1\n" : "0\n");
+    }
 }

@@ -22,6 +22,10 @@ public sealed class RemovingCommandTests
     [InlineData("XTRIM k MAXLEN 0")]
     [InlineData("XTRIM k MINID 4500")]
     [InlineData("XADD k MAXLEN 10 9999-0 f v")]
+    [InlineData("XTRIM k MAXLEN 0 DELREF")]
+    [InlineData("XTRIM k MINID 2400 ACKED")]
+    [InlineData("XADD k DELREF MAXLEN 3000 9999-0 f v")]
+    [InlineData("XADD k ACKED MINID 900 9999-0 f v")]
     [InlineData("XGROUP DESTROY k g")]
     [InlineData("XGROUP DELCONSUMER k g c")]
     public void Slices_are_bounded_and_have_the_result_and_events_of_one_step(string command)
@@ -71,10 +75,11 @@ public sealed class RemovingCommandTests
             _ => $"XADD k {i}-0 f v\n",
         });
         store.Send(string.Concat(lines));
-        if (command.StartsWith("XGROUP", StringComparison.Ordinal))
+        if (command.Split(' ').Any(static word => word is "XGROUP" or "ACKED" or "DELREF"))
         {
             store.Send("XGROUP CREATE k g 0\nXREADGROUP GROUP g a COUNT 5 STREAMS k >\n");
             store.Send("XREADGROUP GROUP g c COUNT 2500 STREAMS k >\nXREADGROUP GROUP g d COUNT 5 STREAMS k >\n");
+            store.Send("XACK k g 1000 1001\n");
         }
         return store;
     }

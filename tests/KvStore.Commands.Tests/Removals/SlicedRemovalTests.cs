@@ -86,6 +86,14 @@ public sealed class SlicedRemovalTests : IDisposable
     }
 
     [Fact]
+    public void A_trim_with_DELREF_keeps_its_length_when_the_next_leader_trims_too() =>
+        DuringStreamTrim("MAXLEN 10", "XTRIM s MAXLEN 20").ShouldBe("10");
+
+    [Fact]
+    public void A_trim_with_DELREF_keeps_an_entry_that_the_next_leader_adds() =>
+        DuringStreamTrim("MINID 9999", "XDEL s 999", "XADD s 5000 f v").ShouldBe("1");
+
+    [Fact]
     public void A_push_at_the_next_leader_survives_the_rest_of_a_trim()
     {
         var client = _cluster.Send(0, KeepLastTen);
@@ -134,5 +142,19 @@ public sealed class SlicedRemovalTests : IDisposable
     {
         while (_cluster[0].Removals.HasWork)
             RunSlice();
+    }
+
+    // Returns the length of the stream in the end.
+    private string DuringStreamTrim(string threshold, params string[] atNextLeader)
+    {
+        _cluster.Ask(0, [.. Enumerable.Range(1, Slice / 2).Select(static i => $"XADD s {i} f v")]);
+        _cluster.Ask(0, "XGROUP CREATE s g 0");
+        var client = _cluster.Send(0, $"XTRIM s {threshold} DELREF");
+        _cluster[0].Replica.Leadership.Declines = true;
+        _cluster.Pass(1_000);
+        _cluster.Ask(1, atNextLeader);
+        client.Status.ShouldBe(BatchStatus.Suspended);
+        Finish();
+        return _cluster.Ask(2, "XLEN s");
     }
 }

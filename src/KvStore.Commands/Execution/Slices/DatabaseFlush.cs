@@ -1,4 +1,3 @@
-using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Protocol.Resp;
 
@@ -17,7 +16,7 @@ internal sealed class DatabaseFlush(Replica replica, TimeProvider time, int firs
     private ulong _cursor;
 
     /// <inheritdoc/>
-    public override bool RemoveSlice(IKeyspace keyspace)
+    public override bool RemoveSlice(ref CommandContext context)
     {
         var slice = new TurnSlice(time);
         do

@@ -1,4 +1,3 @@
-using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -23,9 +22,9 @@ internal sealed class MemberRemoval(KeyType type, Action<ReplyWriter, long> repl
     public byte[]? LastMember { get; init; }
 
     /// <inheritdoc/>
-    public override bool RemoveSlice(IKeyspace keyspace)
+    public override bool RemoveSlice(ref CommandContext context)
     {
-        var key = Command.Key!;
+        var (keyspace, key) = (context.Keyspace, Command.Key!);
         // The key may have expired, or a peer may have replaced it.
         if (keyspace.TypeOf(key) != type)
             return true;

@@ -28,8 +28,8 @@ internal abstract class Removal : ISuspension
     public bool IsBlocked => false;
 
     /// <summary>Writes the next deletions. True if they were the last.</summary>
-    /// <param name="keyspace">The database that the command's connection has selected.</param>
-    public abstract bool RemoveSlice(IKeyspace keyspace);
+    /// <param name="context">The command, with a reply that is not sent.</param>
+    public abstract bool RemoveSlice(ref CommandContext context);
 
     /// <summary>Ends it, with an error if it could not be completed.</summary>
     public void End(string? error) => (IsOver, _error) = (true, error);

@@ -81,13 +81,13 @@ public sealed class RemovalRunner
     {
         try
         {
-            context.IsSuspended = !_current.RemoveSlice(context.Keyspace);
+            context.IsSuspended = !_current.RemoveSlice(ref context);
         }
         catch (WrongTypeException)
         {
             // The last member has gone, and uncovered a value that had lost a conflict with the collection.
         }
-        foreach (var keyEvent in _current.Events)
+        foreach (var keyEvent in context.IsSuspended ? [] : _current.Events)
             context.Notify(keyEvent, _current.Command.Key);
     }
 }

@@ -17,7 +17,7 @@ internal static class RemovingCommands
         !context.IsNested && context.MayRunInSlices && context.Removals.HasRoom;
 
     /// <summary>Suspends the command, which must write no reply. Its method does not run again.</summary>
-    public static void Begin(this ref CommandContext context, MemberRemoval removal)
+    public static void Begin(this ref CommandContext context, Removal removal)
     {
         var key = context[context.Spec.Keys.First].ToArray();
         var place = context.Replica.Groups.Map.Pins.PlaceOf(context.Session.Database, key);

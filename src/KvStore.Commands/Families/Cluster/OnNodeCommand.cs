@@ -16,7 +16,7 @@ internal static class OnNodeCommand
     {
         "client|kill", "client|list", "conflicts", "info", "kvcluster|leader", "kvdata|export", "kvdata|forget",
         "kvdata|keep", "kvdata|repair", "kvdata|replicas", "kvdata|version", "slowlog|get", "slowlog|help",
-        "slowlog|len", "slowlog|reset",
+        "slowlog|len", "slowlog|reset", "commandlog|get", "commandlog|help", "commandlog|len", "commandlog|reset",
     }.ToFrozenSet(StringComparer.Ordinal);
 
     public static void On(ref CommandContext context)

@@ -46,6 +46,14 @@ internal static class ClientCommands
         context.Reply.Ok();
     }
 
+    /// <summary><c>CLIENT CAPA capability …</c>. Unknown ones are ignored, as in Valkey.</summary>
+    public static void Capabilities(ref CommandContext context)
+    {
+        for (var i = 2; i < context.Count; i++)
+            context.Session.FollowsRedirects |= context.Is(i, "REDIRECT"u8);
+        context.Reply.Ok();
+    }
+
     /// <summary><c>CLIENT REPLY ON | OFF | SKIP</c>. Of these ON alone is answered.</summary>
     public static void Reply(ref CommandContext context)
     {
@@ -123,37 +131,29 @@ internal static class ClientCommands
         context.Reply.Verbatim(Encoding.Latin1.GetBytes(text.ToString()));
     }
 
-    /// <summary><c>CLIENT LIST [TYPE type | ID id …]</c>.</summary>
+    /// <summary><c>CLIENT LIST [filter value …]</c>.</summary>
     public static void List(ref CommandContext context)
     {
         var elsewhere = OtherNodes.TakeLines(context.Session);
-        ClientType? type = null;
-        List<ClientSession>? named = null;
-        if (context.Count == 4 && context.Is(2, "TYPE"u8))
-        {
-            if (!ClientTypes.TryRead(ref context, 3, out type))
-            {
-                context.Reply.Error($"ERR Unknown client type '{context.Text(3)}'");
-                return;
-            }
-        }
-        else if (context.Count > 3 && context.Is(2, "ID"u8))
-        {
-            if (!TryIds(ref context, out named))
-                return;
-        }
-        else if (context.Count > 2)
-        {
-            context.Reply.Error(Errors.Syntax);
+        if (Select(ref context) is not { } clients)
             return;
-        }
         var text = new StringBuilder();
-        foreach (var session in named ?? context.Server.Clients.OrderBy(static c => c.Id).AsEnumerable())
-        {
-            if (type is null || ClientTypes.Of(session) == type)
-                Describe(session, ref context, text);
-        }
+        foreach (var session in clients)
+            Describe(session, ref context, text);
         context.Reply.Verbatim(Encoding.Latin1.GetBytes(text.Append(elsewhere).ToString()));
+    }
+
+    // Null after an error. ID alone is Redis's form, which has its own order and errors.
+    private static List<ClientSession>? Select(ref CommandContext context)
+    {
+        var hasOnlyIds = context.Count > 3 && context.Is(2, "ID"u8);
+        for (var i = 4; hasOnlyIds && i < context.Count - 1; i++)
+            hasOnlyIds = AsciiInteger.TryParse(context[i], out _);
+        if (hasOnlyIds)
+            return TryIds(ref context, out var named) ? named : null;
+        return ClientFilter.Read(ref context, skipsSelf: false) is { } matches
+            ? [.. context.Server.Clients.Where(matches).OrderBy(static c => c.Id)]
+            : null;
     }
 
     // In the order in which they are asked for, as often as they are.
@@ -178,7 +178,7 @@ internal static class ClientCommands
     private static void Describe(ClientSession session, ref CommandContext context, StringBuilder text)
     {
         var nowMs = context.Keyspace.NowMs;
-        var (query, arguments) = ReferenceEquals(session, context.Session) ? RequestBytes(ref context) : (0, 0);
+        var (query, arguments) = ReferenceEquals(session, context.Session) ? SlowCommand.SizeOf(in context) : (0, 0);
         text
             .Append($"id={session.Id} addr={session.Address} ")
             .Append($"laddr={session.LocalAddress} ")
@@ -201,7 +201,7 @@ internal static class ClientCommands
     private static string UserOf(ClientSession session) =>
         session.User == User.Anonymous ? User.Default : session.User.Name;
 
-    private static string Flags(ClientSession session)
+    public static string Flags(ClientSession session)
     {
         var flags = (session.IsMonitor ? "O" : "") + (session.IsSubscribed ? "P" : "")
             + (session.Transaction is null ? "" : "x") + (session.Waiting is { IsBlocked: true } ? "b" : "")
@@ -210,21 +210,6 @@ internal static class ClientCommands
             + (session.Closing ? "c" : "") + (session.IsSpared ? "e" : "") + (session.IgnoresUses ? "T" : "");
         return flags.Length == 0 ? "N" : flags;
     }
-
-    // The request at hand as RESP, and its arguments alone.
-    private static (int Query, int Arguments) RequestBytes(ref CommandContext context)
-    {
-        var frames = 3 + Digits(context.Count);
-        var arguments = 0;
-        for (var i = 0; i < context.Count; i++)
-        {
-            frames += 5 + Digits(context[i].Length);
-            arguments += context[i].Length;
-        }
-        return (frames + arguments, arguments);
-    }
-
-    private static int Digits(int number) => number.ToString().Length;
 
     // A clock that was set back must not show a negative age.
     private static long Seconds(long ms) => Math.Max(0, ms / 1000);

@@ -50,6 +50,12 @@ internal static class ClientTable
             Summary = "Set the client library name or version",
             Since = "7.2.0",
         },
+        new(Group, "client|capa", -3, OnSelf | AllowBusy, NoKey, ClientCommands.Capabilities)
+        {
+            Syntax = "capability [capability ...]",
+            Summary = "Declare the capabilities of the client",
+            Since = "8.0.0",
+        },
         new(Group, "client|reply", 3, OnSelf, NoKey, ClientCommands.Reply)
         {
             Syntax = "<ON | OFF | SKIP>",

@@ -26,7 +26,7 @@ internal static class ClientTypes
     public static bool TryRead(ref CommandContext context, int index, out ClientType? type)
     {
         type = context.Is(index, "NORMAL"u8) ? ClientType.Normal
-            : context.Is(index, "MASTER"u8) ? ClientType.Master
+            : context.Is(index, "MASTER"u8) || context.Is(index, "PRIMARY"u8) ? ClientType.Master
             : context.Is(index, "REPLICA"u8) || context.Is(index, "SLAVE"u8) ? ClientType.Follower
             : context.Is(index, "PUBSUB"u8) ? ClientType.PubSub
             : null;

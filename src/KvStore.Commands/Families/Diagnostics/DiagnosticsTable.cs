@@ -9,6 +9,7 @@ namespace KvStore.Commands.Families.Diagnostics;
 internal static class DiagnosticsTable
 {
     private const string Group = "server";
+    private const string LogType = "<SLOW | LARGE-REQUEST | LARGE-REPLY>";
     private const CommandFlags ForOperators = Admin | NoScript | Always;
 
     public static CommandSpec[] Commands { get; } =
@@ -31,6 +32,13 @@ internal static class DiagnosticsTable
             Since = "2.2.12",
             Complexity = "Depends on subcommand.",
             Subcommands = SlowLogSubcommands(),
+        },
+        new(Group, "commandlog", -2, None, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for the logs of slow and large commands",
+            Since = "8.1.0",
+            Complexity = "Depends on subcommand.",
+            Subcommands = CommandLogSubcommands(),
         },
         new(Group, "latency", -2, None, NoKey, ContainerCommands.Container)
         {
@@ -71,6 +79,29 @@ internal static class DiagnosticsTable
             Complexity = "O(N) where N is the number of entries in the slowlog",
         },
         ContainerCommands.HelpOf(Group, "slowlog", "6.2.0"),
+    ];
+
+    private static CommandSpec[] CommandLogSubcommands() =>
+    [
+        new(Group, "commandlog|get", 4, Admin | Always, NoKey, SlowLogCommands.Get)
+        {
+            Syntax = $"count {LogType}",
+            Summary = "Return recent slow or large commands, newest first",
+            Since = "8.1.0",
+        },
+        new(Group, "commandlog|len", 3, Admin | Always, NoKey, SlowLogCommands.Length)
+        {
+            Syntax = LogType,
+            Summary = "Count the entries of a command log",
+            Since = "8.1.0",
+        },
+        new(Group, "commandlog|reset", 3, Admin | Always, NoKey, SlowLogCommands.Reset)
+        {
+            Syntax = LogType,
+            Summary = "Clear a command log",
+            Since = "8.1.0",
+        },
+        ContainerCommands.HelpOf(Group, "commandlog", "8.1.0"),
     ];
 
     private static CommandSpec[] LatencySubcommands() =>

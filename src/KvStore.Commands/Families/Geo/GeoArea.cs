@@ -4,7 +4,7 @@ using static KvStore.Commands.Families.Geo.GeoPoint;
 
 namespace KvStore.Commands.Families.Geo;
 
-/// <summary>A circle or a box around a point.</summary>
+/// <summary>A circle, a box or a polygon around a point.</summary>
 /// <param name="Centre">The point.</param>
 /// <param name="EastMeters">The radius, or half of the width, which is measured at each place's own latitude.</param>
 /// <param name="NorthMeters">The radius, or half of the height.</param>
@@ -15,9 +15,14 @@ internal readonly record struct GeoArea(GeoPoint Centre, double EastMeters, doub
     /// <summary>About a metre, which covers the rounding of the bounds.</summary>
     private const double MarginDegrees = 1e-5;
 
+    /// <summary>Replaces the circle or box.</summary>
+    public GeoPolygon? Polygon { get; init; }
+
     public bool Contains(GeoPoint point, out double meters)
     {
-        meters = 0;
+        meters = Polygon is null ? 0 : Centre.MetersTo(point);
+        if (Polygon is not null)
+            return Polygon.Contains(point);
         // The latitude alone needs no trigonometry. A circle has a metre to spare for rounding.
         if (Centre.MetersToLatitude(point.Latitude) > NorthMeters + (IsBox ? 0 : 1)
             || (IsBox && point.MetersTo(point with { Longitude = Centre.Longitude }) > EastMeters))
@@ -29,6 +34,13 @@ internal readonly record struct GeoArea(GeoPoint Centre, double EastMeters, doub
     /// <summary>Ascending ranges of scores that cover the area, each without its end.</summary>
     public List<(ulong Start, ulong End)> ScoreRanges()
     {
+        List<(ulong Start, ulong End)> ranges = [];
+        if (Polygon is not null)
+        {
+            Cover(ranges, Polygon.SouthWest, Polygon.NorthEast);
+            return Merge(ranges);
+        }
+
         var height = (NorthMeters / EarthRadiusMeters / RadiansPerDegree) + MarginDegrees;
         var south = Math.Max(Centre.Latitude - height, -MaxLatitude);
         var north = Math.Min(Centre.Latitude + height, MaxLatitude);
@@ -38,7 +50,6 @@ internal readonly record struct GeoArea(GeoPoint Centre, double EastMeters, doub
             / Math.Cos(Math.Max(north, -south) * RadiansPerDegree);
         var width = (2 * Math.Asin(Math.Min(sine, 1)) / RadiansPerDegree) + MarginDegrees;
 
-        List<(ulong Start, ulong End)> ranges = [];
         // An area that crosses the date line goes on at the other edge of the map.
         for (var turn = -360; turn <= 360; turn += 360)
         {

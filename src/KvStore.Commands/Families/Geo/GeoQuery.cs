@@ -124,11 +124,13 @@ internal sealed class GeoQuery(GeoForm form, int source, bool hasPlaces)
             return true;
         }
 
-        return !IsSearch ? context.Refuse(Errors.Syntax)
+        return !IsSearch || Area.Polygon is not null ? context.Refuse(Errors.Syntax)
             : _isFromMember != false && Take(in context, ref at, "FROMMEMBER"u8, 1) ? TryMember(ref context, first)
             : _isFromMember != true && Take(in context, ref at, "FROMLONLAT"u8, 2) ? TryPoint(ref context, first)
             : _isBox != true && Take(in context, ref at, "BYRADIUS"u8, 2) ? TryCircle(ref context, first)
             : _isBox != false && Take(in context, ref at, "BYBOX"u8, 3) ? TryBox(ref context, first)
+            : (_isBox ?? _isFromMember) is null && first + 1 < context.Count && context.Is(at, "BYPOLYGON"u8)
+                ? TryPolygon(ref context, ref at)
             : context.Refuse(Errors.Syntax);
     }
 
@@ -164,6 +166,30 @@ internal sealed class GeoQuery(GeoForm form, int source, bool hasPlaces)
         && ((width >= 0 && height >= 0) || context.Refuse("ERR height or width cannot be negative"u8))
         && TrySize(ref context, at + 2, width / 2, height / 2, isBox: true);
 
+    private bool TryPolygon(ref CommandContext context, ref int at)
+    {
+        if (!AsciiInteger.TryParse(context[++at], out var count))
+            return context.Refuse("ERR invalid number of vertices"u8);
+        if (count < 3 || count > (context.Count - at - 1) / 2)
+            return context.Refuse("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices"u8);
+        if (count > GeoPolygon.MaxVertices)
+        {
+            context.ExceedLimit($"ERR a polygon may have at most {GeoPolygon.MaxVertices} vertices; simplify it");
+            return false;
+        }
+
+        var vertices = new GeoPoint[count];
+        for (var i = 0; i < count; i++, at += 2)
+        {
+            if (!context.TryPoint(at + 1, out vertices[i]))
+                return false;
+        }
+
+        var polygon = new GeoPolygon(vertices);
+        (UnitMeters, Area) = (1, new() { Centre = polygon.FindCentre(), Polygon = polygon });
+        return true;
+    }
+
     private bool TrySize(ref CommandContext context, int unitAt, double east, double north, bool isBox)
     {
         var isUnit = context.TryUnit(unitAt, out var meters);
@@ -179,7 +205,7 @@ internal sealed class GeoQuery(GeoForm form, int source, bool hasPlaces)
                 + "WITHDIST, WITHHASH and WITHCOORD options";
         }
 
-        if (IsSearch && (_isFromMember is null || _isBox is null))
+        if (IsSearch && Area.Polygon is null && (_isFromMember is null || _isBox is null))
         {
             var choices = _isFromMember is null ? "FROMMEMBER or FROMLONLAT" : "BYRADIUS and BYBOX";
             return $"ERR exactly one of {choices} can be specified for {context.Text(0)}";

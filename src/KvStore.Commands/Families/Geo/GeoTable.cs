@@ -15,8 +15,9 @@ internal static class GeoTable
     private const string Order = "[ASC | DESC] [COUNT count [ANY]]";
     private const string Details = "[WITHCOORD] [WITHDIST] [WITHHASH]";
 
-    private const string Area = "<FROMMEMBER member | FROMLONLAT longitude latitude> "
-        + $"<BYRADIUS radius {Unit} | BYBOX width height {Unit}>";
+    private const string Area = "[FROMMEMBER member | FROMLONLAT longitude latitude] "
+        + $"<BYRADIUS radius {Unit} | BYBOX width height {Unit} "
+        + "| BYPOLYGON count [longitude latitude [longitude latitude ...]]>";
 
     public static CommandSpec[] Commands { get; } = [.. Places(), .. Searches()];
 

@@ -92,7 +92,7 @@ internal static class ListEditCommands
             {
                 var head = new MemberRange(list.Elements, 0, first);
                 var tail = new MemberRange(list.Elements, first + count, length - first - count, isDescending: true);
-                context.Begin(new(KeyType.List, static (reply, _) => reply.Ok(), head, tail)
+                context.Begin(new MemberRemoval(KeyType.List, static (reply, _) => reply.Ok(), head, tail)
                 {
                     Events = [ListType.Trimmed],
                 });

@@ -23,7 +23,8 @@ internal enum CombinationOutput
 
 /// <content>
 /// <code>
-/// [destination] numkeys key [key ...] { WEIGHTS weight ... | AGGREGATE (SUM | MIN | MAX) | WITHSCORES | LIMIT limit }
+/// [destination] numkeys key [key ...]
+/// { WEIGHTS weight ... | AGGREGATE (SUM | MIN | MAX | COUNT) | WITHSCORES | LIMIT limit }
 /// </code>
 /// </content>
 internal sealed partial class Combination
@@ -82,6 +83,7 @@ internal sealed partial class Combination
         {
             _aggregate = context.Is(++i, "MIN"u8) ? Aggregate.Min
                 : context.Is(i, "MAX"u8) ? Aggregate.Max
+                : context.Is(i, "COUNT"u8) ? Aggregate.Count
                 : Aggregate.Sum;
             return _aggregate != Aggregate.Sum || context.Is(i, "SUM"u8) ? [] : Errors.Syntax;
         }

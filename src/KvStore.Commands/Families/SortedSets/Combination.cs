@@ -16,6 +16,7 @@ internal sealed partial class Combination(SetOperation operation, Combination.In
         Sum,
         Min,
         Max,
+        Count,
     }
 
     public bool WithScores { get; private set; }
@@ -42,10 +43,10 @@ internal sealed partial class Combination(SetOperation operation, Combination.In
         var count = 0;
         foreach (var member in sorted[0].Members(ref context))
         {
-            var score = ZeroIfNaN(sorted[0].Weight * sorted[0].ScoreOf(member.Value));
+            var score = ZeroIfNaN(Weigh(sorted[0], sorted[0].ScoreOf(member.Value)));
             var next = 1;
             for (; next < sorted.Length && sorted[next].TryGet(ref context, member.Name, out var other); next++)
-                score = Combine(score, sorted[next].Weight * other);
+                score = Combine(score, Weigh(sorted[next], other));
             if (next < sorted.Length)
                 continue;
             result?.Add((member.Name.ToArray(), score));
@@ -66,7 +67,7 @@ internal sealed partial class Combination(SetOperation operation, Combination.In
         {
             foreach (var member in input.Members(ref context))
             {
-                var score = ZeroIfNaN(input.Weight * input.ScoreOf(member.Value));
+                var score = ZeroIfNaN(Weigh(input, input.ScoreOf(member.Value)));
                 ref var total = ref CollectionsMarshal.GetValueRefOrAddDefault(byName, member.Name, out var exists);
                 total = exists ? Combine(total, score) : score;
             }
@@ -101,10 +102,12 @@ internal sealed partial class Combination(SetOperation operation, Combination.In
     // Floating-point sums depend on their order, and this is the order in which Redis adds.
     private Input[] SmallestFirst() => [.. inputs.OrderBy(static input => input.Count)];
 
+    private double Weigh(Input input, double score) => input.Weight * (_aggregate == Aggregate.Count ? 1 : score);
+
     // Not Math.Min and Math.Max: a NaN (infinity times a weight of 0) must leave the total as it is.
     private double Combine(double total, double score) => _aggregate switch
     {
-        Aggregate.Sum => ZeroIfNaN(total + score),
+        Aggregate.Sum or Aggregate.Count => ZeroIfNaN(total + score),
         Aggregate.Min => score < total ? score : total,
         _ => score > total ? score : total,
     };

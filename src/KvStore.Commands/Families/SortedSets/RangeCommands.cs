@@ -41,7 +41,7 @@ internal static class RangeCommands
         {
             // From the outside in, so that each slice leaves a smaller trim.
             var members = new MemberRange(sets.Members(context[1]), range.First, range.Count, range.First > 0);
-            context.Begin(new(KeyType.SortedSet, static (reply, removed) => reply.Integer(removed), members));
+            context.Begin(new MemberRemoval(KeyType.SortedSet, static (reply, count) => reply.Integer(count), members));
             return;
         }
         range.Delete(sets, context[1]);

@@ -9,7 +9,7 @@ internal static partial class SortedSetTable
 {
     private const string Ranged = "O(log N + M) where M is the number of members returned";
     private const string Combined = "O(N + M log M) where N is the size of all inputs, and M that of the result";
-    private const string Weighting = "[WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>]";
+    private const string Weighting = "[WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>]";
 
     private static CommandSpec[] Ranges() =>
     [

@@ -30,24 +30,18 @@ internal static class AddCommand
         if (!request.TryChooseId(ref context, state.LastId, out var id)
             || !TryAppend(ref context, stream, id, unchecked(state.EntriesAdded + 1), request.FirstField))
             return;
-        if (request.Trim.Trims && request.Trim.Apply(ref context, out var inSlices) > 0)
+        if (request.Trim.Trims && (request.Trim.Apply(ref context, id, out var inSlices) > 0 || inSlices is not null))
         {
+            context.Notify(StreamType.Added, context[1]);
             if (inSlices is not null)
             {
-                context.Begin(RemovalOf(inSlices, id));
+                context.Begin(inSlices);
                 return;
             }
-            context.Notify(StreamType.Added, context[1]);
             context.Notify(StreamType.Trimmed, context[1]);
         }
         id.WriteTo(context.Reply);
     }
-
-    private static MemberRemoval RemovalOf(MemberRange entries, StreamId id) =>
-        new(KeyType.Stream, (reply, _) => id.WriteTo(reply), entries)
-        {
-            Events = [StreamType.Added, StreamType.Trimmed],
-        };
 
     private static bool TryAppend(
         ref CommandContext context, scoped MemberWriter stream, StreamId id, long number, int firstField)

@@ -197,13 +197,13 @@ internal static class ClaimCommands
             var count = owners.Count == 0 ? 1 : long.MinValue;
             for (var i = 0; i < owners.Count; i++)
             {
-                if (owners[i].Delivery.IdleMs(_nowMs) < minIdleMs)
+                if (!owners[i].IsIdleFor(minIdleMs, _nowMs))
                     return;
                 count = Math.Max(count, owners[i].Delivery.Count);
             }
             if (owners.Count == 0 && !IsForced)
                 return;
-            var deliveries = DeliveryCount ?? unchecked(count + (WantsOnlyIds ? 0 : 1));
+            var deliveries = DeliveryCount ?? (WantsOnlyIds ? count : Delivery.CountAfter(count));
             if (!_isDryRun)
                 group.Assign(id, consumer, new(DeliveredAtMs, deliveries));
             _claimed.Add(id);

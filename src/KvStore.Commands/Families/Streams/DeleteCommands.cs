@@ -22,11 +22,8 @@ internal static class DeleteCommands
         var exists = acknowledges ? ConsumerGroup.TryFind(stream, context[2], out group) : stream.Exists;
         if (!TryRead(ref context, acknowledges ? 3 : 2, out var rule, out var ids))
             return;
-        for (var i = ids.First; exists && i < ids.End; i++)
-        {
-            if (!context.TryId(i, out _))
-                return;
-        }
+        if (exists && !context.AreIds(ids.First, ids.End))
+            return;
 
         var deleter = new EntryDeleter(ref context, rule ?? ReferenceRule.Keep);
         var (results, total) = (new List<long>(ids.End - ids.First), 0);

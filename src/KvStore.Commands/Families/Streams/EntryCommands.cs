@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Families.Streams.Storage;
-using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams;
 
@@ -24,7 +23,7 @@ internal static class EntryCommands
             context.Reply.Integer(0);
             return;
         }
-        if (!context.AreIds(2))
+        if (!context.AreIds(2, context.Count))
             return;
         var state = stream.State;
         var isAnyFound = false;
@@ -59,11 +58,11 @@ internal static class EntryCommands
             context.Reply.Error(Errors.Syntax);
         if (index < context.Count || !options.Check(ref context, mustTrim: true))
             return;
-        var count = options.Apply(ref context, out var inSlices);
+        var count = options.Apply(ref context, added: null, out var inSlices);
         if (inSlices is null)
             context.Reply.Integer(count);
         else
-            context.Begin(new(KeyType.Stream, static (reply, removed) => reply.Integer(removed), inSlices));
+            context.Begin(inSlices);
     }
 
     public static void SetId(ref CommandContext context)

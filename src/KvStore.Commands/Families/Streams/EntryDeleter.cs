@@ -19,15 +19,11 @@ internal enum ReferenceRule
 /// <summary>Deletes entries of a command's stream under a <see cref="ReferenceRule"/>.</summary>
 internal readonly ref struct EntryDeleter
 {
-    // An approximate trim comes with every XADD, and must not walk a long backlog of pending entries each time.
-    private const int MostSkipped = 1_000;
-
     private readonly StoredStream _stream;
     private readonly ReferenceRule _rule;
     private readonly List<byte[]> _groups = [];
 
-    // Some group has not been given the entries above this id, nor the late ones.
-    private readonly StreamId _delivered = StreamId.Max;
+    // Some group has not been given these entries.
     private readonly HashSet<StreamId> _late = [];
 
     public EntryDeleter(scoped ref CommandContext context, ReferenceRule rule)
@@ -41,12 +37,18 @@ internal readonly ref struct EntryDeleter
             if (rule != ReferenceRule.Acknowledged)
                 continue;
             var position = group.Position;
-            _delivered = position.LastDelivered < _delivered ? position.LastDelivered : _delivered;
+            Delivered = position.LastDelivered < Delivered ? position.LastDelivered : Delivered;
             var late = new LateEntries(in context, group, position, count: 0);
             for (var at = 0; at < late.Count; at++)
                 _late.Add(late[at].Id);
         }
     }
+
+    /// <summary>The rule keeps all entries above this id, because some group has not been given them.</summary>
+    public StreamId Delivered { get; } = StreamId.Max;
+
+    /// <summary>The entry, and two members for each group in which it may be pending.</summary>
+    public int WritesPerEntry => 1 + (2 * _groups.Count);
 
     /// <summary>The rule that an argument names; null for none.</summary>
     public static ReferenceRule? RuleAt(ref readonly CommandContext context, int index) =>
@@ -55,18 +57,24 @@ internal readonly ref struct EntryDeleter
         : context.Is(index, "ACKED"u8) ? ReferenceRule.Acknowledged
         : null;
 
+    /// <summary>Whether the rule keeps the entries with an id.</summary>
+    public bool Keeps(StreamId id)
+    {
+        var isNeeded = id > Delivered || _late.Contains(id);
+        for (var i = 0; _rule == ReferenceRule.Acknowledged && !isNeeded && i < _groups.Count; i++)
+            isNeeded = ConsumerGroup.TryFind(_stream, _groups[i], out var group) && group.Pending(id, id).Count > 0;
+        return isNeeded;
+    }
+
     /// <summary>Deletes the entries with an id, and returns how many; null if the rule keeps them.</summary>
     public int? Delete(StreamId id, bool isTrim = false)
     {
-        if (id > _delivered || _late.Contains(id))
+        if (Keeps(id))
             return null;
-        foreach (var name in _groups)
+        for (var i = 0; _rule == ReferenceRule.Delete && i < _groups.Count; i++)
         {
-            ConsumerGroup.TryFind(_stream, name, out var group);
-            if (_rule == ReferenceRule.Delete)
-                group.Acknowledge(id);
-            else if (group.Pending(id, id).Count > 0)
-                return null;
+            ConsumerGroup.TryFind(_stream, _groups[i], out var group);
+            group.Acknowledge(id);
         }
 
         // The state comes first: it is derived from the last entry, and a key without members would lose its expiry.
@@ -78,21 +86,5 @@ internal readonly ref struct EntryDeleter
         for (var i = 0; i < count; i++)
             _stream.Delete(_stream.Entries.From(id).NameAt(0));
         return count;
-    }
-
-    /// <summary>Deletes so many of the oldest entries that the rule allows, below an id. Returns how many.</summary>
-    public int Trim(int count, StreamId? below, bool isApproximate)
-    {
-        var (deleted, mostKept) = (0, isApproximate ? MostSkipped : int.MaxValue);
-        for (var kept = 0; deleted < count && kept < Math.Min(_stream.Entries.Count, mostKept);)
-        {
-            var id = _stream.Entries[kept].Id;
-            if (id > _delivered || id >= below)
-                break;
-            var gone = Delete(id, isTrim: true) ?? 0;
-            (deleted, kept) = (deleted + gone, gone == 0 ? kept + 1 : kept);
-        }
-
-        return deleted;
     }
 }

@@ -10,7 +10,7 @@ internal static class PendingCommands
     public static void Acknowledge(ref CommandContext context)
     {
         var exists = ConsumerGroup.TryFind(new StoredStream(ref context, 1), context[2], out var group);
-        if (exists && !context.AreIds(3))
+        if (exists && !context.AreIds(3, context.Count))
             return;
         var count = 0;
         for (var i = 3; i < context.Count && exists; i++)
@@ -94,13 +94,13 @@ internal static class PendingCommands
         for (var i = 0; i < pending.Count && (written < count || pending[i].Id == last); i++)
         {
             var entry = pending[i];
-            if (entry.Delivery.IdleMs(nowMs) < minIdleMs)
+            if (!entry.IsIdleFor(minIdleMs, nowMs))
                 continue;
             (written, last) = (written + 1, entry.Id);
             reply.Array(4);
             entry.Id.WriteTo(reply);
             reply.Bulk(entry.Consumer);
-            reply.Integer(entry.Delivery.IdleMs(nowMs));
+            reply.Integer(entry.IsReleased ? -1 : entry.Delivery.IdleMs(nowMs));
             reply.Integer(entry.Delivery.Count);
         }
         reply.EndDeferredArray(mark, written);

@@ -201,7 +201,7 @@ internal static class ReadCommands
         {
             var entry = group.PendingOf(consumer, start, StreamId.Max)[i];
             if (stream.Entries.WithId(entry.Id).Count > 0)
-                group.Assign(entry.Id, consumer, new Delivery(nowMs, entry.Delivery.Count + 1));
+                group.Assign(entry.Id, consumer, new Delivery(nowMs, Delivery.CountAfter(entry.Delivery.Count)));
         }
     }
 

@@ -12,10 +12,10 @@ internal static class StreamArguments
     public static bool TryId(this ref CommandContext context, int index, out StreamId id) =>
         StreamId.TryParse(context[index], 0, out id) || context.Refuse(InvalidId);
 
-    /// <summary>Checks that all arguments from <paramref name="first"/> on are ids.</summary>
-    public static bool AreIds(this ref CommandContext context, int first)
+    /// <summary>Checks that the arguments from <paramref name="first"/> up to <paramref name="end"/> are ids.</summary>
+    public static bool AreIds(this ref CommandContext context, int first, int end)
     {
-        for (var i = first; i < context.Count; i++)
+        for (var i = first; i < end; i++)
         {
             if (!context.TryId(i, out _))
                 return false;

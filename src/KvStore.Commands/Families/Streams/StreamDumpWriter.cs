@@ -77,7 +77,7 @@ internal static class StreamDumpWriter
         RdbText.Write(output, group.Name);
         WriteId(output, group.Position.LastDelivered);
         WriteNumber(output, unchecked((ulong)group.Position.EntriesRead));
-        var consumers = group.Consumers();
+        var consumers = group.Owners();
         var deliveries = new Dictionary<StreamId, Delivery>();
         var owned = new List<List<StreamId>>();
         foreach (var (name, _) in consumers)

@@ -126,6 +126,13 @@ internal static class StreamTable
             Since = Since5,
             Complexity = PerId,
         },
+        new(Group, "xnack", -7, Writes | Fast, OneKey, ReleaseCommand.Release)
+        {
+            Syntax = "key group <SILENT | FAIL | FATAL> IDS numids id [id ...] [RETRYCOUNT count] [FORCE]",
+            Summary = "Release pending entries, so that any consumer can claim them at once",
+            Since = "8.8.0",
+            Complexity = PerId,
+        },
         new(Group, "xpending", -3, ReadOnly, OneKey, PendingCommands.Pending)
         {
             Syntax = "key group [[IDLE min-idle-time] start end count [consumer]]",

@@ -13,7 +13,7 @@ internal sealed class StreamType : CollectionType
 {
     // These commands name their events themselves, and their other writes have none.
     private static readonly string[] SilentCommands =
-        ["xackdel", "xdelex", "xack", "xreadgroup", "xclaim", "xautoclaim", "xgroup|delconsumer"];
+        ["xackdel", "xdelex", "xack", "xnack", "xreadgroup", "xclaim", "xautoclaim", "xgroup|delconsumer"];
 
     // With one event each, whichever members they write or delete.
     private static readonly string[] PlainCommands =

@@ -3,6 +3,8 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Views.Settings;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Streams;
 
@@ -14,6 +16,9 @@ internal struct TrimOptions
     private const int DefaultNodes = 100;
     private const int MaxDefaultLimit = 1_000_000;
     private const int LimitWithoutNodeSize = 10_000;
+
+    // An approximate trim comes with every XADD, and must not walk a long backlog of pending entries each time.
+    private const int MostSkipped = 1_000;
 
     private long? _maxLength;
     private StreamId? _minId;
@@ -75,7 +80,10 @@ internal struct TrimOptions
     }
 
     /// <summary>Removes the oldest entries and returns how many, or leaves them to a <see cref="Removal"/>.</summary>
-    public readonly int Apply(ref CommandContext context, out MemberRange? inSlices)
+    /// <param name="context">The command.</param>
+    /// <param name="added">The id that XADD replies with; null for XTRIM.</param>
+    /// <param name="inSlices">The removal that the command must begin; null if the trim is complete.</param>
+    public readonly int Apply(ref CommandContext context, StreamId? added, out Removal? inSlices)
     {
         var stream = new StoredStream(ref context, 1);
         var members = stream.Members;
@@ -87,7 +95,16 @@ internal struct TrimOptions
             count = RoundDown(count, entries, context.Encodings);
         inSlices = null;
         if (count > 0 && _rule is { } rule and not ReferenceRule.Keep && ConsumerGroup.CountIn(stream) > 0)
-            return new EntryDeleter(ref context, rule).Trim(count, _minId, _isApproximate);
+        {
+            var trim = new ReferenceTrim(rule, count, ReplyOf(added))
+            {
+                LastId = _minId?.Previous ?? entries.LastId,
+                MinLength = _maxLength ?? 0,
+                MaxKept = _isApproximate ? MostSkipped : int.MaxValue,
+            };
+            inSlices = trim.Start(ref context) ? null : trim;
+            return trim.Deleted;
+        }
         var first = members.Count - entries.Count;
         // The state is derived from the last entry, so it needs a write only when that one goes.
         if (count > 0 && count == entries.Count)
@@ -95,11 +112,20 @@ internal struct TrimOptions
             stream.Save(StreamState.Of(members));
             first = stream.Members.Count - count;
         }
-        inSlices = context.RemovesInSlices(count) ? new MemberRange(stream.Members, first, count) : null;
-        if (inSlices is null)
+        if (!context.RemovesInSlices(count))
+        {
             stream.Delete(first, count);
+            return count;
+        }
+        inSlices = new MemberRemoval(KeyType.Stream, ReplyOf(added), new MemberRange(stream.Members, first, count))
+        {
+            Events = added is null ? [] : [StreamType.Trimmed],
+        };
         return count;
     }
+
+    private static Action<ReplyWriter, long> ReplyOf(StreamId? added) =>
+        added is { } id ? (reply, _) => id.WriteTo(reply) : static (reply, removed) => reply.Integer(removed);
 
     // Rounds down to whole nodes. The first entry's number tells how much of its node is left.
     private readonly int RoundDown(int count, EntryList entries, EncodingLimits limits)

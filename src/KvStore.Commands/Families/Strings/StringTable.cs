@@ -195,6 +195,13 @@ internal static class StringTable
             Syntax = "key decrement",
             Summary = "Decrement the integer value of a key by the given number",
         },
+        new(Group, "increx", -2, Write | DenyOom | Fast, OneKey, BoundedIncrementCommand.Run)
+        {
+            Syntax = "key [BYFLOAT increment | BYINT increment] [LBOUND lower] [UBOUND upper] [SATURATE] "
+                + "[EX seconds | PX milliseconds | EXAT unix-seconds | PXAT unix-milliseconds | PERSIST] [ENX]",
+            Summary = "Increment a number within bounds, and set its expiry",
+            Since = "8.8.0",
+        },
         new(Group, "incrbyfloat", 3, Write | DenyOom | Fast, OneKey, CounterCommands.IncrementByFloat)
         {
             Syntax = "key increment",

@@ -34,17 +34,21 @@ internal static class CommonSettings
     ];
 
     /// <summary>The settings of one executor.</summary>
-    public static IEnumerable<Setting> Of(SlowLog slowLog, LatencyMonitor latency) =>
+    public static IEnumerable<Setting> Of(
+        SlowLog slowLog, SlowLog largeRequests, SlowLog largeReplies, LatencyMonitor latency) =>
     [
         .. Descriptions,
         Setting.Number(
             "latency-monitor-threshold", 0, long.MaxValue, () => latency.ThresholdMs, v => latency.ThresholdMs = v),
-        Setting.Number(
-            "slowlog-log-slower-than",
-            -1,
-            long.MaxValue,
-            () => slowLog.ThresholdMicroseconds,
-            v => slowLog.ThresholdMicroseconds = v),
-        Setting.Number("slowlog-max-len", 0, 10_000, () => slowLog.MaxLength, v => slowLog.MaxLength = v),
+        .. OfLog(slowLog, "slowlog-log-slower-than", "slowlog-max-len"),
+        .. OfLog(slowLog, "commandlog-execution-slower-than", "commandlog-slow-execution-max-len"),
+        .. OfLog(largeRequests, "commandlog-request-larger-than", "commandlog-large-request-max-len"),
+        .. OfLog(largeReplies, "commandlog-reply-larger-than", "commandlog-large-reply-max-len"),
+    ];
+
+    private static Setting[] OfLog(SlowLog log, string threshold, string maxLength) =>
+    [
+        Setting.Number(threshold, -1, long.MaxValue, () => log.Threshold, v => log.Threshold = v),
+        Setting.Number(maxLength, 0, 10_000, () => log.MaxLength, v => log.MaxLength = v),
     ];
 }

@@ -3,19 +3,19 @@ namespace KvStore.Commands.Views.Statistics;
 /// <summary>One command that took long, as SLOWLOG GET answers it.</summary>
 /// <param name="Id">Counts the entries since the start: 0, 1, 2, ….</param>
 /// <param name="UnixSeconds">When it was executed.</param>
-/// <param name="Microseconds">How long it took.</param>
+/// <param name="Amount">The microseconds that it took, or its bytes in a log of large commands.</param>
 /// <param name="Arguments">The command with its arguments, long ones cut.</param>
 /// <param name="ClientAddress">Who sent it, <c>ip:port</c>.</param>
 /// <param name="ClientName">The name that the client had given itself.</param>
 internal sealed record SlowLogEntry(
     long Id,
     long UnixSeconds,
-    long Microseconds,
+    long Amount,
     IReadOnlyList<byte[]> Arguments,
     string ClientAddress,
     string ClientName);
 
-/// <summary>The last commands that took long. Used on the store's turn.</summary>
+/// <summary>The last commands that took long, or were large. Used on the store's turn.</summary>
 internal sealed class SlowLog
 {
     /// <summary>
@@ -29,9 +29,9 @@ internal sealed class SlowLog
     private long _nextId;
 
     /// <summary>
-    /// Commands that take as many microseconds are kept; negative for none: <c>slowlog-log-slower-than</c>.
+    /// Commands that take as many microseconds, or bytes, are kept; negative for none.
     /// </summary>
-    public long ThresholdMicroseconds
+    public long Threshold
     {
         get;
         set
@@ -56,11 +56,10 @@ internal sealed class SlowLog
     public IEnumerable<SlowLogEntry> Entries => _entries;
 
     /// <summary>True when a command in constant time may be slow enough.</summary>
-    public bool TimesAll => (ulong)ThresholdMicroseconds < TimesAllBelow;
+    public bool TimesAll => (ulong)Threshold < TimesAllBelow;
 
-    /// <summary>True when a command that took so long belongs here.</summary>
-    public bool Takes(double microseconds) =>
-        ThresholdMicroseconds >= 0 && microseconds >= ThresholdMicroseconds && MaxLength > 0;
+    /// <summary>True when a command that took so much belongs here.</summary>
+    public bool Takes(double amount) => Threshold >= 0 && amount >= Threshold && MaxLength > 0;
 
     /// <summary>
     /// Adds an entry, which gets the next id, and drops the oldest ones beyond <see cref="MaxLength"/>.

@@ -99,7 +99,11 @@ internal readonly ref struct ConsumerGroup
     /// The consumers in the order of their names. After a merge, entries may be pending for a consumer that was
     /// deleted: it is listed too, so that they can be found.
     /// </summary>
-    public List<(byte[] Name, long SeenAtMs)> Consumers()
+    public List<(byte[] Name, long SeenAtMs)> Consumers() =>
+        Owners().FindAll(static owner => owner is not ([], 0));
+
+    /// <summary>As <see cref="Consumers"/>, with the nameless owner of the entries that XNACK has released.</summary>
+    public List<(byte[] Name, long SeenAtMs)> Owners()
     {
         var members = _stream.Members;
         var prefixLength = StreamNames.PartLength(_key);

@@ -10,6 +10,9 @@ internal readonly record struct Delivery(long AtMs, long Count)
 {
     public const int Size = 2 * sizeof(long);
 
+    /// <summary>The count after one more delivery. The greatest one stays, as the mark of XNACK FATAL.</summary>
+    public static long CountAfter(long count) => count == long.MaxValue ? count : count + 1;
+
     public static Delivery Read(ReadOnlySpan<byte> value) => new(value.Int64At(0), value.Int64At(sizeof(long)));
 
     public void Write(Span<byte> value)
@@ -30,6 +33,11 @@ internal readonly ref struct PendingEntry(StreamId id, ReadOnlySpan<byte> consum
     public ReadOnlySpan<byte> Consumer { get; } = consumer;
 
     public Delivery Delivery => delivery;
+
+    /// <summary>True after XNACK, which is stored as a delivery at time 0 to a consumer with an empty name.</summary>
+    public bool IsReleased => Consumer.IsEmpty && delivery.AtMs == 0;
+
+    public bool IsIdleFor(long minIdleMs, long nowMs) => IsReleased || delivery.IdleMs(nowMs) >= minIdleMs;
 }
 
 /// <summary>
