@@ -5,7 +5,6 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.AntiEntropy;
 
