@@ -1,0 +1,48 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Streams;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+using KvStore.Core.Undo;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Facets;
+
+/// <content>The deadlines of keys and fields.</content>
+public sealed partial class ReplicaData
+{
+    /// <summary>Whether a key has expired here and is not collected yet, so that a renewal may be in flight.</summary>
+    public bool HasExpired(ReadOnlySpan<byte> key) =>
+        (!_contents.Exists(key) && _contents.Keyspace.HasLapsed(key)) || _contents.Keyspace.HasMissingFields(key);
+
+    /// <inheritdoc cref="Keyspace.RuleOf"/>
+    public ExpiryRule RuleOf(ReadOnlySpan<byte> name) => _contents.Keyspace.RuleOf(name);
+
+    /// <inheritdoc cref="NodeClock.RemainingMs"/>
+    public long RemainingMs(long deadlineMs) => _context.Time.RemainingMs(deadlineMs);
+
+    /// <summary>The effective deadline of a string or member, also of one that has expired; 0 for none.</summary>
+    public long DeadlineOf(ReadOnlySpan<byte> name) => _contents.Keyspace.TryGet(name, out var entry)
+        ? RuleOf(name).DeadlineOf(entry.Version, entry.ExpiresAtMs)
+        : 0;
+
+    /// <inheritdoc cref="Keyspace.ExpiryOfCollection"/>
+    public long ExpiryOfCollection(ReadOnlySpan<byte> key) => _contents.Keyspace.ExpiryOfCollection(key);
+
+    /// <inheritdoc cref="Keyspace.HasFieldDeadlines"/>
+    public bool HasFieldDeadlines(ReadOnlySpan<byte> name) => _contents.Keyspace.HasFieldDeadlines(name);
+
+    /// <summary>A field's own deadline in Unix milliseconds, also if it has expired; 0 for none.</summary>
+    public long FieldDeadlineOf(ReadOnlySpan<byte> field) => _contents.Keyspace.ExpiryOfField(field).TimeMs;
+
+    /// <inheritdoc cref="ClientWrites.SetFieldDeadline"/>
+    public void SetFieldDeadline(ReadOnlySpan<byte> field, long deadlineMs) =>
+        _writes.SetFieldDeadline(field, deadlineMs);
+
+    /// <summary>
+    /// Changes a key's expiry (0 for none) by writing its expiry entry, and no value. A time in the past
+    /// deletes the key. False if the key is absent.
+    /// </summary>
+    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => _writes.SetExpiry(key, expiresAtMs);
+}
