@@ -26,6 +26,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     private readonly CommandCounters _counters = parts.Statistics.Counters;
     private readonly Admission _admission = parts.Admission;
     private readonly BatchBudget _budget = parts.Budget;
+    private readonly DueFields _dueFields = new(parts.Views.Replica);
     private readonly BlockedClients _blockedClients = parts.Blocked;
     private readonly TrackedCommands _tracked = new(parts.Executor, parts.Tracking);
     private readonly BlockedCommands _blocked = new(parts.Blocked, parts.Views.Replica);
@@ -114,8 +115,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         {
             if (batch.Output.Length >= _limits.MaxOutputBytes)
                 return BatchStatus.OutputFull;
-            // A remote session is handed back instead. After a LOADING, the rest must be refused in this run.
-            if (_budget.IsSpent && !IsInScript && session.Remote is null && state.Closed is null)
+            // After a LOADING, the rest must be refused in this run.
+            if ((_budget.IsSpent || _dueFields.MayBeMany) && state.Closed is null && Yields(batch, session))
             {
                 session.Waiting = new BatchYield();
                 return BatchStatus.OutputFull;
@@ -150,6 +151,12 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         }
         return BatchStatus.Done;
     }
+
+    // A remote session that has spent its budget is handed back instead, and a round expires fields before a request.
+    private bool Yields(CommandBatch batch, ClientSession session) => !IsInScript
+        && ((_budget.IsSpent && session.Remote is null)
+            || (session.Waiting is null && !_views.Replica.Data.IsDrafting && UsesLocalKeys(session)
+                && _dueFields.RunSlice(batch, commands: 1, session.Database)));
 
     private void Dispatch(CommandBatch batch, CommandSpec spec, ref CommandContext context, ref NodeState state)
     {

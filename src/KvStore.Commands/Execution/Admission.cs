@@ -94,13 +94,15 @@ internal sealed class Admission(
         && !pause.Holds(spec, session)
         && (session.User.MayDoAll || views.Users.FindRefusal(spec, arguments, session.User) is null);
 
+    /// <summary>The keys of a command, or a script's KEYS.</summary>
+    public static CommandKeys DeclaredKeys(CommandSpec spec, RequestArguments arguments) => spec.IsScript
+        ? new CommandKeys(KeyPositions.NoKey, KeyPositions.Counted(arguments, index: 2), arguments.Count)
+        : spec.KeysIn(arguments);
+
     /// <summary>The removal that locks a key of a command, or one of a script's KEYS; null if none.</summary>
     public Removal? RemovalLocking(CommandSpec spec, RequestArguments arguments)
     {
-        var keys = spec.IsScript
-            ? new CommandKeys(KeyPositions.NoKey, KeyPositions.Counted(arguments, index: 2), arguments.Count)
-            : spec.KeysIn(arguments);
-        foreach (var i in keys)
+        foreach (var i in DeclaredKeys(spec, arguments))
         {
             if (removals.Find(arguments[i]) is { } removal)
                 return removal;

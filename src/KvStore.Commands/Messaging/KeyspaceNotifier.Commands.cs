@@ -1,9 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
-using KvStore.Commands.Views.Types;
 using KvStore.Core.Memory;
-using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 

@@ -2,7 +2,6 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Types;
-using KvStore.Core.Memory;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
@@ -112,7 +111,7 @@ public sealed partial class KeyspaceNotifier(
         {
             _local.Publish(KeyEvent.FieldExpired, name.Database, name.Key);
             if (IsLastMember(name))
-                _local.Publish(KeyEvent.Delete, name.Database, name.Key);
+                _local.PublishEmptied(name.Database, name.Key);
         }
         else if (!name.IsMember || IsLastMember(name))
         {

@@ -28,6 +28,10 @@ internal sealed class SubscriberEvents(
     public void Publish(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key) =>
         Publish(keyEvent, database, key, replica.Leadership.IsLeading);
 
+    /// <summary>Publishes <c>del</c> for a hash whose last field has expired, which no rollback undoes.</summary>
+    public void PublishEmptied(int database, ReadOnlySpan<byte> key) =>
+        Publish(KeyEvent.Delete, database, key, replica.Leadership.IsLeading, isFinal: true);
+
     /// <summary>Publishes an event that only this node sees, because it has changed nothing.</summary>
     public void PublishUnreplicated(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key) =>
         Publish(keyEvent, database, key, relays: true);
@@ -59,19 +63,19 @@ internal sealed class SubscriberEvents(
         }
     }
 
-    private void Publish(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key, bool relays)
+    private void Publish(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key, bool relays, bool isFinal = false)
     {
         if (!transaction.HoldsEffects)
             Deliver(keyEvent, database, key, relays);
         else if (!subscriptions.IsSilent || OtherGroups?.Nodes.Count > 0)
-            Hold(keyEvent, database, key.ToArray(), relays);
+            Hold(keyEvent, database, key.ToArray(), relays, isFinal);
     }
 
     // A key that expires or is evicted during a transaction stays away if that is rolled back.
-    private void Hold(KeyEvent keyEvent, int database, byte[] key, bool relays) => transaction.Hold(
+    private void Hold(KeyEvent keyEvent, int database, byte[] key, bool relays, bool isFinal) => transaction.Hold(
         () => Deliver(keyEvent, database, key, relays),
         key.Length,
-        survivesRollback: keyEvent == KeyEvent.Expired || keyEvent == KeyEvent.Evicted
+        survivesRollback: isFinal || keyEvent == KeyEvent.Expired || keyEvent == KeyEvent.Evicted
             || keyEvent == KeyEvent.FieldExpired);
 
     private void Deliver(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key, bool relays)

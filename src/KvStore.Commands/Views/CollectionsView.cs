@@ -44,7 +44,7 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
         if (data.Delete(Name(key, member)))
             return true;
         // Throws for a key of another type.
-        Members(key);
+        Check(key);
         return false;
     }
 
@@ -90,6 +90,13 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     /// <inheritdoc/>
     public void SetDeadline(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field, long deadlineMs) =>
         data.SetFieldDeadline(Name(key, field), deadlineMs);
+
+    /// <summary>Checks the type of a key, and returns its deadline; 0 for none.</summary>
+    public long Check(ReadOnlySpan<byte> key)
+    {
+        var expiresAtMs = data.ExpiryOfMembers(Name(key), out var found);
+        return found == type || found == KeyType.None ? expiresAtMs : throw new WrongTypeException();
+    }
 
     /// <summary>Finds a member, whatever the type of its key.</summary>
     public bool TryRead(ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> member, out EntryView entry) =>

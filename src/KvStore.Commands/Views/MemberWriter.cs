@@ -52,9 +52,10 @@ public ref struct MemberWriter
         _view.Write(_key, member, value, _expiresAtMs);
     }
 
-    private void Check()
+    /// <summary>Checks the type of the key.</summary>
+    public void Check()
     {
         if (_expiresAtMs == Unchecked)
-            Members();
+            _expiresAtMs = _view.Check(_key);
     }
 }

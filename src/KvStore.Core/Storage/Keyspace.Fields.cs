@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using KvStore.Core.Storage.Pages;
 using KvStore.Core.Storage.Sets;
 using KvStore.Core.Storage.Sweeps;
 using KvStore.Core.Versioning;
@@ -11,6 +12,9 @@ public sealed unsafe partial class Keyspace
     /// <summary>False until the first deadline entry is stored. Until then no read looks for one.</summary>
     internal bool UsesFieldDeadlines { get; private set; }
 
+    /// <summary>False until a hash has had more deadlines than one step should expire.</summary>
+    internal bool UsesManyFieldDeadlines { get; private set; }
+
     /// <summary>Whether a key, or the key of a member, has deadline entries or their tombstones.</summary>
     internal bool HasFieldDeadlines(ReadOnlySpan<byte> name) =>
         UsesFieldDeadlines && FieldExpirer.DeadlinesOf(MembersOfOwner(name).Key) != null;
@@ -21,32 +25,86 @@ public sealed unsafe partial class Keyspace
 
     /// <summary>A field's own deadline, or 0, and the clock at which it was set.</summary>
     internal ExpiryBound ExpiryOfField(ReadOnlySpan<byte> field) =>
-        HasFieldDeadlines(field) && Find(field, out var partition) is { Exists: true } place
+        UsesFieldDeadlines && Find(field, out var partition) is { Exists: true } place
             ? partition.Fields.ExpiryOf(place)
             : default;
 
-    /// <summary>Expires the due fields of a key, or of the key of a member, and returns how many.</summary>
-    internal int ExpireFields(ReadOnlySpan<byte> name, long nowMs)
+    /// <summary>A lower bound of the deadlines of the unexpired fields in a field's hash; 0 if it has none.</summary>
+    internal long EarliestFieldDeadline(ReadOnlySpan<byte> field) =>
+        FieldExpirer.DeadlinesOf(MembersOfOwner(field).Key) is var set && set != null
+            ? set->Sums.Bounds.EarliestOwnMs
+            : 0;
+
+    /// <summary>Whether a key, or the key of a member, has more due fields than one step should expire.</summary>
+    internal bool HasManyDueFields(ReadOnlySpan<byte> name, long nowMs) =>
+        UsesManyFieldDeadlines && FieldExpirer.AreManyDue(FieldExpirer.DeadlinesOf(MembersOfOwner(name).Key), nowMs);
+
+    /// <summary>Expires up to so many due fields of a key, or of the key of a member, and returns how many.</summary>
+    internal int ExpireFields(ReadOnlySpan<byte> name, long nowMs, int limit)
     {
-        var key = new EntryPlace { Key = MembersOfOwner(name).Key, Hash = _recent.Hash, Slot = _recent.Slot };
-        return PartitionOf(key.Slot).Fields.ExpireDue(key, nowMs);
+        var record = MembersOfOwner(name).Key;
+        var deadlines = FieldExpirer.DeadlinesOf(record);
+        if (deadlines == null || !FieldExpirer.IsAnyDue(deadlines, nowMs))
+            return 0;
+        var key = new EntryPlace { Key = record, Hash = _recent.Hash, Slot = _recent.Slot };
+        return PartitionOf(key.Slot).Fields.ExpireDue(key, nowMs, limit);
+    }
+
+    /// <summary>The expired fields of a hash with deadlines that are neither collected nor missing.</summary>
+    internal int CountExpiredFields(ReadOnlySpan<byte> key) =>
+        HasFieldDeadlines(key) && MembersOf(key).OfType(KeyType.Hash) is { Exists: true } hash
+            ? hash.Lapsed - hash.Missing
+            : 0;
+
+    /// <summary>Copies the storage keys of up to so many of those fields.</summary>
+    /// <param name="key">The storage key of the hash.</param>
+    /// <param name="near">The walk begins at the page for this field, and wraps around.</param>
+    /// <param name="limit">Fields.</param>
+    internal List<byte[]> ExpiredFields(ReadOnlySpan<byte> key, ReadOnlySpan<byte> near, int limit)
+    {
+        var (names, count) = (new List<byte[]>(), Math.Min(CountExpiredFields(key), limit));
+        if (count == 0)
+            return names;
+        var set = MembersOf(key).OfType(KeyType.Hash).Large;
+        var start = Find(key, out var partition);
+        partition.Large.Find(set, near, ref start);
+        var page = start.Page;
+        do
+        {
+            for (var field = start.FirstOf(page); page->Live < page->Count && field.IsInPage; field.Skip())
+            {
+                if (field.Header.Kind == EntryKind.Expired && names.Count < count)
+                    names.Add(partition.NameOf(field).ToArray());
+            }
+            page = PageTree.Neighbour(page) is var next && next != null ? next : set->Names.First;
+        }
+        while (names.Count < count && page != start.Page);
+        return names;
     }
 
     /// <summary>
-    /// The oldest clock among the expired fields whose key has not expired; the highest clock if there are none. They
-    /// still belong to the hash, because their renewal may be in flight.
+    /// A lower bound of the clocks of the expired fields whose key has not expired; the highest clock if no field has
+    /// expired. They still belong to the hash, because their renewal may be in flight.
     /// </summary>
     internal ulong OldestRenewableField(ReadOnlySpan<byte> key)
     {
-        var oldest = ulong.MaxValue;
         if (!UsesFieldDeadlines || MembersOf(key).OfType(KeyType.Hash) is not { Exists: true, Lapsed: > 0 } hash)
-            return oldest;
+            return ulong.MaxValue;
+        var oldest = hash.Large == null ? OldestPackedLapsed(key) : hash.Large->FirstLapsedClock;
         var rule = MembersOf(key).Rule;
-        for (var fields = new PlaceWalk(Find(key, out _), hash.Large, isOfTombstones: true); fields.MoveNext();)
+        if (!rule.HasPassed(_nowMs))
+            return oldest;
+        var afterDeadline = rule.IsOfCollection ? (ulong)rule.DeadlineMs << HybridClock.CounterBits : 0;
+        return Math.Max(oldest, Math.Max(rule.Version.Clock + 1, afterDeadline));
+    }
+
+    // A field may arrive as expired before its deadline entry, or after that was collected.
+    private ulong OldestPackedLapsed(ReadOnlySpan<byte> key)
+    {
+        var oldest = ulong.MaxValue;
+        for (var fields = new PlaceWalk(Find(key, out _), null); fields.MoveNext();)
         {
-            var field = fields.Place.Header;
-            var keyMs = rule.DeadlineOf(_codec.VersionOf(field), field.ExpiresAtMs);
-            if (field.Kind >= EntryKind.Expired && (keyMs == 0 || keyMs > _nowMs))
+            if (fields.Place.Header is { Kind: >= EntryKind.Expired } field)
                 oldest = Math.Min(oldest, field.Clock);
         }
         return oldest;
@@ -59,6 +117,7 @@ public sealed unsafe partial class Keyspace
     {
         UsesFieldDeadlines = true;
         var stored = StoreMember(partition, ref place, key, entry.IsLapsed ? FieldExpirer.Unexpired(entry) : entry);
+        UsesManyFieldDeadlines |= FieldExpirer.DeadlinesOf(place.Key)->Sums.Tally.Count > LargeSets.MembersPerStep;
         if (partition.MembersOf(place.Key).HasLapsed)
             partition.Fields.Review(Find(key, out _), _nowMs);
         return stored;

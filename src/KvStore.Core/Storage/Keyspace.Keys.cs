@@ -188,7 +188,7 @@ public sealed unsafe partial class Keyspace
             : place.Exists && Expirer.KindOf(place) >= EntryKind.Expired;
     }
 
-    /// <summary>The newest clock among a key's expired members, and whether one of them is missing.</summary>
+    /// <inheritdoc cref="Expirer.LapsedMembers"/>
     public (ulong Clock, bool HasMissing) LapsedMembers(ReadOnlySpan<byte> key)
     {
         var place = Find(key, out var partition);

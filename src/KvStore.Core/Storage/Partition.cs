@@ -3,6 +3,7 @@ using KvStore.Core.Slots;
 using KvStore.Core.Storage.Pages;
 using KvStore.Core.Storage.Sets;
 using KvStore.Core.Storage.Sweeps;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 
@@ -262,7 +263,8 @@ internal sealed unsafe partial class Partition
         var head = Record.Head(place.Key);
         if (head->Expiry != null)
         {
-            head->LapsedAreFinal &= Record.Body(head->Expiry).SequenceEqual(Record.Body(written));
+            head->LapsedAreFinal &= MembersOf(place.Key).Rule.FromClock
+                <= ExpiryRule.Read(entry.Version, entry.ExpiresAtMs, Record.Body(written)).FromClock;
             Keys.Free(head->Expiry);
         }
         head->Expiry = written;

@@ -239,8 +239,8 @@ internal unsafe struct KeyHead
     public bool IsSpent;
 
     /// <summary>
-    /// True if all expired members are known to be below the expiry entry's bounds, so that a renewal with the same
-    /// bounds need not review them.
+    /// True if all expired members are known to be below the expiry entry's bounds, or past their deadline as
+    /// fields. A renewal that does not lower the bounds then need not review them.
     /// </summary>
     public bool LapsedAreFinal;
 }

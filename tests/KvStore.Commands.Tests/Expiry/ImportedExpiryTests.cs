@@ -60,6 +60,21 @@ public sealed class ImportedExpiryTests : IDisposable
         _store.Send("PTTL k\n").ShouldBe("5000\n");
     }
 
+    [Theory]
+    [InlineData("HPERSIST h", -1, false)]
+    [InlineData("HPERSIST h", -1, true)]
+    [InlineData("HPEXPIRE h 60000", 60_000, false)]
+    [InlineData("HPEXPIRE h 60000", 60_000, true)]
+    public void Newer_keeps_the_later_renewal_of_a_field(string renewal, long leftMs, bool isSameValue)
+    {
+        _store.Send($"HSETEX h PX 1000 FIELDS 1 f old\nSET other 1\n{renewal} FIELDS 1 f\n");
+        var name = ExpiringField.Join(Encoding.Latin1.GetBytes(Field), TestStore.StartMs + 1_000);
+        ImportNewer(Encoding.Latin1.GetString(name), 90_000, VersionOf(isSameValue ? Field : "other"))
+            .ShouldBe(":1\r\n");
+        _store.Resp("HPTTL", "h", "FIELDS", "1", "f").ShouldBe($"*1\r\n:{leftMs}\r\n");
+        _store.Send("PTTL h\n").ShouldBe("90000\n");
+    }
+
     private static string Deadline(long afterMs) => afterMs == 0 ? "0" : $"{TestStore.StartMs + afterMs}";
 
     private VersionStamp VersionOf(string key) => _store.Replica.Data.NewestVersion(Encoding.Latin1.GetBytes(key));

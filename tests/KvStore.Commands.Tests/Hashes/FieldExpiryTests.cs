@@ -1,7 +1,9 @@
 using System.Text;
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Backup;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Hashes;
 
@@ -41,6 +43,42 @@ public sealed class FieldExpiryTests
             store.Replica.Advance(TestStore.StartMs + passed);
             store.Resp("HLEN", "h").ShouldBe($":{Fields - passed}\r\n");
         }
+    }
+
+    [Theory]
+    [InlineData("HPERSIST h", "-1")]
+    [InlineData("HEXPIREAT h 5000000000", "5000000000")]
+    public void By_default_a_write_that_keeps_the_deadline_keeps_a_renewal_that_its_node_lacks(
+        string renewal, string deadline)
+    {
+        using var nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
+        var (renewer, writer) = (nodes.Connect("n2"), nodes.Connect("n3"));
+        writer.Lines("HSETEX h EXAT 4000000000 FIELDS 2 a 1 b 1");
+        nodes.Delays = (to, message) => to == nodes["n3"].Replica && message is Mutations;
+        renewer.Lines($"{renewal} FIELDS 2 a b").ShouldBe("1 1");
+
+        writer.Begin("HINCRBY h a 1", "HSETEX h KEEPTTL FIELDS 1 b 2");
+        nodes.Delays = static (_, _) => false;
+
+        writer.AwaitLines().ShouldBe("2 1");
+        nodes.Run(1_000);
+        writer.Lines("HEXPIRETIME h FIELDS 2 a b").ShouldBe($"{deadline} {deadline}");
+    }
+
+    [Fact]
+    public void The_events_of_an_expired_hash_survive_a_rollback()
+    {
+        using var store = new TestStore(RequestLimits.Default with { MaxReplyBytes = 5_000 });
+        var listener = TestStore.Connect(9);
+        store.Send($"HSETEX h PX 1 FIELDS 1 f v\nSET long {new string('v', 3_000)}\n");
+        store.SendAs(listener, "SUBSCRIBE __keyspace@0__:h\n");
+        store.Notify("KA");
+        store.Replica.Advance(TestStore.StartMs + 1);
+
+        store.Send("MULTI\nHSET h g v\nMGET long long\nEXEC\nEXISTS h\n").ShouldEndWith("\n0\n");
+
+        ((TestPushes)listener.Pushes!).Take().TrimEnd().Split('\n').Select(static line => line.Split(' ')[^1])
+            .ShouldBe(["hexpired", "del"]);
     }
 
     [Fact]

@@ -154,7 +154,7 @@ public static class KvImportCommand
             return newest > inBackup;
         // The same value with another deadline was renewed where the backup was made. The node's own renewal wins.
         return data.RuleOf(name).Exists
-            || data.FieldDeadlineOf(name) != 0
+            || (data.FieldDeadlineOf(name) is not 0 and var ownMs && ownMs <= data.NowMs)
             || (expiresAtMs != 0 && expiresAtMs <= data.NowMs)
             || (data.TryGet(name, out var entry) && entry.ExpiresAtMs == expiresAtMs);
     }
@@ -166,6 +166,17 @@ public static class KvImportCommand
         // Like an expired key, it is left out, and replaces nothing.
         if (fieldMs != 0 && fieldMs <= data.NowMs)
             return;
+        if (inBackup is { } version)
+        {
+            if (data.TryGet(name, out var same) && same.Version == version)
+            {
+                data.SetExpiry(KeyOf(name), expiresAtMs);
+                return;
+            }
+            // As for a key, a later renewal or HPERSIST applies to the backup's value too.
+            if (data.FieldDeadlineAfter(name, version) is { } laterMs && (laterMs == 0 || laterMs > data.NowMs))
+                fieldMs = laterMs;
+        }
         var hasBegun = fieldMs != 0 && data.TryBeginCommand();
         Store(ref context, name, inBackup, expiresAtMs);
         if (fieldMs != 0)
@@ -180,14 +191,7 @@ public static class KvImportCommand
         var data = context.Replica.Data;
         RemoveOtherCollection(data, name, keepsKeyVersion: inBackup is not null);
         if (inBackup is { } version)
-        {
-            if (data.TryGet(name, out var same) && same.Version == version)
-            {
-                data.SetExpiry(KeyOf(name), expiresAtMs);
-                return;
-            }
             expiresAtMs = LaterExpiry(data, name, version) ?? expiresAtMs;
-        }
         context.Data.Import(name, context[3], expiresAtMs);
         // A member takes its collection's deadline. That is extended if the backup's is later, and never shortened,
         // which would lose the other members early.

@@ -24,9 +24,12 @@ internal static class FieldExpiryCommands
 
     public static void Expire(ref CommandContext context, FieldTime time)
     {
-        var fields = Begin(ref context);
+        // The lookup of a field checks the type of the key too.
+        var fields = default(FieldArguments);
         if (fields.TryReadExpire(ref context, time))
             ChangeAll(ref context, fields, fields.DeadlineMs, repliesResults: true);
+        else
+            Begin(ref context);
     }
 
     public static void Persist(ref CommandContext context)
@@ -110,7 +113,7 @@ internal static class FieldExpiryCommands
     // Redis checks the type of the key before the arguments.
     private static FieldArguments Begin(ref CommandContext context)
     {
-        context.Keyspace.Hashes.Count(context[1]);
+        context.Keyspace.Hashes.Open(context[1]).Check();
         return default;
     }
 

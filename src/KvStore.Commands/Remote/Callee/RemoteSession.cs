@@ -227,7 +227,8 @@ public sealed class RemoteSession : IRemoteSession
         if (status != BatchStatus.OutputFull || Session.Closing)
             return status == BatchStatus.Close ? RunOutcome.Failed : _stoppedAs ?? RunOutcome.Ran;
 
-        _replies.Add(Commands.Output.Written.ToArray());
+        if (Commands.Output.Length > 0)
+            _replies.Add(Commands.Output.Written.ToArray());
         _replyBytes += Commands.Output.Length;
         Commands.Output.Clear();
         return null;

@@ -47,6 +47,8 @@ internal sealed class Rounds
 
     private long NowMs => _replica.Groups.RunningMs;
 
+    private DueFields DueFields => field ??= new(_replica);
+
     private bool HasWork => _waiting.Count > 0 || _waiters.HasReadyForRound || _asksAll;
 
     /// <summary>Queues a request that has arrived, or a blocked one whose wait is over.</summary>
@@ -92,7 +94,8 @@ internal sealed class Rounds
         _effects.Clear();
         _draft.Begin(MayWrite());
         var (kept, culprit) = (0, RunServed());
-        for (var i = 0; i < _waiting.Count; i++)
+        var count = _waiting.Count;
+        for (var i = 0; i < count; i++)
         {
             var session = _waiting[i].Session;
             if (culprit is not null || _draft.IsFull || (!hearsAll && NeedsAll(session)))
@@ -101,11 +104,18 @@ internal sealed class Rounds
                 continue;
             }
 
+            // It queues again, because slices may fill each round, and the voters are not what it waits for.
+            if (DueFields.RunSlice(session.Commands, session.Commands.Count, session.Session.Database))
+            {
+                _waiting.Add((session, NowMs));
+                continue;
+            }
+
             _draft.Run(session);
             culprit = _draft.IsOverfull ? session : RunServed();
         }
 
-        _waiting.RemoveRange(kept, _waiting.Count - kept);
+        _waiting.RemoveRange(kept, count - kept);
         _sequencer.ConfirmExpiries();
         if (_draft.IsOverfull)
             Discard(culprit ?? _draft.Ran[^1].Session);

@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.Entries;
 /// What the replica holds: the keyspace, and the rules by which an entry enters it. An entry that is older than what
 /// was collected does not.
 /// </summary>
-internal sealed class Contents : IDisposable
+internal sealed partial class Contents : IDisposable
 {
     // 20,000 buckets a second are five milliseconds of it, and a million keys are gone over within a minute.
     private const int ScrubBucketsPerTick = 2_000;
@@ -235,10 +235,6 @@ internal sealed class Contents : IDisposable
         return chunks;
     }
 
-    /// <summary>The name under which an entry is copied; see <see cref="ExpiringField"/>.</summary>
-    public ReadOnlySpan<byte> JoinedName(ReadOnlySpan<byte> name) =>
-        ExpiringField.Join(name, Keyspace.ExpiryOfField(name).TimeMs);
-
     /// <summary>Frees a slice of the memory of deleted collections, and the copies of abandoned backups.</summary>
     public void Reclaim()
     {
@@ -270,6 +266,7 @@ internal sealed class Contents : IDisposable
             ExpireFields(key);
         if (Keyspace.VisitMembers(key, _context.NowMs, ref visitor) is > 0 and var expired)
             Expiry.NoteFound(expired);
+        NoteListed(key);
     }
 
     public void RaiseFlushVersion(VersionStamp version)
@@ -306,17 +303,6 @@ internal sealed class Contents : IDisposable
     }
 
     public void Dispose() => Keyspace.Dispose();
-
-    private bool IsExpiredField(ReadOnlySpan<byte> name) =>
-        Keyspace.ExpiryOfField(name).TimeMs is not 0 and var deadlineMs && deadlineMs <= _context.NowMs;
-
-    private bool ExpireFields(ReadOnlySpan<byte> name)
-    {
-        var expired = Keyspace.ExpireFields(name, _context.NowMs);
-        if (expired > 0)
-            Expiry.NoteFound(expired);
-        return expired > 0;
-    }
 
     private void NoteIfExpired(ReadOnlySpan<byte> name, KeyType type)
     {

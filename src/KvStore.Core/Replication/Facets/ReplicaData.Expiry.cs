@@ -1,10 +1,7 @@
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
-using KvStore.Core.Slots;
 using KvStore.Core.Storage;
-using KvStore.Core.Undo;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Facets;
@@ -12,6 +9,9 @@ namespace KvStore.Core.Replication.Facets;
 /// <content>The deadlines of keys and fields.</content>
 public sealed partial class ReplicaData
 {
+    /// <inheritdoc cref="Keyspace.UsesManyFieldDeadlines"/>
+    public bool UsesManyFieldDeadlines => _contents.Keyspace.UsesManyFieldDeadlines;
+
     /// <summary>Whether a key has expired here and is not collected yet, so that a renewal may be in flight.</summary>
     public bool HasExpired(ReadOnlySpan<byte> key) =>
         (!_contents.Exists(key) && _contents.Keyspace.HasLapsed(key)) || _contents.Keyspace.HasMissingFields(key);
@@ -29,6 +29,24 @@ public sealed partial class ReplicaData
 
     /// <inheritdoc cref="Keyspace.ExpiryOfCollection"/>
     public long ExpiryOfCollection(ReadOnlySpan<byte> key) => _contents.Keyspace.ExpiryOfCollection(key);
+
+    /// <summary>The deadline and type of <see cref="Members"/>, for a caller that shows nothing else of them.</summary>
+    public long ExpiryOfMembers(ReadOnlySpan<byte> key, out KeyType type) =>
+        _contents.Members(key, out type).ExpiresAtMs;
+
+    /// <inheritdoc cref="Contents.ExpireFieldSlice"/>
+    public bool ExpireFieldSlice(ReadOnlySpan<byte> name) => _contents.ExpireFieldSlice(name);
+
+    /// <inheritdoc cref="ClientWrites.ConfirmFieldSlice"/>
+    public bool ConfirmFieldSlice(ReadOnlySpan<byte> key, bool isListed) => _writes.ConfirmFieldSlice(key, isListed);
+
+    /// <summary>The deadline, or 0, that a field's name was given after a version; null if it was given none.</summary>
+    public long? FieldDeadlineAfter(ReadOnlySpan<byte> field, VersionStamp version) =>
+        HasFieldDeadlines(field) && StorageKey.Parse(field) is { Collection: KeyType.Hash } name
+        && _contents.Keyspace.TryGet(name.As(KeyTypes.FieldDeadline).ToArray(), out var entry)
+        && entry.Version > version
+            ? entry.ExpiresAtMs
+            : null;
 
     /// <inheritdoc cref="Keyspace.HasFieldDeadlines"/>
     public bool HasFieldDeadlines(ReadOnlySpan<byte> name) => _contents.Keyspace.HasFieldDeadlines(name);

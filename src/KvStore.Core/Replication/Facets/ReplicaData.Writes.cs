@@ -1,10 +1,6 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
-using KvStore.Core.Undo;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Facets;

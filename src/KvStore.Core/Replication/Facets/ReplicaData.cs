@@ -151,7 +151,12 @@ public sealed partial class ReplicaData
     /// <summary>
     /// The live members of the collection under a key, and the key's type, which may also be a string.
     /// </summary>
-    public MemberList Members(ReadOnlySpan<byte> key, out KeyType type) => _contents.Members(key, out type);
+    public MemberList Members(ReadOnlySpan<byte> key, out KeyType type)
+    {
+        var members = _contents.Members(key, out type);
+        _contents.NoteListed(key);
+        return members;
+    }
 
     /// <summary>Visits the live members of a collection, in the order of its type.</summary>
     /// <param name="key">The storage key of the collection.</param>

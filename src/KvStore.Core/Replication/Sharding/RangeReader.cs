@@ -49,25 +49,28 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
             ? _isReadingChange || !isThrottled
             : Changes.Count > 0 || !(isThrottled || _walk.IsOver);
 
-    /// <summary>Reads the next page, change or key; false if the walk has searched and found nothing.</summary>
+    /// <summary>Reads the next page, change or key; false if it has only searched, or expired fields.</summary>
     /// <param name="prefersChanges">True to read a change although the walk is not over.</param>
     public bool Step(bool prefersChanges)
     {
         if (_collection is { } collection)
         {
+            if (contents.ExpireFieldSlice(collection.Key))
+                return false;
             ReadPage(collection.Key, collection.Type, collection.Cursor, collection.After);
             return true;
         }
         _isReadingChange = Changes.Count > 0 && (prefersChanges || _walk.IsOver);
-        if (_isReadingChange)
-        {
-            ReadChange(Changes.Take());
-            return true;
-        }
-        if (_walk.Next() is not { } key)
+        if ((_isReadingChange ? Changes.Take() : _walk.Next()) is not { } name)
             return false;
-        Keys++;
-        ReadKey(key);
+        Keys += _isReadingChange ? 0 : 1;
+        if (contents.ExpireFieldSlice(name))
+        {
+            // It is read later, as a change.
+            Changes.Add(name);
+            return false;
+        }
+        ReadName(name);
         return true;
     }
 
@@ -79,12 +82,12 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
         _chunk.CutTo(0);
     }
 
-    private void ReadChange(byte[] name)
+    private void ReadName(byte[] name)
     {
         var parsed = StorageKey.Parse(name);
         if (parsed.IsFieldDeadline)
         {
-            ReadChange(parsed.As(KeyType.Hash).ToArray());
+            ReadName(parsed.As(KeyType.Hash).ToArray());
             return;
         }
         var key = parsed.IsMember ? parsed.Owner.ToArray() : name;

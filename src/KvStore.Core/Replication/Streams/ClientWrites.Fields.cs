@@ -1,10 +1,15 @@
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Sets;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Streams;
 
 /// <content>Writes the deadlines of single fields of hashes.</content>
 internal sealed partial class ClientWrites
 {
+    // The next slice of confirmations begins near this field, and not again at the tombstones of the earlier ones.
+    private byte[] _confirmed = [];
+
     /// <summary>Gives an existing field a deadline; 0 for none. A time in the past deletes the field.</summary>
     public void SetFieldDeadline(ReadOnlySpan<byte> field, long deadlineMs)
     {
@@ -13,11 +18,9 @@ internal sealed partial class ClientWrites
             Delete(field);
             return;
         }
-        var (currentMs, clock) = contents.Keyspace.ExpiryOfField(field);
-        // As for a key: every replica may drop the value before the commit, or has if this clock was set back.
-        var mayBeDropped = currentMs != 0
-            && ((draft.IsOpen && context.NowMs + CommitMarginMs > currentMs)
-                || contents.Expiry.HasReported(currentMs, clock));
+        // The bound for the whole hash saves two lookups.
+        var mayBeDropped = MayBeDropped(new(contents.Keyspace.EarliestFieldDeadline(field), 0))
+            && MayBeDropped(contents.Keyspace.ExpiryOfField(field));
         if (mayBeDropped && contents.TryGet(field, out var entry))
             Set(field, entry.Value, entry.ExpiresAtMs);
         WriteFieldDeadline(field, deadlineMs);
@@ -31,6 +34,47 @@ internal sealed partial class ClientWrites
         if (deadlineMs != 0)
             WriteFieldDeadline(name, deadlineMs);
     }
+
+    /// <summary>
+    /// As <see cref="Delete"/> for a key, in bounded time: a hash with many due fields counts as existing.
+    /// </summary>
+    public bool Drop(ReadOnlySpan<byte> key)
+    {
+        if (!contents.Keyspace.HasManyDueFields(key, context.NowMs))
+            return Delete(key);
+        Erase(key);
+        return true;
+    }
+
+    /// <summary>
+    /// Drafts a slice of the tombstones for a hash, if <see cref="ConfirmExpiries"/> would write more than that. If it
+    /// returns true, the command that names the hash should wait for the next round.
+    /// </summary>
+    /// <param name="key">The storage key.</param>
+    /// <param name="isListed">Whether the command counts or lists the fields.</param>
+    public bool ConfirmFieldSlice(ReadOnlySpan<byte> key, bool isListed)
+    {
+        // While slots are sent, the key may be behind the fence.
+        if (contents.Changes is not null || contents.Keyspace.CountExpiredFields(key) <= LargeSets.MembersPerStep)
+            return false;
+        if (!contents.Exists(key))
+            Erase(key);
+        if (!isListed)
+            return false;
+        var near = StorageKey.Parse(_confirmed).Member;
+        foreach (var field in contents.Keyspace.ExpiredFields(key, near, LargeSets.MembersPerStep))
+        {
+            Erase(_confirmed = field);
+            if (draft.SizeBytes > context.Settings.LongestMessageBytes / 2)
+                break;
+        }
+        return true;
+    }
+
+    // As for a key: every replica may drop the value before the commit, or has if this clock was set back.
+    private bool MayBeDropped(ExpiryBound expiry) => expiry.TimeMs != 0
+        && ((draft.IsOpen && context.NowMs + CommitMarginMs > expiry.TimeMs)
+            || contents.Expiry.HasReported(expiry.TimeMs, expiry.Clock));
 
     // The entry of a deleted field governs nothing, but would take memory until its deadline.
     private void DropFieldDeadline(ReadOnlySpan<byte> name)

@@ -70,7 +70,7 @@ internal sealed partial class ClientWrites(
 
     public void Erase(ReadOnlySpan<byte> key) => Write(key, new EntryView(NextStamp(), EntryKind.Deleted, 0, []));
 
-    /// <summary>Writes tombstones over the keys that the open draft has found expired.</summary>
+    /// <summary>Writes tombstones over the keys and fields that the open draft has found expired.</summary>
     public void ConfirmExpiries()
     {
         var found = contents.FoundExpired!;
@@ -79,6 +79,8 @@ internal sealed partial class ClientWrites(
         {
             if (!contents.Exists(key))
                 Delete(key);
+            else if (!StorageKey.NamesMember(key))
+                contents.Keyspace.ExpiredFields(key, near: [], int.MaxValue).ForEach(field => Erase(field));
         }
     }
 
@@ -124,7 +126,7 @@ internal sealed partial class ClientWrites(
         var owned = region.Within(contents.Owned);
         cursor = contents.Keyspace.ScanKeys(cursor, budget, database, Keyspace.Everything, ref keys, owned);
         foreach (var key in keys.Names)
-            Delete(key);
+            Drop(key);
         return cursor;
     }
 

@@ -210,7 +210,8 @@ internal sealed partial class MutationStream
             var record = records.Read();
             clock = record.WrittenClock;
             // A deletion may confirm an expiry, which observers must learn of as such.
-            if (record.Kind == RecordKind.Deleted && message.Origin == registrations.CommitOrigin)
+            if (record.Kind == RecordKind.Deleted && message.Origin == registrations.CommitOrigin
+                && !contents.ExpireFieldSlice(record.Key))
                 contents.Exists(record.Key);
             if (record.Kind == RecordKind.Receipt)
                 context.Clock.Observe(clock);

@@ -23,12 +23,16 @@ internal unsafe struct LargeSet
     public PageTree Names;
 
     /// <summary>The members with a value once more: of a sorted set by score, and deadline entries by time.</summary>
+    /// <remarks>Up to <see cref="LargeSets.MaxUnindexedDeadlines"/> deadline entries may do without.</remarks>
     public PageTree Scores;
 
     public MemberSums Sums;
 
     /// <summary>No member has had an earlier clock.</summary>
     public ulong FirstClock;
+
+    /// <summary>No member that has expired since there were none has had an earlier clock.</summary>
+    public ulong FirstLapsedClock;
 
     /// <summary>The sequence number of the last member that gained its value. It may wrap around.</summary>
     public uint Sequence;
@@ -51,6 +55,9 @@ internal sealed unsafe class LargeSets
 {
     /// <summary>Up to this many members are freed or expired in one step: well under a millisecond.</summary>
     public const int MembersPerStep = 1_024;
+
+    /// <summary>Searching so few deadline entries costs less than keeping their index.</summary>
+    public const int MaxUnindexedDeadlines = 16;
 
     private readonly Arena _arena;
     private readonly MemberCodec _codec;
@@ -96,6 +103,7 @@ internal sealed unsafe class LargeSets
             _store.Table.MoveLast(place.Page);
         Admit(set, member);
         _writer.Insert(tree, place.Page, place.Offset, Numbered(set, member, kept: 0), isNew);
+        IndexIfMany(set);
     }
 
     /// <summary>Replaces a member. A tombstone stays at its place.</summary>
@@ -107,6 +115,7 @@ internal sealed unsafe class LargeSets
         var isArrival = member.Entry.Kind == EntryKind.Value && old.Kind != EntryKind.Value;
         var numbered = Numbered(place.Set, member, isArrival ? 0 : old.Sequence);
         _writer.Replace(&place.Set->Names, place.Page, place.Offset, numbered);
+        IndexIfMany(place.Set);
     }
 
     /// <summary>Removes a member. The next one gets its offset, and <see cref="Tidy"/> must follow.</summary>
@@ -119,7 +128,7 @@ internal sealed unsafe class LargeSets
     /// <inheritdoc cref="PageWriter.Tidy"/>
     public void Tidy(Page* page, bool mayMerge) => _writer.Tidy(&((LargeSet*)page->Owner)->Names, page, mayMerge);
 
-    /// <summary>Derives the order of scores from the members again, because it is corrupt.</summary>
+    /// <summary>Derives the order of scores from the members, because it is corrupt or absent.</summary>
     public void Reindex(LargeSet* set)
     {
         FreePages(&set->Scores, int.MaxValue);
@@ -186,8 +195,17 @@ internal sealed unsafe class LargeSets
         set->FirstClock = Math.Min(set->FirstClock, member.Entry.Version.Clock);
         if (set->Type == KeyType.SortedSet && member.Entry.Kind == EntryKind.Value)
             Index(set, member.Name, member.Entry.Value);
-        else if (set->Type == KeyTypes.FieldDeadline && member.Entry.Kind == EntryKind.Value)
+        else if (set->Type == KeyTypes.FieldDeadline && member.Entry.Kind == EntryKind.Value && set->Scores.Live > 0)
             IndexDeadline(set, member.Name, member.Entry.ExpiresAtMs);
+        else if (member.Entry.IsLapsed
+            && (set->Sums.Tally.Lapsed == 1 || member.Entry.Version.Clock < set->FirstLapsedClock))
+            set->FirstLapsedClock = member.Entry.Version.Clock;
+    }
+
+    private void IndexIfMany(LargeSet* set)
+    {
+        if (set->Type == KeyTypes.FieldDeadline && set->Scores.Live == 0 && set->Names.Live > MaxUnindexedDeadlines)
+            Reindex(set);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -63,7 +63,8 @@ internal sealed unsafe class MemberStore(Partition partition)
         var set = place.Page != null || (place.Key != null && place.Key->IsPacked)
             ? place.Set
             : Open(ref place, name, member, mayPack: !options.WasPaged);
-        var isTallied = MayChangeKey(place.Key, set, entry.ExpiresAtMs | old.ExpiresAtMs);
+        var isTallied = place.Type != KeyTypes.FieldDeadline
+            && MayChangeKey(place.Key, set, entry.ExpiresAtMs | old.ExpiresAtMs);
         if (isTallied)
             partition.TallyKey(place.Key, -1);
         if (place.Exists)

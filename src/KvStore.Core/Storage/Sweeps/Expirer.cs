@@ -141,7 +141,10 @@ internal sealed unsafe class Expirer(Partition partition)
             SetKind(ref place, isMissing ? EntryKind.Missing : EntryKind.Expired);
     }
 
-    /// <summary>The newest clock among a key's expired members, and whether one of them is missing.</summary>
+    /// <summary>
+    /// The newest clock among a key's expired members, and whether one of them is missing. The clock may leave out
+    /// those below the bounds of the expiry entry.
+    /// </summary>
     public (ulong Clock, bool HasMissing) LapsedMembers(EntryPlace key, long nowMs)
     {
         var (clock, hasMissing) = (0UL, false);
@@ -156,7 +159,7 @@ internal sealed unsafe class Expirer(Partition partition)
                 hasMissing |= set.Live > 0 && set.Sums.NewestValueClock >= RuleOf(key).FromClock;
                 continue;
             }
-            if (set.Lapsed == 0)
+            if (set.Lapsed == 0 || (key.Key->HasHead && Record.Head(key.Key)->LapsedAreFinal))
                 continue;
             for (var members = new PlaceWalk(key, set.Large, isOfTombstones: true); members.MoveNext();)
             {

@@ -6,8 +6,8 @@ namespace KvStore.Core.Storage.Sweeps;
 
 /// <summary>
 /// Joins the fields of a partition's hashes with their deadline entries (<see cref="KeyTypes.FieldDeadline"/>). Such an
-/// entry governs its field if it is the newer of the two. It expires after that field, so the index of the unexpired
-/// entries leads to every field that is due. Its set is never packed, so neither write moves the other's place.
+/// entry governs its field if it is the newer of the two. It expires after that field, so the unexpired
+/// entries lead to every field that is due. Its set is never packed, so neither write moves the other's place.
 /// </summary>
 internal sealed unsafe class FieldExpirer(Partition partition)
 {
@@ -18,10 +18,15 @@ internal sealed unsafe class FieldExpirer(Partition partition)
             ? set
             : null;
 
-    /// <summary>Whether the earliest unexpired entry of such a set is due.</summary>
+    /// <summary>Whether an unexpired entry of such a set is due.</summary>
     public static bool IsAnyDue(LargeSet* set, long nowMs) =>
         set->Sums.Tally.Live > 0 && set->Sums.Bounds.EarliestOwnMs <= nowMs
-        && (long)MemberCodec.ScoreOf(Earliest(set).Header) <= nowMs;
+        && TryFindDue(set, nowMs, out _);
+
+    /// <summary>Whether such a set, which may be null, has more due entries than one step should expire.</summary>
+    public static bool AreManyDue(LargeSet* set, long nowMs) =>
+        set != null && set->Scores.Live > LargeSets.MembersPerStep
+        && IsDueAt(set, LargeSets.MembersPerStep, nowMs, out _);
 
     /// <summary>The entry that governs a field, or the field that an entry governs. Tombstones count.</summary>
     public EntryPlace PartnerOf(EntryPlace place)
@@ -50,14 +55,13 @@ internal sealed unsafe class FieldExpirer(Partition partition)
         place.Type == KeyTypes.FieldDeadline
         && PartnerOf(place) is { Exists: true, Header.Kind: not EntryKind.Deleted };
 
-    /// <summary>Expires the due fields of a key, in O(log n) each, and returns how many entries were due.</summary>
-    public int ExpireDue(EntryPlace key, long nowMs)
+    /// <summary>Expires up to so many due entries of a key, in O(log n) each, and returns how many.</summary>
+    public int ExpireDue(EntryPlace key, long nowMs, int limit)
     {
         var set = DeadlinesOf(key.Key);
         var (expired, mark) = (0, partition.Codec.Scratch.Mark);
-        for (var left = set == null ? 0 : set->Sums.Tally.Live; left > 0 && IsAnyDue(set, nowMs); left--)
+        while (expired < limit && TryFindDue(set, nowMs, out var first))
         {
-            var first = Earliest(set);
             var entry = key.Own with { Type = KeyTypes.FieldDeadline };
             partition.Large.Find(set, partition.Codec.NameOf(first.Page, first.Current), ref entry);
             partition.Codec.Scratch.Release(mark);
@@ -74,7 +78,8 @@ internal sealed unsafe class FieldExpirer(Partition partition)
     public void Expire(ref EntryPlace entry, long nowMs, ulong upToClock)
     {
         // No renewal of the key brings such a field back, so the next one need not walk the hash.
-        var areFinal = Record.Head(entry.Key)->LapsedAreFinal && HasPassed(entry, nowMs);
+        var areFinal = (Record.Head(entry.Key)->LapsedAreFinal || !partition.MembersOf(entry.Key).HasLapsed)
+            && HasPassed(entry, nowMs);
         if (PartnerOf(entry) is { Exists: true, Header.Kind: EntryKind.Value } field)
             partition.Expirer.Expire(ref field, nowMs, upToClock);
         partition.Expirer.Lapse(ref entry);
@@ -101,10 +106,25 @@ internal sealed unsafe class FieldExpirer(Partition partition)
     public static EntryView Unexpired(scoped in EntryView entry) =>
         new(entry.Version, EntryKind.Value, entry.ExpiresAtMs, []);
 
-    private static MemberWalk Earliest(LargeSet* set)
+    private static bool TryFindDue(LargeSet* set, long nowMs, out MemberWalk walk)
     {
-        var walk = new MemberWalk(null, &set->Scores, 0, 1, step: 1);
-        walk.MoveNext();
-        return walk;
+        if (set->Scores.Live > 0)
+            return IsDueAt(set, rank: 0, nowMs, out walk);
+        var earliestMs = long.MaxValue;
+        for (walk = new(null, &set->Names, 0, set->Names.Live, step: 1); walk.MoveNext();)
+        {
+            earliestMs = Math.Min(earliestMs, walk.Header.ExpiresAtMs);
+            if (earliestMs <= nowMs)
+                return true;
+        }
+        // Renewals leave the bound behind, and each command would search again.
+        set->Sums.Bounds.EarliestOwnMs = earliestMs;
+        return false;
+    }
+
+    private static bool IsDueAt(LargeSet* set, int rank, long nowMs, out MemberWalk walk)
+    {
+        walk = new(null, &set->Scores, rank, 1, step: 1);
+        return walk.MoveNext() && (long)MemberCodec.ScoreOf(walk.Header) <= nowMs;
     }
 }

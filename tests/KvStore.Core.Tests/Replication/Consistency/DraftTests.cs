@@ -3,6 +3,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
+using KvStore.Core.Tests.Replication.Renewals;
 
 namespace KvStore.Core.Tests.Replication.Consistency;
 
@@ -109,6 +110,25 @@ public sealed class DraftTests : IDisposable
 
         _stage.Heal(1_000);
         _stage.Client.Execute(_stage.N1, TypeOf).ShouldBe(isHash ? "Hash" : "String");
+    }
+
+    [Fact]
+    public void A_field_that_a_round_has_not_counted_stays_gone_under_a_leader_whose_clock_is_behind()
+    {
+        static string Count(Replica r) => $"{r.Data.Members("k"u8, out _).Count}";
+        _stage.Client.Execute(_stage.N1, static r =>
+        {
+            r.Data.Set(RenewalStage.Field("stays"), "v"u8);
+            r.Data.Set(RenewalStage.Field("f"), "v"u8);
+            r.Data.SetFieldDeadline(RenewalStage.Field("f"), r.NowMs + 20_000);
+            return "OK";
+        });
+        _stage.Cluster.AheadMs[_stage.N1] = 30_000;
+        _stage.Cluster.Run(2_000);
+        _stage.Client.Execute(_stage.N1, Count).ShouldBe("1");
+        _stage.Cluster.Kill(_stage.N1);
+
+        _stage.Client.Execute(_stage.N2, Count).ShouldBe("1");
     }
 
     [Fact]

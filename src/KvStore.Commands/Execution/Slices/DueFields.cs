@@ -1,0 +1,42 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Facets;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution.Slices;
+
+/// <summary>
+/// A command first expires the due fields of its hashes. If they are many, this does so in slices before the command
+/// begins, so that other clients are served meanwhile. Used on the store's turn.
+/// </summary>
+internal sealed class DueFields(Replica replica)
+{
+    private readonly ReplicaData _data = replica.Data;
+    private byte[] _name = [];
+
+    /// <summary>False if it is certain that no command has to wait.</summary>
+    public bool MayBeMany => _data.UsesManyFieldDeadlines;
+
+    /// <summary>Does one slice for the next commands of a batch; false if they need none, and may begin.</summary>
+    public bool RunSlice(CommandBatch batch, int commands, int database)
+    {
+        for (var at = batch.Next; MayBeMany && at < Math.Min(batch.Next + commands, batch.Count); at++)
+        {
+            ref readonly var request = ref batch[at];
+            if (request.Command is not CommandSpec spec || !spec.Accepts(request.ArgumentCount))
+                continue;
+            var arguments = batch.ArgumentsOf(in request);
+            foreach (var i in Admission.DeclaredKeys(spec, arguments))
+            {
+                var key = new StorageKey(database, arguments[i]).In(ref _name);
+                if (_data.ExpireFieldSlice(key)
+                    || (_data.IsDrafting && replica.Groups.Owns(key) && _data.ConfirmFieldSlice(key, Lists(spec))))
+                    return true;
+            }
+        }
+        return false;
+    }
+
+    private static bool Lists(CommandSpec spec) =>
+        spec.Name is "hlen" or "hgetall" or "hkeys" or "hvals" or "hscan" or "hrandfield";
+}
