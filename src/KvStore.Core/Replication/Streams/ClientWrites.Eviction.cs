@@ -49,7 +49,7 @@ internal sealed partial class ClientWrites
             if (isVolatile)
                 DeleteAsSeen(KeyOf(key));
             else
-                Delete(KeyOf(key));
+                Drop(KeyOf(key));
             // A key leaves a tombstone, and its members leave nothing.
             evicted += 1 + before - contents.Keyspace.Count;
             if (contents.Keyspace.MemoryBytes <= limit)
