@@ -19,6 +19,13 @@ public sealed class HyperLogLogTests
     }
 
     [Fact]
+    public void The_self_test_passes_and_leaves_no_key()
+    {
+        using var store = new TestStore();
+        store.Send("PFSELFTEST\nDBSIZE\n").ShouldBe("OK\n0\n");
+    }
+
+    [Fact]
     public void Elements_that_are_added_one_by_one_give_the_registers_of_one_command()
     {
         using var store = new TestStore();

@@ -8,7 +8,6 @@ internal static class CommandPage
     private const string Later = "Not implemented.";
     private const string Peers = "Not planned: nodes are peers and have their own replication protocol.";
     private const string NoModules = "Not planned: there are no modules.";
-    private const string Internal = "Not planned: internal to Redis.";
     private const string NoClusterMode = "Has no effect, and returns an error unless `kv.gateway.cluster-mode` is on.";
 
     private static readonly Dictionary<string, CommandSpec> Specs =
@@ -44,7 +43,6 @@ internal static class CommandPage
         ["module|load"] = NoModules,
         ["module|loadex"] = NoModules,
         ["module|unload"] = NoModules,
-        ["pfselftest"] = Internal,
         ["psync"] = Peers,
         ["replconf"] = Peers,
         ["sync"] = Peers,

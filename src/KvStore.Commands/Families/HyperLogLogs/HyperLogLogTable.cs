@@ -43,5 +43,10 @@ internal static class HyperLogLogTable
             Summary = "Inspect a HyperLogLog, or convert it to the dense encoding",
             Since = Since,
         },
+        new(Group, "pfselftest", 1, Admin, NoKey, SketchSelfTest.Run)
+        {
+            Summary = "Check the encodings and the accuracy of HyperLogLogs",
+            Since = Since,
+        },
     ];
 }
