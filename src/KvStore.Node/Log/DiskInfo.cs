@@ -7,12 +7,12 @@ namespace KvStore.Node.Log;
 internal static class DiskInfo
 {
     public static PersistenceInfo Summarize(
-        WriteAheadLog log, Snapshotter? snapshots, SetAsideBackups setAside, long lastNumber) => new()
+        WriteAheadLog log, Snapshotter? snapshots, SetAsideBackups setAside, long changes) => new()
         {
             HasLog = true,
             LogFailure = log.Writer?.BlockedBy,
             LogBytes = snapshots?.LogBytes ?? 0,
-            ChangesSinceSnapshot = lastNumber - (snapshots?.PublishedNumber ?? 0),
+            ChangesSinceSnapshot = changes - (snapshots?.PublishedChanges ?? 0),
             LastSnapshotMs = (long?)snapshots?.LastDuration?.TotalMilliseconds,
             RunningSnapshotMs = (long?)snapshots?.RunningFor?.TotalMilliseconds,
             BufferedBytes = log.Writer?.BufferedBytes ?? 0,

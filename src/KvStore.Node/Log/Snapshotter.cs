@@ -43,8 +43,8 @@ internal sealed class Snapshotter(
     /// <inheritdoc cref="IStoreLog.LastSnapshotMs"/>
     public long PublishedAtMs { get; private set; }
 
-    /// <summary>The number of this replica's last mutation in the last published snapshot.</summary>
-    public long PublishedNumber { get; private set; }
+    /// <summary>The replica's count of changes when the last published snapshot began.</summary>
+    public long PublishedChanges { get; private set; }
 
     /// <inheritdoc cref="SnapshotSchedule.LogBytes"/>
     public long LogBytes => schedule.LogBytes;
@@ -81,7 +81,7 @@ internal sealed class Snapshotter(
         if (!_isWanted || !log.CanWrite || awaitsWrite)
             return;
         _isWanted = false;
-        _running = new(replica.Persistence.BeginSnapshot(), time.GetTimestamp(), replica.Status.LastNumber);
+        _running = new(replica.Persistence.BeginSnapshot(), time.GetTimestamp(), replica.Status.Changes);
         LongestChunk = TimeSpan.Zero;
         schedule.OnBegun();
         file.Begin(log.Written);
@@ -158,11 +158,11 @@ internal sealed class Snapshotter(
             return;
         }
         schedule.OnPublished();
-        (PublishedAtMs, PublishedNumber) = (replica.NowMs, ended.LastNumber);
+        (PublishedAtMs, PublishedChanges) = (replica.NowMs, ended.Changes);
         operatorLog.SnapshotPublished(log.Counters.LastSnapshotBytes, LastDuration.Value);
     }
 
-    private sealed record RunningSnapshot(IReadOnlyList<LogItem> Claims, long StartedAt, long LastNumber)
+    private sealed record RunningSnapshot(IReadOnlyList<LogItem> Claims, long StartedAt, long Changes)
     {
         public ulong Cursor { get; set; }
 

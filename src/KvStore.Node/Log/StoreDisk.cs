@@ -71,7 +71,7 @@ internal sealed class StoreDisk : IStoreLog
 
     public long LastSnapshotMs => _snapshots?.PublishedAtMs ?? 0;
 
-    public PersistenceInfo Info => DiskInfo.Summarize(Log, _snapshots, _setAside, _replica.Status.LastNumber);
+    public PersistenceInfo Info => DiskInfo.Summarize(Log, _snapshots, _setAside, _replica.Status.Changes);
 
     /// <summary>
     /// Returns the log on a disk, or <see cref="NoLog"/> if there is no disk. Recovery reports its progress from 0

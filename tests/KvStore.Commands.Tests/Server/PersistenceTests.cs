@@ -12,6 +12,15 @@ public sealed class PersistenceTests
 
     // Replies of redis-server 7.0.15.
     [Fact]
+    public void The_changes_that_a_snapshot_would_save_include_those_of_peers()
+    {
+        using var nodes = new TestNodes();
+        var before = nodes.Follower.Replica.Status.Changes;
+        nodes.Lines(nodes.Follower, "SET here 1", "INCR there");
+        nodes.Follower.Replica.Status.Changes.ShouldBe(before + 2);
+    }
+
+    [Fact]
     public void Replies_are_those_of_Redis() => new CommandScript().Run(
         """
         > SAVE x

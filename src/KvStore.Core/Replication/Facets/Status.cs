@@ -104,6 +104,9 @@ public sealed class Status
     /// <summary>The number of the last mutation accepted here.</summary>
     public long LastNumber => _origins.Pending.Last;
 
+    /// <summary>Grows with each mutation that is accepted here, or applied for a peer.</summary>
+    public long Changes => LastNumber + Counters.Applied;
+
     /// <summary>False while mutations may get a number without being published, since nobody could read them.</summary>
     public bool PublishesMutations => _stream.HasReaders;
 
