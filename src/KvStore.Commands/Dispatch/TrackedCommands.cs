@@ -2,6 +2,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Users;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Dispatch;
@@ -14,6 +15,9 @@ internal sealed class TrackedCommands : ICommandObserver
 {
     private readonly ClientTracking _tracking;
     private bool _isLaterSlice;
+
+    // The running script of a tracking connection, until its first read.
+    private (CommandSpec Spec, RequestArguments Arguments)? _script;
 
     public TrackedCommands(CommandExecutor executor, ClientTracking tracking)
     {
@@ -47,23 +51,37 @@ internal sealed class TrackedCommands : ICommandObserver
         _tracking.SetWriter(context.Spec is { Writes: true, HasKeys: true } ? context.Session.Tracking : null);
         // The first slice of a long read tracks all its keys, and their invalidations wait for the reply.
         _isLaterSlice = context.Session.Waiting is SlicedReply;
+        if (context.Session.Tracking is not null && context.Spec.IsScript)
+            _script = (context.Spec, context.Arguments);
     }
 
     // After the command, because a read that finds its key expired invalidates it.
     void ICommandObserver.OnExecuted(ref readonly CommandContext context)
     {
         _tracking.SetWriter(null);
+        if (_script?.Spec == context.Spec)
+            _script = null;
         if (!_isLaterSlice && context.Session.Tracking is { TracksReads: true } reader)
-            RememberReads(reader, context.Spec, context.Arguments);
+            RememberReads(reader, in context);
         if (!context.IsNested)
             _tracking.Flush();
     }
 
-    private void RememberReads(TrackingState reader, CommandSpec spec, RequestArguments arguments)
+    private void RememberReads(TrackingState reader, ref readonly CommandContext context)
     {
-        if (!spec.Has(CommandFlags.ReadOnly))
+        if (!context.Spec.Has(CommandFlags.ReadOnly))
             return;
-        foreach (var i in spec.KeysIn(arguments))
-            _tracking.Remember(reader, arguments[i]);
+        foreach (var i in context.Spec.KeysIn(context.Arguments))
+            _tracking.Remember(reader, context[i]);
+        if (_script is not var (script, arguments))
+            return;
+
+        // Redis 7.0 tracks the keys that a script declares, and later versions those that it reads. Both count here.
+        _script = null;
+        foreach (var i in KeyAccess.KeysOf(script, arguments))
+        {
+            if (arguments[i].Length <= context.Limits.MaxKeyBytes)
+                _tracking.Remember(reader, arguments[i]);
+        }
     }
 }

@@ -66,7 +66,7 @@ public sealed class RemoteExecution
         Replies = new(
             parts.Executor, parts.Statistics, blocked, replica.Leadership.Forwards, targets, _retries, reads,
             _scatterer);
-        tracking.Started = _tracking.OnStarted;
+        (tracking.Started, tracking.Stopped) = (_tracking.OnStarted, _tracking.OnStopped);
         replica.Groups.MapChanged += (_, _) => _retries.OnMapChanged();
     }
 

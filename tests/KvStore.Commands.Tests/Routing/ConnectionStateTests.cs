@@ -65,7 +65,7 @@ public sealed class ConnectionStateTests : RoutingSpec
         foreach (var reader in readers)
             reader.Resp("HELLO 3", "CLIENT TRACKING ON", $"GET {Near}");
         Client.Resp("HELLO 3", $"INCR {{{Near}}}linked", "CLIENT TRACKING ON");
-        Client.Resp($"EVAL PING 1 {Groups.KeysOf("g1", 2)[1]}").ShouldContain("PONG");
+        Client.Resp("MULTI", $"GET {{{Near}}}read", $"INCR {{{Near}}}linked", "EXEC").ShouldContain(":2");
         string.Concat(readers.Select(static reader => reader.TakePushes())).ShouldEndWith(Near);
     }
 

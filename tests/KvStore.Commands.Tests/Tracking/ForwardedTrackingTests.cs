@@ -1,6 +1,6 @@
 namespace KvStore.Commands.Tests.Tracking;
 
-/// <summary>A follower tracks the reads that the leader runs for its clients.</summary>
+/// <summary>The reads that the leader runs for the clients of a follower are tracked.</summary>
 public sealed class ForwardedTrackingTests : IDisposable
 {
     private readonly TestNodes _nodes = new();
@@ -12,8 +12,17 @@ public sealed class ForwardedTrackingTests : IDisposable
     [Theory]
     [InlineData("CLIENT TRACKING ON", "MULTI", "GET k", "INCR n", "EXEC")]
     [InlineData("CLIENT TRACKING ON", "INCR n", "GET k", "INCR n")]
-    [InlineData("CLIENT TRACKING ON", "EVAL PING 1 k argument")]
-    [InlineData("CLIENT TRACKING ON", "MULTI", "EVAL_RO PING 1 k", "INCR n", "EXEC")]
+    [InlineData("CLIENT TRACKING ON", "EVAL GET_other 1 k argument")]
+    [InlineData("CLIENT TRACKING ON", "EVAL GET_k 0")]
+    [InlineData("CLIENT TRACKING ON", "INCR n", "EVAL GET_k 0")]
+    [InlineData("CLIENT TRACKING ON", "EVAL PING 1 n", "GET k", "INCR n")]
+    [InlineData("CLIENT TRACKING ON", "EVAL PING 0", "PING", "INCR n", "GET k", "INCR n")]
+    [InlineData("CLIENT TRACKING ON", "CONSISTENCY linearizable", "EVAL GET_k 0")]
+    [InlineData("CLIENT TRACKING ON", "EVAL GET_n 0", "CLIENT TRACKING OFF", "CLIENT TRACKING ON", "GET k")]
+    [InlineData("CLIENT TRACKING ON NOLOOP", "GET k", "EVAL PING 2 k n")]
+    [InlineData("CLIENT TRACKING ON NOLOOP OPTIN", "CLIENT CACHING YES", "GET k", "EVAL GET_n 1 k")]
+    [InlineData("CLIENT TRACKING ON OPTIN", "EVAL GET_n 0", "CLIENT CACHING YES", "EVAL GET_k 0")]
+    [InlineData("CLIENT TRACKING ON", "MULTI", "EVAL_RO GET_k 0", "INCR n", "EXEC")]
     [InlineData("CLIENT TRACKING ON OPTIN", "CLIENT CACHING YES", "MULTI", "GET k", "INCR n", "EXEC")]
     [InlineData("CLIENT TRACKING ON OPTOUT", "CLIENT CACHING NO", "INCR n", "GET k", "INCR n")]
     public void A_forwarded_read_is_invalidated_by_a_later_write(params string[] commands)
@@ -22,6 +31,7 @@ public sealed class ForwardedTrackingTests : IDisposable
         Pushes().ShouldBeEmpty();
         _nodes.Lines(_nodes.Other, "MSET k 1 n 5 argument 1");
         _nodes.Cluster.Run(500);
+        _nodes.Exchange();
         Pushes().ShouldBe(TrackingFixture.Invalidate("k"));
     }
 
@@ -44,8 +54,61 @@ public sealed class ForwardedTrackingTests : IDisposable
         Pushes().ShouldBe(TrackingFixture.Invalidate("k"));
     }
 
+    [Theory]
+    [InlineData("MULTI", "CLIENT TRACKING ON", "EVAL GET_k 0", "EXEC")]
+    [InlineData("CLIENT TRACKING ON", "SET k 1", "GET k", "MULTI", "FLUSHDB", "EXEC")]
+    public void A_transaction_with_an_untracked_script_or_FLUSHDB_invalidates_everything(params string[] commands)
+    {
+        Send(commands).ShouldNotContain("invalidate");
+        Pushes().ShouldBe(TrackingFixture.InvalidateAll);
+    }
+
+    [Fact]
+    public void An_invalidation_follows_the_reply_of_a_blocking_command_that_has_arrived()
+    {
+        Send("CLIENT TRACKING ON", "RPUSH source a", "LLEN k");
+        Send("BLMOVE source k LEFT LEFT 0").ShouldBe("$1\r\na\r\n");
+        Pushes().ShouldBe(TrackingFixture.Invalidate("k"));
+    }
+
+    [Fact]
+    public void NOLOOP_covers_the_writes_of_a_script_on_the_leader()
+    {
+        Send("CLIENT TRACKING ON NOLOOP", "GET k");
+        Send("EVAL SET_k_2 1 k", "GET k").ShouldEndWith("+OK\r\n$1\r\n2\r\n");
+        _nodes.Exchange();
+        Pushes().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void NOLOOP_does_not_hide_a_write_that_is_in_flight_when_a_script_is_sent()
+    {
+        Send("CLIENT TRACKING ON NOLOOP", "GET k");
+        _nodes.Lines(_nodes.Leader, "SET k 1");
+        Pushes().ShouldBeEmpty();
+        (Send("EVAL PING 1 k") + Pushes()).ShouldContain(TrackingFixture.Invalidate("k"));
+    }
+
+    [Fact]
+    public void Losing_the_leader_that_tracks_the_keys_of_a_script_invalidates_everything()
+    {
+        Send("CLIENT TRACKING ON", "EVAL GET_k 0");
+        _nodes.Cluster.Kill(_nodes.Leader.Replica);
+        for (var i = 0; i < 10; i++)
+        {
+            _nodes.Cluster.Run(500);
+            _nodes.Exchange();
+        }
+
+        Pushes().ShouldBe(TrackingFixture.InvalidateAll);
+    }
+
+    // An underscore in an argument stands for a space.
+    private static string Encode(string command) =>
+        TestStore.Encode([.. command.Split(' ').Select(static (word, i) => i == 0 ? word : word.Replace('_', ' '))]);
+
     private string Send(params string[] commands) =>
-        _nodes.Send(_nodes.Follower, string.Concat(commands.Select(static c => TestStore.Encode(c.Split(' ')))));
+        _nodes.Send(_nodes.Follower, string.Concat(commands.Select(Encode)));
 
     private string Pushes() => ((TestPushes)_nodes.Follower.Session.Pushes!).Take();
 }

@@ -116,6 +116,24 @@ public sealed class InvalidationTests : TrackingFixture
         Pushes().ShouldBe(Invalidate("k") + Invalidate("j"));
     }
 
+    [Theory]
+    [InlineData("EVAL")]
+    [InlineData("EVAL_RO")]
+    public void The_declared_keys_of_a_script_are_tracked_only_if_it_reads(string eval)
+    {
+        Send("CLIENT TRACKING ON", $"{eval} PING 1 j", "GET other");
+        Store.Resp(eval, "GET other", "1", "k");
+        Write("MSET j 1 k 1");
+        Pushes().ShouldBe(Invalidate("k"));
+    }
+
+    [Fact]
+    public void A_connection_gets_one_invalidation_for_its_own_FLUSHDB()
+    {
+        Send("CLIENT TRACKING ON", "MSET k 1 j 1", "MGET k j", "FLUSHDB");
+        Pushes().ShouldBe(InvalidateAll);
+    }
+
     [Fact]
     public void NOLOOP_skips_only_the_writer()
     {

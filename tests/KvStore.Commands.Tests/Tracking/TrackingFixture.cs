@@ -5,7 +5,7 @@ namespace KvStore.Commands.Tests.Tracking;
 /// <summary>A store whose own connection speaks RESP3, and another connection that writes.</summary>
 public abstract class TrackingFixture : IDisposable
 {
-    private protected const string InvalidateAll = ">2\r\n$10\r\ninvalidate\r\n_\r\n";
+    internal const string InvalidateAll = ">2\r\n$10\r\ninvalidate\r\n_\r\n";
 
     private protected TrackingFixture(TestStore? store = null)
     {

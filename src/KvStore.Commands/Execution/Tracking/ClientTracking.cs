@@ -37,13 +37,16 @@ public sealed class ClientTracking : IKeyspaceObserver
 
     internal Broadcasts Broadcasts { get; } = new();
 
-    internal int Clients => _trackers.Count;
+    internal int Clients => _trackers.Values.Count(static tracker => tracker.Session.Remote is not { IsPeer: true });
 
     /// <summary>Called with true when the first client starts tracking, and with false when the last stops.</summary>
     internal Action<bool>? ActiveChanged { get; set; }
 
     /// <summary>Called when a client has switched tracking on, or has changed its options.</summary>
     internal Action<ClientSession>? Started { get; set; }
+
+    /// <summary>Called when a client has switched tracking off.</summary>
+    internal Action<ClientSession>? Stopped { get; set; }
 
     /// <summary>This node's own clients in BCAST mode.</summary>
     internal IEnumerable<ClientSession> Broadcasting => _trackers.Values.Select(static tracker => tracker.Session)
@@ -109,6 +112,7 @@ public sealed class ClientTracking : IKeyspaceObserver
         session.Tracking = null;
         Table.Remove(tracker);
         Broadcasts.Remove(tracker);
+        Stopped?.Invoke(session);
         if (_trackers.Count > 0)
             return;
         _views.Observers.Remove(this);
@@ -117,6 +121,20 @@ public sealed class ClientTracking : IKeyspaceObserver
 
     /// <summary>Records that a connection may have cached a key.</summary>
     internal void Remember(TrackingState reader, ReadOnlySpan<byte> key) => Table.Add(key, _trackers[reader]);
+
+    internal bool Remembers(TrackingState reader, ReadOnlySpan<byte> key) => Table.Contains(key, _trackers[reader]);
+
+    /// <summary>Stops tracking a key for a connection, without telling it.</summary>
+    internal void Forget(TrackingState reader, byte[] key) => Table.Remove(key, _trackers[reader]);
+
+    /// <summary>Before a connection's own FLUSHDB: sends it one invalidation in place of one for each key.</summary>
+    internal void OnFlushing(ClientSession session)
+    {
+        if (session.Tracking is not { Mode: not TrackingMode.Broadcast } reader)
+            return;
+        Table.Remove(_trackers[reader]);
+        Invalidate(reader, keys: null);
+    }
 
     /// <summary>Tells one connection to drop keys, whether or not they have changed; null for all.</summary>
     internal void Invalidate(TrackingState reader, IReadOnlyList<byte[]>? keys) => _trackers[reader].Invalidate(keys);

@@ -84,6 +84,20 @@ internal sealed class TrackingTable
             Invalidate(_oldestFirst.First!.Value.Key, writer: null);
     }
 
+    public bool Contains(ReadOnlySpan<byte> key, Tracker reader) =>
+        _entries.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var node)
+        && node.Value.Readers.Contains(reader);
+
+    public void Remove(byte[] key, Tracker reader)
+    {
+        if (_entries.GetValueOrDefault(key)?.Value is not { } entry || !entry.Readers.Remove(reader))
+            return;
+        _byReader[reader].Remove(entry);
+        Items--;
+        if (entry.Readers.Count == 0)
+            Remove(entry);
+    }
+
     public void Remove(Tracker reader)
     {
         if (!_byReader.Remove(reader, out var read))

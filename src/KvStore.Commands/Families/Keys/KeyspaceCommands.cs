@@ -27,6 +27,8 @@ internal static class KeyspaceCommands
     {
         if (!TryMode(ref context))
             return;
+        context.Tracking.OnFlushing(context.Session);
+
         // Another replica could be writing to another database, and the flush version would cover that write too.
         var isEverything = context.Replica.Status.IsOnlyReplica && context.Keyspace.Count == context.KeyCount;
         if (isEverything && IsLarge(in context) && !IsMoving(context.Replica.Groups))

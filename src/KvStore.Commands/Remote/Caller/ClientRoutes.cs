@@ -56,7 +56,10 @@ internal sealed class ClientRoutes(
     public bool HasReplies => Asked.Count > 0 || _stored > 0 || Gather is not null;
 
     /// <inheritdoc/>
-    public bool HasRead => _stored > 0 || (HasReplies && !IsInBlockingCommand && Asked is not [{ IsBarrier: true }]);
+    public bool HasRead => _stored > 0
+        || (IsInBlockingCommand
+            ? Asked is [{ Replies.Count: > 0 }]
+            : HasReplies && Asked is not [{ IsBarrier: true }]);
 
     /// <inheritdoc/>
     public bool HasWritten => _writes is not null;
@@ -138,7 +141,7 @@ internal sealed class ClientRoutes(
         if (handle.Outcome is null || handle.IsClosed)
             throw new CorruptStateException("A request was sent to a remote session that is busy or closed.");
         (handle.Outcome, handle.Unrepeatable, handle.IsBarrier, handle.IsWithdrawn) = (null, 0, isBarrier, false);
-        handle.IsOptional = false;
+        (handle.IsOptional, handle.HasScript, handle.TransferredKeys) = (false, false, null);
         handle.Items.Clear();
         Asked.Add(handle);
         _inFlight++;
@@ -199,6 +202,17 @@ internal sealed class ClientRoutes(
         if (handle.TrackingVersion != 0)
             Invalidate(keys: null);
         handle.TrackingVersion = 0;
+    }
+
+    /// <summary>Ends a <see cref="TrackingTransfer"/>. Keys that the leader has not read are invalidated.</summary>
+    public void EndTransfer(SessionHandle handle)
+    {
+        if (handle.TransferredKeys is not { } keys || session.Tracking is not { } reader)
+            return;
+        foreach (var key in keys)
+            tracking.Forget(reader, key);
+        if (handle is not { Outcome: RunOutcome.Ran, Replies: [{ Span: [(byte)':', ..] }] })
+            Invalidate(keys);
     }
 
     public void Invalidate(IReadOnlyList<byte[]>? keys)

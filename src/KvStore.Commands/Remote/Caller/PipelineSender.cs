@@ -139,6 +139,7 @@ internal sealed class PipelineSender(
         handle.Client.Ask(handle);
         for (var i = 0; i < count; i++)
             handle.Items.Add(share.Items[i]);
+        handle.HasScript = context.Session.Tracking is not null && HasScript(batch, handle.Items);
         writer.Begin(handle, in context);
         handle.IsOptional = handle is { Target: Target.Leader, Link.IsPeer: true };
         foreach (var at in handle.Items)
@@ -165,6 +166,9 @@ internal sealed class PipelineSender(
         _shares[_count].Begin(group);
         return _shares[_count++];
     }
+
+    private static bool HasScript(CommandBatch batch, List<int> items) =>
+        items.Exists(at => SpecOf(batch, at)!.IsScript);
 
     private static bool LoadsScript(CommandSpec spec) => spec.ExecutesOthers && spec.Name is "eval" or "eval_ro";
 

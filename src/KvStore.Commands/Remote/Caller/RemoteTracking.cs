@@ -17,6 +17,16 @@ internal sealed class RemoteTracking(Groups groups, ClientTracking tracking, Tar
             session.Announcement = new Confirmation(Subscribe(session, isLate: false));
     }
 
+    /// <summary>Has the connection's sessions on other nodes forget its keys.</summary>
+    public void OnStopped(ClientSession session)
+    {
+        foreach (var handle in (session.Routes as ClientRoutes)?.Handles ?? [])
+        {
+            if (!handle.IsClosed)
+                writer.WriteTracking(handle, isLate: false);
+        }
+    }
+
     /// <summary>Replaces the sessions that were lost, and adds those in new groups.</summary>
     public void Tick()
     {

@@ -116,6 +116,7 @@ internal sealed class ReplyRelay(
 
     private void NoteLeaderCall(SessionHandle handle)
     {
+        handle.Client.EndTransfer(handle);
         forwards.Failed += handle is { Outcome: RunOutcome.Lost, Unrepeatable: > 0, IsOptional: false } ? 1 : 0;
         if (handle.Replies.Count == 0 && handle is not { IsBarrier: true, Outcome: RunOutcome.Ran })
             return;

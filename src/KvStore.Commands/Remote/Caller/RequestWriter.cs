@@ -120,13 +120,14 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         transport.AppendPosition(handle.Link.Link);
     }
 
-    /// <summary>Sends a session in another group the options of CLIENT TRACKING, if they have changed.</summary>
+    /// <summary>Sends the options of CLIENT TRACKING to a session that needs them, if they have changed.</summary>
     /// <param name="handle">The session.</param>
     /// <param name="isLate">True if the connection may already rely on them.</param>
     public void WriteTracking(SessionHandle handle, bool isLate)
     {
         var tracking = handle.Client.Session.Tracking;
-        if (handle.TrackingVersion == (tracking?.Version ?? 0) || handle.Link.IsPeer || handle.Target == Target.Named)
+        if (handle.TrackingVersion == (tracking?.Version ?? 0) || handle.Target == Target.Named
+            || handle is { TrackingVersion: 0, IsTrackedThere: false })
             return;
         handle.TrackingVersion = tracking?.Version ?? 0;
         handle.UnconfirmedOptions++;
@@ -172,7 +173,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     private void Write(CommandSpec spec, RequestArguments arguments)
     {
         RequestFormat.WriteCommand(transport.Frame, arguments);
-        if (_handle.Link.IsPeer && _handle.Client.Session.Tracking is not null)
+        if (_handle.Client.Session.Tracking is not null && !_handle.IsTrackedThere)
             _tracked.Add((spec, arguments));
     }
 
@@ -188,11 +189,13 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
                 format = command.Command is CommandSpec { Name: "hello" } ? ReplyFormat.Resp2 : format;
         }
 
+        var tracksReads = handle.TransferredKeys is not null
+            || (session.Tracking is { TracksReads: true } && handle.IsTrackedThere);
         return (ReplyWriter.RelayFormatOf(format) == ReplyFormat.Resp3 ? RequestFlags.Resp3 : RequestFlags.None)
             | (isTransaction ? RequestFlags.Transaction : RequestFlags.None)
             | (IsForLeader(handle) ? RequestFlags.ForLeader : RequestFlags.None)
             | (handle.Target == Target.Round ? RequestFlags.Round : RequestFlags.None)
-            | (session.Tracking is { TracksReads: true } ? RequestFlags.TracksReads : RequestFlags.None);
+            | (tracksReads ? RequestFlags.TracksReads : RequestFlags.None);
     }
 
     // A scan promises only the keys that were there when it began, so it may go on at a follower.

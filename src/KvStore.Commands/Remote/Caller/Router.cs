@@ -33,6 +33,7 @@ internal sealed class Router(
     /// <summary>After this many, a batch reads anyway, so that a long repair cannot starve it.</summary>
     private const int MaxExtraBarriers = 32;
 
+    private readonly TrackingTransfer _transfer = new(admission, targets, writer);
     private byte[] _name = [];
 
     /// <summary>Ends a remote session's run before its current command. Its caller sends the rest elsewhere.</summary>
@@ -84,7 +85,7 @@ internal sealed class Router(
             ? spec.MayWrite || spec.Has(CommandFlags.Watches) || ReadsExpiredKey(in context)
             : transaction.MayWrite || session.Watch is { RemoteNumber: > 0 };
         if (runsThere && context.Server.WriteRefusal is null)
-            return Send(batch, own, Target.Leader, ref context);
+            return _transfer.TryBegin(ref context) ? Verdict.Wait : Send(batch, own, Target.Leader, ref context);
         if (session.Levels.Read != ConsistencyLevel.Leader || MayRead(session))
             return Verdict.Run;
 
@@ -153,6 +154,7 @@ internal sealed class Router(
 
         client.Ask(handle);
         handle.Items.Add(batch.Next - 1);
+        handle.HasScript = session is { Tracking: not null, Transaction: { } queued } && HasScript(queued);
         writer.Begin(handle, in context);
         if (spec.Role == TransactionRole.Executes)
             writer.Add(session.Transaction!);
@@ -161,6 +163,17 @@ internal sealed class Router(
         writer.End();
         context.Suspend(spec.Has(CommandFlags.Blocking) ? Block(handle, in context) : client);
         return Verdict.Wait;
+    }
+
+    private static bool HasScript(Transaction transaction)
+    {
+        foreach (ref readonly var command in transaction.Commands)
+        {
+            if (command.Command is CommandSpec { IsScript: true })
+                return true;
+        }
+
+        return false;
     }
 
     private BlockedClient Block(SessionHandle handle, ref readonly CommandContext context)

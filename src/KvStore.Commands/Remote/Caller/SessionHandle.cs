@@ -56,7 +56,17 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>The commands of the batch that it runs, or the keys of its part of a command.</summary>
     public List<int> Items { get; } = [];
 
-    /// <summary>True if it has no commands, and only fetches the leader's position.</summary>
+    /// <summary>True if one of those is a script. Set only for a connection with CLIENT TRACKING.</summary>
+    public bool HasScript { get; set; }
+
+    /// <summary>The keys that a barrier of <see cref="TrackingTransfer"/> reads; null for other requests.</summary>
+    public List<byte[]>? TransferredKeys { get; set; }
+
+    /// <summary>True if the callee tracks the reads of the request, and this node does not.</summary>
+    public bool IsTrackedThere => !Link.IsPeer || TransferredKeys is not null
+        || (HasScript && client.Session.Tracking is { TracksReads: true });
+
+    /// <summary>True if it has no command of the client, and fetches the leader's position.</summary>
     public bool IsBarrier { get; set; }
 
     /// <summary>True if its commands only prefer the leader, and run here if that fails.</summary>
