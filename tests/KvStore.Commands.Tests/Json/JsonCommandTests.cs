@@ -32,6 +32,7 @@ public sealed class JsonCommandTests : IDisposable
     [InlineData("JSON.ARRTRIM k $..a 1 9;JSON.GET k a;JSON.ARRTRIM k a 2 2", "*2 :2 :0 $5 [2,3] :0")]
     [InlineData("JSON.ARRINSERT k ..a 0 7;JSON.ARRPOP k ..a", ":1 $1 7")]
     [InlineData("JSON.NUMINCRBY k n 9223372036854775808", "$19 9223372036854775809")]
+    [InlineData("JSON.SET k a [0.1] FPHA fp16 XX FORMAT JSON;JSON.GET k a FORMAT EXPAND", "+OK $5 [0.1]")]
     public void Commands_reply_as_in_RedisJSON(string commands, string replies) => Run(commands).ShouldBe(replies);
 
     [Fact]
@@ -42,6 +43,24 @@ public sealed class JsonCommandTests : IDisposable
     }
 
     [Theory]
+    [InlineData("JSON.GET k FORMAT EXPAND o $['s','t'] x", "*3 *1 %2 $1 n ,1.5 $1 a *0 *2 $2 ab #t *0")]
+    [InlineData("JSON.GET k FORMAT EXPAND1 NEWLINE / $['n','s','a']", "*1 *3 :1 $4 \"ab\" $11 [/1,/2,/3/]")]
+    [InlineData("JSON.GET k FORMAT STRING $.n;JSON.GET k FORMAT STRINGS", "$3 [1] -ERR wrong reply format")]
+    [InlineData("JSON.ARRPOP k FORMAT EXPAND $..a 0;JSON.ARRPOP k FORMAT STRINGS a", "*2 :1 _ $1 3")]
+    [InlineData("JSON.ARRPOP k FORMAT EXPAND a", "-ERR Legacy paths are supported only with FORMAT STRINGS")]
+    public void FORMAT_expands_values_into_the_types_of_RESP3(string commands, string replies)
+    {
+        Run("HELLO 3");
+        Run(commands).ShouldBe(replies);
+    }
+
+    [Theory]
+    [InlineData("JSON.GET k FORMAT EXPAND $", "ERR FORMAT argument is not supported on RESP2")]
+    [InlineData("JSON.ARRPOP k FORMAT EXPAND $.a", "ERR FORMAT argument is not supported on RESP2")]
+    [InlineData("JSON.SET k $ 1 FPHA FP8", "ERR invalid FPHA type")]
+    [InlineData("JSON.SET k $ 1 FPHA", "ERR wrong number")]
+    [InlineData("JSON.SET k $ 1 NX XX", "ERR syntax")]
+    [InlineData("JSON.MERGE k $ 1 FORMAT BSON", "ERR wrong format")]
     [InlineData("JSON.SET text $ 1", "WRONGTYPE")]
     [InlineData("APPEND k x", "WRONGTYPE")]
     [InlineData("JSON.GET k x", "ERR Path does not exist")]

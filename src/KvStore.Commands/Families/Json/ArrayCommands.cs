@@ -20,10 +20,18 @@ internal static class ArrayCommands
 
     public static void Pop(ref CommandContext context, JsonBudget budget)
     {
-        var index = -1L;
-        if (context.Count > 3 && !context.TryInteger(3, out index))
+        var hasFormat = context.Count > 3 && context.Is(2, "FORMAT"u8);
+        var expansion = hasFormat ? context.ExpansionAt(3, "STRINGS"u8) : Expansion.None;
+        if (hasFormat && !context.HasResp3Shapes())
+            throw new JsonRefusedException(ExpandedReply.NeedsResp3);
+        var (pathIndex, index) = (hasFormat ? 4 : 2, -1L);
+        if (context.Count > pathIndex + 1 && !context.TryInteger(pathIndex + 1, out index))
             return;
-        new MatchEdit(ref context, budget, JsonKind.Array) { IsBackwards = true }.Run<ReadOnlyMemory<byte>>(
+        var edit = new MatchEdit(ref context, budget, JsonKind.Array, pathIndex) { IsBackwards = true };
+        if (edit.IsLegacy && expansion != Expansion.None)
+            throw new JsonRefusedException("ERR Legacy paths are supported only with FORMAT STRINGS");
+        var output = GetCommands.OutputOf(ref context);
+        edit.Run<ReadOnlyMemory<byte>>(
             ref context,
             array =>
             {
@@ -36,7 +44,7 @@ internal static class ArrayCommands
                 elements.RemoveAt(at);
                 return text;
             },
-            static (reply, text) => reply.Bulk(text.Span));
+            (reply, text) => ExpandedReply.Write(reply, new(text, budget), expansion, output));
     }
 
     public static void Trim(ref CommandContext context, JsonBudget budget)

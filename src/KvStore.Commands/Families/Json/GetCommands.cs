@@ -40,7 +40,7 @@ internal static class GetCommands
         }
     }
 
-    private static JsonOutput OutputOf(ref CommandContext context) =>
+    public static JsonOutput OutputOf(ref CommandContext context) =>
         new(context.Limits.MaxReplyBytes, "kv.limits.reply");
 
     private static JsonItem? Select(JsonItem root, JsonPath path, bool isLegacy) =>
@@ -65,7 +65,7 @@ internal static class GetCommands
 
     private static void GetPaths(ref CommandContext context, JsonItem root)
     {
-        var output = OutputOf(ref context);
+        var (output, expansion) = (OutputOf(ref context), Expansion.None);
         List<(byte[] Text, JsonPath Path)> paths = [];
         for (var i = 2; i < context.Count; i++)
         {
@@ -76,22 +76,39 @@ internal static class GetCommands
             else if (context.Is(i, "SPACE"u8))
                 output.Space = OptionAt(ref context, ++i);
             else if (context.Is(i, "FORMAT"u8) && i + 1 < context.Count)
-                throw new JsonRefusedException("ERR FORMAT argument is not supported");
+                expansion = FormatAt(ref context, ++i, followsPath: paths.Count > 0);
             else if (!context.Is(i, "NOESCAPE"u8))
                 paths.Add((context[i].ToArray(), context.PathAt(i, root.Budget)));
         }
+        if (paths.Count == 0)
+            paths.Add(([], JsonPath.LegacyRoot));
+        if (expansion == Expansion.None)
+        {
+            context.Reply.Bulk(output.TextOf(Combine(root, paths)).Span);
+            return;
+        }
+        context.Reply.Array(paths.Count);
+        foreach (var (_, path) in paths)
+            ExpandedReply.WriteArray(context.Reply, path.Find(root), expansion, output);
+    }
+
+    private static JsonItem Combine(JsonItem root, List<(byte[] Text, JsonPath Path)> paths)
+    {
         var isLegacy = paths.TrueForAll(static p => p.Path.IsLegacy);
         JsonItem Find(JsonPath path) =>
             Select(root, path, isLegacy) ?? throw new JsonRefusedException(Documents.NoPath);
         var named = paths.DistinctBy(static p => p.Text, BytesComparer.Instance)
             .Select(p => Find(p.Path).Named(CompactJson.Quote(p.Text)));
-        var result = paths.Count switch
-        {
-            0 => root,
-            1 => Find(paths[0].Path),
-            _ => JsonItem.ObjectOf([.. named], root.Budget),
-        };
-        context.Reply.Bulk(output.TextOf(result).Span);
+        return paths is [var only] ? Find(only.Path) : JsonItem.ObjectOf([.. named], root.Budget);
+    }
+
+    // In RESP2, RedisJSON ignores the option after a path.
+    private static Expansion FormatAt(ref CommandContext context, int index, bool followsPath)
+    {
+        if (!context.HasResp3Shapes() && !followsPath)
+            throw new JsonRefusedException(ExpandedReply.NeedsResp3);
+        var expansion = context.ExpansionAt(index, "STRING"u8);
+        return context.HasResp3Shapes() ? expansion : Expansion.None;
     }
 
     private static byte[] OptionAt(ref CommandContext context, int index) => index < context.Count

@@ -17,7 +17,8 @@ internal static class JsonTable
     private static CommandSpec[] Reads() =>
     [
         Of("get", -2, ReadOnly | CountsKeys, GetCommands.Get,
-            "key [INDENT indent] [NEWLINE newline] [SPACE space] [path [path ...]]", "Get values as JSON text"),
+            "key [INDENT indent] [NEWLINE newline] [SPACE space] [FORMAT format] [path [path ...]]",
+            "Get values as JSON text"),
         Of("mget", -3, ReadOnly, GetCommands.MultiGet,
             "key [key ...] path", "Get a path of several JSON documents", new(1, -2, 1)),
         Of("type", -2, ReadOnly, QueryCommands.Type, AnyPath, "Get the types of JSON values"),
@@ -42,7 +43,8 @@ internal static class JsonTable
 
     private static CommandSpec[] Writes() =>
     [
-        Of("set", -4, Grows, PutCommands.Set, "key path value [NX | XX]", "Set a JSON document or values in it"),
+        Of("set", -4, Grows, PutCommands.Set,
+            "key path value [NX | XX] [FPHA type]", "Set a JSON document or values in it"),
         Of("mset", -4, Grows, PutCommands.MultiSet,
             "key path value [key path value ...]", "Set values in several JSON documents", new(1, -1, 3)),
         Of("merge", -4, Grows, PutCommands.Merge, "key path value", "Apply a JSON Merge Patch"),
@@ -56,7 +58,8 @@ internal static class JsonTable
         Of("strappend", -3, Grows, ScalarCommands.Append, "key [path] value", "Append to JSON strings"),
         Of("arrappend", -4, Grows, ArrayCommands.Append, "key path value [value ...]", "Append to JSON arrays"),
         Of("arrinsert", -5, Grows, ArrayCommands.Insert, "key path index value [value ...]", "Insert into JSON arrays"),
-        Of("arrpop", -2, Changes, ArrayCommands.Pop, "key [path [index]]", "Take an element from JSON arrays"),
+        Of("arrpop", -2, Changes, ArrayCommands.Pop,
+            "key [FORMAT format] [path [index]]", "Take an element from JSON arrays"),
         Of("arrtrim", 5, Changes, ArrayCommands.Trim, "key path start stop", "Trim JSON arrays to a range"),
     ];
 

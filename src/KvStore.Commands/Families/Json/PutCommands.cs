@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Values.Json;
 using KvStore.Core.Memory;
@@ -15,23 +16,11 @@ internal static class PutCommands
         Merge,
     }
 
-    public static void Set(ref CommandContext context, JsonBudget budget)
-    {
-        if (context.Count == 4)
-            PutOne(ref context, budget, Mode.Set);
-        else if (context.Count == 5 && (context.Is(4, "NX"u8) || context.Is(4, "XX"u8)))
-            PutOne(ref context, budget, context.Is(4, "NX"u8) ? Mode.IfAbsent : Mode.IfPresent);
-        else
-            context.Reply.Error(Errors.Syntax);
-    }
+    public static void Set(ref CommandContext context, JsonBudget budget) =>
+        PutOne(ref context, budget, ReadOptions(ref context, Mode.Set));
 
-    public static void Merge(ref CommandContext context, JsonBudget budget)
-    {
-        if (context.Count == 4)
-            PutOne(ref context, budget, Mode.Merge);
-        else
-            context.Reply.Error(Errors.Syntax);
-    }
+    public static void Merge(ref CommandContext context, JsonBudget budget) =>
+        PutOne(ref context, budget, ReadOptions(ref context, Mode.Merge));
 
     public static void MultiSet(ref CommandContext context, JsonBudget budget)
     {
@@ -88,6 +77,31 @@ internal static class PutCommands
         if (found.Count > 0)
             context.Save(root);
         context.Reply.Integer(found.Count);
+    }
+
+    // FPHA asks RedisJSON to save memory with narrow floats. Text has no use for them, so numbers keep their precision.
+    private static Mode ReadOptions(ref CommandContext context, Mode mode)
+    {
+        for (var i = 4; i < context.Count; i++)
+        {
+            if (mode == Mode.Set && (context.Is(i, "NX"u8) || context.Is(i, "XX"u8)))
+                mode = context.Is(i, "NX"u8) ? Mode.IfAbsent : Mode.IfPresent;
+            else if (context.Is(i, "FORMAT"u8))
+                CheckChoice(ref context, ++i, ["JSON", "STRING"], "ERR wrong format");
+            else if (mode != Mode.Merge && context.Is(i, "FPHA"u8))
+                CheckChoice(ref context, ++i, ["BF16", "FP16", "FP32", "FP64"], "ERR invalid FPHA type");
+            else
+                throw new JsonRefusedException(Encoding.ASCII.GetString(Errors.Syntax));
+        }
+        return mode;
+    }
+
+    private static void CheckChoice(ref CommandContext context, int index, string[] choices, string error)
+    {
+        if (index == context.Count)
+            throw new JsonRefusedException(Errors.WrongArity(context.Spec));
+        if (!choices.Contains(context.Text(index), StringComparer.OrdinalIgnoreCase))
+            throw new JsonRefusedException(error);
     }
 
     private static void PutOne(ref CommandContext context, JsonBudget budget, Mode mode)

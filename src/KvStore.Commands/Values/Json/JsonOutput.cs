@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace KvStore.Commands.Values.Json;
 
-/// <summary>Prints one value, in <see cref="CompactJson"/> unless it is given white space.</summary>
+/// <summary>Prints values, in <see cref="CompactJson"/> unless it is given white space.</summary>
 /// <param name="maxBytes">The longest text.</param>
 /// <param name="setting">The setting to name if the text is longer.</param>
 internal sealed class JsonOutput(int maxBytes, string setting = "kv.limits.value")
@@ -17,10 +17,12 @@ internal sealed class JsonOutput(int maxBytes, string setting = "kv.limits.value
 
     private bool IsCompact => Indent.Length + Newline.Length + Space.Length == 0;
 
+    /// <summary>The text, which is valid until the next call.</summary>
     public ReadOnlyMemory<byte> TextOf(JsonItem item)
     {
         if (IsCompact && !item.IsOpen && item.Text.Length <= maxBytes)
             return item.Text;
+        _bytes.ResetWrittenCount();
         Write(item, depth: 0);
         return _bytes.WrittenMemory;
     }
