@@ -56,6 +56,20 @@ public sealed class JsonPathTests
         Should.Throw<JsonRefusedException>(() => Find("""["a"]""", $"$[?!(@ =~ '{pattern}')]"))
             .Message.ShouldContain("regular expression");
 
+    [Fact]
+    public void A_plain_path_finds_the_same_match_without_the_parser()
+    {
+        const string Tricky = """{"\"a":"\\","":{},"ab":"],\"a\":{","a":[[],{"b":{},"a":[0]},"}"],"b":{"0":1,"a":null}}""";
+        string[] steps = ["", ".a", ".b", ".0", "[0]", "[1]", "[2]", "[3]"];
+        foreach (var path in from a in steps from b in steps from c in steps select $"${a}{b}{c}")
+            FindPlain(Tricky, path).ShouldBe(Find(Tricky, path), path);
+        foreach (var path in (string[])["", "a", "$a", "$.", "$..a", "$.a[-1]", "$.a[0", "$.a[]", "$.a[0,1]", "$.a:b"])
+            FindPlain(Tricky, path).ShouldBeEmpty(path);
+    }
+
+    private static string FindPlain(string document, string path) =>
+        Encoding.UTF8.GetString(PlainPath.Find(Encoding.UTF8.GetBytes(document), Encoding.UTF8.GetBytes(path), new()));
+
     private static string Find(string document, string path)
     {
         var budget = new JsonBudget();

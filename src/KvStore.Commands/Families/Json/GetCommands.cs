@@ -19,7 +19,7 @@ internal static class GetCommands
             return;
         }
         context.Counters.Hits++;
-        if (context.Count > 3 || !TryReplyRoot(ref context, context.Count == 3 ? context[2] : "."u8, text))
+        if (context.Count > 3 || !TryReplyPlain(ref context, context.Count == 3 ? context[2] : "."u8, text, budget))
             GetPaths(ref context, Documents.Copy(text, budget));
     }
 
@@ -31,7 +31,7 @@ internal static class GetCommands
         for (var key = 1; key < last; key++)
         {
             var text = context.Keyspace.TypeOf(context[key]) == KeyType.Json ? context.StoredText(key) : default;
-            if (!text.IsEmpty && TryReplyRoot(ref context, context[last], text))
+            if (!text.IsEmpty && TryReplyPlain(ref context, context[last], text, budget))
                 continue;
             if (!text.IsEmpty && Select(Documents.Copy(text, budget), path, path.IsLegacy) is { } found)
                 context.Reply.Bulk(OutputOf(ref context).TextOf(found).Span);
@@ -46,16 +46,18 @@ internal static class GetCommands
     private static JsonItem? Select(JsonItem root, JsonPath path, bool isLegacy) =>
         isLegacy ? path.Find(root).FirstOrDefault() : JsonItem.ArrayOf(path.Find(root), root.Budget);
 
-    // The root is copied without parsing.
-    private static bool TryReplyRoot(
-        ref CommandContext context, scoped ReadOnlySpan<byte> path, scoped ReadOnlySpan<byte> text)
+    private static bool TryReplyPlain(
+        ref CommandContext context, scoped ReadOnlySpan<byte> path, scoped ReadOnlySpan<byte> text, JsonBudget budget)
     {
-        if (path is [(byte)'.'])
+        text = PlainPath.Find(text, path, budget);
+        if (text.IsEmpty)
+            return false;
+        if (path[0] != '$')
         {
             context.Reply.Bulk(text);
             return true;
         }
-        if (path is not [(byte)'$'] || context.Reply.Format == ReplyFormat.Text)
+        if (context.Reply.Format == ReplyFormat.Text)
             return false;
         var array = context.Reply.BulkToFill(text.Length + 2);
         (array[0], array[^1]) = ((byte)'[', (byte)']');
