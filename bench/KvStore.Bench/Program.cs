@@ -48,6 +48,7 @@ var root = new RootCommand(
       micromamba create -p ~/peers -c conda-forge valkey-server etcd
       dotnet tool install --global garnet-server
       PATH=$PATH:~/peers/bin    # last, because Valkey's package also has a redis-server
+    Valkey runs the JSON rows only if KV_JSON_MODULE is the path of valkey-json's libjson.so.
     """)
 {
     names, rounds, scale, rows, output, other,
