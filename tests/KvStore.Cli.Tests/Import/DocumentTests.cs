@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Cli.Tests.Import.Redis;
 
 namespace KvStore.Cli.Tests.Import;
 
@@ -49,6 +50,20 @@ public sealed class DocumentTests : IDisposable
         var file = $"REDIS0011\u0007\u0001k\u0081E\u00E2R8\u00DF\u0091,{value}\0\u00FF\0\0\0\0\0\0\0\0";
         (await _target.ImportAsync(Encoding.Latin1.GetBytes(file))).ShouldBe(0);
         _target.Call("JSON.GET", "k").ToString().ShouldBe("[1]");
+    }
+
+    [Fact]
+    public async Task Documents_come_from_a_file_that_valkey_json_has_saved()
+    {
+        (await _target.RunAsync("import", RdbFixtureTests.PathOf("valkey-json-1.0.2"))).ShouldBe(0);
+
+        _target.Call("JSON.MGET", "user", "lzf", "integer", ".").Items.Select(static text => $"{text}").ShouldBe(
+        [
+            """{"name":"Zoë\n","numbers":[1,-2.5,100.0],"pet":{"cat":true,"age":null}}""",
+            "\"abcabcabcabcabcabcabcabcabcabc\"",
+            "300",
+        ]);
+        _target.Call("PEXPIRETIME", "user").Integer.ShouldBe(4_102_444_800_123);
     }
 
     private void ShouldBeCopied()

@@ -3,12 +3,13 @@ using KvStore.Commands.Tests.Routing;
 namespace KvStore.Commands.Tests.Differential;
 
 /// <summary>One seeded sequence of commands, sent to Redis and to a store. Fails at the first difference.</summary>
-internal sealed class DifferentialRun(RedisProcess redis, Type generator, int seed, string protocol) : IDisposable
+internal sealed class DifferentialRun(
+    RedisProcess redis, Type generator, int seed, string protocol, Interpreters lua) : IDisposable
 {
     private const int ShownCommands = 25;
     private const int StepsBetweenAudits = 20;
 
-    private readonly TestStore _store = new();
+    private readonly TestStore _store = new(scripts: lua.Create());
     private readonly Random _random = new(seed);
     private readonly List<string[]> _sent = [];
     private EventComparison? _events;
@@ -21,6 +22,7 @@ internal sealed class DifferentialRun(RedisProcess redis, Type generator, int se
         var family = (CommandGenerator)Activator.CreateInstance(generator, _random)!;
         var keys = new KeyGenerator(_random);
         redis.Call("FLUSHALL");
+        redis.Call("FUNCTION", "FLUSH");
         redis.Call("HELLO", protocol);
         Call("HELLO", protocol);
         _events = comparesEvents ? new(_store, redis) : null;
@@ -62,6 +64,8 @@ internal sealed class DifferentialRun(RedisProcess redis, Type generator, int se
 
     private void Compare(Step step)
     {
+        if (step.OnlyIf?.Invoke(redis) == false)
+            return;
         _sent.Add(step.Arguments);
         var ours = Send(step, Call);
         if (!ours.IsError && step.Replay?.Invoke(step.Arguments, ours) is { } replay)
@@ -76,7 +80,7 @@ internal sealed class DifferentialRun(RedisProcess redis, Type generator, int se
         if (step.Arguments is ["XINFO", _, var key, ..])
             theirs = StreamCounters.WithTrueLag(theirs, key, redis);
         // Redis chooses one error of XADD by a stale errno, which a subscriber's traffic changes.
-        if (_events is null || !ours.IsError || !theirs.IsError)
+        if ((_events is null && !step.IgnoresErrorText) || !ours.IsError || !theirs.IsError)
             Check(ours.IsError ? ours : step.Normalize(ours), theirs.IsError ? theirs : step.Normalize(theirs));
         if (_events?.Take() is { } events)
             Check(events.Ours, events.Theirs);

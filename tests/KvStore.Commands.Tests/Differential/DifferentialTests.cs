@@ -29,6 +29,13 @@ public sealed class DifferentialTests
         await Random_commands_get_the_replies_of_Redis_through_a_follower_at_linearizable(generator);
     }
 
+    [JsonModuleFact]
+    public async Task JSON_commands_get_the_replies_of_valkey_json_where_it_agrees_with_RedisJSON()
+    {
+        await RunAsync(nameof(JsonGenerator), seeds: 20);
+        await Random_commands_get_the_replies_of_Redis_through_a_follower_at_linearizable(nameof(JsonGenerator));
+    }
+
     [ProgramsTheory(RedisProcess.Program)]
     [MemberData(nameof(GeneratorNames))]
     public Task Random_commands_get_the_replies_of_Redis(string generator) => RunAsync(generator, seeds: 2);
@@ -48,28 +55,43 @@ public sealed class DifferentialTests
     [MemberData(nameof(GeneratorNames))]
     public async Task Random_commands_get_the_replies_of_Redis_through_a_follower_at_linearizable(string generator)
     {
-        using var redis = await RedisProcess.StartAsync(ProgramOf(generator));
-        using var nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
+        using var redis = await StartPeerAsync(generator);
+        using var lua = new Interpreters();
+        using var nodes = TestGroups.OfDefaultGroup(["n1", "n2", "n3"], settings: null, lua.Create);
         // The generators expect the time of today.
         nodes.Net.NowMs = TestStore.StartMs;
         nodes.Run(10_000);
         var client = nodes.Connect("n3");
         client.Lines("CONSISTENCY linearizable").ShouldBe("OK");
 
-        using var run = new DifferentialRun(redis, Generators[generator], TestSeed.Value, "3") { Client = client };
+        var protocol = ProtocolOf(generator, seed: 1);
+        using var run = new DifferentialRun(redis, Generators[generator], TestSeed.Value, protocol, lua)
+        {
+            Client = client,
+        };
         run.Run(StepsPerRun, comparesEvents: false);
         nodes.Net.CheckIdentical();
     }
 
     private static string ProgramOf(string generator) =>
-        Generators[generator].IsSubclassOf(typeof(Redis8Generator)) ? RedisProcess.Program8 : RedisProcess.Program;
+        generator == nameof(JsonGenerator) ? RedisProcess.Valkey
+        : Generators[generator].IsSubclassOf(typeof(Redis8Generator)) ? RedisProcess.Program8
+        : RedisProcess.Program;
+
+    // valkey-json lacks the shapes that RedisJSON has in RESP3.
+    private static string ProtocolOf(string generator, int seed) =>
+        seed % 2 == 0 || generator == nameof(JsonGenerator) ? "2" : "3";
+
+    private static Task<RedisProcess> StartPeerAsync(string generator) => RedisProcess.StartAsync(
+        ProgramOf(generator), generator == nameof(JsonGenerator) ? ["--loadmodule", JsonModuleFactAttribute.Path] : []);
 
     private static async Task RunAsync(string generator, int seeds, bool comparesEvents = false)
     {
-        using var redis = await RedisProcess.StartAsync(ProgramOf(generator));
+        using var redis = await StartPeerAsync(generator);
         for (var seed = TestSeed.Value; seed < TestSeed.Value + seeds; seed++)
         {
-            using var run = new DifferentialRun(redis, Generators[generator], seed, seed % 2 == 0 ? "2" : "3");
+            using var lua = new Interpreters();
+            using var run = new DifferentialRun(redis, Generators[generator], seed, ProtocolOf(generator, seed), lua);
             run.Run(StepsPerRun, comparesEvents);
         }
     }

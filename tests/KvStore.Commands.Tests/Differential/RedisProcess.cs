@@ -10,23 +10,28 @@ internal sealed class RedisProcess : IDisposable
     /// <summary>A link on the path to the <c>redis-server</c> of Redis 8.</summary>
     public const string Program8 = "redis8-server";
 
+    public const string Valkey = "valkey-server";
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kv-redis-");
     private readonly Process _process;
     private RedisConnection? _connection;
 
-    private RedisProcess(string program)
+    private RedisProcess(string program, string[] options)
     {
         string[] arguments =
-            ["--port", "0", "--unixsocket", SocketPath, "--save", "", "--dir", _folder.FullName, "--logfile", "log"];
+        [
+            "--port", "0", "--unixsocket", SocketPath, "--save", "", "--dir", _folder.FullName, "--logfile", "log",
+            .. options,
+        ];
         // SORT ALPHA follows the locale.
         _process = Process.Start(new ProcessStartInfo(program, arguments) { Environment = { ["LC_ALL"] = "C" } })!;
     }
 
     private string SocketPath => Path.Combine(_folder.FullName, "socket");
 
-    public static async Task<RedisProcess> StartAsync(string program = Program)
+    public static async Task<RedisProcess> StartAsync(string program = Program, params string[] options)
     {
-        var redis = new RedisProcess(program);
+        var redis = new RedisProcess(program, options);
         try
         {
             await Eventually.Holds(redis.TryConnect);

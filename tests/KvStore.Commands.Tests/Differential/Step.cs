@@ -18,6 +18,12 @@ internal sealed record Step(params string[] Arguments)
     /// <summary>Whether it is exempt from the random damage that tests the handling of bad arguments.</summary>
     public bool KeepsArguments { get; init; }
 
+    /// <summary>Whether any two errors count as the same reply.</summary>
+    public bool IgnoresErrorText { get; init; }
+
+    /// <summary>Asks the other server whether to send it, for a command that they share only on some data.</summary>
+    public Func<RedisProcess, bool>? OnlyIf { get; init; }
+
     /// <summary>The reply's elements, in groups of <paramref name="groupSize"/>, may come in any order.</summary>
     public Step Unordered(int groupSize = 1) => this with { Normalize = reply => reply.Sorted(groupSize) };
 

@@ -54,14 +54,17 @@ internal sealed class TestGroups : IDisposable
     /// <summary>Starts a cluster that has only the default group, and so sends no heartbeats.</summary>
     public static TestGroups OfDefaultGroup(params string[] names) => OfDefaultGroup(settings: null, names);
 
-    public static TestGroups OfDefaultGroup(ReplicaSettings? settings, params string[] names)
+    public static TestGroups OfDefaultGroup(ReplicaSettings? settings, params string[] names) =>
+        OfDefaultGroup(names, settings, scripts: null);
+
+    public static TestGroups OfDefaultGroup(string[] names, ReplicaSettings? settings, Func<IScripts>? scripts)
     {
         var groups = new TestGroups(groups: 0, isBalanced: false, settings: settings);
         foreach (var name in names)
         {
             var replica = groups.Cluster.Start(name, SlotMap.DefaultGroup);
             groups.Net.Run(1_500);
-            groups._hosts.Add(replica, new(new TestStore(replica: replica), groups.Net));
+            groups._hosts.Add(replica, new(new TestStore(scripts: scripts?.Invoke(), replica: replica), groups.Net));
         }
         return groups;
     }
