@@ -8,7 +8,7 @@ internal sealed class FunctionGenerator(Random random) : Redis8Generator(random)
         "return {#keys, #args, keys, args}",
         "calls = calls + 1 return redis.call('SET', keys[1] or 'k0', calls)",
         "return redis.call('INCRBY', keys[1] or 'k0', args[1] or 1)",
-        "return redis.pcall('APPEND', keys[1] or 'k1', args[1] or '')",
+        "return redis.pcall('APPEND', keys[1] or 'k1', '+' .. #args)",
         "return redis.call('GET', keys[1] or 'k2')",
         "redis.setresp(3) return redis.call('HGETALL', keys[1] or 'k3')",
         "return {1.5, true, false, {double = 2.5}, {ok = 'fine'}, {map = {a = 1}}}",

@@ -2,7 +2,7 @@ namespace KvStore.Commands.Tests.Differential;
 
 /// <summary>
 /// The JSON commands as far as valkey-json and RedisJSON agree. They differ on missing keys, on the words of errors,
-/// on many paths without a match, on how doubles are printed, and on a root that becomes empty.
+/// on many paths without a match, on how doubles are printed, on negative bounds, and on an empty root.
 /// </summary>
 internal sealed class JsonGenerator(Random random) : CommandGenerator(random)
 {
@@ -12,7 +12,7 @@ internal sealed class JsonGenerator(Random random) : CommandGenerator(random)
         return Random.Next(20) switch
         {
             < 2 => OfRoot(["SET", key, OneOf("$", "."), Document(), .. Maybe(OneOf("NX", "XX"))]),
-            2 => OfRoot("MSET", key, "$", Document(), Key(), "$", Document()),
+            2 => OfRoot("MSET", OneOf("k0", "k1"), "$", Document(), OneOf("k2", "k3"), "$", Document()),
             3 => OnType("object", ["SET", key, "$.b." + Name(), Value(1), .. Maybe(OneOf("NX", "XX"))], "$.b"),
             < 11 => Read(key),
             _ => Edit(key),
@@ -60,7 +60,7 @@ internal sealed class JsonGenerator(Random random) : CommandGenerator(random)
         4 => OnMatch("TOGGLE", key, Path()),
         5 => OnMatch("STRAPPEND", key, Path(), Text()),
         6 => OnMatch(["ARRAPPEND", key, Path(), .. Several(2, () => Value(1))]),
-        7 => OnMatch("ARRINSERT", key, SinglePath(), Number(-3, 3), Value(1)),
+        7 => OnMatch("ARRINSERT", key, SinglePath(), Number(0, 3), Value(1)),
         8 => OnMatch(["ARRPOP", key, Path(), .. Maybe(Number(-4, 4))]),
         _ => OnMatch("ARRTRIM", key, Path(), Number(0, 3), Number(0, 4)),
     };

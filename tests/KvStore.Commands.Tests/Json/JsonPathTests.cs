@@ -59,7 +59,8 @@ public sealed class JsonPathTests
     [Fact]
     public void A_plain_path_finds_the_same_match_without_the_parser()
     {
-        const string Tricky = """{"\"a":"\\","":{},"ab":"],\"a\":{","a":[[],{"b":{},"a":[0]},"}"],"b":{"0":1,"a":null}}""";
+        const string Tricky =
+            """{"\"a":"\\","":{},"ab":"],\"a\":{","a":[[],{"b":{},"a":[0]},"}"],"b":{"0":1,"a":null}}""";
         string[] steps = ["", ".a", ".b", ".0", "[0]", "[1]", "[2]", "[3]"];
         foreach (var path in from a in steps from b in steps from c in steps select $"${a}{b}{c}")
             FindPlain(Tricky, path).ShouldBe(Find(Tricky, path), path);
