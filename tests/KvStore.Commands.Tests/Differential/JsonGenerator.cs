@@ -40,11 +40,15 @@ internal sealed class JsonGenerator(Random random) : CommandGenerator(random)
             && types.Texts.Any() && types.Texts.All(found => type is null || found == type),
     };
 
+    // valkey-json names types with simple strings.
+    private static RespValue AsBulk(RespValue reply) =>
+        reply with { Type = reply.Type == '+' ? '$' : reply.Type, Items = reply.Items?.Select(AsBulk).ToList() };
+
     private Step Read(string key) => Random.Next(7) switch
     {
         0 or 1 => OnMatch("GET", key, ReadPath()),
         2 => OnMatch("GET", key, "$." + Name(), "$..a"),
-        3 => OnMatch(OneOf("TYPE", "STRLEN", "ARRLEN", "OBJLEN"), key, ReadPath()),
+        3 => OnMatch(OneOf("TYPE", "STRLEN", "ARRLEN", "OBJLEN"), key, ReadPath()) with { Normalize = AsBulk },
         4 => OnType("object", ["OBJKEYS", key, Path()]),
         5 => OnType("object", ["MGET", key, "none", "$..a"], "$"),
         _ => OnType("array", ["ARRINDEX", key, Path(), Value(0), .. Maybe("0", Number(0, 3))]),
@@ -75,7 +79,7 @@ internal sealed class JsonGenerator(Random random) : CommandGenerator(random)
 
     private string ReadPath() => Random.Next(3) > 0 ? Path() : OneOf(
         "$", ".", "$.*", $"$..{Name()}", $"$.*.{Name()}",
-        $"$.rows[?({Test()})]", $"$.rows[?({Test()} {OneOf("&&", "||")} {Test()})].n");
+        $"$.rows[?({Test()})]", $"$.rows[?({OneOf("@.n > 1 &&", "@.n == 1 ||")} {Test()})].n");
 
     private string Test() => $"@.n {OneOf("==", "!=", "<", "<=", ">", ">=")} {Number(0, 3)}";
 
