@@ -117,7 +117,8 @@ internal sealed partial class Contents : IDisposable
     public bool IsCollected(in EntryRecord record) =>
         record.WrittenClock <= _watermark.Clock
             && record.Kind < RecordKind.Flush
-            && !Keyspace.TryGet(record.Key, out _);
+            // A backdated tombstone may have arrived after a newer one was collected.
+            && (!Keyspace.TryGet(record.Key, out var entry) || entry.WrittenClock > entry.Version.Clock);
 
     /// <summary>
     /// Whether a clock read from disk can have been one. What has another is left out, and counted: nothing could ever
