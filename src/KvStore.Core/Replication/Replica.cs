@@ -100,7 +100,7 @@ public sealed partial class Replica : IDisposable
         _backfills = new(_context, _lifecycle, registrations, _peers, _origins);
         _stream = new(
             _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, conflicts, _backfills);
-        var writes = new ClientWrites(_context, _clock, _peers, _contents, conflicts, _stream, draft);
+        var writes = new ClientWrites(_context, _clock, _peers, _contents, _origins, conflicts, _stream, draft);
         Data = new(_context, _contents, writes, _stream, draft);
         _closer = new(_context, _lifecycle, log, registrations, _peers, watermark, _origins);
         _collector = new(_context, _lifecycle, log, registrations, watermark, _contents, _origins, _tail, _closer);

@@ -153,10 +153,11 @@ public sealed unsafe partial class Keyspace
     /// <param name="only">The keys to choose from; null for all.</param>
     /// <param name="order">Which one.</param>
     /// <param name="isVolatile">Only keys with an expiry.</param>
+    /// <param name="heardClock">Collections that changed after this clock and their last renewal are spared.</param>
     /// <returns>False when none was found.</returns>
     public bool SampleForEviction(
         long nowMs, bool mustFree, out ReadOnlySpan<byte> key, KeyRegion? only = null,
-        EvictionOrder order = EvictionOrder.LeastRecent, bool isVolatile = false)
+        EvictionOrder order = EvictionOrder.LeastRecent, bool isVolatile = false, ulong heardClock = ulong.MaxValue)
     {
         var region = only ?? Pins.Everything;
         // Running totals, by which each key has the same chance.
@@ -173,7 +174,7 @@ public sealed unsafe partial class Keyspace
         {
             var range = totals.IndexOfAnyExceptInRange(0, (long)(NextRandom() % (ulong)totals[^1]));
             var (partition, probes) = (_partitions[range], isVolatile ? MaxVolatileProbes : MaxProbes);
-            var record = partition.Sample(NextRandom(), probes, nowMs, mustFree, isVolatile);
+            var record = partition.Sample(NextRandom(), probes, nowMs, mustFree, isVolatile, heardClock);
             if (record == null || !partition.Counts.IsIn(record, region.PinsIn(range)))
                 continue;
             left--;

@@ -14,7 +14,8 @@ internal sealed unsafe partial class Partition
     /// <param name="nowMs">When the record is live.</param>
     /// <param name="mustFree">Leaves out those whose tombstone would be as large.</param>
     /// <param name="isVolatile">Leaves out those without an expiry.</param>
-    public Record* Sample(ulong random, int probes, long nowMs, bool mustFree, bool isVolatile)
+    /// <param name="heardClock">As in <see cref="Keyspace.SampleForEviction"/>.</param>
+    public Record* Sample(ulong random, int probes, long nowMs, bool mustFree, bool isVolatile, ulong heardClock)
     {
         for (var at = random; probes-- > 0; at++)
         {
@@ -26,6 +27,8 @@ internal sealed unsafe partial class Partition
                 if (MembersOf(record).TypeAt(nowMs) == KeyType.None && !MembersOf(record).HasLiveString(nowMs))
                     continue;
                 if ((mustFree && !FreesMemory(record, isVolatile)) || (isVolatile && DeadlineOf(record, nowMs) == 0))
+                    continue;
+                if (isVolatile && MayHaveLostDeadline(record, heardClock))
                     continue;
                 // Each of a chain with an equal chance.
                 if ((random >> 32) % ++seen == 0)
@@ -55,6 +58,10 @@ internal sealed unsafe partial class Partition
     public long DeadlineOf(Record* key, long nowMs) => MembersOf(key).VisibleAt(nowMs) is { Exists: true } set
         ? MembersOf(key).ExpiresAtMs(set)
         : Expirer.ExpiryOf(new() { Key = key, Exists = true }).TimeMs;
+
+    // A peer may have removed the deadline before the newest member was written. The tombstone would outrank that.
+    private bool MayHaveLostDeadline(Record* key, ulong heardClock) =>
+        MembersOf(key).NewestVersion().Clock > Math.Max(heardClock, MembersOf(key).Rule.Version.Clock);
 
     // A collection leaves one tombstone, whatever its size.
     private bool FreesMemory(Record* key, bool isBackdated) =>

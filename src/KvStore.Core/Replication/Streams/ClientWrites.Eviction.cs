@@ -35,6 +35,7 @@ internal sealed partial class ClientWrites
     private bool Evict(long limit, EvictionOrder order)
     {
         var isVolatile = context.Settings.Eviction.IsVolatile();
+        var heardClock = isVolatile ? origins.HeardClock() : ulong.MaxValue;
         for (var evicted = 0L; evicted < MaxEvictionsPerCommand;)
         {
             var before = contents.Keyspace.Count;
@@ -42,7 +43,7 @@ internal sealed partial class ClientWrites
             var mustFree = contents.Keyspace.TombstoneBytes > Math.Max(limit, Keyspace.DigestBytes) / TombstonePart;
             // Of a collection that is still being imported, only the rest would arrive.
             if (!contents.Keyspace.SampleForEviction(
-                context.NowMs, mustFree, out var key, contents.Owned, order, isVolatile))
+                context.NowMs, mustFree, out var key, contents.Owned, order, isVolatile, heardClock))
                 return false;
             // Counted first, so that an observer of the keyspace can tell an eviction from a client's deletion.
             context.Counters.Evicted++;

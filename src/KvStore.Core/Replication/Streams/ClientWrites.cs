@@ -17,6 +17,7 @@ internal sealed partial class ClientWrites(
     ClockReservation clock,
     Peers peers,
     Contents contents,
+    Origins origins,
     ConflictDetector conflicts,
     MutationStream stream,
     Draft draft)

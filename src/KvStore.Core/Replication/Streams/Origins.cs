@@ -40,6 +40,20 @@ internal sealed class Origins(
         return new VersionVector(entries);
     }
 
+    /// <summary>The clock up to which the writes of all other replicas have arrived.</summary>
+    public ulong HeardClock()
+    {
+        var least = OriginMark.ClosedClock;
+        foreach (var entry in registrations.Registry.Current)
+        {
+            if (entry.Complete && entry.ReplicaId != context.Identity.ReplicaId)
+                least = Math.Min(least, Find(entry.Incarnation)?.Clock ?? 0);
+        }
+        foreach (var progress in _others.Values)
+            least = progress.HasGap ? Math.Min(least, progress.Clock) : least;
+        return least;
+    }
+
     public OriginProgress? Find(IncarnationId origin) => _others.GetValueOrDefault(origin);
 
     public OriginProgress Of(IncarnationId origin)

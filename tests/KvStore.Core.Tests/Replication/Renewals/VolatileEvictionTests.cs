@@ -32,6 +32,26 @@ public sealed class VolatileEvictionTests
     }
 
     [Theory]
+    [InlineData(true, "added old")]
+    [InlineData(false, null)]
+    public void A_collection_that_changed_after_its_expiry_waits_for_the_peers(bool isPersisted, string? expected)
+    {
+        using var stage = Stage(isHash: true);
+        stage.Partition();
+        if (isPersisted)
+            stage.Expire(stage.B, 0);
+        stage.SetField(stage.A, "added");
+
+        Evict(stage, stage.A);
+        stage.Read(stage.A).Contents.ShouldBe("added old");
+        stage.Heal(10_000);
+        Evict(stage, stage.A);
+        stage.Heal();
+
+        stage.AllShouldShow(expected);
+    }
+
+    [Theory]
     [InlineData(0)]
     [InlineData(1)]
     public void A_write_with_the_very_next_clock_survives(int writer)
