@@ -156,7 +156,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     private bool Yields(CommandBatch batch, ClientSession session) => !IsInScript
         && ((_budget.IsSpent && session.Remote is null)
             || (session.Waiting is null && !_views.Replica.Data.IsDrafting && UsesLocalKeys(session)
-                && _dueFields.RunSlice(batch, commands: 1, session.Database)));
+                && _dueFields.RunSlice(batch, commands: 1, session)));
 
     private void Dispatch(CommandBatch batch, CommandSpec spec, ref CommandContext context, ref NodeState state)
     {

@@ -28,6 +28,8 @@ public sealed class FieldRoundTests : RoundSpec
 
     [Theory]
     [InlineData("HLEN h", "1", 4)]
+    [InlineData("MULTI;HLEN h;EXEC", "OK QUEUED 1", 4)]
+    [InlineData("OBJECT ENCODING h", "listpack", 4)]
     [InlineData("HEXISTS h other", "0", 0)]
     public void Many_expired_fields_are_confirmed_in_slices_and_only_if_they_are_listed(
         string command, string reply, int entries)
@@ -43,7 +45,7 @@ public sealed class FieldRoundTests : RoundSpec
             return false;
         };
 
-        Client.Lines(command).ShouldBe(reply);
+        Client.Lines(command.Split(';')).ShouldBe(reply);
 
         numbers.Count.ShouldBe(entries);
         Nodes.Run(200);

@@ -57,6 +57,22 @@ public sealed class ManyDueFieldsTests
     }
 
     [Fact]
+    public void A_peer_expires_only_the_field_that_a_write_replaces()
+    {
+        using var nodes = TestGroups.OfDefaultGroup("n1", "n2");
+        var client = nodes.Connect("n1");
+        client.Lines(Fill("h"));
+        nodes["n2"].Replica.Data.SweepsExpired = false;
+        nodes.Run(2_500);
+
+        client.Lines("HSET h 7 new");
+        nodes.Run(100);
+
+        Expired(nodes["n2"].Replica).ShouldBe(1);
+        nodes.Connect("n2").Lines("HGET h 7", "HLEN h").ShouldBe("new 2");
+    }
+
+    [Fact]
     public void A_move_takes_the_fields_that_are_left()
     {
         using var groups = new TestGroups();

@@ -90,6 +90,24 @@ public sealed class ForwardedTrackingTests : IDisposable
     }
 
     [Fact]
+    public void NOLOOP_does_not_hide_an_expiry_that_this_node_has_not_found_yet()
+    {
+        _nodes.Follower.Replica.Data.SweepsExpired = false;
+        Send("CLIENT TRACKING ON NOLOOP", "SET k 1 PX 100", "GET k");
+        _nodes.Cluster.Run(200);
+
+        (Send("EVAL PING 1 k") + Pushes()).ShouldContain(TrackingFixture.Invalidate("k"));
+    }
+
+    [Fact]
+    public void An_empty_APPEND_counts_as_a_write()
+    {
+        Send("SET k 1", "CLIENT TRACKING ON", "GET k");
+
+        (Send("APPEND k ") + Pushes()).ShouldContain(TrackingFixture.Invalidate("k"));
+    }
+
+    [Fact]
     public void Losing_the_leader_that_tracks_the_keys_of_a_script_invalidates_everything()
     {
         Send("CLIENT TRACKING ON", "EVAL GET_k 0");

@@ -1,3 +1,4 @@
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Storage;
@@ -18,25 +19,43 @@ internal sealed class DueFields(Replica replica)
     public bool MayBeMany => _data.UsesManyFieldDeadlines;
 
     /// <summary>Does one slice for the next commands of a batch; false if they need none, and may begin.</summary>
-    public bool RunSlice(CommandBatch batch, int commands, int database)
+    public bool RunSlice(CommandBatch batch, int commands, ClientSession session)
     {
         for (var at = batch.Next; MayBeMany && at < Math.Min(batch.Next + commands, batch.Count); at++)
         {
             ref readonly var request = ref batch[at];
-            if (request.Command is not CommandSpec spec || !spec.Accepts(request.ArgumentCount))
+            if (request.Command is not CommandSpec spec)
                 continue;
-            var arguments = batch.ArgumentsOf(in request);
-            foreach (var i in Admission.DeclaredKeys(spec, arguments))
+            if (RunSlice(spec, batch.ArgumentsOf(in request), session.Database))
+                return true;
+            if (spec.Role != TransactionRole.Executes || session.Transaction is not { } transaction)
+                continue;
+            foreach (ref readonly var queued in transaction.Commands)
             {
-                var key = new StorageKey(database, arguments[i]).In(ref _name);
-                if (_data.ExpireFieldSlice(key)
-                    || (_data.IsDrafting && replica.Groups.Owns(key) && _data.ConfirmFieldSlice(key, Lists(spec))))
+                if (RunSlice(queued.Command, transaction.ArgumentsOf(in queued), session.Database))
                     return true;
             }
         }
         return false;
     }
 
+    private bool RunSlice(CommandShape command, RequestArguments arguments, int database)
+    {
+        var spec = command as CommandSpec;
+        if (spec is { Subcommands.Count: > 0 } && arguments.Count > 1)
+            spec = spec.FindSubcommand(arguments[1]);
+        if (spec is null || !spec.Accepts(arguments.Count))
+            return false;
+        foreach (var i in Admission.DeclaredKeys(spec, arguments))
+        {
+            var key = new StorageKey(database, arguments[i]).In(ref _name);
+            if (_data.ExpireFieldSlice(key)
+                || (_data.IsDrafting && replica.Groups.Owns(key) && _data.ConfirmFieldSlice(key, Lists(spec))))
+                return true;
+        }
+        return false;
+    }
+
     private static bool Lists(CommandSpec spec) =>
-        spec.Name is "hlen" or "hgetall" or "hkeys" or "hvals" or "hscan" or "hrandfield";
+        spec.Name is "hlen" or "hgetall" or "hkeys" or "hvals" or "hscan" or "hrandfield" or "object|encoding";
 }

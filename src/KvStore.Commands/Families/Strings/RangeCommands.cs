@@ -41,7 +41,7 @@ internal static class RangeCommands
     {
         var found = context.Keyspace.TryGet(context[1], out var entry);
         var part = context[2];
-        if (found && part.IsEmpty)
+        if (found && part.IsEmpty && entry.IsChunked)
             context.Reply.Integer(entry.Length);
         else
             Write(ref context, entry, entry.Length, part);

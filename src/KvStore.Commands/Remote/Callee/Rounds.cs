@@ -105,7 +105,7 @@ internal sealed class Rounds
             }
 
             // It queues again, because slices may fill each round, and the voters are not what it waits for.
-            if (DueFields.RunSlice(session.Commands, session.Commands.Count, session.Session.Database))
+            if (DueFields.RunSlice(session.Commands, session.Commands.Count, session.Session))
             {
                 _waiting.Add((session, NowMs));
                 continue;

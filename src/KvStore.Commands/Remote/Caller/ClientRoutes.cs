@@ -6,6 +6,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller;
@@ -210,7 +211,11 @@ internal sealed class ClientRoutes(
         if (handle.TransferredKeys is not { } keys || session.Tracking is not { } reader)
             return;
         foreach (var key in keys)
+        {
+            // An expiry is not replicated, so this node must report its own before it stops tracking.
+            replica.Data.TryGet(new StorageKey(session.Database, key).ToArray(), out _);
             tracking.Forget(reader, key);
+        }
         if (handle is not { Outcome: RunOutcome.Ran, Replies: [{ Span: [(byte)':', ..] }] })
             Invalidate(keys);
     }

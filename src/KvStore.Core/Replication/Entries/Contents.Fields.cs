@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Sets;
 
@@ -16,6 +17,19 @@ internal sealed partial class Contents
     /// </summary>
     public bool ExpireFieldSlice(ReadOnlySpan<byte> name) =>
         Keyspace.HasManyDueFields(name, _context.NowMs) && ExpireFields(name, LargeSets.MembersPerStep);
+
+    /// <summary>Expires the one field that a peer's record names; false unless it was due before that write.</summary>
+    public bool ExpireReplacedField(in EntryRecord record)
+    {
+        if (record.Kind >= RecordKind.Flush || StorageKey.Parse(record.Key).Collection != KeyType.Hash)
+            return false;
+        var deadlineMs = Keyspace.ExpiryOfField(record.Key).TimeMs;
+        if (deadlineMs == 0 || deadlineMs > Math.Min(_context.NowMs, record.Version.UnixMs))
+            return false;
+        if (Keyspace.TryGet(record.Key, out var field) && field.Kind == EntryKind.Value)
+            Expiry.ExpireRead(record.Key);
+        return true;
+    }
 
     /// <summary>Tells the open draft that a client may learn of all members of a key that are absent.</summary>
     public void NoteListed(ReadOnlySpan<byte> key)

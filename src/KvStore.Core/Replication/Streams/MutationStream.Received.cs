@@ -209,8 +209,9 @@ internal sealed partial class MutationStream
         {
             var record = records.Read();
             clock = record.WrittenClock;
-            // A deletion may confirm an expiry, which observers must learn of as such.
-            if (record.Kind == RecordKind.Deleted && message.Origin == registrations.CommitOrigin
+            // A write may replace what has expired, which observers must learn of as such.
+            if (!(contents.Keyspace.UsesFieldDeadlines && contents.ExpireReplacedField(record))
+                && record.Kind == RecordKind.Deleted && message.Origin == registrations.CommitOrigin
                 && !contents.ExpireFieldSlice(record.Key))
                 contents.Exists(record.Key);
             if (record.Kind == RecordKind.Receipt)
