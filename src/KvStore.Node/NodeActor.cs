@@ -1,3 +1,4 @@
+using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Engine.Seam;
 using KvStore.Node.Clients;
@@ -73,7 +74,7 @@ internal sealed class NodeActor(
         error =>
         {
             _failure ??= error;
-            if (error is DataFolderException)
+            if (error is DataFolderException or OutdatedBuildException)
                 _log.Error("{0}", error.Message);
             else
                 _log.Error(error, "a node component failed: {0}", error.Message);

@@ -30,8 +30,10 @@ internal sealed class TestStore : IDisposable
         ReplicaSettings? settings = null,
         IScripts? scripts = null,
         IReadOnlyDictionary<string, UserRules>? users = null,
-        Replica? replica = null)
+        Replica? replica = null,
+        CommandTable? table = null)
     {
+        table ??= StoreCommands.Table;
         Limits = limits ?? RequestLimits.Default;
         Replica = replica
             ?? new Replica(settings ?? new ReplicaSettings(), incarnation: new(7), hashSeed: 7, member: "node-1");
@@ -53,7 +55,7 @@ internal sealed class TestStore : IDisposable
             ],
             Server = ServerInfo,
             Users = new UserAccounts(
-                StoreCommands.Table, users ?? ConfiguredUsers.None, Replica.Administration, ServerInfo),
+                table, users ?? ConfiguredUsers.None, Replica.Administration, ServerInfo),
             Cluster = ServerInfo.Cluster,
             Data = ServerInfo.Data,
             Snapshots = ServerInfo.Snapshots,
@@ -62,13 +64,13 @@ internal sealed class TestStore : IDisposable
             Observers = shown.Observers,
             Subscriptions = Channels.Subscriptions,
         };
-        Parts = new CommandParts(StoreCommands.Table, views, Limits);
+        Parts = new CommandParts(table, views, Limits);
         Dispatcher = new CommandDispatcher(Parts);
         KeyEvents = new SharedKeyEvents(new PeerLinks(() => Replica.ElapsedMs, 1024, 1024), Replica);
         Notifier = new KeyspaceNotifier(Parts, Channels.Subscriptions, Replica, KeyEvents) { Events = default };
         _ = new MonitorFeed(Parts.Executor, Channels.Subscriptions);
-        _parser = new RequestParser(Limits, StoreCommands.Table);
-        _lineParser = new RequestParser(Limits, StoreCommands.Table);
+        _parser = new RequestParser(Limits, table);
+        _lineParser = new RequestParser(Limits, table);
         _batch = new CommandBatch(Limits);
     }
 

@@ -162,7 +162,15 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
         var roles = string.Join(',', member.Field("roles").Items);
         var reachability = member.Number("reachable") != 0 ? "reachable" : "unreachable";
         return $"{(name.Length > 0 ? name : "-")} | {member.Text("address")} | [{roles}] | {member.Text("status")}"
-            + $" | {reachability}{(version.Length > 0 ? $" | {version}" : "")}";
+            + $" | {reachability}{(version.Length > 0 ? $" | {version}" : "")}{Protocol(member)}";
+    }
+
+    private static string Protocol(Reply member)
+    {
+        if (member.Find("protocol-active") is null)
+            return "";
+        var (active, newest) = (member.Number("protocol-active"), member.Number("protocol-newest"));
+        return newest > active ? $" | protocol {active}, can use {newest}" : $" | protocol {active}";
     }
 
     private static long Number(Reply change) => change.Number("number");

@@ -280,7 +280,13 @@ internal sealed class Admission(
     }
 
     private string? Denial(CommandSpec spec, RequestArguments arguments, ClientSession session, CommandOrigin origin) =>
-        session.User.MayDoAll ? null : views.Users.RefusalOf(spec, arguments, session, origin);
+        (session.User.MayDoAll ? null : views.Users.RefusalOf(spec, arguments, session, origin))
+        ?? (spec.SinceProtocol == 0 ? null : RefusalByProtocol(spec));
+
+    private string? RefusalByProtocol(CommandSpec spec) => spec.SinceProtocol <= views.Replica.Upgrades.Active
+        ? null
+        : $"ERR '{spec.Name}' needs protocol {spec.SinceProtocol}, but the cluster uses "
+            + $"{views.Replica.Upgrades.Active}; upgrade all nodes, and lift protocol-limit";
 
     // The parser has already checked this for commands that a connection sends.
     private string? RefusalBySize(CommandSpec spec, RequestArguments arguments)

@@ -101,6 +101,9 @@ public sealed class CommandSpec : CommandShape
     /// <summary>The version of Redis that brought it; of this store for its own commands.</summary>
     public string Since { get; init; } = "1.0.0";
 
+    /// <summary>The protocol version that must be active, because older nodes lack the command; 0 for none.</summary>
+    public byte SinceProtocol { get; init; }
+
     /// <summary>What it costs.</summary>
     public string Complexity { get; init; } = "O(1)";
 

@@ -16,9 +16,10 @@ public static class LogFormat
     /// A folder that was written under a greater one is refused. Version 2 added an item, of what has expired, and its
     /// entries are named by storage keys instead of the keys that clients gave. Version 3 added expiry entries,
     /// version 4 sets, sorted sets, lists, streams and the slot map, version 5 promises, tails, receipts and pins,
-    /// version 6 final expiries, and version 7 chunked strings.
+    /// version 6 final expiries, version 7 chunked strings, and version 8 backdated tombstones and the protocol item.
+    /// That item numbers all later changes of items, so that a folder stays open to the previous build until then.
     /// </summary>
-    public const int Version = 7;
+    public const int Version = 8;
 
     /// <summary>
     /// The largest record: what a buffer may hold (<see cref="LogSettings.BufferBytes"/>) and, on top, what the longest

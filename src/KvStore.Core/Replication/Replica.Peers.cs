@@ -7,8 +7,11 @@ namespace KvStore.Core.Replication;
 public sealed partial class Replica
 {
     /// <summary>Takes in a message of a peer.</summary>
+    /// <exception cref="OutdatedBuildException">The cluster uses a protocol that this build lacks.</exception>
     public void Receive(PeerMessage message)
     {
+        if (!Upgrades.Admit(message))
+            return;
         switch (message)
         {
             case Mutations mutations:
@@ -122,6 +125,7 @@ public sealed partial class Replica
     {
         if (!_registrar.OnUpdate(update))
             return;
+        Upgrades.FollowPeers();
         if (!Ready)
             _bootstrap.Load();
         // Little goes on between replicas until each has said that it knows the same registry.

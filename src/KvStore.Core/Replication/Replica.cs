@@ -134,7 +134,7 @@ public sealed partial class Replica : IDisposable
             _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents, _origins, _stream, writes,
             _tail, draft, Leadership);
         var (maps, voters) = (new MapStore(_context, log, _contents), Quorum.Electorate);
-        Groups = new(_lifecycle, registrations, _peers, _users, _status, MovePartsOf(registrations, writes, maps));
+        (Groups, Upgrades) = CreateClusterFacets(registrations, MovePartsOf(registrations, writes, maps));
         var recovery = new ReplicaRecovery(
             _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, rebuild, voters,
             _tail, maps);
@@ -161,6 +161,9 @@ public sealed partial class Replica : IDisposable
 
     /// <summary>The slot map, the nodes of all groups, and rebalancing.</summary>
     public Groups Groups { get; }
+
+    /// <summary>The protocol versions of this node and the others.</summary>
+    public Upgrades Upgrades { get; }
 
     /// <summary>Recovery, syncs and snapshots.</summary>
     public Persistence Persistence { get; }
@@ -230,6 +233,7 @@ public sealed partial class Replica : IDisposable
         Leadership.Tick();
         _status.SendIfDue();
         _receiver.Check();
+        Upgrades.FollowPeers();
         if (Ready)
             _registrar.EnsureRegistered();
         else
@@ -257,6 +261,7 @@ public sealed partial class Replica : IDisposable
         Leadership.Update();
         _status.SendIfLeaderChanged();
         Groups.Tick();
+        Upgrades.Raise();
     }
 
     /// <summary>Collects another slice of tombstones if <see cref="HasTombstonesToCollect"/>.</summary>
@@ -283,6 +288,9 @@ public sealed partial class Replica : IDisposable
         if (Ready)
             _contents.Expiry.Final.Enforce();
     }
+
+    private (Groups, Upgrades) CreateClusterFacets(Registrations registrations, MoveParts parts) => (
+        new(_lifecycle, registrations, _peers, _users, _status, parts), new(_lifecycle, registrations, _peers, parts));
 
     private MoveParts MovePartsOf(Registrations registrations, ClientWrites writes, MapStore maps) => new(
         _context, _contents, writes, new(_context, _clock, _peers, _origins, _stream), Leadership.Causality,

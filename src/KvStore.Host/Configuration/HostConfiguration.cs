@@ -92,7 +92,7 @@ internal static partial class HostConfiguration
                 "kv.web.port",
                 "kv.conflicts.keep",
                 "kv.limits.tracked-keys",
-                "kv.consistency.voters",
+                "kv.consistency.voters", "kv.cluster.protocol-limit",
                 "kv.replication-factor", "kv.rebalance.throttle",
                 "akka.remote.dot-netty.tcp.port",
             ];

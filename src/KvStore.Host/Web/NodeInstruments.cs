@@ -160,6 +160,8 @@ internal sealed class NodeInstruments : IDisposable
             ((string[])["ready", "loading", "unreachable", "unknown"]).Select(state =>
                 Labelled(s.Members.Count(m => m.State == state), "state", state)));
         Counter("members.downed", "Members downed and removed.", static s => s.MembersDowned);
+        Gauge("protocol.active", "The protocol version that the cluster uses.", static s => s.Protocol.Active);
+        Gauge("protocol.newest", "The newest protocol version of this build.", static s => s.Protocol.Newest);
         Gauge("clusters.outside", "Other clusters left by a network split.", static s => s.ClustersOutside);
         Gauge("other.database.nodes", "Members that serve another database.", static s => s.Rival?.Nodes.Count ?? 0);
     }

@@ -37,6 +37,12 @@ internal sealed record PageModel(
     /// <summary>As many as a reader compares at a glance.</summary>
     private const int MaxCommands = 8;
 
+    /// <summary>The protocol version that the cluster uses.</summary>
+    public int ProtocolActive { get; private init; }
+
+    /// <summary>The newest protocol version of this build.</summary>
+    public int ProtocolNewest { get; private init; }
+
     /// <summary>The node's group.</summary>
     public string Group { get; private init; } = "";
 
@@ -68,6 +74,8 @@ internal sealed record PageModel(
                 .Select(CommandLine.Of),
         ])
     {
+        ProtocolActive = status.Protocol.Active,
+        ProtocolNewest = status.Protocol.Newest,
         Group = status.Shards?.Group ?? "",
         Groups = GroupLine.Of(status.Shards),
     };

@@ -123,6 +123,8 @@ internal sealed class Snapshotter(
     {
         var began = time.GetTimestamp();
         var cursor = running.Cursor;
+        if (replica.Upgrades.Item is { } protocol)
+            file.Append(protocol);
         file.Append(replica.Persistence.SnapshotChunk(ref cursor, ChunkBytes));
         running.Cursor = cursor;
         running.Chunks++;

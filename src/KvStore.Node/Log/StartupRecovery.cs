@@ -1,3 +1,4 @@
+using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
@@ -78,6 +79,10 @@ internal sealed class StartupRecovery(
         catch (CorruptLogException error)
         {
             throw new DataFolderException($"The data folder {settings.Folder} is damaged: {error.Message}", error);
+        }
+        catch (OutdatedBuildException error)
+        {
+            throw new DataFolderException($"{settings.Folder}: {error.Message}", error);
         }
         catch (IOException error)
         {

@@ -43,7 +43,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     // The item count at the last item that is not part of consensus.
     private long _uncommittedItems;
 
-    // The replica waits until a clock reservation or a registry is synced, whatever the policy.
+    // The replica waits until a clock reservation, a registry or a protocol version is synced, whatever the policy.
     private bool _isSyncAwaited;
     private long _lastSyncAt;
     private long _lastAttemptAt;
@@ -125,7 +125,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         foreach (var item in items)
         {
             Append(writer, item);
-            _isSyncAwaited |= item is ClockReservationItem or RegistryItem;
+            _isSyncAwaited |= item is ClockReservationItem or RegistryItem or ProtocolItem;
         }
         if (writer.IsBlocked && time.GetElapsedTime(_lastAttemptAt) < RetryInterval)
             return MayPublish;

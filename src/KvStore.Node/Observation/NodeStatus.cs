@@ -2,6 +2,7 @@ using KvStore.Commands.Views;
 using KvStore.Commands.Views.Shards;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Node.Observation;
 
@@ -22,6 +23,9 @@ public sealed record NodeStatus
 
     /// <summary>The version of the program.</summary>
     public required string Version { get; init; }
+
+    /// <summary>Its protocol versions.</summary>
+    public ProtocolReport Protocol { get; init; }
 
     /// <summary>The actor engine that it runs on: <c>embedded</c> or <c>akka</c>.</summary>
     public required string Engine { get; init; }

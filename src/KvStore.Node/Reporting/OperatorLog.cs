@@ -27,6 +27,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private readonly Dictionary<ReplicaId, long> _saidAway = [];
 
     private readonly DatabaseLog _database = new(log, replica);
+    private readonly ProtocolLog _protocol = new(log, replica);
     private readonly ClockLog _clock = new(log, replica);
     private readonly LeaderLog _leader = new(log, replica);
     private readonly RebalanceLog _rebalance = new(log, replica);
@@ -207,6 +208,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         SuspectSlots(replica);
         AwayForLong();
         _database.Observe();
+        _protocol.Observe();
         _clock.Observe();
         _leader.Observe();
         _rebalance.Observe();

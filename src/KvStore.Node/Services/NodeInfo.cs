@@ -102,6 +102,9 @@ internal sealed class NodeInfo(
             case "server":
                 info.Field("actor_engine", ActorEngine.Name);
                 info.Field("clock_step_ms", replica.Status.ClockStepMs);
+                info.Field("protocol_active", replica.Upgrades.Active);
+                info.Field("protocol_required", replica.Upgrades.Own.Required);
+                info.Field("protocol_newest", replica.Upgrades.Own.Newest);
                 break;
             case "memory":
                 AppendSystemMemory(info);

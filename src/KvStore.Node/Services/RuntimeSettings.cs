@@ -38,6 +38,9 @@ internal static class RuntimeSettings
                 replica.Administration.Settings.MemoryLimitBytes,
                 EvictionPolicies.Find(policy)!.Value))
             .In("kv.limits.eviction", Quoted).Shared(),
+        Setting.Number(
+            "protocol-limit", 0, byte.MaxValue, () => replica.Upgrades.Limit, to => replica.Upgrades.Limit = (int)to)
+            .In("kv.cluster.protocol-limit").Shared(),
     ];
 
     /// <summary>Takes over what can change while the node runs from settings that were read again.</summary>
@@ -48,6 +51,7 @@ internal static class RuntimeSettings
             (clients.MaxClients, clients.IdleTimeout) = (gateway.MaxClients, gateway.IdleTimeout);
         replica.Administration.ChangeMemoryLimit(settings.Replica.MemoryLimitBytes, settings.Replica.Eviction);
         notifier.Events = settings.KeyspaceEvents;
+        replica.Upgrades.Limit = settings.Replica.ProtocolLimit;
     }
 
     private static IEnumerable<Setting> OfGateway(

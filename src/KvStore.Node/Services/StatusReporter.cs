@@ -35,6 +35,7 @@ internal sealed class StatusReporter(
             ScriptTimeLimit = settings.Scripts.TimeLimit,
             Name = views.Server.NodeName,
             Version = views.Server.Version,
+            Protocol = replica.Upgrades.Own,
             Engine = ActorEngine.Name,
             StartedAtMs = views.Server.StartedAtMs,
             Membership = views.Cluster.Self.Status,

@@ -44,6 +44,7 @@ internal static class GroupFormats
         to.Text(heartbeat.Member);
         to.Text(heartbeat.Name);
         to.ShortText(heartbeat.Group);
+        to.Protocol(heartbeat.Protocol);
         to.UInt64(heartbeat.ReplicaId.Value);
         to.ShortText(heartbeat.Zone);
         to.Text(heartbeat.Gateway);
@@ -85,6 +86,7 @@ internal static class GroupFormats
     {
         var heartbeat = new NodeHeartbeat(from.Incarnation(), from.Number(), from.Text(), from.Text(), from.ShortText())
         {
+            Protocol = from.Protocol(),
             ReplicaId = new(from.UInt64()),
             Zone = from.ShortText(),
             Gateway = from.Text(),

@@ -5,14 +5,11 @@ using KvStore.Core.Versioning;
 namespace KvStore.Protocol.Peer;
 
 /// <summary>
-/// The bytes of the messages between replicas: one version byte, and then the fields as the format of the message has
-/// them, little-endian. The manifest, one letter, says which message it is.
+/// The bytes of the messages between replicas: a byte with <see cref="PeerMessage.SinceProtocol"/>, and then the
+/// fields, little-endian. The manifest, one letter, says which message it is.
 /// </summary>
 public static class PeerCodec
 {
-    /// <summary>The only version that is accepted. Raise it whenever the bytes of a message change.</summary>
-    public const byte Version = 13;
-
     /// <summary>
     /// What a message takes beside keys, values and names: what a frame must hold on top of the largest record.
     /// </summary>
@@ -37,7 +34,7 @@ public static class PeerCodec
     {
         var format = Formats.Of(message);
         var to = new ByteWriter(sizeof(byte) + format.SizeOf((PeerMessage)message));
-        to.Byte(Version);
+        to.Byte(((PeerMessage)message).SinceProtocol);
         format.Write(to, (PeerMessage)message);
         return to.ToArray();
     }
@@ -55,9 +52,10 @@ public static class PeerCodec
     {
         var from = new ByteReader(bytes, "message between replicas") { ClockLimit = clockLimit };
         var version = from.Byte();
-        if (version != Version)
+        if (version is < ProtocolVersion.RollingUpgrades or > ProtocolVersion.Newest)
             throw new FormatException(
-                $"A peer uses version {version} of the replication protocol; this node uses {Version}.");
+                $"A peer uses version {version} of the replication protocol; this node speaks versions "
+                + $"{ProtocolVersion.Oldest} to {ProtocolVersion.Newest}.");
         var format = manifest is [< (char)128 and var letter] ? Formats.Find((byte)letter) : null;
         var message = (format ?? throw from.Malformed($"unknown kind '{manifest}'")).Read(ref from);
         from.End();

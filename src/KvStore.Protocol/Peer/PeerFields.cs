@@ -58,4 +58,18 @@ internal static class PeerFields
         EntryRecord.Validate(records.Span, count, from.ClockLimit);
         return (count, records);
     }
+
+    public static void Protocol(this ByteWriter to, ProtocolReport report)
+    {
+        to.UInt64(report.Cluster);
+        to.Rest([report.Active, report.Required, report.Offered, report.Newest]);
+    }
+
+    public static ProtocolReport Protocol(this ref ByteReader from)
+    {
+        var report = new ProtocolReport(from.UInt64(), from.Byte(), from.Byte(), from.Byte(), from.Byte());
+        return report.Active <= report.Required && report.Required <= report.Offered && report.Offered <= report.Newest
+            ? report
+            : throw from.Malformed("protocol versions out of order");
+    }
 }

@@ -7,7 +7,7 @@ namespace KvStore.Protocol.Peer;
 /// <summary>What a replica says of itself, and the registries that all share.</summary>
 internal static class StatusFormats
 {
-    private const int FixedBytes = 336;
+    private const int FixedBytes = 348;
     private const int Utf8BytesOfChar = 3;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
@@ -41,6 +41,7 @@ internal static class StatusFormats
         to.Int64(status.Entries);
         to.Vector(status.Applied);
         to.Flag(status.Complete);
+        to.Protocol(status.Protocol);
         to.Flag(status.HasTombstones);
         to.UInt64(status.ReplicaId.Value);
         to.Vector(status.Synced);
@@ -70,6 +71,7 @@ internal static class StatusFormats
         new(from.Incarnation(), from.Text(), from.Text(), from.Flag(), from.Number(), from.Vector())
         {
             Complete = from.Flag(),
+            Protocol = from.Protocol(),
             HasTombstones = from.Flag(),
             ReplicaId = new ReplicaId(from.UInt64()),
             Synced = from.Vector(),

@@ -91,7 +91,7 @@ public sealed class RecoveryTests
         bytes[8] = LogFormat.Version + 1;
         _disk.Put(LogFormat.SegmentName(1), bytes);
         Should.Throw<CorruptLogException>(() => TestLog.Recover(_disk, acceptDamage: true)).Message.ShouldContain(
-            "it has format version 8, but this release supports versions up to 7");
+            "it has format version 9, but this release supports versions up to 8");
     }
 
     [Fact]

@@ -104,6 +104,17 @@ public sealed class UpgradeTests : IAsyncLifetime
         replies.ShouldBe(["head", "tailmore", "9000000000000", "536870912", "1", "plain"]);
     }
 
+    [Fact]
+    public async Task A_folder_with_backdated_tombstones_opens()
+    {
+        await StartAsync("n1", Path.Combine(await ExtractAsync("format8"), "data"));
+        await _nodes[0].WaitUntilWritableAsync();
+
+        var replies = await _nodes[0].AskAllAsync(["GET kept", "EXISTS evicted:snapshot evicted:log", "GET last"]);
+
+        replies.ShouldBe(["plain", "0", "written"]);
+    }
+
     private static string FixtureOf(string release) =>
         Path.Combine(AppContext.BaseDirectory, "Upgrade", "Fixtures", release);
 

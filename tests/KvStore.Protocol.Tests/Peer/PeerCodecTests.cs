@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
@@ -21,7 +20,8 @@ public sealed class PeerCodecTests
         new ReplicaStatus(new(7), "akka.tcp://kv@127.0.0.1:4053#-17", "nöde", Ready: true, 12, Vector)
         {
             Complete = true, ReplicaId = new(9), Synced = Vector, Collected = Vector, CollectedClock = 11, FinalExpiry = new(12, 10), Registry = 13, NowMs = 15, Gateway = "127.0.0.1:6100", StartedMs = 17, Open = [new(19), new(21)],
-            Limits = Limits, HasTombstones = true, Unheard = [new(30)],
+            Limits = Limits, HasTombstones = true, Unheard = [new(30)], Protocol = new(31, 14, 15, 16, 17),
+            WallMs = 32, Generation = 33, Users = 34, MapEpoch = 35,
             Vote = new VoteState(23, IsDamaged: true)
             {
                 Promised = new(24, new(25)), Undecided = new(26, new(27, new(28)), 29),
@@ -151,6 +151,12 @@ public sealed class PeerCodecTests
     [
         new NodeHeartbeat(new(1), 2, "m", "name", "g2") { Zone = "z", Move = new(3, MoveStage.Refused, Error: "why") },
         new NodeHeartbeat(new(1), 2, "m", "name", "g2") { Databases = [default, new() { Keys = 3, Expiring = 1 }] },
+        new NodeHeartbeat(new(1), 2, "m", "name", "g2")
+        {
+            Protocol = new(3, 14, 15, 16, 17), ReplicaId = new(4), Gateway = "h:1", Traits = NodeTraits.Voter,
+            Lineage = 5, Epoch = 6, Registered = 7, Missing = "n2", Keys = 8, StrayKeys = 9, Generation = 10,
+            NowMs = 11, WallMs = 12, MemoryBytes = 13, MemoryLimitBytes = 18, Users = 19,
+        },
         new MapRequest(new(1)),
         new MapUpdate(new(1), Moving),
         new MapUpdate(new(1), Moving) { Users = UserRegistry.Empty.With("ann", "on", nowMs: 2) },
@@ -165,17 +171,10 @@ public sealed class PeerCodecTests
         new LinkReset(new(new(1), new(2), 3, IsFromCaller: false)),
     ];
 
-    public static TheoryData<PeerMessage> Messages() =>
-        new([.. Originals, .. Newer, .. OfVersion7, .. OfServices, .. OfGroups]);
+    /// <summary>At least one of each kind. Their bytes are golden, so add new samples and change none.</summary>
+    internal static PeerMessage[] Samples => [.. Originals, .. Newer, .. OfVersion7, .. OfServices, .. OfGroups];
 
-    /// <summary>If this fails, the bytes of a message have changed: raise <see cref="PeerCodec.Version"/>.</summary>
-    [Fact]
-    public void The_bytes_of_a_version_are_what_they_were() =>
-        HashOf([.. Originals, .. Newer, .. OfVersion7]).ShouldBe("0802C637195BE17F", "version 13");
-
-    private static string HashOf(IEnumerable<PeerMessage> messages) =>
-        Convert.ToHexString(
-            SHA256.HashData([.. messages.SelectMany(static message => PeerCodec.Encode(message))]))[..16];
+    public static TheoryData<PeerMessage> Messages() => new(Samples);
 
     [Theory]
     [MemberData(nameof(Messages))]
@@ -189,7 +188,7 @@ public sealed class PeerCodecTests
             Should.Throw<FormatException>(() => PeerCodec.Decode(bytes[..cut], manifest));
         Should.Throw<FormatException>(() => PeerCodec.Decode([.. bytes, 0], manifest));
         Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, " "));
-        foreach (var version in (byte[])[PeerCodec.Version - 1, PeerCodec.Version + 1])
+        foreach (var version in (byte[])[ProtocolVersion.RollingUpgrades - 1, ProtocolVersion.Newest + 1])
         {
             bytes[0] = version;
             Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, manifest)).Message.ShouldContain(

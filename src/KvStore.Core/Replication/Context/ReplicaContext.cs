@@ -70,6 +70,17 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
     /// <summary>False while the replica must wait for a newer slot map before it serves.</summary>
     public Func<bool> IsMapCurrent { get; set; } = static () => true;
 
+    public StoredProtocol StoredProtocol => field ??= new(Settings, Outbox);
+
+    /// <summary>The protocol versions that statuses and heartbeats report.</summary>
+    public Func<ProtocolReport> Protocol { get; set; } = static () => default;
+
+    /// <summary>
+    /// The <see cref="ProtocolVersion"/> whose messages, stored formats and commands may be used. It is on disk, every
+    /// node of the cluster speaks it, and it falls only if this replica goes over to another cluster.
+    /// </summary>
+    public byte ActiveProtocol => Protocol().Active;
+
     public void Advance(long wallMs, long monotonicMs)
     {
         var wasStepped = Time.StepMs != 0;

@@ -110,6 +110,14 @@ public sealed record ReplicaSettings
     /// </summary>
     public bool WaitsForMajority { get; init; }
 
+    /// <summary>
+    /// The highest protocol version that this node agrees to activate; <c>kv.cluster.protocol-limit</c>, 0 for any.
+    /// </summary>
+    public int ProtocolLimit { get; init; }
+
+    /// <summary>The newest protocol version of this build. Tests change it to play another build.</summary>
+    public byte NewestProtocol { get; init; } = ProtocolVersion.Newest;
+
     /// <summary>The bound on each wait of a command for the voters; <c>kv.consistency.timeout</c>.</summary>
     public long QuorumTimeoutMs { get; init; } = 5_000;
 

@@ -100,6 +100,7 @@ internal sealed class StatusBoard(
             Leader = context.Leader,
             Unheard = [.. peers.All.Where(peer => !peers.IsHeard(peer)).Select(static peer => peer.Replica)],
             MapEpoch = context.MapEpoch,
+            Protocol = context.Protocol(),
         };
     }
 }

@@ -136,6 +136,7 @@ public sealed class Persistence
         _contents.Expiry.Final.SyncStarting();
         _quorum.SyncStarting();
         _groups.SyncStarting();
+        _context.StoredProtocol.SyncStarting();
     }
 
     /// <summary>Reports that everything written before the last <see cref="SyncStarting"/> is on disk.</summary>
@@ -146,6 +147,7 @@ public sealed class Persistence
         _contents.Expiry.Final.SyncDone();
         _quorum.SyncDone();
         _groups.SyncDone();
+        _context.StoredProtocol.SyncDone();
     }
 
     /// <summary>

@@ -103,6 +103,9 @@ internal sealed class ReplicaRecovery(
             case ReadyItem:
                 lifecycle.Complete();
                 break;
+            case ProtocolItem protocol:
+                context.StoredProtocol.Restore(protocol);
+                break;
             case VoterItem voter:
                 electorate.Restore(voter.Epoch);
                 break;

@@ -54,6 +54,8 @@ internal sealed class ReplicaSnapshot(
             new ClockReservationItem(clock.Greatest),
             new CollectedItem(watermark.Collected, watermark.Clock),
         };
+        if (context.StoredProtocol.Item is { } protocol)
+            claims.Insert(0, protocol);
         claims.AddRange(electorate.UnfinishedChange);
         claims.Add(new RegistryItem(registrations.Registry.Bytes));
         if (users.Registry != UserRegistry.Empty)

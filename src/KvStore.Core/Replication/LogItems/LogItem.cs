@@ -94,3 +94,13 @@ public sealed record UsersItem(ReadOnlyMemory<byte> State) : LogItem;
 
 /// <summary>The slot map, and this replica's vote on the next one. A later item replaces an earlier one.</summary>
 public sealed record SlotMapItem(SlotMap Map, MapVote Vote) : LogItem;
+
+/// <summary>The protocol versions of this replica. Every build must be able to read it, so it never changes.</summary>
+/// <param name="Required">Later items may have formats of this version, so a build that lacks it stops here.</param>
+/// <param name="Cluster">As in <see cref="ProtocolReport"/>.</param>
+/// <param name="Active">The active version of that cluster.</param>
+public sealed record ProtocolItem(byte Required, ulong Cluster, byte Active) : LogItem
+{
+    /// <summary>The version that is known to be active in a cluster.</summary>
+    public byte ActiveIn(ulong cluster) => cluster == Cluster ? Active : ProtocolVersion.Oldest;
+}

@@ -49,7 +49,9 @@ public static class LogItemCodec
         new ByteFormat<LogItem, TailItem>(
             18, Write, static (ref from) => new(new Proposal(from.Version(), ReadMutations(ref from).Message))),
         new ByteFormat<LogItem, FinalExpiryItem>(
-            19, static (to, item) => to.Bound(item.Bound), static (ref from) => new(from.Bound())));
+            19, static (to, item) => to.Bound(item.Bound), static (ref from) => new(from.Bound())),
+        new ByteFormat<LogItem, ProtocolItem>(
+            20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));
 
     /// <summary>Appends the bytes of <paramref name="item"/>.</summary>
     /// <exception cref="ArgumentException">A kind of item that has no bytes.</exception>
@@ -144,6 +146,13 @@ public static class LogItemCodec
     {
         to.Map(item.Map);
         to.Vote(item.Vote);
+    }
+
+    private static void Write(ByteWriter to, ProtocolItem item)
+    {
+        to.Byte(item.Required);
+        to.UInt64(item.Cluster);
+        to.Byte(item.Active);
     }
 
     private static void WriteCollected(ByteWriter to, VersionVector vector, ulong clock)

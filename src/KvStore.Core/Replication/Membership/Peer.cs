@@ -110,6 +110,9 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// <summary>The newest epoch of the slot map that it has reported.</summary>
     public long MapEpoch { get; private set; }
 
+    /// <summary>Its protocol versions.</summary>
+    public ProtocolReport Protocol { get; private set; }
+
     /// <summary>Has a session with it, for this reason or for a more urgent one.</summary>
     public void ScheduleSync(SyncSessionReason reason)
     {
@@ -125,5 +128,6 @@ internal sealed class Peer(IncarnationId replica, string member)
         (Vector, ReplicaId, Generation, Limits) = (status.Applied, status.ReplicaId, status.Generation, status.Limits);
         (Synced, Vote, UsersHash, HasStopped) = (status.Synced, status.Vote, status.Users, false);
         MapEpoch = Math.Max(MapEpoch, status.MapEpoch);
+        Protocol = status.Protocol;
     }
 }

@@ -84,6 +84,9 @@ public sealed record NodeHeartbeat(IncarnationId Replica, long Sequence, string 
     /// <summary>Its part in the current move.</summary>
     public MoveReport Move { get; init; } = MoveReport.None;
 
+    /// <summary>Its protocol versions.</summary>
+    public ProtocolReport Protocol { get; init; }
+
     /// <summary>Whether it has all of these traits.</summary>
     public bool Is(NodeTraits traits) => (Traits & traits) == traits;
 }

@@ -6,7 +6,13 @@ namespace KvStore.Core.Replication.Messages;
 /// What replicas say to each other. Any of these may be lost, duplicated or overtaken by another; none may be needed
 /// for more than speed. A replica is named by its incarnation id.
 /// </summary>
-public abstract record PeerMessage;
+public abstract record PeerMessage
+{
+    /// <summary>
+    /// The protocol version that a node needs to read this message. Send it only once that version is active.
+    /// </summary>
+    public virtual byte SinceProtocol => ProtocolVersion.RollingUpgrades;
+}
 
 /// <summary>
 /// Mutations <paramref name="First"/> … <paramref name="First"/> + <paramref name="Count"/> − 1 of an origin. Published
@@ -131,6 +137,9 @@ public sealed record ReplicaStatus(
 
     /// <summary>The epoch of the slot map that it has on disk.</summary>
     public long MapEpoch { get; init; }
+
+    /// <summary>Its protocol versions.</summary>
+    public ProtocolReport Protocol { get; init; }
 }
 
 /// <summary>

@@ -52,6 +52,7 @@ internal sealed class Heartbeats(
                 MemoryLimitBytes = settings.MemoryLimitBytes,
                 Users = users.Registry.Hash,
                 Move = mover.Report,
+                Protocol = _context.Protocol(),
             };
         }
     }
@@ -75,6 +76,7 @@ internal sealed class Heartbeats(
         ReplicaId = peer.ReplicaId,
         Zone = "",
         Gateway = peer.Gateway,
+        Protocol = peer.Protocol,
         Traits = (peer.Ready ? NodeTraits.Serving : NodeTraits.None)
             | (peer.Leader.IsEligible ? NodeTraits.Eligible : NodeTraits.None)
             | (peer.Leader.IsActive ? NodeTraits.Leader : NodeTraits.None)

@@ -55,7 +55,9 @@ function showHeader() {
   if (!status) return;
   document.title = `${status.name} – KvStore`;
   setText(byId("name"), status.name);
-  setText(byId("about"), `KvStore ${status.version}, up for ${duration(status.uptimeSeconds)}`);
+  const pending = status.protocolNewest > status.protocolActive ? ` (${status.protocolNewest} is not active yet)` : "";
+  const protocol = `protocol ${status.protocolActive}${pending}`;
+  setText(byId("about"), `KvStore ${status.version}, ${protocol}, up for ${duration(status.uptimeSeconds)}`);
 
   // Reloading drops whatever the views remember of a user whose session has ended.
   if (shownUser !== undefined && shownUser !== session.user) location.reload();

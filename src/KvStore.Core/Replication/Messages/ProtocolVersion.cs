@@ -1,0 +1,27 @@
+namespace KvStore.Core.Replication.Messages;
+
+/// <summary>
+/// The versions of the protocol between nodes. A version names the messages, stored formats and commands that it adds,
+/// and none of them is used before it is active. CONTRIBUTING.md says how to add one.
+/// </summary>
+public static class ProtocolVersion
+{
+    /// <summary>The first version with rolling upgrades.</summary>
+    public const byte RollingUpgrades = 14;
+
+    /// <summary>The oldest version that this build speaks. It is active until a cluster agrees on another.</summary>
+    public const byte Oldest = RollingUpgrades;
+
+    /// <summary>The newest version that this build speaks.</summary>
+    public const byte Newest = RollingUpgrades;
+}
+
+/// <summary>The protocol versions of one node. Each is at least the one before it.</summary>
+/// <param name="Cluster">
+/// The cluster to which they apply: the lineage of the slot map, or without one the generation. 0 before it joins any.
+/// </param>
+/// <param name="Active">The version that it uses.</param>
+/// <param name="Required">The version that a build needs to open its data folder.</param>
+/// <param name="Offered">The version that it is ready to activate.</param>
+/// <param name="Newest">The newest version of its build.</param>
+public readonly record struct ProtocolReport(ulong Cluster, byte Active, byte Required, byte Offered, byte Newest);

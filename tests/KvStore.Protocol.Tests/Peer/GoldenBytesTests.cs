@@ -1,0 +1,47 @@
+using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Peer;
+
+namespace KvStore.Protocol.Tests.Peer;
+
+/// <summary>
+/// <c>Golden/N.txt</c> has the messages that protocol N added: type, manifest and bytes. Nodes of other builds rely on
+/// them, so a file never changes. <c>KV_WRITE_PAGES=1</c> writes one that is missing.
+/// </summary>
+public sealed class GoldenBytesTests
+{
+    private const int BytesPerLine = 32;
+
+    public static TheoryData<int> Versions => new(Enumerable.Range(
+        ProtocolVersion.RollingUpgrades, ProtocolVersion.Newest - ProtocolVersion.RollingUpgrades + 1));
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public void The_messages_of_a_protocol_keep_their_bytes(int version)
+    {
+        var path = Path.Combine(Repository.Root, "tests/KvStore.Protocol.Tests/Peer/Golden", $"{version}.txt");
+        var text = string.Concat(PeerCodecTests.Samples.Where(m => m.SinceProtocol == version).Select(Describe));
+        if (!File.Exists(path) && Environment.GetEnvironmentVariable("KV_WRITE_PAGES") == "1")
+            File.WriteAllText(path, text);
+
+        text.ShouldBe(File.ReadAllText(path), "A new or changed message needs a new protocol: see CONTRIBUTING.md.");
+    }
+
+    [Fact]
+    public void Every_kind_of_message_has_golden_bytes() => typeof(PeerMessage).Assembly.GetTypes()
+        .Where(static type => type.IsSubclassOf(typeof(PeerMessage)) && !type.IsAbstract)
+        .Except(PeerCodecTests.Samples.Select(static message => message.GetType()))
+        .ShouldBeEmpty();
+
+    [Fact]
+    public void A_node_cannot_report_an_active_version_that_its_build_lacks()
+    {
+        var bytes = PeerCodec.Encode(new NodeHeartbeat(new(1), 2, "m", "n", "g") { Protocol = new(1, 99, 14, 14, 14) });
+
+        Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, "c")).Message.ShouldContain("out of order");
+    }
+
+    private static string Describe(PeerMessage message) =>
+        $"{message.GetType().Name} '{PeerCodec.Manifest(message)}'\n"
+        + string.Concat(PeerCodec.Encode(message).Chunk(BytesPerLine)
+            .Select(static line => $"  {BitConverter.ToString(line).Replace('-', ' ')}\n"));
+}
