@@ -35,6 +35,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.replica }} has been away for {{ $value | humanizeDuration }}."
+      - alert: KvStoreReplicaForgotten
+        expr: increase(kvstore_replicas_forgotten_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The voters have forgotten a replica that was absent or had lost its disk."
       - alert: KvStoreSplit
         expr: kvstore_clusters_outside > 0
         for: 2m

@@ -44,6 +44,13 @@ internal sealed class DiscardedEntries
             _owed.Remove(key);
     }
 
+    /// <summary>Accounts for the entries that another replica has received.</summary>
+    public void Replicated(Func<VersionStamp, bool> hasReachedPeer)
+    {
+        foreach (var (key, _) in _owed.Where(owed => hasReachedPeer(owed.Value.Version)))
+            _owed.Remove(key);
+    }
+
     /// <summary>Accounts for a block of a backup.</summary>
     public void Saved(ReadOnlySpan<byte> records)
     {

@@ -28,7 +28,7 @@ internal sealed partial class ReplicaCluster
     {
         _latestClockMs = Math.Max(_latestClockMs, replica.NowMs);
         if (replica.Persistence.IsDurable && _disks.TryGetValue(replica.Incarnation, out var disk))
-            disk.Shelf.AfterTurn(replica, () => SetsAside(replica), _latestClockMs);
+            disk.Shelf.AfterTurn(replica, () => SetsAside(replica), _latestClockMs, _replicas.Values);
     }
 
     /// <summary>What a process has written, how much of it a power cut leaves, and what it has said of that.</summary>

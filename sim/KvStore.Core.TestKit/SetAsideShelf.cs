@@ -27,10 +27,15 @@ internal sealed class SetAsideShelf
     /// <param name="replica">The replica.</param>
     /// <param name="mayWrite">Whether a backup that is due is written in this turn.</param>
     /// <param name="latestClockMs">The latest time that any clock has shown.</param>
-    public void AfterTurn(Replica replica, Func<bool> mayWrite, long latestClockMs)
+    /// <param name="all">The running replicas.</param>
+    public void AfterTurn(Replica replica, Func<bool> mayWrite, long latestClockMs, IEnumerable<Replica> all)
     {
         if (_wasComplete && !replica.Status.IsComplete)
+        {
             _discarded = new DiscardedEntries(replica);
+            if (replica.Persistence.KnowsUnreplicated)
+                _discarded.Replicated(version => all.Any(peer => peer.Ready && peer.Status.HasApplied(version)));
+        }
         _wasComplete = replica.Status.IsComplete;
         if (replica.Persistence.MustSetAside && mayWrite())
             Write(replica);
@@ -44,7 +49,11 @@ internal sealed class SetAsideShelf
     private void Write(Replica replica)
     {
         var backup = new Dictionary<string, VersionStamp>(StringComparer.Ordinal);
-        DiscardedEntries.Visit(replica, (key, version, _) => backup[key] = version);
+        DiscardedEntries.Visit(replica, (key, version, _) =>
+        {
+            if (replica.Persistence.SetsAside(System.Text.Encoding.Latin1.GetBytes(key), version))
+                backup[key] = version;
+        });
         foreach (var (key, version) in backup)
             _discarded?.Saved(key, version);
         Backups.Add(backup);

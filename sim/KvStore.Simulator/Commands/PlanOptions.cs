@@ -22,6 +22,9 @@ internal sealed class PlanOptions
         new("--leader") { Description = "Clients of all nodes at level leader, with transactions and scripts." };
     private readonly Option<bool> _collections =
         new("--collections") { Description = "As --leader, on lists, sets, sorted sets and streams, with blocking." };
+    private readonly Option<bool> _forgets =
+        new("--forgets") { Description = "The voters forget and replace silent replicas within seconds." };
+
     private readonly Option<bool> _chunks =
         new("--chunks") { Description = "Also large strings that are changed in place, and batches that yield." };
     private readonly Option<bool> _groups =
@@ -49,6 +52,7 @@ internal sealed class PlanOptions
         command.Options.Add(_leader);
         command.Options.Add(_collections);
         command.Options.Add(_chunks);
+        command.Options.Add(_forgets);
         command.Options.Add(_groups);
         command.Options.Add(_pins);
         command.Options.Add(_disasters);
@@ -84,6 +88,8 @@ internal sealed class PlanOptions
             plan = ConsensusPlan.Of(plan, level);
         if (parsed.GetValue(_calm))
             plan = CalmPlan.Of(plan);
+        if (parsed.GetValue(_forgets))
+            plan = PlanGenerator.WithForgetting(plan);
         if (parsed.GetValue(_chunks))
             plan = PlanGenerator.WithChunks(plan);
         plan = parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
@@ -100,7 +106,7 @@ internal sealed class PlanOptions
                 arguments.Add(string.Create(CultureInfo.InvariantCulture, $" {option.Name} {value}"));
         }
         Option<bool>[] switches =
-            [_groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _calm];
+            [_groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm];
         foreach (var option in switches)
         {
             if (parsed.GetValue(option))

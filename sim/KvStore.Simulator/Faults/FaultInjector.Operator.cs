@@ -1,3 +1,4 @@
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
 using KvStore.Simulator.Cluster;
 
@@ -75,6 +76,8 @@ internal sealed partial class FaultInjector
             // Other groups may not serve before this one has made the first slot map, which waits for every voter.
             if (GroupOf(machine).Exists(static m => m.IsWanted && m.Process?.Replica is not { Ready: true }))
                 continue;
+            if (ForgetsByItself(machine.Process!.Replica!))
+                continue;
             foreach (var replica in machine.Process!.Replica!.Status.Replicas)
             {
                 if (replica is { State: ReplicaState.Away, AwayMs: > 10_000 } && Forget(machine, replica.Name))
@@ -82,6 +85,10 @@ internal sealed partial class FaultInjector
             }
         }
     }
+
+    private bool ForgetsByItself(Replica replica) => replica.Administration.Settings.ForgetAfterMs > 0
+        && 2 * cluster.Running.Count(m => m.Process!.Replica is { Quorum.IsVoting: true } voter
+            && voter.Status.Registry.Hash == replica.Status.Registry.Hash) > replica.Quorum.Electorate.Size;
 
     private bool Forget(Machine at, string name)
     {

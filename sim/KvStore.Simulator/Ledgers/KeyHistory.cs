@@ -43,7 +43,7 @@ internal sealed class KeyHistory(int index, string text, byte[] bytes)
         for (var i = _writes.Count - 1; i >= 0; i--)
         {
             var written = _writes[i];
-            if (written.Version >= known && written.Version.Clock <= collectedClock && IsOver(written, latestMs))
+            if (written.Version >= known && written.WrittenClock <= collectedClock && IsOver(written, latestMs))
                 return true;
         }
         return Covering.Any(

@@ -40,6 +40,9 @@ internal sealed class KeyMemory
         var now = new Seen(entry.Version, entry.IsLapsed ? Stage.Expired : Stage.There);
         if (entry.Version <= flushVersion)
             return $"{key.Text} has {entry.Kind} {entry.Version}, and the flush version is {flushVersion}";
+        // A backdated deletion may arrive after a newer one was collected. The key stays absent.
+        if (now.Version < before.Version && entry.WrittenClock > entry.Version.Clock)
+            return LookAtNothing(key, before, flushVersion, collectedClock, latestMs);
         if (now.Version < before.Version)
             return $"{key.Text} went from {before.Version} back to {entry.Kind} {now.Version}";
         var mayReturn = before.Stage == Stage.Expired && (key.MayBeRenewed(now.Version) || entry.ExpiresAtMs > sweptMs);

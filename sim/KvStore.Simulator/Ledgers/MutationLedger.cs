@@ -31,6 +31,9 @@ internal sealed record Written(
     /// </summary>
     public ulong ValueHash { get; init; }
 
+    /// <summary>The clock at which it was written, which is later than the version of a backdated deletion.</summary>
+    public ulong WrittenClock => new EntryView(Version, (EntryKind)Kind, ExpiresAtMs, []).WrittenClock;
+
     /// <summary>The contents of an expiry entry; the default for any other.</summary>
     public ExpiryRule Rule { get; init; }
 

@@ -29,6 +29,10 @@ internal sealed class PlanGenerator(long seed)
         Replica = plan.Replica with { BatchBytes = 1_000 },
     };
 
+    /// <summary>Has the voters forget a replica after 4 to 20 s of silence, which many faults outlast.</summary>
+    public static RunPlan WithForgetting(RunPlan plan) =>
+        plan with { Replica = plan.Replica with { ForgetAfterMs = 4_000 * (1 + (Math.Abs(plan.Seed) % 5)) } };
+
     // These faults are sequences of several steps, which single faults would rarely line up for.
     private static RunPlan WithMishaps(RunPlan plan)
     {

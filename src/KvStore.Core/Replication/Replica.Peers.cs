@@ -45,6 +45,9 @@ public sealed partial class Replica
             case RegistryUpdate update:
                 OnRegistryUpdate(update);
                 break;
+            case ForgetVote vote:
+                _absent.OnVote(vote);
+                break;
             case GenerationClaim claim:
                 _generations.OnClaim(claim);
                 break;

@@ -63,6 +63,7 @@ public sealed partial class Replica : IDisposable
     private readonly Generations _generations;
     private readonly StatusIntake _statuses;
     private readonly Bootstrap _bootstrap;
+    private readonly AbsentReplicas _absent;
 
     /// <summary>Creates an empty replica, which loads until it has found out what its peers hold.</summary>
     /// <param name="settings">Bounds and intervals.</param>
@@ -106,7 +107,7 @@ public sealed partial class Replica : IDisposable
         _collector = new(_context, _lifecycle, log, registrations, watermark, _contents, _origins, _tail, _closer);
         var rebuild = new Rebuild(
             _context, _lifecycle, log, durability, registrations, _peers, watermark, _contents, _origins, _tail,
-            _stream, _collector);
+            _stream, _collector, new(_context, registrations, _peers, watermark, _contents, _origins, writes));
         _receiver = new(
             _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, _stream,
             new SuspectRepair(_context, _lifecycle, watermark, _contents, _stream), rebuild);
@@ -126,7 +127,7 @@ public sealed partial class Replica : IDisposable
             _closer, _collector);
         _bootstrap = new(
             _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents,
-            _origins, _backfills, _guard, _status, _receiver, _registrar);
+            _origins, _backfills, _guard, _status, _receiver, _registrar, rebuild.Unreplicated);
         Leadership = new(
             _context, _lifecycle, registrations, _peers, _guard, watermark, _origins, _tail, _backfills, _stream,
             _scheduler);
@@ -135,6 +136,8 @@ public sealed partial class Replica : IDisposable
             _tail, draft, Leadership);
         var (maps, voters) = (new MapStore(_context, log, _contents), Quorum.Electorate);
         (Groups, Upgrades) = CreateClusterFacets(registrations, MovePartsOf(registrations, writes, maps));
+        _absent = new(
+            _context, registrations, _peers, _origins, _contents.TombstoneBudget, voters, _registrar, () => maps.Map);
         var recovery = new ReplicaRecovery(
             _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, rebuild, voters,
             _tail, maps);
@@ -145,9 +148,7 @@ public sealed partial class Replica : IDisposable
                 maps),
             recovery);
         Administration = new(_context, _lifecycle, _users, _status, _registrar, _generations, _bootstrap, _scheduler);
-        Status = new(
-            _context, _lifecycle, registrations, directory, _guard, watermark, _contents, _origins, conflicts,
-            _stream, _closer, _receiver, _scheduler);
+        Status = CreateStatus(registrations, directory, watermark, conflicts);
     }
 
     /// <summary>Reads and writes the keyspace.</summary>
@@ -240,6 +241,7 @@ public sealed partial class Replica : IDisposable
             _bootstrap.Load();
         _registrar.ForgetPredecessors();
         _registrar.TakeVote();
+        _absent.Tick();
         _guard.Check();
         _stream.Tick();
         _backfills.RequestAll();
@@ -291,6 +293,12 @@ public sealed partial class Replica : IDisposable
 
     private (Groups, Upgrades) CreateClusterFacets(Registrations registrations, MoveParts parts) => (
         new(_lifecycle, registrations, _peers, _users, _status, parts), new(_lifecycle, registrations, _peers, parts));
+
+    private Status CreateStatus(
+        Registrations registrations, ReplicaDirectory directory, Watermark watermark, ConflictDetector conflicts) =>
+        new(
+            _context, _lifecycle, registrations, directory, _guard, watermark, _contents, _origins, conflicts,
+            _stream, _closer, _receiver, _scheduler);
 
     private MoveParts MovePartsOf(Registrations registrations, ClientWrites writes, MapStore maps) => new(
         _context, _contents, writes, new(_context, _clock, _peers, _origins, _stream), Leadership.Causality,

@@ -103,7 +103,7 @@ internal static partial class HostConfiguration
             "kv.limits.subscriber-soft-time",
             "kv.log.fsync-interval",
             "kv.anti-entropy.interval",
-            "kv.anti-entropy.pause",
+            "kv.anti-entropy.pause", "kv.replication.forget-after",
             "kv.clock.max-drift", "kv.clock.step-delay",
             "kv.consistency.timeout", "kv.consistency.leader-timeout",
             "akka.cluster.split-brain-resolver.stable-after",

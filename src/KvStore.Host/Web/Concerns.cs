@@ -60,6 +60,8 @@ internal static class Concerns
         foreach (var away in status.Replication.Away.Where(static r => r.Seconds >= LongAwaySeconds))
             yield return new($"{away.Name} has been away for {away.Seconds / 60} minutes, and tombstones are kept "
                 + $"for it; if it will not come back, run kv forget {away.Name}", "forget", away.Name);
+        foreach (var forgotten in status.Replication.RecentlyForgotten)
+            yield return new(forgotten);
         if (status.SnapshotFailure is { } failure)
             yield return new($"the last snapshot failed, and the log grows until one succeeds: {failure}", "snapshot");
         if (data.LimitBytes > 0 && data.Bytes > data.LimitBytes * Near)

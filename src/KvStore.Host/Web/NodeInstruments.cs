@@ -131,6 +131,8 @@ internal sealed class NodeInstruments : IDisposable
         Gauges("peer.lag", "Mutations of this node that a peer has not acknowledged.", static s =>
             MaxByName(
                 "peer", s.Members.Where(static m => m.Lag is not null).Select(static m => (m.Name, m.Lag!.Value))));
+        Counter("replicas.forgotten", "Absent or replaced replicas that the voters have forgotten.", static s =>
+            s.Replication.ForgottenByVote);
         Gauges("replica.away", "Time that a registered replica has been away.", static s =>
             MaxByName("replica", s.Replication.Away.Select(static r => (r.Name, r.Seconds))), "s");
     }

@@ -187,7 +187,8 @@ internal sealed class SplitHealing(
 
     private List<RegisteredReplica> Registered(ClusterPicture theirs) =>
         [
-            .. replica.Status.Registry.Current.Where(entry => theirs.Replicas.Contains(entry.ReplicaId.Value))
+            .. replica.Status.Registry.Entries.Where(static entry => !entry.Forgotten || entry.IsForgottenByVote)
+                .Where(entry => theirs.Replicas.Contains(entry.ReplicaId.Value))
                 .OrderBy(static entry => entry.Name, StringComparer.Ordinal),
         ];
 

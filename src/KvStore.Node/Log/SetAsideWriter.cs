@@ -4,7 +4,6 @@ using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Node.Log;
 
@@ -24,6 +23,7 @@ internal sealed class SetAsideWriter : IEntryVisitor
     private const int BucketsPerStep = 16 * 1024;
 
     private readonly IDisk _disk;
+    private readonly Replica _replica;
     private readonly BackupWalk _walk;
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly BackupEncoder _backup;
@@ -34,7 +34,7 @@ internal sealed class SetAsideWriter : IEntryVisitor
     /// <summary>Starts by creating the temporary file.</summary>
     public SetAsideWriter(IDisk disk, Replica replica, string name)
     {
-        (_disk, Name) = (disk, name);
+        (_disk, _replica, Name) = (disk, replica, name);
         _walk = new BackupWalk(replica.Data, this, BackupFormat.Version);
         _backup = new BackupEncoder(_buffer, replica.NowMs);
         Submit(new CreateFile(TemporaryName, ReadOnlyMemory<byte>.Empty, ReserveBytes: 0));
@@ -93,8 +93,11 @@ internal sealed class SetAsideWriter : IEntryVisitor
     }
 
     /// <inheritdoc/>
-    public void Visit(ReadOnlySpan<byte> key, in EntryView entry) => _backup.Add(
-        new EntryRecord(RecordKind.Value, entry.Version, VersionStamp.None, entry.ExpiresAtMs, key, entry.Value));
+    public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
+    {
+        if (_replica.Persistence.SetsAside(key, entry.Version))
+            _backup.Add(EntryRecord.Of(key, entry));
+    }
 
     private void Submit(DiskRequest request)
     {

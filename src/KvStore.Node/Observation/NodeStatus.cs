@@ -188,6 +188,12 @@ public sealed record ReplicationFigures
 
     /// <summary>Replicas that are away and keep deletions from being forgotten, with the seconds since.</summary>
     public required IReadOnlyList<AwayFigures> Away { get; init; }
+
+    /// <summary>The number of replicas that the voters have forgotten since this node started.</summary>
+    public long ForgottenByVote { get; init; }
+
+    /// <summary>A sentence for each of them of the last hour.</summary>
+    public IReadOnlyList<string> RecentlyForgotten { get; init; } = [];
 }
 
 /// <summary>The command leader. A forwarded request is one or more commands of a connection.</summary>

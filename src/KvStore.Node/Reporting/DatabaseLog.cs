@@ -2,7 +2,7 @@ using KvStore.Core.Replication;
 
 namespace KvStore.Node.Reporting;
 
-/// <summary>Logs when a node waits for its cluster, or finds two databases in it.</summary>
+/// <summary>Logs when a node waits for its cluster, finds two databases in it, or loses a replica.</summary>
 internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
 {
     /// <summary>Nodes that start together find each other in less.</summary>
@@ -12,12 +12,22 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
 
     private long? _waitingWarningAtMs;
     private long? _rivalErrorAtMs;
+    private long _forgotten;
 
     /// <summary>Called with every tick.</summary>
     public void Observe()
     {
         ObserveWaiting();
         ObserveRival();
+        ObserveForgotten();
+    }
+
+    private void ObserveForgotten()
+    {
+        var count = replica.Status.Counters.ForgottenByVote;
+        foreach (var forgotten in replica.Status.Forgotten.TakeLast((int)(count - _forgotten)))
+            log.Warning("{0}", forgotten.Text);
+        _forgotten = count;
     }
 
     private void ObserveWaiting()

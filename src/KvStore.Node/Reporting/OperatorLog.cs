@@ -184,9 +184,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                 "discarding local data and loading a peer's, because {0}; {1} of its writes had reached no peer; {2}",
                 replica.Administration.RebuildReason ?? "it was forgotten",
                 replica.Status.Counters.Lost - _lost,
-                replica.Persistence.IsDurable
-                    ? "its keys, if it has any, are set aside in a backup first"
-                    : "with kv.durability = off nothing is set aside");
+                FateOfData());
             (_rebuilds, _lost) = (replica.Status.Counters.Rebuilds, replica.Status.Counters.Lost);
         }
         _wasReady = replica.Ready;
@@ -217,6 +215,14 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     // A client chooses it, and must not write lines of its own into the log.
     private static string Printable(string name, int maxLength = MaxNameLength) => string.Concat(
         name.Take(maxLength).Select(static c => char.IsControl(c) ? '?' : c));
+
+    private string FateOfData() => (replica.Persistence.KnowsUnreplicated, replica.Persistence.IsDurable) switch
+    {
+        (true, true) => "values that only it has, if any, are set aside in a backup first",
+        (true, false) => "writes that only it has are merged afterwards",
+        (false, true) => "its keys, if it has any, are set aside in a backup first",
+        (false, false) => "with kv.durability = off nothing is set aside",
+    };
 
     private void AwayForLong()
     {

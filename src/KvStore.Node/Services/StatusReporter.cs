@@ -112,6 +112,12 @@ internal sealed class StatusReporter(
             SessionsFailed = counters.SyncSessionsFailed,
             EntriesRepaired = counters.RepairedEntries,
             SessionPercent = replica.Status.CurrentSyncSession?.Percent,
+            ForgottenByVote = counters.ForgottenByVote,
+            RecentlyForgotten =
+            [
+                .. replica.Status.Forgotten.Where(r => replica.ElapsedMs - r.AtMs < TimeSpan.MillisecondsPerHour)
+                    .Select(static r => r.Text),
+            ],
             Away =
             [
                 .. replica.Status.Replicas.Where(static r => r.State == ReplicaState.Away)

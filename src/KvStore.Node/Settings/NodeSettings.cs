@@ -138,6 +138,7 @@ public sealed record NodeSettings
                 ConflictsKept = Number(config, "kv.conflicts.keep", 1, 1 << 20),
                 MaxDriftMs = Milliseconds(config, "kv.clock.max-drift", 100),
                 StepDelayMs = Milliseconds(config, "kv.clock.step-delay", 0),
+                ForgetAfterMs = Milliseconds(config, "kv.replication.forget-after", 0, int.MaxValue),
                 BacklogBytes = Bytes(config, "kv.replication.backlog", 1 << 16, int.MaxValue),
                 MessageBytes = message,
                 LongestMessageBytes = longestMessage,

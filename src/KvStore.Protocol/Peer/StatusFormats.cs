@@ -20,6 +20,8 @@ internal static class StatusFormats
             Write,
             static (ref from) => new(from.Incarnation(), UserRegistry.Decode(from.Rest())),
             static m => sizeof(ulong) + m.Registry.Bytes.Length),
+        new ByteFormat<PeerMessage, ForgetVote>(
+            (byte)'F', Write, ReadForgetVote, static m => FixedBytes + (m.Absent.Count * sizeof(ulong))),
         new ByteFormat<PeerMessage, KeysRead>(
             (byte)'r', Write, ReadKeys, static m => m.Keys.Sum(static key => sizeof(int) + key.Length) + sizeof(int)),
         new ByteFormat<PeerMessage, GenerationClaim>((byte)'g', Write, ReadClaim, static _ => FixedBytes),
@@ -92,6 +94,23 @@ internal static class StatusFormats
             MapEpoch = from.Number(),
             FinalExpiry = from.Bound(),
         };
+
+    private static void Write(ByteWriter to, ForgetVote vote)
+    {
+        to.Incarnation(vote.Replica);
+        to.UInt64(vote.Registry);
+        to.Int32(vote.Absent.Count);
+        foreach (var replica in vote.Absent)
+            to.UInt64(replica.Value);
+    }
+
+    private static ForgetVote ReadForgetVote(ref ByteReader from)
+    {
+        var (voter, registry, absent) = (from.Incarnation(), from.UInt64(), new ReplicaId[from.Count(sizeof(ulong))]);
+        foreach (ref var replica in absent.AsSpan())
+            replica = new(from.UInt64());
+        return new ForgetVote(voter, registry, absent);
+    }
 
     private static void Write(ByteWriter to, KeysRead read)
     {

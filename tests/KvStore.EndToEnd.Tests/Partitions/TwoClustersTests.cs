@@ -45,6 +45,22 @@ public sealed class TwoClustersTests
         (await alone.AskAsync("GET k")).ShouldBe("new");
     }
 
+    [NetworkFact]
+    public async Task A_side_that_the_voters_forgot_returns_by_itself_and_sets_its_writes_aside()
+    {
+        await using var cluster = new RoutedCluster();
+        await cluster.StartAsync("3s", "--set", "kv.replication.forget-after=5s");
+        cluster.Network.Cut(1);
+        var alone = await cluster.RestartAsync(cluster.Nodes[0]);
+        (await alone.AskAsync("SET k v")).ShouldBe("OK");
+        await cluster.Nodes[1].UntilInfoAsync("kvstore_members:2", "replicas_forgotten_by_vote:1");
+
+        cluster.Network.Heal(1);
+
+        await cluster.UntilWholeAsync();
+        await alone.UntilInfoAsync("set_aside_backups:1");
+    }
+
     private static async Task RunAsync(bool isTold)
     {
         await using var cluster = new RoutedCluster();

@@ -118,6 +118,11 @@ public sealed class PeerCodecTests
         new LongScript(new(1), 2, HasEnded: true, 3, [[4], [5, 6]]),
         new KillScript(new(1), 2),
         new KeysRead([[1, 2], []]),
+        new ForgetVote(new(1), Registry: 2, [new(3), new(4)]),
+        new RegistryUpdate(
+            new(1),
+            ReplicaRegistry.Begin(5, foundedMs: 6).With(
+                new(new(9), "n", new(8), 7, new(3), true, true, Forgotten: true) { Cutoff = new(4, new(8)) })),
         new ReplicaStatus(new(7), "", "", Ready: true, 0, Vector) { Leader = new(1, new(2), 3, true, false) },
         new LeaderMove(new(9)),
     ];

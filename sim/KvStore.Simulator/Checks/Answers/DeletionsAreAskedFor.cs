@@ -51,7 +51,7 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
     public override void OnAccepted(Written written)
     {
         NoteDeadline(written);
-        if (written.Kind != RecordKind.Deleted)
+        if (written.Kind != RecordKind.Deleted || IsRepeated(written))
             return;
         var machine = View.Origins.GetValueOrDefault(written.Origin).Machine?.Index ?? 0;
         if (written.IsCommitted ? ConfirmsExpiry(written) : !_machines.TryGetValue(written.Origin, out machine))
@@ -78,6 +78,11 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
         _expiring.TryAdd(Covering.KeyOf(written.Key), []);
         _expiring[Covering.KeyOf(written.Key)].Add(written);
     }
+
+    // A replica that the voters forgot repeats a deletion under its first clock.
+    private bool IsRepeated(Written deletion) => deletion.WrittenClock > deletion.Version.Clock
+        && View.Of(deletion).Keys.Of(deletion.Key).Writes.Any(
+            first => first.Kind == RecordKind.Deleted && first.WrittenClock == deletion.Version.Clock);
 
     private bool ConfirmsExpiry(Written deletion)
     {

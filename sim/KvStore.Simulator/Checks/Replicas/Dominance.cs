@@ -16,7 +16,8 @@ internal static class Dominance
         if (version <= Covering.FloorOf(replica, name))
             return true;
         var key = view.Keys.Of(name);
-        if (NodeInspection.KeyspaceOf(replica).TryGet(key.Bytes, out var entry))
+        if (NodeInspection.KeyspaceOf(replica).TryGet(key.Bytes, out var entry)
+            && (entry.Version >= version || entry.WrittenClock == entry.Version.Clock))
             return entry.Version >= version;
         return key.MayBeForgotten(version, replica.Status.CollectedClock, view.LatestClockMs);
     }

@@ -37,7 +37,7 @@ internal sealed class StampsGrow(RunView view) : Invariant(view)
         var isFirst = !_last.TryGetValue(key, out var before);
         if (!isFirst)
             Checked();
-        if (!isFirst && written.Version.Clock <= before!.Version.Clock)
+        if (!isFirst && written.WrittenClock <= before!.WrittenClock)
             Fail($"{machine} stamps {written} after {before}");
         _last[key] = written;
     }

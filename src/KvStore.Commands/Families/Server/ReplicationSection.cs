@@ -82,6 +82,7 @@ internal static class ReplicationSection
         info.Field("entries_refused_as_collected", counters.Refused);
         info.Field("origins_awaited_for_collection", status.OpenOrigins.Count);
         info.Field("replicas_awaited_for_collection", string.Join(',', awaited));
+        info.Field("replicas_forgotten_by_vote", counters.ForgottenByVote);
         info.Field("discards", counters.Rebuilds);
         info.Field("mutations_lost_in_discards", counters.Lost);
         info.Field("writes_refused_because", status.Refusal ?? "");

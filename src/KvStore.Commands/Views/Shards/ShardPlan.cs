@@ -108,7 +108,7 @@ internal sealed class ShardPlan
     {
         foreach (var move in Moves)
         {
-            if (status[move.To].Shortfall is { } shortfall)
+            if (status[move.To] is { Shortfall: { } shortfall, IsServedByMajority: false })
                 return $"group {move.To} is not complete and cannot take slots: {shortfall}";
             if (status[move.From].IsDown)
                 return $"group {move.From} cannot give up slots: it has no node that serves";

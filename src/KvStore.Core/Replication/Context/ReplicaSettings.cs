@@ -133,6 +133,12 @@ public sealed record ReplicaSettings
     /// </summary>
     public long StepDelayMs { get; init; } = 60_000;
 
+    /// <summary>
+    /// The silence after which this voter agrees to forget a replica. With 0 it never agrees, for any reason;
+    /// <c>kv.replication.forget-after</c>.
+    /// </summary>
+    public long ForgetAfterMs { get; init; }
+
     /// <summary>The last conflicts are kept, this many at most.</summary>
     public int ConflictsKept { get; init; } = 16_384;
 
@@ -275,6 +281,9 @@ public sealed class ReplicaCounters
     /// New mutations older than what was collected. Collection makes them impossible; not 0 is a defect.
     /// </summary>
     public long BelowCollected { get; internal set; }
+
+    /// <summary>Replicas that the voters have forgotten.</summary>
+    public long ForgottenByVote { get; internal set; }
 
     /// <summary>How often this replica gave up all it had to join anew.</summary>
     public long Rebuilds { get; internal set; }

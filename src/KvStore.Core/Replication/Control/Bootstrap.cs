@@ -27,7 +27,8 @@ internal sealed class Bootstrap(
     ClockGuard guard,
     StatusBoard status,
     SyncReceiver receiver,
-    Registrar registrar)
+    Registrar registrar,
+    UnreplicatedWrites unreplicated)
 {
     private readonly StartQuorum _quorum = new(context, lifecycle, registrations, peers);
     private Peer? _leader;
@@ -82,6 +83,8 @@ internal sealed class Bootstrap(
         _leader = null;
         _target = VersionVector.Empty;
         clock.Extend();
+        if (registrations.IsRegistered)
+            unreplicated.Repeat();
         guard.Check();
         status.Send();
         status.Publish();

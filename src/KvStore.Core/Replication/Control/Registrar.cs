@@ -42,9 +42,12 @@ internal sealed class Registrar(
     public string? Forget(string name)
     {
         var named = registrations.Registry.Current.Where(e => e.Name == name).ToList();
+        var away = named.Where(e => peers.StateOf(e) == ReplicaState.Away).ToList();
+        // The voters were faster than the operator's script.
+        if (away.Count == 0 && registrations.Registry.Entries.Any(e => e.Name == name && e.IsForgottenByVote))
+            return null;
         if (named.Count == 0)
             return $"No replica is registered as '{name}'.";
-        var away = named.Where(e => peers.StateOf(e) == ReplicaState.Away).ToList();
         if (away.Count == 0)
             return $"'{name}' is a live member of the cluster: only a replica that is away can be forgotten.";
         Announce(away.Aggregate(registrations.Registry, static (registry, entry) => registry.Forget(entry.ReplicaId)));
@@ -137,7 +140,7 @@ internal sealed class Registrar(
         _registersAtMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
         var given = context.Identity.ReplicaId;
         receiver.Abandon();
-        rebuild.Begin();
+        rebuild.Begin(isRestOnPeers: registrations.Registry.Find(given) is { IsForgottenByVote: true });
         if (registrations.Registry.Find(given) is { Forgotten: false })
             Announce(registrations.Registry.Forget(given));
         status.Send();
@@ -191,6 +194,9 @@ internal sealed class Registrar(
     /// <summary>Sends the registry to a replica that knows another.</summary>
     public void Answer(ReplicaStatus theirs)
     {
+        // By the status it can tell which of its writes are here.
+        if (registrations.Registry.Find(theirs.ReplicaId) is { IsForgottenByVote: true })
+            status.SendTo(theirs.Replica);
         if (theirs.Registry != registrations.Registry.Hash && registrations.Registry.Entries.Count > 0)
             context.Outbox.SendAtOnce(
                 theirs.Replica, new RegistryUpdate(context.Identity.Incarnation, registrations.Registry));
@@ -233,7 +239,8 @@ internal sealed class Registrar(
             Forgotten: false) { VoteChanges = lifecycle.IsComplete && voters.MayTake() ? 1 : 0 }));
     }
 
-    private void Announce(ReplicaRegistry registry)
+    /// <summary>Adopts a registry that this replica has changed, and tells the peers.</summary>
+    public void Announce(ReplicaRegistry registry)
     {
         Set(registry);
         if (peers.HasMembers)

@@ -48,6 +48,13 @@ internal sealed class StatusBoard(
             context.Outbox.BroadcastAtOnce(Current());
     }
 
+    /// <summary>Sends a status to one peer. Only a registered replica does, so two never answer each other.</summary>
+    public void SendTo(IncarnationId peer)
+    {
+        if (registrations.IsRegistered)
+            context.Outbox.SendAtOnce(peer, Current());
+    }
+
     /// <summary>
     /// The way of mutations, walked once before there are any: the first message on a way is the slowest, since code is
     /// compiled and connections are made for it, and it should not be a client's first write that waits for that.

@@ -33,9 +33,12 @@ internal sealed partial class Contents : IDisposable
         Keyspace = new Keyspace(context.HashSeed);
         Expiry = new Expiry(context, log, Keyspace);
         Unsent = new UnsentEntries(context);
+        TombstoneBudget = new TombstoneBudget(context, this);
     }
 
     public Keyspace Keyspace { get; }
+
+    public TombstoneBudget TombstoneBudget { get; }
 
     public Expiry Expiry { get; }
 

@@ -4,6 +4,7 @@ using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Facets;
 
@@ -110,6 +111,9 @@ public sealed class Persistence
     /// </summary>
     public bool CollectionAwaitsSync => _contents.Tombstones > 0 || _registrations.HasReportedTombstones();
 
+    /// <summary>True during a rebuild that keeps only the writes which the peers lack.</summary>
+    public bool KnowsUnreplicated => _rebuild.Unreplicated.AreSelected;
+
     private bool HasPendingItems => _origins.Pending.Length > 0 || _log.HasUnwritten;
 
     /// <summary>Replays one item of a snapshot or the log, in written order. Replaying it twice is harmless.</summary>
@@ -177,5 +181,9 @@ public sealed class Persistence
     public void EndSnapshot() => _snapshot.End();
 
     /// <summary>Reports that the backup which <see cref="MustSetAside"/> asked for is on disk.</summary>
-    public void CompleteSetAside() => _lifecycle.HasUnsavedContents = false;
+    public void CompleteSetAside() => _rebuild.CompleteSetAside();
+
+    /// <summary>Whether that backup needs an entry, which it does unless the peers are known to have it.</summary>
+    public bool SetsAside(ReadOnlySpan<byte> name, VersionStamp version) =>
+        _rebuild.Unreplicated.Includes(name, version);
 }

@@ -40,6 +40,9 @@ internal sealed class Peers(ReplicaContext context, Registrations registrations)
     /// <summary>Whether a peer is of another generation: nothing of it is taken, and it is given nothing.</summary>
     public bool HasDivergentHistory(Peer peer) => registrations.Registry.DivergesFrom(peer.Generation);
 
+    /// <summary>A forgotten peer may stay a member, for example if only its store hangs.</summary>
+    public bool IsForgotten(Peer peer) => registrations.Registry.Find(peer.ReplicaId) is { Forgotten: true };
+
     /// <summary>Peers that serve contents which may be compared with these.</summary>
     public IEnumerable<Peer> Serving() =>
         _peers.Values.Where(p => p.Ready && IsReachable(p) && !HasDivergentHistory(p));

@@ -15,6 +15,19 @@ public enum ReplicaState
     Forgotten,
 }
 
+/// <summary>A replica that the voters have forgotten.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="IsReplaced">Whether its node was back on a new disk by then.</param>
+/// <param name="AtMs">When this process learnt of it, in its elapsed time.</param>
+public sealed record ForgottenReplica(string Name, bool IsReplaced, long AtMs)
+{
+    /// <summary>A sentence for the log and the console.</summary>
+    public string Text => IsReplaced
+        ? $"{Name} came back without its data, and has taken the place of its old replica"
+        : $"the voters have forgotten the absent replica {Name}; it loads a peer's data if it returns, and otherwise a "
+            + "spare or a new node can take its place";
+}
+
 /// <summary>A registered replica as this one sees it, for people.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="ReplicaId">The identity of its data.</param>

@@ -19,10 +19,16 @@ internal sealed record ReplicaReport(ReplicaStatus Status, long ReceivedMs);
 /// </summary>
 internal sealed class Registrations(ReplicaContext context, LogQueue log, Durability durability)
 {
+    /// <summary>More than the voters forget at once.</summary>
+    private const int ForgottenKept = 16;
+
     // By store: of one that is away it stays as it was. Bounded by the registry.
     private readonly Dictionary<ReplicaId, ReplicaReport> _reports = [];
 
     public ReplicaRegistry Registry { get; private set; } = ReplicaRegistry.Empty;
+
+    /// <summary>The last replicas that the voters forgot while this process ran, oldest first.</summary>
+    public IReadOnlyList<ForgottenReplica> Forgotten { get; private set; } = [];
 
     /// <summary>The registry that others are told to be known here.</summary>
     public ReplicaRegistry Synced => durability.SyncedOf(Registry);
@@ -132,6 +138,7 @@ internal sealed class Registrations(ReplicaContext context, LogQueue log, Durabi
     {
         if (registry.Hash == Registry.Hash)
             return false;
+        NoteForgottenByVote(registry);
         Registry = registry;
         ChangedMs = context.ElapsedMs;
         log.Persist(new RegistryItem(registry.Bytes));
@@ -152,4 +159,14 @@ internal sealed class Registrations(ReplicaContext context, LogQueue log, Durabi
 
     /// <summary>What was said before the replica went over to another generation counts no more.</summary>
     public void ForgetReports() => _reports.Clear();
+
+    private void NoteForgottenByVote(ReplicaRegistry next)
+    {
+        foreach (var entry in Registry.Current.Where(e => next.Find(e.ReplicaId) is { IsForgottenByVote: true }))
+        {
+            context.Counters.ForgottenByVote++;
+            var isReplaced = next.Current.Any(e => e.Name == entry.Name);
+            Forgotten = [.. Forgotten.TakeLast(ForgottenKept - 1), new(entry.Name, isReplaced, context.ElapsedMs)];
+        }
+    }
 }

@@ -56,6 +56,16 @@ public sealed record Acknowledge(IncarnationId Replica, IncarnationId Origin, lo
 /// <param name="Number">For a leader's mutations, the number to acknowledge once it is applied.</param>
 public sealed record AcknowledgeRequest(IncarnationId Replica, IncarnationId Origin, long Number) : PeerMessage;
 
+/// <summary>A voter agrees to forget silent replicas. It is repeated, so a loss only delays the decision.</summary>
+/// <param name="Replica">The voter.</param>
+/// <param name="Registry">The hash of the registry under which it votes.</param>
+/// <param name="Absent">The replicas.</param>
+public sealed record ForgetVote(IncarnationId Replica, ulong Registry, IReadOnlyList<ReplicaId> Absent) : PeerMessage
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol => ProtocolVersion.AutomaticForgetting;
+}
+
 /// <summary>Storage keys that the sender's clients have read. If it is lost, they may be evicted sooner.</summary>
 public sealed record KeysRead(IReadOnlyList<byte[]> Keys) : PeerMessage;
 
@@ -163,7 +173,13 @@ public sealed record BackfillEnd(IncarnationId Replica, IncarnationId Origin, lo
 /// Who may hold data, as the sender knows it: sent where a status shows that the receiver knows something else. If it
 /// is lost, the next status shows it again.
 /// </summary>
-public sealed record RegistryUpdate(IncarnationId Replica, ReplicaRegistry Registry) : PeerMessage;
+public sealed record RegistryUpdate(IncarnationId Replica, ReplicaRegistry Registry) : PeerMessage
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol => Registry.Entries.Any(static entry => entry.IsForgottenByVote)
+        ? ProtocolVersion.AutomaticForgetting
+        : base.SinceProtocol;
+}
 
 /// <summary>
 /// The users that the sender knows: sent to all when one has changed, and to a peer whose status shows that it knows

@@ -9,11 +9,14 @@ public static class ProtocolVersion
     /// <summary>The first version with rolling upgrades.</summary>
     public const byte RollingUpgrades = 14;
 
+    /// <summary>Adds <see cref="ForgetVote"/>, cutoffs in the registry, and backdated tombstones of members.</summary>
+    public const byte AutomaticForgetting = 15;
+
     /// <summary>The oldest version that this build speaks. It is active until a cluster agrees on another.</summary>
     public const byte Oldest = RollingUpgrades;
 
     /// <summary>The newest version that this build speaks.</summary>
-    public const byte Newest = RollingUpgrades;
+    public const byte Newest = AutomaticForgetting;
 }
 
 /// <summary>The protocol versions of one node. Each is at least the one before it.</summary>

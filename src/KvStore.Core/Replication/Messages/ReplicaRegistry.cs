@@ -34,6 +34,12 @@ public sealed record RegisteredReplica(
     /// <summary>Whether levels above one ask it.</summary>
     public bool Votes => VoteChanges % 2 != 0;
 
+    /// <summary>If the voters forgot it: its process then, and the clock up to which they had its writes.</summary>
+    public VersionStamp Cutoff { get; init; }
+
+    /// <summary>Whether a majority of the voters forgot it, and not an operator.</summary>
+    public bool IsForgottenByVote => Cutoff != VersionStamp.None;
+
     // Every field takes part, so that two replicas that see unlike entries of one clock choose the same.
     internal static readonly Comparer<RegisteredReplica> ByAge = Comparer<RegisteredReplica>.Create(static (a, b) =>
     {
@@ -48,13 +54,14 @@ public sealed record RegisteredReplica(
 /// that only grows: the same whatever the order in which changes arrive, never shrunk by silence, and what was
 /// forgotten stays so. Immutable. Its bytes:
 /// <code>
-///   version     1   4
+///   version     1   5
 ///   generation  8   little-endian like all below
 ///   founded     8   Unix milliseconds
 ///   count       2
 /// entry store 8, incarnation id 8, clock 8, donor 8, flags 1 (1 durable, 2 forgotten, 4 complete), vote changes 2,
-/// name 1 + UTF-8; ordered by store
+/// name 1 + UTF-8, cutoff 16; ordered by store
 /// </code>
+/// Version 4 has no cutoffs, and is written while no entry has one.
 /// Version 3 has no founding time, and is written for a generation that was founded without one.
 /// Version 2 has no vote changes: every replica that has loaded votes, and no other. It is written where that is so,
 /// for peers of before. Version 1, which older folders hold, has neither generation nor donors: all of those count as
@@ -68,7 +75,8 @@ public sealed class ReplicaRegistry
     /// </summary>
     public const int MaxEntries = 1024;
 
-    private const byte FormatVersion = 4;
+    private const byte FormatVersion = 5;
+    private const byte VersionWithoutCutoffs = 4;
     private const byte VersionWithoutFoundingTime = 3;
     private const byte VersionWithoutVotes = 2;
     private const byte VersionWithoutGeneration = 1;
@@ -221,7 +229,11 @@ public sealed class ReplicaRegistry
             donor,
             Durable: (flags & DurableFlag) != 0,
             Complete: (flags & CompleteFlag) != 0,
-            Forgotten: (flags & ForgottenFlag) != 0) { VoteChanges = voteChanges };
+            Forgotten: (flags & ForgottenFlag) != 0)
+        {
+            VoteChanges = voteChanges,
+            Cutoff = version > VersionWithoutCutoffs ? new(from.UInt64(), from.Incarnation()) : default,
+        };
     }
 
     private ReplicaRegistry Merge(ulong generation, long foundedMs, IReadOnlyList<RegisteredReplica> others)
@@ -240,6 +252,7 @@ public sealed class ReplicaRegistry
         (RegisteredReplica.ByAge.Compare(one, other) < 0 ? other : one) with
         {
             Forgotten = one.Forgotten || other.Forgotten,
+            Cutoff = one.Cutoff > other.Cutoff ? one.Cutoff : other.Cutoff,
             VoteChanges = Math.Max(one.VoteChanges, other.VoteChanges),
         };
 
@@ -256,10 +269,13 @@ public sealed class ReplicaRegistry
     private byte[] Encode()
     {
         var to = new ByteWriter(HeadBytes + _entries.Sum(static e => SmallestEntryBytes + 10 + e.Name.Length));
-        var hasVotes = FoundedMs != 0 || Array.Exists(_entries, static e => e.VoteChanges != (e.Complete ? 1 : 0));
-        to.Byte(FoundedMs != 0 ? FormatVersion : hasVotes ? VersionWithoutFoundingTime : VersionWithoutVotes);
+        var version = Array.Exists(_entries, static e => e.IsForgottenByVote) ? FormatVersion
+            : FoundedMs != 0 ? VersionWithoutCutoffs
+            : Array.Exists(_entries, static e => e.VoteChanges != (e.Complete ? 1 : 0)) ? VersionWithoutFoundingTime
+            : VersionWithoutVotes;
+        to.Byte(version);
         to.UInt64(Generation);
-        if (FoundedMs != 0)
+        if (version > VersionWithoutFoundingTime)
             to.Int64(FoundedMs);
         to.UInt16(_entries.Length);
         foreach (var entry in _entries)
@@ -272,9 +288,11 @@ public sealed class ReplicaRegistry
                 (byte)((entry.Durable ? DurableFlag : 0)
                     | (entry.Forgotten ? ForgottenFlag : 0)
                     | (entry.Complete ? CompleteFlag : 0)));
-            if (hasVotes)
+            if (version > VersionWithoutVotes)
                 to.UInt16(entry.VoteChanges);
             to.ShortText(entry.Name);
+            if (version > VersionWithoutCutoffs)
+                to.Version(entry.Cutoff);
         }
         return to.ToArray();
     }

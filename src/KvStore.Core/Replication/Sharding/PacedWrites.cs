@@ -22,7 +22,7 @@ internal sealed class PacedWrites(
         && clock.MayStamp
         && (_slices.Count < SlicesInFlight
             || _origin != context.Identity.Incarnation
-            || peers.Serving().All(peer => peer.Acknowledged >= _slices.Peek()));
+            || peers.Serving().All(peer => peer.Acknowledged >= _slices.Peek() || peers.IsForgotten(peer)));
 
     /// <summary>Asks for a clock reservation, if a slice would have to wait for one.</summary>
     public void Prepare() => clock.MayStampOrExtend();

@@ -29,8 +29,13 @@ internal sealed partial class ClientWrites
         var limit = context.Settings.MemoryLimitBytes;
         return limit == 0
             || contents.Keyspace.MemoryBytes <= limit
-            || (context.Settings.Eviction.Order() is { } order && Evict(limit, order));
+            || IsWithin(limit)
+            || (context.Settings.Eviction.Order() is { } order && Evict(limit, order))
+            || contents.Keyspace.MemoryBytes <= limit + contents.TombstoneBudget.MostExemptBytes;
     }
+
+    private bool IsWithin(long limit) =>
+        contents.Keyspace.MemoryBytes <= limit + contents.TombstoneBudget.LeastExemptBytes;
 
     private bool Evict(long limit, EvictionOrder order)
     {
@@ -40,7 +45,8 @@ internal sealed partial class ClientWrites
         {
             var before = contents.Keyspace.Count;
             // A limit below the size of an empty keyspace must still leave room for some tombstones.
-            var mustFree = contents.Keyspace.TombstoneBytes > Math.Max(limit, Keyspace.DigestBytes) / TombstonePart;
+            var mustFree = contents.Keyspace.TombstoneBytes - contents.TombstoneBudget.LeastExemptBytes
+                > Math.Max(limit, Keyspace.DigestBytes) / TombstonePart;
             // Of a collection that is still being imported, only the rest would arrive.
             if (!contents.Keyspace.SampleForEviction(
                 context.NowMs, mustFree, out var key, contents.Owned, order, isVolatile, heardClock))
@@ -53,7 +59,7 @@ internal sealed partial class ClientWrites
                 Drop(KeyOf(key));
             // A key leaves a tombstone, and its members leave nothing.
             evicted += 1 + before - contents.Keyspace.Count;
-            if (contents.Keyspace.MemoryBytes <= limit)
+            if (IsWithin(limit))
                 return true;
         }
         return false;

@@ -71,6 +71,17 @@ internal sealed partial class ClientWrites(
 
     public void Erase(ReadOnlySpan<byte> key) => Write(key, new EntryView(NextStamp(), EntryKind.Deleted, 0, []));
 
+    /// <summary>Writes an entry of an earlier identity. A deletion keeps its place among the key's versions.</summary>
+    public void Repeat(ReadOnlySpan<byte> name, in EntryView entry)
+    {
+        context.Clock.Observe(entry.Version.Clock);
+        var again = entry.Kind == EntryKind.Deleted
+            ? EntryView.Backdated(NextStamp(), entry.Version.Clock)
+            : new EntryView(NextStamp(), entry.Kind, entry.ExpiresAtMs, entry.Value);
+        if (contents.Write(name, again, out var replaced, out var stored) == ApplyOutcome.Applied)
+            Publish(name, stored, replaced);
+    }
+
     /// <summary>Writes tombstones over the keys and fields that the open draft has found expired.</summary>
     public void ConfirmExpiries()
     {

@@ -32,8 +32,14 @@ internal sealed class Rebuild(
     Origins origins,
     Tail tail,
     MutationStream stream,
-    TombstoneCollector collector)
+    TombstoneCollector collector,
+    UnreplicatedWrites unreplicated)
 {
+    // A backup in progress has only the unreplicated writes, and one of everything must follow it.
+    private bool _mustSaveAgain;
+
+    public UnreplicatedWrites Unreplicated => unreplicated;
+
     /// <summary>A keyspace may be empty because all was deleted: then there are claims.</summary>
     public bool HasContents =>
         contents.Keyspace.Count > 0
@@ -41,11 +47,16 @@ internal sealed class Rebuild(
             || origins.Others.Values.Any(static p => p.Mark.Number > 0);
 
     /// <summary>The first step: it no longer serves, and is another store and another origin from now on.</summary>
-    public void Begin()
+    /// <param name="isRestOnPeers">True if the peers have all but the writes after this replica's cutoff.</param>
+    public void Begin(bool isRestOnPeers)
     {
         context.Counters.Rebuilds++;
         var replicated = peers.All.Select(static p => p.Acknowledged).DefaultIfEmpty().Max();
         context.Counters.Lost += Math.Max(0, origins.Pending.Last - replicated);
+        if (isRestOnPeers && lifecycle.IsComplete)
+            unreplicated.Select();
+        else if (unreplicated.AreSelected)
+            SetAllAside();
         // Half a transfer counts too, since its donor may be gone. Any other contents were dealt with before.
         if (lifecycle.IsComplete || lifecycle.Source is not null)
             RequireSetAside();
@@ -63,6 +74,9 @@ internal sealed class Rebuild(
         if (!lifecycle.IsComplete && lifecycle.Source is null)
             RequireSetAside();
     }
+
+    /// <summary>The backup is on disk.</summary>
+    public void CompleteSetAside() => (lifecycle.HasUnsavedContents, _mustSaveAgain) = (_mustSaveAgain, false);
 
     /// <summary>It is another store and another origin, and claims nothing.</summary>
     public void BecomeAnother()
@@ -121,6 +135,15 @@ internal sealed class Rebuild(
         lifecycle.Empty();
     }
 
+    // The peers that had the rest may be gone.
+    private void SetAllAside()
+    {
+        _mustSaveAgain = lifecycle.HasUnsavedContents;
+        unreplicated.Deselect();
+        RequireSetAside();
+    }
+
     private void RequireSetAside() =>
-        lifecycle.HasUnsavedContents = context.Settings.Durable && contents.Keyspace.Live > 0;
+        lifecycle.HasUnsavedContents = context.Settings.Durable && contents.Keyspace.Live > 0
+            && unreplicated is not { AreSelected: true, HasValues: false };
 }

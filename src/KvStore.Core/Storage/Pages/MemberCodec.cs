@@ -14,6 +14,9 @@ internal readonly unsafe struct MemberHeader
 
     public long ExpiresAtMs { get; init; }
 
+    /// <inheritdoc cref="EntryView.WrittenClock"/>
+    public ulong WrittenClock => Kind == EntryKind.Deleted ? Math.Max(Clock, (ulong)ExpiresAtMs) : Clock;
+
     public byte* Value { get; init; }
 
     public int ValueLength { get; init; }

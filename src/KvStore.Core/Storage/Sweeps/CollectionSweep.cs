@@ -69,13 +69,13 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
         while (member.IsInPage)
         {
             var header = member.Header;
-            if (IsCollectable(partition, member, header.Kind, header.Clock))
+            if (IsCollectable(partition, member, header.Kind, header.WrittenClock))
             {
                 partition.Members.Take(ref member);
                 Collected++;
                 continue;
             }
-            oldest = header.Kind == EntryKind.Deleted ? Math.Min(oldest, header.Clock) : oldest;
+            oldest = header.Kind == EntryKind.Deleted ? Math.Min(oldest, header.WrittenClock) : oldest;
             member.Skip();
         }
         if (member.Page != null)
@@ -89,7 +89,7 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
         var view = page->View;
         var at = view.Start;
         while (at < view.End && MemberCodec.HeaderOf(view, at) is { Kind: EntryKind.Deleted } header
-            && header.Clock <= upToClock)
+            && header.WrittenClock <= upToClock)
             at = header.Value + header.ValueLength;
         return at == view.End && page->Live == 0;
     }

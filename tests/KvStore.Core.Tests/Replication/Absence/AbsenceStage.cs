@@ -1,0 +1,56 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Core.Tests.Replication.Absence;
+
+/// <summary>Voters that forget a silent replica.</summary>
+internal sealed class AbsenceStage : IDisposable
+{
+    public const long BudgetMs = 30_000;
+
+    public AbsenceStage(int replicas = 3, bool durable = true, long memoryBytes = 0)
+    {
+        Cluster = new ReplicaCluster(replicas, new ReplicaSettings
+        {
+            Durable = durable,
+            ForgetAfterMs = BudgetMs,
+            SilenceMs = 10_000,
+            MemoryLimitBytes = memoryBytes,
+        });
+        Cluster.Run(8_000);
+        Nodes = Cluster.Replicas;
+    }
+
+    public ReplicaCluster Cluster { get; }
+
+    /// <summary>The replicas that it began with.</summary>
+    public IReadOnlyList<Replica> Nodes { get; }
+
+    public static int Voters(Replica replica) => replica.Status.Registry.Current.Count(static e => e.Votes);
+
+    /// <summary>Separates some replicas from the rest.</summary>
+    public void Cut(params int[] side) => Cluster.Loses = (from, to, _) =>
+        side.Any(i => Nodes[i].Incarnation == from) != side.Any(i => Nodes[i].Incarnation == to);
+
+    public void Heal()
+    {
+        Cut();
+        Cluster.Run(15_000);
+    }
+
+    /// <summary>Sets a key, or deletes it for null.</summary>
+    public void Write(int node, string key, string? value)
+    {
+        Cluster.NowMs++;
+        Cluster.Turn(Nodes[node], r =>
+        {
+            if (value is null)
+                r.Data.Delete(System.Text.Encoding.UTF8.GetBytes(key));
+            else
+                ReplicaCluster.Set(r, key, value);
+        });
+    }
+
+    public void Dispose() => Cluster.Dispose();
+}

@@ -1,0 +1,88 @@
+using KvStore.Core.Storage;
+using KvStore.Core.TestKit;
+using static KvStore.Core.Tests.Replication.Absence.AbsenceStage;
+
+namespace KvStore.Core.Tests.Replication.Absence;
+
+/// <summary>A replica returns after the voters have forgotten it.</summary>
+public sealed class ReturningReplicaTests
+{
+    private const int Keys = 24;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Its_writes_are_merged_or_set_aside_and_deleted_keys_stay_deleted(bool durable)
+    {
+        for (var seed = 0; seed < 8; seed++)
+            Should.NotThrow(() => Diverge(new Random(seed), durable), $"seed {seed}");
+    }
+
+    [Fact]
+    public void One_that_was_only_dead_sets_nothing_aside()
+    {
+        using var stage = new AbsenceStage();
+        stage.Write(2, "k", "v");
+        stage.Cluster.Run(1_000);
+        stage.Cluster.Kill(stage.Nodes[2]);
+        stage.Write(0, "k", null);
+        stage.Cluster.Run(BudgetMs + 10_000);
+
+        var back = stage.Cluster.Join(stage.Cluster.StartAgain(stage.Nodes[2].Incarnation));
+        stage.Heal();
+
+        (back.Ready, back.Status.Counters.Rebuilds, back.Data.Count).ShouldBe((true, 1, 0));
+        stage.Cluster.SetAside(back).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_removed_member_stays_removed_and_a_renewed_value_is_set_aside()
+    {
+        using var stage = new AbsenceStage();
+        var (cluster, member) = (stage.Cluster, new StorageKey(0, "h"u8, KeyType.Hash, "f"u8).ToArray());
+        cluster.Turn(stage.Nodes[0], r => r.Data.Set(member, "v"u8, 0));
+        cluster.Turn(stage.Nodes[0], r => ReplicaCluster.Set(r, "session", "v", cluster.NowMs + 5_000));
+        cluster.Run(1_000);
+        stage.Cut(2);
+        cluster.Turn(stage.Nodes[2], r => r.Data.Delete(member));
+        cluster.Turn(stage.Nodes[2], static r => r.Data.SetExpiry("session"u8, 0));
+        cluster.Run(BudgetMs + 10_000);
+
+        stage.Heal();
+
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
+        cluster.SetAside(stage.Nodes[2]).ShouldHaveSingleItem().Keys.ShouldBe(["session"]);
+    }
+
+    private static void Diverge(Random random, bool durable)
+    {
+        using var stage = new AbsenceStage(durable: durable);
+        for (var key = 0; key < Keys; key++)
+            stage.Write(random.Next(3), $"k{key}", "old");
+        stage.Cluster.Run(1_000);
+        stage.Cut(2);
+        var (expected, aside) = (new List<string?>(), new List<string>());
+        for (var key = 0; key < Keys; key++)
+        {
+            // Each side leaves the key alone, deletes it or writes it, in either order.
+            var (theirs, own, isOwnLater) = (Draw(random, "majority"), Draw(random, "minority"), random.Next(2) == 0);
+            (int Node, string? Value)[] writes = isOwnLater ? [(0, theirs), (2, own)] : [(2, own), (0, theirs)];
+            foreach (var (node, value) in writes.Where(static write => write.Value != "old"))
+                stage.Write(node, $"k{key}", value);
+            var isMerged = own is null || (own == "minority" && !durable);
+            expected.Add(isMerged && (isOwnLater || theirs != "majority") ? own : theirs);
+            if (own == "minority" && durable)
+                aside.Add($"k{key}");
+        }
+        stage.Cluster.Run(BudgetMs + 10_000);
+        stage.Nodes[0].Data.Tombstones.ShouldBe(0);
+
+        stage.Heal();
+
+        stage.Cluster.CheckIdentical();
+        Enumerable.Range(0, Keys).Select(key => ReplicaCluster.Get(stage.Nodes[1], $"k{key}")).ShouldBe(expected);
+        stage.Cluster.SetAside(stage.Nodes[2]).SelectMany(static file => file.Keys).ShouldBe(aside, ignoreOrder: true);
+    }
+
+    private static string? Draw(Random random, string value) => ((string?[])["old", null, value])[random.Next(3)];
+}
