@@ -8,6 +8,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Export;
 using KvStore.Cli.Import;
+using KvStore.Cli.Import.Follow;
 using KvStore.Cli.Printing;
 using KvStore.Cli.Sessions;
 using KvStore.Cli.Shards;
@@ -80,6 +81,7 @@ internal static class KvCommand
         "repair" => new RepairCommand(line, terminal).RunAsync(),
         "backup" => new BackupCommand(line, terminal).RunAsync(),
         "restore" => new RestoreCommand(line, terminal).RunAsync(),
+        "import" when FollowVerbs.AreMeant(line.Data) => FollowVerbs.RunAsync(line, terminal),
         "import" => new ImportCommand(line, terminal).RunAsync(),
         "export" => new ExportCommand(line, terminal).RunAsync(),
         "forget" => new DiscardCommands(line, terminal).ForgetAsync(),

@@ -23,6 +23,8 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
             1,
             "FILE|URL",
             ["--dry-run"],
+            ["--follow", "--finish"],
+            ["--force"],
             ["--replace"],
             ["--header", "--no-header"],
             ["--trim", "--no-trim"],
@@ -30,7 +32,10 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         {
             Options = ["--format", "--db", "--delimiter", "--skip-lines", "--encoding"],
         },
-        ["export"] = new(0, 1, "[FILE]") { Options = ["--match", "--db"] },
+        ["export"] = new(0, 1, "[FILE]", ["--with-json"], ["--no-functions"])
+        {
+            Options = ["--match", "--db", "--format", "--for"],
+        },
         ["replicas"] = new(0, 0, ""),
         ["voters"] = new(0, 3, "[add NODE | remove NODE | replace OLD NEW]"),
         ["forget"] = new(1, 1, "NODE", ["--yes"]),

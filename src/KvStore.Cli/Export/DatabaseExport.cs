@@ -5,19 +5,14 @@ using KvStore.Commands.Families.Json;
 namespace KvStore.Cli.Export;
 
 /// <summary>Scans databases and writes their keys. With several groups, the node forwards the commands.</summary>
-internal sealed class DatabaseExport
+internal sealed class DatabaseExport : IExport
 {
-    private const string ScanCount = "1000";
-
-    /// <summary>The size of the keys whose first pages are read together. A larger key is read alone.</summary>
-    private const long BytesAtOnce = 8 * 1024 * 1024;
-
     /// <summary>A longer string is read in parts, each of which becomes a line.</summary>
     private const long LongestWholeBytes = 8 * 1024 * 1024;
 
     private const int PartBytes = 1024 * 1024;
 
-    private readonly NodeConnection _connection;
+    private readonly KeyScan _scan;
     private readonly RecordWriter _writer;
     private readonly Action _onProgress;
     private readonly KeyReader _reader;
@@ -27,7 +22,7 @@ internal sealed class DatabaseExport
 
     public DatabaseExport(NodeConnection connection, RecordWriter writer, Action onProgress)
     {
-        (_connection, _writer, _onProgress) = (connection, writer, onProgress);
+        (_scan, _writer, _onProgress) = (new KeyScan(connection), writer, onProgress);
         _reader = new KeyReader(connection);
         _members = new MemberExport(_reader, writer, onProgress);
         _streams = new StreamExport(_reader, writer, onProgress);
@@ -36,7 +31,10 @@ internal sealed class DatabaseExport
     /// <inheritdoc cref="KeyReader.WasRefusedDeadlines"/>
     public bool WasRefusedDeadlines => _reader.WasRefusedDeadlines;
 
-    /// <summary>Sentences about data that is not in the export.</summary>
+    /// <inheritdoc/>
+    public long Keys => _writer.Keys;
+
+    /// <inheritdoc/>
     public IEnumerable<string> Omissions
     {
         get
@@ -48,43 +46,22 @@ internal sealed class DatabaseExport
         }
     }
 
-    /// <summary>Writes a database. Databases must be written in ascending order.</summary>
+    /// <inheritdoc/>
     public async Task WriteAsync(int database, string pattern)
     {
-        if (database != 0)
-            await _connection.AskAsync("SELECT", $"{database}");
-        var cursor = "0";
-        do
+        await foreach (var some in _scan.ReadAsync(database, pattern))
         {
-            var page = (await _connection.AskAsync("SCAN", cursor, "MATCH", pattern, "COUNT", ScanCount)).Array(2);
-            cursor = page[0].ToString();
-            byte[][] names = [.. page[1].Items.Select(static key => key.Bytes.ToArray())];
-            var sizes = Task.WhenAll(names.Select(SizeOfAsync));
-            var types = await Task.WhenAll(names.Select(name => _reader.AskAsync("TYPE", name)));
-            var keys = names.Zip(types, (name, type) => new ExportedKey(database, name, $"{type}", ExpiresAtMs: -1));
-            var measured = await Task.WhenAll(keys.Zip(await sizes, MeasureAsync));
-            foreach (var some in RecordWriter.Split(measured, static key => key.Bytes, BytesAtOnce))
-            {
-                foreach (var start in await Task.WhenAll(some.Select(ReadStartAsync)))
-                    await WriteAsync(start.Key, start.Text, start.Page);
-                _onProgress();
-            }
+            foreach (var start in await Task.WhenAll(some.Select(ReadStartAsync)))
+                await WriteAsync(start.Key, start.Text, start.Page);
+            _onProgress();
         }
-        while (cursor != "0");
     }
 
-    // If the user may not ask, each key is read alone.
-    private async Task<long> SizeOfAsync(byte[] name)
+    /// <inheritdoc/>
+    public Task CompleteAsync()
     {
-        var usage = await _connection.SendAsync([KeyReader.Ascii("MEMORY"), KeyReader.Ascii("USAGE"), name]);
-        return usage.IsError ? BytesAtOnce : usage.Integer;
-    }
-
-    // A sparse string takes much less memory than its reply.
-    private async Task<ExportedKey> MeasureAsync(ExportedKey key, long memoryBytes)
-    {
-        var length = key.Type == "string" ? await _connection.SendAsync([KeyReader.Ascii("STRLEN"), key.Name]) : null;
-        return key with { Bytes = length is null ? memoryBytes : length.IsError ? LongestWholeBytes : length.Integer };
+        _writer.Complete();
+        return Task.CompletedTask;
     }
 
     private async Task<(ExportedKey Key, Reply? Text, MemberPage? Page)> ReadStartAsync(ExportedKey key)
@@ -122,7 +99,7 @@ internal sealed class DatabaseExport
     // A string that has grown again is read with one GET, so that this ends.
     private async Task WriteAgainAsync(ExportedKey key)
     {
-        var measured = await MeasureAsync(key, memoryBytes: 0);
+        var measured = await _scan.MeasureAsync(key, memoryBytes: 0);
         var start = await ReadStartAsync(measured.Bytes < key.Bytes ? measured : key with { Bytes = 0 });
         await WriteAsync(start.Key, start.Text, start.Page);
     }

@@ -5,7 +5,7 @@ using KvStore.Cli.Printing;
 
 namespace KvStore.Cli.Export;
 
-/// <summary>Runs <c>kv export</c>, which writes keys as JSON Lines to a file or to standard output.</summary>
+/// <summary>Runs <c>kv export</c>, which writes JSON Lines or RDB to a file or to standard output.</summary>
 internal sealed class ExportCommand(CommandLine line, Terminal terminal)
 {
     private const int Databases = 16;
@@ -17,6 +17,9 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
         var only = line.Data.Number("--db");
         if (only >= Databases)
             throw new UsageException($"the node has no database {only}");
+        var rdb = RdbOptions.Of(line.Data);
+        if (!line.Data.Options.Contains("--format") && Path.GetExtension(path) == ".rdb")
+            terminal.WriteError("kv: writing JSON Lines; for an RDB file, add --format rdb");
         using var connection = await NodeConnection.OpenAsync(line);
         // In cluster mode SCAN would cover one group. Other servers refuse this, and do not need it.
         if (await connection.SendAsync("KVCLUSTER", "FORWARD") is { IsError: true } refusal
@@ -24,42 +27,42 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
             throw new RefusedException(refusal);
         using var file = path is null ? null : new ExportFile(path);
         using var cleanUp = file is null ? null : terminal.OnInterrupt(file.Discard);
-        using var writer = new RecordWriter(file?.Stream ?? terminal.Output);
+        var output = file?.Stream ?? terminal.Output;
+        using var lines = rdb is null ? new RecordWriter(output) : null;
         using var progress = new Progress(terminal);
-        var export = new DatabaseExport(connection, writer, () =>
-        {
-            // On a terminal, the progress would mix with the data.
-            if (file is not null)
-                progress.Show($"{writer.Keys} keys");
-        });
+        // On a terminal, the progress would mix with the data.
+        Action<long> show = file is null ? static _ => { } : keys => progress.Show($"{keys} keys");
+        IExport export = lines is null
+            ? new RdbExport(connection, output, rdb!, show)
+            : new DatabaseExport(connection, lines, () => show(lines.Keys));
         try
         {
             foreach (var database in only is { } chosen ? [chosen] : Enumerable.Range(0, Databases))
                 await export.WriteAsync(database, line.Data.Options["--match"].LastOrDefault() ?? "*");
+            await export.CompleteAsync();
         }
-        catch (RefusedException error)
+        catch (Exception error) when (error is RefusedException or FailedException)
         {
             // Not printed as a reply, which could end up in the data.
-            throw new FailedException($"{error.Message}; {Stopped(path, writer)}");
+            throw new FailedException($"{error.Message}; {Stopped(path, export)}");
         }
         catch (NoConnectionException error)
         {
-            throw new NoConnectionException($"{error.Message}; {Stopped(path, writer)}");
+            throw new NoConnectionException($"{error.Message}; {Stopped(path, export)}");
         }
-        writer.Complete();
         file?.Complete();
         progress.Clear();
         if (path is not null)
-            terminal.WriteLine(line.Json ? $$"""{"keys":{{writer.Keys}}}""" : $"{Keys(writer)} exported: {path}");
-        if (export.WasRefusedDeadlines)
+            terminal.WriteLine(line.Json ? $$"""{"keys":{{export.Keys}}}""" : $"{Keys(export)} exported: {path}");
+        if (export is DatabaseExport { WasRefusedDeadlines: true })
             terminal.WriteError("kv: this user may not run HPEXPIRETIME, so any deadlines of hash fields are left out");
         foreach (var omission in export.Omissions)
             terminal.WriteError($"kv: {omission}");
         return export.Omissions.Any() ? ExitCode.ErrorReply : ExitCode.Ok;
     }
 
-    private static string Keys(RecordWriter writer) => $"{writer.Keys} {(writer.Keys == 1 ? "key" : "keys")}";
+    private static string Keys(IExport export) => $"{export.Keys} {(export.Keys == 1 ? "key" : "keys")}";
 
-    private static string Stopped(string? path, RecordWriter writer) =>
-        $"stopped after {Keys(writer)}; {(path is null ? "the output is incomplete" : "no file was written")}";
+    private static string Stopped(string? path, IExport export) =>
+        $"stopped after {Keys(export)}; {(path is null ? "the output is incomplete" : "no file was written")}";
 }

@@ -4,7 +4,9 @@ using KvStore.Commands.Values.Rdb;
 namespace KvStore.Cli.Import.Redis;
 
 /// <summary>A snapshot of Redis or Valkey, in a seekable file that the caller closes.</summary>
-internal sealed class RdbFileSource(Stream file) : IImportSource
+/// <param name="file">The snapshot.</param>
+/// <param name="mapDeadline">Changes the deadline of each key and field that has one.</param>
+internal sealed class RdbFileSource(Stream file, Func<long, long>? mapDeadline = null) : IImportSource
 {
     private RdbInput? _input;
 
@@ -23,7 +25,7 @@ internal sealed class RdbFileSource(Stream file) : IImportSource
         _input = new RdbInput(file);
         var cursor = new ByteCursor([], _input);
         cursor.Take(RdbHeader.Size);
-        new RdbRecordReader(_input, version, sink).ReadToEnd(ref cursor, Total);
+        new RdbRecordReader(_input, version, sink, mapDeadline).ReadToEnd(ref cursor, Total);
         return Task.CompletedTask;
     }
 

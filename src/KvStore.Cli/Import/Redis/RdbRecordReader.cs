@@ -16,7 +16,7 @@ namespace KvStore.Cli.Import.Redis;
 ///        | 6B idle time | 79 slot                                                                  Redis Enterprise
 /// </code>
 /// </summary>
-internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink sink)
+internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink sink, Func<long, long>? mapDeadline)
 {
     /// <summary>A diskless transfer ends with such a mark, which <c>redis-cli --rdb -</c> passes on.</summary>
     private const int TransferMarkBytes = 40;
@@ -43,7 +43,7 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
 
     private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdefABCDEF"u8);
 
-    private readonly RdbValueReader _values = new(sink);
+    private readonly RdbValueReader _values = new(sink, mapDeadline);
 
     // Reading the value may overwrite the file's buffer, so the key is copied.
     private readonly ArrayBufferWriter<byte> _key = new();
@@ -84,6 +84,8 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
         _key.Write(RdbText.Read(ref input, budget));
         if (budget.IsTooLong)
             throw DamagedInputException.AtByte(file.RecordStart, $"a key is longer than {budget.MaxLength} bytes");
+        if (mapDeadline is not null && _expiresAtMs is { } deadlineMs)
+            _expiresAtMs = mapDeadline(deadlineMs);
         var key = new RecordKey(_database, _key.WrittenSpan, _expiresAtMs);
         _expiresAtMs = null;
         if (ForeignValues.CanSkip(format))

@@ -11,7 +11,7 @@ using KvStore.Commands.Values.Rdb;
 namespace KvStore.Cli.Import.Redis;
 
 /// <summary>Passes a value of an RDB file or a DUMP payload to a sink, using the readers of RESTORE.</summary>
-internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
+internal sealed class RdbValueReader(IRecordSink sink, Func<long, long>? mapDeadline = null) : IStreamVisitor
 {
     /// <summary>A packed list is one string, which may have other elements besides the longest allowed.</summary>
     private const int PackingBytes = 1024 * 1024;
@@ -81,6 +81,9 @@ internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
         : StreamDumpReader.CanRead(format) ? CollectionKind.Stream
         : null;
 
+    private void OnField(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long deadlineMs) =>
+        sink.Field(name, value, deadlineMs == 0 || mapDeadline is null ? deadlineMs : mapDeadline(deadlineMs));
+
     private void ReadModule(scoped RecordKey key, ref ByteCursor input, DumpBudget budget)
     {
         var id = RdbText.ReadLength(ref input);
@@ -101,7 +104,7 @@ internal sealed class RdbValueReader(IRecordSink sink) : IStreamVisitor
         switch (kind)
         {
             case CollectionKind.Hash:
-                HashDump.Read(format, ref input, budget, sink.Field);
+                HashDump.Read(format, ref input, budget, OnField);
                 break;
             case CollectionKind.List:
                 ListDump.Read(format, ref input, budget, sink.Item);

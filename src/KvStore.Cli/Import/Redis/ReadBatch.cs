@@ -14,6 +14,9 @@ internal sealed class ReadBatch(IReadOnlyList<KvValue[]> commands) : Request(fai
     // The connection's receiver writes it, and the caller reads it to see progress.
     private volatile int _received;
 
+    /// <summary>The server's role, for errors.</summary>
+    public string Server { get; init; } = "the source";
+
     public override bool IsCompleted => _done.Task.IsCompleted;
 
     /// <summary>Returns the replies, errors included. The timeout applies to each of them, not to all.</summary>
@@ -36,7 +39,7 @@ internal sealed class ReadBatch(IReadOnlyList<KvValue[]> commands) : Request(fai
                 if (_received == seen)
                 {
                     throw new NoConnectionException(
-                        $"no reply from the source {connection.Address} within {timeout.TotalSeconds:0.###} s");
+                        $"no reply from {Server} {connection.Address} within {timeout.TotalSeconds:0.###} s");
                 }
             }
         }

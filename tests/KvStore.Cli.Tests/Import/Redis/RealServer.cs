@@ -13,18 +13,20 @@ internal sealed class RealServer : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kv-import-");
     private readonly Process _process;
 
-    public RealServer(string program)
+    public RealServer(string program, string? snapshot = null, params string[] more)
     {
         using (var probe = new TcpListener(IPAddress.Loopback, 0))
         {
             probe.Start();
             Port = ((IPEndPoint)probe.LocalEndpoint).Port;
         }
+        if (snapshot is not null)
+            File.Copy(snapshot, Snapshot);
         _process = Process.Start(
             program,
             [
                 "--bind", "127.0.0.1", "--port", $"{Port}", "--requirepass", Password, "--save", "",
-                "--dir", _folder.FullName, "--logfile", "log", "--list-compress-depth", "1",
+                "--dir", _folder.FullName, "--logfile", "log", "--list-compress-depth", "1", .. more,
             ]);
     }
 

@@ -1,0 +1,101 @@
+using System.Security.Cryptography;
+using System.Text;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Client;
+using KvStore.Commands.Families.Json;
+
+namespace KvStore.Cli.Export;
+
+/// <summary>The options of <c>kv export --format rdb</c>.</summary>
+internal sealed record RdbOptions(RdbDialect Dialect, bool HasDocuments, bool HasFunctions)
+{
+    /// <summary>Reads them; null for JSON Lines.</summary>
+    public static RdbOptions? Of(DataArguments data)
+    {
+        var (format, server) = (data.Options["--format"].LastOrDefault(), data.Options["--for"].LastOrDefault());
+        if (format is not (null or "jsonl" or "rdb"))
+            throw new UsageException($"--format takes jsonl or rdb, not '{format}'");
+        if (format != "rdb")
+        {
+            return (server is null ? data.Flags.FirstOrDefault() : "--for") is { } option
+                ? throw new UsageException($"{option} needs --format rdb")
+                : null;
+        }
+        var dialect = server switch
+        {
+            null or "redis-7.0" => RdbDialect.Redis70,
+            "redis-7.4" => RdbDialect.Redis74,
+            "valkey-9" => RdbDialect.Valkey9,
+            _ => throw new UsageException($"--for takes redis-7.0, redis-7.4 or valkey-9, not '{server}'"),
+        };
+        return new(dialect, data.Flags.Contains("--with-json"), !data.Flags.Contains("--no-functions"));
+    }
+}
+
+/// <summary>Exports keys with DUMP, and function libraries, as an RDB file.</summary>
+internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptions options, Action<long> onProgress)
+    : IExport
+{
+    private readonly RdbWriter _writer = new(file, options.Dialect);
+    private long _documents;
+
+    public long Keys { get; private set; }
+
+    public IEnumerable<string> Omissions
+    {
+        get
+        {
+            if (_documents > 0)
+                yield return $"{_documents} JSON documents were left out; use --with-json if the server has JSON";
+            if (_writer.LostDeadlines is > 0 and var fields)
+                yield return $"{fields} hash fields lost their deadlines; use --for redis-7.4 or --for valkey-9";
+        }
+    }
+
+    public async Task WriteAsync(int database, string pattern)
+    {
+        // A scan may repeat keys, and Redis refuses a file that has one twice.
+        var seen = new HashSet<UInt128>();
+        await foreach (var keys in new KeyScan(connection).ReadAsync(database, pattern))
+        {
+            var fresh = keys.Where(key => seen.Add(BitConverter.ToUInt128(SHA256.HashData(key.Name))));
+            foreach (var (key, dump) in await Task.WhenAll(fresh.Select(ReadAsync)))
+                Write(key, dump);
+            onProgress(Keys);
+        }
+    }
+
+    public async Task CompleteAsync()
+    {
+        var libraries = options.HasFunctions ? (await connection.AskAsync("FUNCTION", "LIST", "WITHCODE")).Items : [];
+        foreach (var library in libraries)
+            _writer.WriteLibrary(library.Field("library_code").Bytes.Span);
+        _writer.Complete();
+    }
+
+    private async Task<(ExportedKey Key, Reply Dump)> ReadAsync(ExportedKey key)
+    {
+        var replies = await Task.WhenAll(
+            connection.SendAsync([KeyReader.Ascii("DUMP"), key.Name]),
+            connection.SendAsync([KeyReader.Ascii("PEXPIRETIME"), key.Name]));
+        return Array.Find(replies, static reply => reply.IsError) is { } error
+            ? throw new FailedException($"the node refused to dump '{Encoding.UTF8.GetString(key.Name)}': {error}")
+            : (key with { ExpiresAtMs = replies[1].Integer }, replies[0]);
+    }
+
+    private void Write(ExportedKey key, Reply dump)
+    {
+        // PEXPIRETIME answers -2 for a key that has gone since the scan.
+        if (dump.Kind == ReplyKind.Null || key.ExpiresAtMs == -2)
+            return;
+        if (dump.Bytes.Span[0] == JsonDump.ModuleType && !options.HasDocuments)
+        {
+            _documents++;
+            return;
+        }
+        _writer.WriteKey(key, dump.Bytes.Span);
+        Keys++;
+    }
+}

@@ -1,0 +1,123 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using KvStore.Commands.Families.Hashes;
+using KvStore.Commands.Values.Rdb;
+
+namespace KvStore.Cli.Export;
+
+/// <summary>The oldest server that loads a file. They differ in how they store the deadlines of hash fields.</summary>
+internal enum RdbDialect
+{
+    /// <summary>Redis 7.0, and every later Redis and Valkey. It has no such deadlines.</summary>
+    Redis70,
+    Redis74,
+    Valkey9,
+}
+
+/// <summary>
+/// Writes an RDB file from the payloads of DUMP, which have the same encoding of values.
+/// <code>
+/// file = header, { FE database, { [ FC expiry (8 bytes) ] type key value } }, { F5 library }, FF, CRC-64
+/// </code>
+/// </summary>
+internal sealed class RdbWriter
+{
+    private const int FlushBytes = 64 * 1024;
+    private const byte ValkeyExpiringHash = 22;
+    private const byte RedisExpiringHash = 24;
+    private const byte Library = 0xF5;
+    private const byte ExpiryMs = 0xFC;
+    private const byte Database = 0xFE;
+    private const byte End = 0xFF;
+
+    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private readonly Stream _file;
+    private readonly RdbDialect _dialect;
+    private ulong _checksum;
+    private int _database = -1;
+
+    public RdbWriter(Stream file, RdbDialect dialect)
+    {
+        (_file, _dialect) = (file, dialect);
+        _buffer.Write(dialect switch
+        {
+            RdbDialect.Redis70 => "REDIS0010"u8,
+            RdbDialect.Redis74 => "REDIS0012"u8,
+            _ => "VALKEY080"u8,
+        });
+    }
+
+    /// <summary>The fields that were written without their deadline.</summary>
+    public long LostDeadlines { get; private set; }
+
+    public void WriteLibrary(ReadOnlySpan<byte> code)
+    {
+        _buffer.Write([Library]);
+        RdbText.Write(_buffer, code);
+    }
+
+    public void WriteKey(ExportedKey key, ReadOnlySpan<byte> payload)
+    {
+        if (key.Database != _database)
+        {
+            _database = key.Database;
+            _buffer.Write([Database]);
+            RdbText.WriteLength(_buffer, _database);
+        }
+        if (key.ExpiresAtMs >= 0)
+        {
+            _buffer.Write([ExpiryMs]);
+            WriteNumber(_buffer, key.ExpiresAtMs);
+        }
+        var value = payload[0] == RedisExpiringHash && _dialect != RdbDialect.Redis74 ? ConvertHash(payload) : payload;
+        _buffer.Write(value[..1]);
+        RdbText.Write(_buffer, key.Name);
+        _buffer.Write(value[1..^DumpPayload.FooterBytes]);
+        if (_buffer.WrittenCount >= FlushBytes)
+            Flush();
+    }
+
+    public void Complete()
+    {
+        _buffer.Write([End]);
+        WriteNumber(_buffer, unchecked((long)Crc64.Of(_buffer.WrittenSpan, _checksum)));
+        Flush();
+        _file.Flush();
+    }
+
+    private static void WriteNumber(ArrayBufferWriter<byte> output, long number)
+    {
+        BinaryPrimitives.WriteInt64LittleEndian(output.GetSpan(sizeof(long)), number);
+        output.Advance(sizeof(long));
+    }
+
+    private ReadOnlySpan<byte> ConvertHash(ReadOnlySpan<byte> payload)
+    {
+        var fields = new List<(byte[] Name, byte[] Value, long DeadlineMs)>();
+        var input = new ByteCursor(payload[1..^DumpPayload.FooterBytes]);
+        var format = new DumpFormat(payload[0], DumpPayload.VersionOf(payload));
+        HashDump.Read(format, ref input, new DumpBudget(payload.Length), (name, value, deadlineMs) =>
+            fields.Add((name.ToArray(), value.ToArray(), deadlineMs)));
+        if (_dialect == RdbDialect.Redis70)
+        {
+            LostDeadlines += fields.Count(static field => field.DeadlineMs != 0);
+            return HashDump.PayloadOf(fields.ConvertAll(static field => (field.Name, field.Value, 0L)));
+        }
+        var output = DumpPayload.Begin(ValkeyExpiringHash);
+        RdbText.WriteLength(output, fields.Count);
+        foreach (var (name, value, deadlineMs) in fields)
+        {
+            RdbText.Write(output, name);
+            RdbText.Write(output, value);
+            WriteNumber(output, deadlineMs == 0 ? -1 : deadlineMs);
+        }
+        return DumpPayload.Seal(output);
+    }
+
+    private void Flush()
+    {
+        _checksum = Crc64.Of(_buffer.WrittenSpan, _checksum);
+        _file.Write(_buffer.WrittenSpan);
+        _buffer.ResetWrittenCount();
+    }
+}

@@ -1,0 +1,134 @@
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Import.Redis;
+using KvStore.Client;
+
+namespace KvStore.Cli.Import.Follow;
+
+/// <summary>The cluster that follows, with its checkpoint. Between operations, database 0 is selected.</summary>
+internal sealed class FollowTarget(NodeConnection connection, TimeSpan timeout)
+{
+    public const int Databases = 16;
+
+    // Lua unpacks at most 8,000 values, and a script's arguments must fit in one request.
+    private const int MaxScriptCommandWords = 4000;
+    private const int MaxScriptBytes = 2 * 1024 * 1024;
+
+    // ARGV has the checkpoints before, during and after the batch, then each command's length and words. Unlike
+    // MULTI, a script stops at an error, so the checkpoint shows a failure even if the reply is lost.
+    private const string Script = """
+        if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
+        redis.call('SET', KEYS[1], ARGV[2])
+        local at, done = 4, 0
+        while ARGV[at] do
+          local last = at + tonumber(ARGV[at])
+          local reply = redis.pcall(unpack(ARGV, at + 1, last))
+          if type(reply) == 'table' and reply.err then return {done, reply.err} end
+          at, done = last + 1, done + 1
+        end
+        redis.call('SET', KEYS[1], ARGV[3])
+        return 1
+        """;
+
+    private bool _isSharded;
+
+    public NodeConnection Connection => connection;
+
+    /// <summary>Sets up a new connection.</summary>
+    public static async Task<FollowTarget> PrepareAsync(NodeConnection connection, CommandLine line)
+    {
+        var target = new FollowTarget(connection, line.Timeout);
+        await target.AskAsync("KVCLUSTER", "FORWARD");
+        // At a lower level, a failover could lose a batch, and bring it back after it was repeated.
+        if (line.Consistency is null)
+            await target.AskAsync("CONSISTENCY", "linearizable");
+        target._isSharded = (await target.AskAsync("KVSHARDS", "STATUS")).Field("groups").Items.Count > 1;
+        return target;
+    }
+
+    public async Task<Reply> AskAsync(params KvValue[] words) => (await AskAllAsync([words]))[0];
+
+    /// <summary>Pipelines commands that must all succeed.</summary>
+    /// <exception cref="NoConnectionException">The connection broke, or the cluster is unavailable for now.</exception>
+    public async Task<Reply[]> AskAllAsync(IEnumerable<KvValue[]> commands)
+    {
+        KvValue[][] all = [.. commands];
+        var replies = await new ReadBatch(all) { Server = "the target" }.SendAsync(connection, timeout);
+        var failed = Array.FindIndex(replies, static reply => reply.IsError);
+        return failed < 0 ? replies : throw Refusal(all[failed], replies[failed].ToString());
+    }
+
+    public async Task<Checkpoint?> ReadCheckpointAsync() =>
+        await AskAsync("GET", Checkpoint.Key) is { Kind: not ReplyKind.Null } text ? Checkpoint.Parse($"{text}") : null;
+
+    /// <summary>Replaces the checkpoint, unless another connection has changed it.</summary>
+    public async Task<bool> TryMoveAsync(Checkpoint from, Checkpoint to) =>
+        (await AskAsync("CAS", Checkpoint.Key, $"{from}", $"{to}")).Integer == 1;
+
+    /// <summary>The keys of each database, the checkpoint included.</summary>
+    public async Task<long[]> CountKeysAsync()
+    {
+        var replies = await AskAllAsync(Enumerable.Range(1, Databases)
+            .SelectMany(static next => (KvValue[][])[["DBSIZE"], ["SELECT", next % Databases]]));
+        return [.. replies.Chunk(2).Select(static pair => pair[0].Integer)];
+    }
+
+    /// <summary>Applies a batch. Returns false if the checkpoint is no longer <paramref name="from"/>.</summary>
+    public async Task<bool> TryApplyAsync(Checkpoint from, WriteBatch batch)
+    {
+        if (batch.Commands.Count == 0)
+            return await TryMoveAsync(from, batch.Next);
+        var during = batch.Next with { Phase = FollowPhase.Applying, Offset = from.Offset };
+        KvValue[][] commands = [["SELECT", from.Database], .. batch.Commands, ["SELECT", 0]];
+        if (_isSharded || batch.Next.Offset - from.Offset > MaxScriptBytes || !Array.TrueForAll(commands, FitsScript))
+            return await TryMoveAsync(from, during) && await TryPipelineAsync(commands, during, batch.Next);
+        List<KvValue> call = ["EVAL", Script, 1, Checkpoint.Key, $"{from}", $"{during}", $"{batch.Next}"];
+        foreach (var command in commands)
+        {
+            call.Add(command.Length);
+            call.AddRange(command);
+        }
+        var reply = await AskAsync([.. call]);
+        return reply.Items is [var done, var error]
+            ? throw Refusal(commands[done.Integer], $"{error}")
+            : reply.Integer == 1;
+    }
+
+    private static bool CoversDatabase(KvValue[] words) => words[0].ToString() is "FLUSHALL" or "FLUSHDB" or "SWAPDB";
+
+    private static bool FitsScript(KvValue[] words) => words.Length <= MaxScriptCommandWords
+        && words[0].ToString() is not ("FUNCTION" or "SCRIPT") && !CoversDatabase(words);
+
+    private static Exception Refusal(KvValue[] words, string error)
+    {
+        var name = words[0].ToString() == "EVAL" ? "a batch of writes" : ReplicatedCommand.Describe(words);
+        var text = $"the target refused {name}: {error}";
+        return error.Split(' ')[0] switch
+        {
+            "TIMEOUT" or "NOQUORUM" or "NOLEADER" or "LOADING" or "TRYAGAIN" or "CLUSTERDOWN" or "BUSY" =>
+                new NoConnectionException(text),
+            "CROSSSLOT" => new FailedException($"{text}; keep these keys together with kv shards pin"),
+            _ => new FailedException(text),
+        };
+    }
+
+    // This is not atomic. After a break, the checkpoint's phase causes a new copy.
+    private async Task<bool> TryPipelineAsync(KvValue[][] commands, Checkpoint during, Checkpoint next)
+    {
+        List<KvValue[]> pipeline = [];
+        var select = commands[0];
+        foreach (var command in commands)
+        {
+            select = command[0].ToString() == "SELECT" ? command : select;
+            // The checkpoint must be neither flushed nor swapped into another database.
+            if (CoversDatabase(command))
+                pipeline.AddRange((KvValue[][])[["SELECT", 0], ["DEL", Checkpoint.Key], select]);
+            pipeline.Add(command);
+            if (CoversDatabase(command))
+                pipeline.AddRange((KvValue[][])[["SELECT", 0], ["SET", Checkpoint.Key, $"{during}"], select]);
+        }
+        await AskAllAsync(pipeline);
+        return await TryMoveAsync(during, next);
+    }
+}

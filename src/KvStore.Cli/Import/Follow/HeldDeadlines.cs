@@ -1,0 +1,78 @@
+using KvStore.Cli.Errors;
+using KvStore.Client;
+
+namespace KvStore.Cli.Import.Follow;
+
+/// <summary>
+/// Only the source may expire a key or field, because its renewal may still be in the stream. So deadlines are stored
+/// far in the future until the switch. A shift keeps their order, and moves with RENAME, COPY and KEEPTTL.
+/// </summary>
+internal static class HeldDeadlines
+{
+    /// <summary>1,115 years: half the range of a field's deadline.</summary>
+    public const long ShiftMs = 1L << 45;
+
+    private const int KeysPerPage = 1000;
+
+    /// <summary>Few, because a page is read of every hash among <see cref="KeysPerPage"/> keys at once.</summary>
+    private const int FieldsPerPage = 200;
+
+    /// <summary>The deadline to store for one of the source.</summary>
+    public static long Hold(long unixMs) =>
+        unixMs < ShiftMs ? Math.Max(unixMs, 1) + ShiftMs
+        : !IsHeld(unixMs) ? unixMs
+        : throw new FailedException(
+            $"the source has the expiry time {unixMs}; --follow reserves the years 3084 to 4199, so change it there");
+
+    /// <summary>Gives all keys and fields their real deadlines. It can be repeated after a failure.</summary>
+    public static async Task ReleaseAsync(FollowTarget target, Action<long> onProgress)
+    {
+        var done = 0L;
+        for (var database = 0; database < FollowTarget.Databases; database++)
+        {
+            await target.AskAsync("SELECT", database);
+            KvValue cursor = "0";
+            do
+            {
+                var page = (await target.AskAsync("SCAN", cursor, "COUNT", KeysPerPage)).Items;
+                cursor = page[0].Value;
+                await ReleaseKeysAsync(target, [.. page[1].Items.Select(static key => key.Value)]);
+                onProgress(done += page[1].Items.Count);
+            }
+            while (cursor.ToString() != "0");
+        }
+        await target.AskAsync("SELECT", 0);
+    }
+
+    private static bool IsHeld(long unixMs) => unixMs is >= ShiftMs and < 2 * ShiftMs;
+
+    private static async Task ReleaseKeysAsync(FollowTarget target, KvValue[] keys)
+    {
+        var types = await target.AskAllAsync(keys.Select(static key => (KvValue[])["TYPE", key]));
+        await ReleaseFieldsAsync(target, keys.Where((_, i) => types[i].ToString() == "hash"));
+        var times = await target.AskAllAsync(keys.Select(static key => (KvValue[])["PEXPIRETIME", key]));
+        await target.AskAllAsync(keys.Zip(times)
+            .Where(static pair => IsHeld(pair.Second.Integer))
+            .Select(static pair => (KvValue[])["PEXPIREAT", pair.First, pair.Second.Integer - ShiftMs]));
+    }
+
+    private static async Task ReleaseFieldsAsync(FollowTarget target, IEnumerable<KvValue> hashes)
+    {
+        var scans = hashes.Select(static key => (Key: key, Cursor: "0")).ToList();
+        while (scans.Count > 0)
+        {
+            var pages = await target.AskAllAsync(
+                scans.Select(static s => (KvValue[])["HSCAN", s.Key, s.Cursor, "COUNT", FieldsPerPage, "NOVALUES"]));
+            var found = scans.Zip(pages, static (scan, page) => (scan.Key, Fields: page.Items[1].Items))
+                .Where(static hash => hash.Fields.Count > 0).ToList();
+            var times = await target.AskAllAsync(found.Select(static hash => (KvValue[])
+                ["HPEXPIRETIME", hash.Key, "FIELDS", hash.Fields.Count, .. hash.Fields.Select(static f => f.Value)]));
+            await target.AskAllAsync(found.SelectMany((hash, i) => hash.Fields.Zip(times[i].Items)
+                .Where(static pair => IsHeld(pair.Second.Integer))
+                .Select(pair => (KvValue[])
+                    ["HPEXPIREAT", hash.Key, pair.Second.Integer - ShiftMs, "FIELDS", 1, pair.First.Value])));
+            scans = scans.Zip(pages, static (scan, page) => (scan.Key, Cursor: page.Items[0].ToString()))
+                .Where(static scan => scan.Cursor != "0").ToList();
+        }
+    }
+}

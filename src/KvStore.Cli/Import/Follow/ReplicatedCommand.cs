@@ -1,0 +1,99 @@
+using KvStore.Cli.Errors;
+using KvStore.Cli.Import.Writing;
+using KvStore.Client;
+using KvStore.Commands.Families.Hashes;
+using KvStore.Commands.Values.Rdb;
+
+namespace KvStore.Cli.Import.Follow;
+
+/// <summary>Turns a command of a replication stream into the one that has the same effect on the target.</summary>
+internal static class ReplicatedCommand
+{
+    /// <summary>Redis's own limit for a string.</summary>
+    private const int MaxStringBytes = 512 * 1024 * 1024;
+
+    /// <summary>The name and the first argument, for a message.</summary>
+    public static string Describe(KvValue[] words) =>
+        words.Length > 1 ? $"{words[0]} {ImportReport.Show(words[1].AsMemory().Span)}" : words[0].ToString();
+
+    /// <summary>Returns null for a command that changes no data. It may change <paramref name="words"/>.</summary>
+    /// <param name="words">The command, with its name in upper case.</param>
+    /// <exception cref="FailedException">Its effect depends on when it runs.</exception>
+    public static KvValue[]? Translate(KvValue[] words) => words[0].ToString() switch
+    {
+        "PING" or "REPLCONF" or "PUBLISH" or "SPUBLISH" or "PFCOUNT" => null,
+        "PEXPIREAT" or "HPEXPIREAT" => HoldAt(words, 2),
+        "SET" => HoldOptions(words, 3),
+        "HSETEX" or "GETEX" or "INCREX" => HoldOptions(words, 2),
+        "MSETEX" => HoldOptions(words, 2 + (2 * NumberAt(words, 1))),
+        "RESTORE" or "RESTORE-ASKING" when words.Length > 3 => HoldRestored(words),
+        "XADD" or "XTRIM" => WithoutLimit(words),
+        // Since 7.0, a source sends the effects of these instead.
+        "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "SETEX" or "PSETEX" or "HEXPIRE" or "HPEXPIRE" or "HEXPIREAT"
+            or "HGETEX" or "SPOP" or "EVAL" or "EVALSHA" or "FCALL" => throw Inexact(words),
+        _ => words,
+    };
+
+    public static long NumberAt(KvValue[] words, long at) =>
+        at < words.Length && words[at].TryGetInteger(out var number) && number >= 0 ? number : throw Inexact(words);
+
+    private static FailedException Inexact(KvValue[] words) =>
+        new($"the source sent {Describe(words)} in a form that cannot be repeated exactly");
+
+    private static string OptionAt(KvValue[] words, long at) =>
+        at < words.Length ? words[at].ToString().ToUpperInvariant() : "";
+
+    private static KvValue[] HoldAt(KvValue[] words, long at)
+    {
+        var held = HeldDeadlines.Hold(NumberAt(words, at));
+        words[at] = held;
+        return words;
+    }
+
+    private static KvValue[] HoldOptions(KvValue[] words, long first)
+    {
+        for (var at = first; at < words.Length; at++)
+        {
+            var option = OptionAt(words, at);
+            if (option is "EX" or "PX" or "EXAT")
+                throw Inexact(words);
+            if (option == "PXAT")
+                HoldAt(words, at + 1);
+            at += option switch
+            {
+                "FIELDS" => 1 + (2 * NumberAt(words, at + 1)),
+                "IFEQ" or "IFNE" or "IFDEQ" or "IFDNE" => 1,
+                _ => 0,
+            };
+        }
+        return words;
+    }
+
+    private static KvValue[] HoldRestored(KvValue[] words)
+    {
+        var payload = words[3].AsMemory().Span;
+        DumpFormat format = DumpPayload.IsSound(payload) ? new(payload[0], DumpPayload.VersionOf(payload)) : default;
+        if (HashDump.CanRead(format))
+        {
+            var fields = new List<(byte[] Name, byte[] Value, long DeadlineMs)>();
+            var input = new ByteCursor(payload[1..^DumpPayload.FooterBytes]);
+            HashDump.Read(format, ref input, new DumpBudget(MaxStringBytes), (name, value, ms) =>
+                fields.Add((name.ToArray(), value.ToArray(), ms == 0 ? 0 : HeldDeadlines.Hold(ms))));
+            if (!input.HasFailed && fields.Exists(static field => field.DeadlineMs != 0))
+                words[3] = HashDump.PayloadOf(fields).ToArray();
+        }
+        return NumberAt(words, 2) == 0 ? words
+            : Enumerable.Range(4, words.Length - 4).Any(at => OptionAt(words, at) == "ABSTTL") ? HoldAt(words, 2)
+            : throw Inexact(words);
+    }
+
+    // The source makes an approximate trim exact, but leaves its LIMIT in, which only a replica may ignore.
+    private static KvValue[] WithoutLimit(KvValue[] words)
+    {
+        var at = 2;
+        while (OptionAt(words, at) is var option
+            and ("MAXLEN" or "MINID" or "NOMKSTREAM" or "KEEPREF" or "DELREF" or "ACKED"))
+            at += option is not ("MAXLEN" or "MINID") ? 1 : OptionAt(words, at + 1) == "=" ? 3 : 2;
+        return OptionAt(words, at) == "LIMIT" ? [.. words[..at], .. words.Skip(at + 2)] : words;
+    }
+}

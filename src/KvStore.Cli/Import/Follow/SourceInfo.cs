@@ -1,0 +1,49 @@
+using System.Globalization;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Import.Redis;
+
+namespace KvStore.Cli.Import.Follow;
+
+/// <summary>The source's INFO, which describes one instant.</summary>
+internal sealed class SourceInfo(ILookup<string, string> fields)
+{
+    /// <summary>Earlier versions replicate relative expiry times.</summary>
+    private const int OldestVersion = 7;
+
+    public string ReplicationId => Text("master_replid");
+
+    public long Offset => NumberOf(Text("master_repl_offset"));
+
+    /// <summary>Clients' writes since <see cref="SavedAt"/>. Unlike the offset, it ignores expiry and pings.</summary>
+    public long Changes => NumberOf(Text("rdb_changes_since_last_save"));
+
+    public string SavedAt => Text("rdb_last_save_time");
+
+    /// <summary>Asks the source, and refuses one that cannot be followed.</summary>
+    public static async Task<SourceInfo> AskAsync(SourceNode source)
+    {
+        var reply = await source.SendAsync("INFO");
+        if (SourceNode.CodeOf(reply) == "BUSY")
+            throw new NoConnectionException($"the source {source.Endpoint} is busy with a script");
+        var info = new SourceInfo(source.Check(reply, "INFO").ToString().Split('\n')
+            .Select(static line => line.TrimEnd().Split(':', 2))
+            .ToLookup(static parts => parts[0], static parts => parts[^1], StringComparer.Ordinal));
+        var refusal = source.IsPartial ? "is a node of Redis Cluster; import without --follow"
+            : NumberOf(info.Text("redis_version").Split('.')[0]) < OldestVersion
+                ? "is older than Redis 7.0; import without --follow"
+            : info.Text("role") != "master" ? "is a replica; name its primary"
+            : null;
+        return refusal is null ? info : throw new FailedException($"the source {source.Endpoint} {refusal}");
+    }
+
+    /// <summary>From a line such as <c>db0:keys=3,expires=1</c>, which an empty database lacks.</summary>
+    public long KeysIn(int database) =>
+        fields[$"db{database}"].Sum(static line => NumberOf(line.Split(',')[0].Split('=')[^1]));
+
+    private static long NumberOf(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out var number)
+        ? number
+        : throw new FailedException($"the source's INFO has '{text}' instead of a number");
+
+    private string Text(string name) => fields[name].FirstOrDefault()
+        ?? throw new FailedException($"the source's INFO has no {name}; import without --follow");
+}

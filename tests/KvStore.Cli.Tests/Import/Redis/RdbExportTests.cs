@@ -1,0 +1,65 @@
+using KvStore.Cli.Errors;
+
+namespace KvStore.Cli.Tests.Import.Redis;
+
+public sealed class RdbExportTests : IDisposable
+{
+    private const long DeadlineMs = 4_102_444_800_000;
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kv-export-");
+    private readonly StoreServer _source = new();
+
+    private string Target => Path.Combine(_folder.FullName, "dump.rdb");
+
+    [Theory]
+    [InlineData("redis-7.0", ExitCode.ErrorReply, -1)]
+    [InlineData("redis-7.4", ExitCode.Ok, DeadlineMs)]
+    [InlineData("valkey-9", ExitCode.Ok, DeadlineMs)]
+    public async Task A_deadline_of_a_field_is_kept_or_reported(string server, int exitCode, long deadlineMs)
+    {
+        using var copy = new StoreServer();
+        _source.Call("HSET", "h", "a", "1", "b", "2");
+        _source.Call("HPEXPIREAT", "h", $"{DeadlineMs}", "FIELDS", "1", "a");
+
+        (await ExportAsync("--for", server)).ShouldBe(exitCode, _source.Kv.Error);
+
+        (await copy.RunAsync("import", Target)).ShouldBe(ExitCode.Ok, copy.Kv.Error);
+        copy.Contents().ShouldBe(_source.Contents());
+        copy.Call("HPEXPIRETIME", "h", "FIELDS", "2", "a", "b").ToString().ShouldBe($"[{deadlineMs}, -1]");
+    }
+
+    [Fact]
+    public async Task Documents_are_written_only_on_request()
+    {
+        using var copy = new StoreServer();
+        _source.Call("JSON.SET", "doc", "$", "[1]");
+
+        (await ExportAsync()).ShouldBe(ExitCode.ErrorReply);
+        _source.Kv.Error.ShouldContain("1 JSON documents were left out");
+        File.Delete(Target);
+        (await ExportAsync("--with-json")).ShouldBe(ExitCode.Ok);
+
+        await copy.RunAsync("import", Target);
+        copy.Call("JSON.GET", "doc").ToString().ShouldBe("[1]");
+    }
+
+    [Fact]
+    public async Task A_key_that_the_scan_repeats_is_written_once()
+    {
+        _source.Call("SET", "k", "v");
+        _source.Intercept = static words => words[0] == "SCAN" ? "*2\r\n+0\r\n*2\r\n+k\r\n+k\r\n" : null;
+
+        await ExportAsync();
+
+        _source.Kv.Output.ShouldStartWith("1 key exported");
+    }
+
+    public void Dispose()
+    {
+        _source.Dispose();
+        _folder.Delete(recursive: true);
+    }
+
+    private Task<int> ExportAsync(params string[] options) =>
+        _source.RunAsync(["export", Target, "--format", "rdb", "--no-functions", .. options]);
+}
