@@ -55,9 +55,11 @@ internal static class ReplicatedCommand
         for (var at = first; at < words.Length; at++)
         {
             var option = OptionAt(words, at);
-            if (option is "EX" or "PX" or "EXAT")
+            if (option is "EX" or "PX")
                 throw Inexact(words);
-            if (option == "PXAT")
+            if (option == "EXAT")
+                (words[at], words[at + 1]) = ("PXAT", 1000 * NumberAt(words, at + 1));
+            if (option is "EXAT" or "PXAT")
                 HoldAt(words, at + 1);
             at += option switch
             {
