@@ -110,8 +110,8 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
         }
         if (++_copies > MaxCopies)
         {
-            throw new FailedException($"{MaxCopies} copies did not catch up; raise the source's repl-backlog-size "
-                + "and its client-output-buffer-limit for replicas");
+            throw new FailedException($"{MaxCopies} copies did not catch up; check the source's log, "
+                + "its repl-backlog-size, and its client-output-buffer-limit for replicas");
         }
         Say(old is null ? "copying a snapshot"
             : old.Phase == FollowPhase.Following ? "copying again: the source's repl-backlog-size was exceeded"

@@ -50,6 +50,9 @@ internal sealed class ReplicaLink(Stream stream) : IDisposable
         if (access.Password is not null)
             await AskAsync("AUTH", access.User, access.Password);
         await AskAsync("REPLCONF", "capa", "eof", "capa", "psync2");
+        // Otherwise Valkey uses an older format, and gives up at a field's deadline. Redis refuses the option.
+        await SendAsync("REPLCONF", "version", "9.0.0");
+        await ReadLineAsync();
         var exact = stored is { Phase: FollowPhase.Following } ? stored : null;
         var answer = await AskAsync("PSYNC", exact?.ReplicationId ?? "?", (exact?.Offset + 1) ?? -1);
         return answer.Split(' ') switch
