@@ -15,4 +15,8 @@ internal sealed class RefusedException(Reply reply) : Exception(reply.ToString()
 }
 
 /// <summary>A verb failed in <c>kv</c> itself, not on a node. The message is printed for the user.</summary>
-internal sealed class FailedException(string message) : Exception(message);
+internal sealed class FailedException(string message, Reply? refusal = null) : Exception(message)
+{
+    /// <summary>The node's error that caused it, for a caller that can retry.</summary>
+    public Reply? Refusal { get; } = refusal;
+}

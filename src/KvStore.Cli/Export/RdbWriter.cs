@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using KvStore.Cli.Errors;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Values.Rdb;
 
@@ -23,6 +24,7 @@ internal enum RdbDialect
 internal sealed class RdbWriter
 {
     private const int FlushBytes = 64 * 1024;
+    private const int PortableVersion = 10;
     private const byte ValkeyExpiringHash = 22;
     private const byte RedisExpiringHash = 24;
     private const byte Library = 0xF5;
@@ -58,6 +60,9 @@ internal sealed class RdbWriter
 
     public void WriteKey(ExportedKey key, ReadOnlySpan<byte> payload)
     {
+        // Only a server other than KvStore dumps encodings that the file's header does not allow.
+        if (payload[0] != RedisExpiringHash && DumpPayload.VersionOf(payload) is > PortableVersion and var version)
+            throw new FailedException($"the server dumps RDB version {version}; copy it with redis-cli --rdb");
         if (key.Database != _database)
         {
             _database = key.Database;
@@ -96,7 +101,7 @@ internal sealed class RdbWriter
         var fields = new List<(byte[] Name, byte[] Value, long DeadlineMs)>();
         var input = new ByteCursor(payload[1..^DumpPayload.FooterBytes]);
         var format = new DumpFormat(payload[0], DumpPayload.VersionOf(payload));
-        HashDump.Read(format, ref input, new DumpBudget(payload.Length), (name, value, deadlineMs) =>
+        HashDump.Read(format, ref input, new DumpBudget(Array.MaxLength), (name, value, deadlineMs) =>
             fields.Add((name.ToArray(), value.ToArray(), deadlineMs)));
         if (_dialect == RdbDialect.Redis70)
         {

@@ -25,6 +25,8 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
         if (line.Data!.Flags.Contains("--force") || stored.Phase == FollowPhase.Finishing)
         {
             await WaitAsync(target, current => TryStopAsync(target, current));
+            // A pipeline may still be in flight, with deadlines that the scan would miss.
+            await new FollowerFence().EnterAsync(target);
             await ReleaseAsync(target);
             terminal.WriteLine($"finished without checks: writes after offset {stored.Offset} may be missing");
             return ExitCode.Ok;
@@ -33,13 +35,13 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
         var quiet = await CheckAsync(node, target);
         await WaitAsync(target, async now => now.Phase == FollowPhase.Following && await TryStopAsync(target, now));
         await ReleaseAsync(target);
-        var last = await SourceInfo.AskAsync(node);
-        var hasSaved = last.SavedAt != quiet.SavedAt;
-        if (last.Changes != (hasSaved ? 0 : quiet.Changes))
-            throw new FailedException("not safe to switch: the source took writes after the follower had stopped");
-        if (hasSaved)
-            terminal.WriteError("kv: the source has just saved, which would hide a write made during the last step");
-        terminal.WriteLine($"safe to switch: the target has every write of the source, up to offset {quiet.Offset}");
+        terminal.WriteLine((await SourceInfo.AskAsync(node)).TookWritesSince(quiet) switch
+        {
+            false => $"safe to switch: the target has every write of the source, up to offset {quiet.Offset}",
+            null => $"finished at offset {quiet.Offset}, but a save of the source hides any later write; "
+                + "switch only if it refused writes meanwhile",
+            true => throw new FailedException("not safe to switch: the source took writes after the follower stopped"),
+        });
         return ExitCode.Ok;
     }
 
@@ -62,7 +64,7 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
         await WaitAsync(target, current => Task.FromResult(current.Offset >= before.Offset));
         var counts = await target.CountKeysAsync();
         var after = await SourceInfo.AskAsync(node);
-        if ((after.Changes, after.SavedAt) != (before.Changes, before.SavedAt))
+        if (after.TookWritesSince(before) is not false)
             throw new FailedException("not safe to switch: the source still takes writes, or just saved; try again");
         for (var database = 0; database < counts.Length; database++)
         {

@@ -23,7 +23,7 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
 
     private const string HowToEmpty = "empty it with FLUSHALL and FUNCTION FLUSH";
 
-    private readonly string _clientName = $"kv-import-{Guid.NewGuid():N}";
+    private readonly FollowerFence _fence = new();
     private bool _hasStarted;
     private bool _hasFollowed;
     private int _attempts;
@@ -40,7 +40,7 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
                 Say("stopped following: the import was finished, or the target was flushed");
                 return ExitCode.Ok;
             }
-            catch (NoConnectionException error) when (_hasStarted && _attempts < MaxAttempts)
+            catch (Exception error) when (IsTemporary(error) && _hasStarted && _attempts < MaxAttempts)
             {
                 if (_attempts++ == 0)
                     Say($"{error.Message}; reconnecting");
@@ -63,14 +63,16 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
             throw new FailedException($"--follow needs a target without keys and functions; {HowToEmpty}");
     }
 
+    private static bool IsTemporary(Exception error) => error is NoConnectionException
+        || (error is FailedException { Refusal: { } refusal } && FollowTarget.IsTemporary($"{refusal}"));
+
     private static NoConnectionException Overtaken() => new("another connection has changed the checkpoint");
 
     private async Task AttemptAsync()
     {
         using var connection = await NodeConnection.OpenAsync(line);
         var target = await FollowTarget.PrepareAsync(connection, line);
-        // Writes that are delayed on the previous connection must not land in a new copy.
-        await target.AskAllAsync([["CLIENT", "KILL", "NAME", _clientName], ["CLIENT", "SETNAME", _clientName]]);
+        await _fence.EnterAsync(target);
         var stored = await target.ReadCheckpointAsync();
         if (stored is { Phase: FollowPhase.Finishing })
             throw new FailedException("the import is being finished; if that was interrupted, run --finish again");

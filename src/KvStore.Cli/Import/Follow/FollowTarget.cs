@@ -47,6 +47,10 @@ internal sealed class FollowTarget(NodeConnection connection, TimeSpan timeout)
         return target;
     }
 
+    /// <summary>Whether an error reply means that the cluster is unavailable for now.</summary>
+    public static bool IsTemporary(string error) => error.Split(' ')[0]
+        is "TIMEOUT" or "NOQUORUM" or "NOLEADER" or "LOADING" or "TRYAGAIN" or "CLUSTERDOWN" or "UNAVAILABLE" or "BUSY";
+
     public async Task<Reply> AskAsync(params KvValue[] words) => (await AskAllAsync([words]))[0];
 
     /// <summary>Pipelines commands that must all succeed.</summary>
@@ -104,13 +108,9 @@ internal sealed class FollowTarget(NodeConnection connection, TimeSpan timeout)
     {
         var name = words[0].ToString() == "EVAL" ? "a batch of writes" : ReplicatedCommand.Describe(words);
         var text = $"the target refused {name}: {error}";
-        return error.Split(' ')[0] switch
-        {
-            "TIMEOUT" or "NOQUORUM" or "NOLEADER" or "LOADING" or "TRYAGAIN" or "CLUSTERDOWN" or "BUSY" =>
-                new NoConnectionException(text),
-            "CROSSSLOT" => new FailedException($"{text}; keep these keys together with kv shards pin"),
-            _ => new FailedException(text),
-        };
+        if (error.StartsWith("CROSSSLOT", StringComparison.Ordinal))
+            text += "; keep these keys together with kv shards pin";
+        return IsTemporary(error) ? new NoConnectionException(text) : new FailedException(text);
     }
 
     // This is not atomic. After a break, the checkpoint's phase causes a new copy.

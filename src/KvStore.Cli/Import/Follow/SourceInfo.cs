@@ -15,9 +15,9 @@ internal sealed class SourceInfo(ILookup<string, string> fields)
     public long Offset => NumberOf(Text("master_repl_offset"));
 
     /// <summary>Clients' writes since <see cref="SavedAt"/>. Unlike the offset, it ignores expiry and pings.</summary>
-    public long Changes => NumberOf(Text("rdb_changes_since_last_save"));
+    private long Changes => NumberOf(Text("rdb_changes_since_last_save"));
 
-    public string SavedAt => Text("rdb_last_save_time");
+    private string SavedAt => Text("rdb_last_save_time");
 
     /// <summary>Asks the source, and refuses one that cannot be followed.</summary>
     public static async Task<SourceInfo> AskAsync(SourceNode source)
@@ -34,6 +34,18 @@ internal sealed class SourceInfo(ILookup<string, string> fields)
             : info.Text("role") != "master" ? "is a replica; name its primary"
             : null;
         return refusal is null ? info : throw new FailedException($"the source {source.Endpoint} {refusal}");
+    }
+
+    /// <summary>Whether a client has written; null if a save has reset the count, so that it is unknown.</summary>
+    public bool? TookWritesSince(SourceInfo earlier)
+    {
+        if (Offset == earlier.Offset)
+            return false;
+        if (SavedAt == earlier.SavedAt)
+            return Changes != earlier.Changes;
+        // A save subtracts only the writes from before its start.
+        var maxLeft = earlier.Text("rdb_bgsave_in_progress") == "1" ? earlier.Changes : 0;
+        return Changes > maxLeft ? true : null;
     }
 
     /// <summary>From a line such as <c>db0:keys=3,expires=1</c>, which an empty database lacks.</summary>

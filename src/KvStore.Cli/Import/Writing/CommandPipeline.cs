@@ -33,7 +33,7 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
     public static void Require(RecordKey key, Reply reply)
     {
         if (reply.IsError)
-            throw new FailedException($"the node refused the key {ImportReport.Show(key.Name)}: {reply}");
+            throw new FailedException($"the node refused the key {ImportReport.Show(key.Name)}: {reply}", reply);
     }
 
     /// <summary>Switches to a database for the following commands. Returns false if the node has no such one.</summary>

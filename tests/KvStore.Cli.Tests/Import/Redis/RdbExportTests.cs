@@ -54,6 +54,18 @@ public sealed class RdbExportTests : IDisposable
         _source.Kv.Output.ShouldStartWith("1 key exported");
     }
 
+    [Fact]
+    public async Task A_value_in_a_newer_encoding_than_the_file_allows_is_refused()
+    {
+        _source.Call("SET", "k", "v");
+        _source.Intercept = static words => words[0] == "DUMP" ? "$12\r\n\u0014\0\u000b\0checksum\r\n" : null;
+
+        (await ExportAsync()).ShouldBe(ExitCode.ErrorReply);
+
+        _source.Kv.Error.ShouldContain("RDB version 11");
+        File.Exists(Target).ShouldBeFalse();
+    }
+
     public void Dispose()
     {
         _source.Dispose();
