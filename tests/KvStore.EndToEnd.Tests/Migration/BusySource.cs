@@ -34,8 +34,11 @@ internal sealed class BusySource : IAsyncDisposable
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
         do
         {
-            using var run = Process.Start(
-                new ProcessStartInfo("redis-benchmark", arguments) { RedirectStandardOutput = true })!;
+            using var run = Process.Start(new ProcessStartInfo("redis-benchmark", arguments)
+            {
+                RedirectStandardOutput = true,
+                UseShellExecute = false,
+            })!;
             var report = await run.StandardOutput.ReadToEndAsync();
             await run.WaitForExitAsync();
             run.ExitCode.ShouldBe(0, report);

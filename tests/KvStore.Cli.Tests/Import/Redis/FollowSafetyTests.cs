@@ -18,7 +18,7 @@ public sealed class FollowSafetyTests
                 killed.Add(name);
             return words is ["CLIENT", "LIST"] ? "+id=1 name=app db=0 id=2 name=kv-follow-other db=0\r\n" : "+OK\r\n";
         };
-        var line = CommandLine.Parse(["--at", $"127.0.0.1:{server.Port}"]);
+        var line = CommandLine.Parse(["import", "-", "--at", $"127.0.0.1:{server.Port}"]);
         using var connection = await NodeConnection.OpenAsync(line);
         var (target, fence) = (new FollowTarget(connection, line.Timeout), new FollowerFence());
 
