@@ -28,8 +28,6 @@ spec:
             - name: KV__ZONE
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
-            # With more seeds, a pod can rejoin while the whole first group is down.
-            - name: AKKA__CLUSTER__SEED_NODES__3
-              value: akka.tcp://kvstore@kvstore-3.kvstore-nodes:4053
-            - name: AKKA__CLUSTER__SEED_NODES__4
-              value: akka.tcp://kvstore@kvstore-4.kvstore-nodes:4053
+            # Set this to "0" once the database exists.
+            - name: KV__DISCOVERY__FOUNDERS
+              value: "6"

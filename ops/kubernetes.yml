@@ -11,7 +11,7 @@ metadata:
   name: kvstore-nodes
   labels: {app: kvstore}
 spec:
-  # Each pod has a name here, kvstore-0.kvstore-nodes, also while it is not ready: the nodes find each other by these.
+  # This name resolves to all pods, also those that are not ready: the nodes find each other by it.
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {app: kvstore}
@@ -76,13 +76,13 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
             - name: AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME
-              value: $(KV__NODE__NAME).kvstore-nodes
-            - name: AKKA__CLUSTER__SEED_NODES__0
-              value: akka.tcp://kvstore@kvstore-0.kvstore-nodes:4053
-            - name: AKKA__CLUSTER__SEED_NODES__1
-              value: akka.tcp://kvstore@kvstore-1.kvstore-nodes:4053
-            - name: AKKA__CLUSTER__SEED_NODES__2
-              value: akka.tcp://kvstore@kvstore-2.kvstore-nodes:4053
+              valueFrom:
+                fieldRef: {fieldPath: status.podIP}
+            - name: KV__DISCOVERY__NAME
+              value: kvstore-nodes
+            # Set this to "0" once the database exists (docs/operations/discovery.md).
+            - name: KV__DISCOVERY__FOUNDERS
+              value: "3"
             - name: KV__CLUSTER__SECRET
               valueFrom:
                 secretKeyRef: {name: kvstore, key: cluster}
@@ -91,9 +91,6 @@ spec:
                 secretKeyRef: {name: kvstore, key: clients}
             - name: KV__CONSISTENCY__VOTERS
               value: "3"
-            # A new pod's name may not resolve at once; without this it would serve apart from the others meanwhile.
-            - name: KV__CLUSTER__WAIT_FOR_MAJORITY
-              value: "on"
             # The container's 2Gi: 1g of data, 128m of incomplete requests, 256m for the largest reply, 128m for
             # scripts, and 512m for the runtime and the buffers of the log and of replication.
             - name: KV__LIMITS__MEMORY

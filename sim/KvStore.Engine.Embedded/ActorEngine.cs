@@ -50,6 +50,9 @@ public static class ActorEngine
     /// <summary>Starts the one actor system of a node; it rejoins its cluster by itself.</summary>
     public static Task<INodeRuntime> StartAsync(string systemName, Config config, bool logsJson = false)
     {
+        ArgumentNullException.ThrowIfNull(config);
+        if (config.GetString("kv.discovery.name") is { Length: > 0 })
+            throw new ConfigurationException("kv.discovery.name needs the Akka.NET engine; use seed nodes.");
         var setup = BootstrapSetup.Create().WithConfig(config);
         return Task.FromResult(Use(logsJson
             ? ActorSystem.Create(systemName, setup.And(EngineSetup.Create().WithLogSink(new JsonSink())))
@@ -62,6 +65,10 @@ public static class ActorEngine
         ArgumentNullException.ThrowIfNull(system);
         return new EmbeddedRuntime(system);
     }
+
+    /// <summary>Not supported; <see cref="StartAsync"/> refuses the setting.</summary>
+    public static IServiceLookup Discover(ActorSystem system, string name, Address self) =>
+        throw new NotSupportedException("The embedded engine has no discovery.");
 
     /// <inheritdoc cref="LoopDispatcher.LoopOf"/>
     public static PollLoop? LoopOf(IActorRef actor) => LoopDispatcher.LoopOf(actor);

@@ -94,6 +94,10 @@ public static class ActorEngine
         return new SingleSystemRuntime(system);
     }
 
+    /// <summary>Resolves a service name to the peers of <paramref name="self"/>, with Akka.Discovery.</summary>
+    public static IServiceLookup Discover(ActorSystem system, string name, Address self) =>
+        new ServiceLookup(system, name, self);
+
     /// <summary>The socket loop of a local actor's system; null where the store runs on the thread pool.</summary>
     public static PollLoop? LoopOf(IActorRef actor) =>
         actor is ActorRefWithCell local ? LoopDispatcherConfigurator.LoopOf(local.Underlying.System) : null;

@@ -26,7 +26,18 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
     /// <returns>The exit code, and what there is to say about it.</returns>
     public async Task<(string? Text, int ExitCode)> RunAsync(Task stopRequested)
     {
-        var end = await RunNodeAsync(ConfigurationFactory.ParseString(settings), stopRequested);
+        var config = ConfigurationFactory.ParseString(settings);
+        var isUnnamed = DiscoverySettings.From(config) is not null
+            && config.GetString("kv.node.name") == NameClaim.DefaultName;
+        using var claim = isUnnamed && NodeSettings.From(config).Durability is not null
+            ? NameClaim.Take(config.GetString("kv.data-folder"))
+            : null;
+        if (isUnnamed)
+        {
+            var name = NodeArguments.Escape(claim?.Name ?? Environment.MachineName);
+            config = ConfigurationFactory.ParseString($"kv.node.name = \"{name}\"").WithFallback(config);
+        }
+        var end = await RunNodeAsync(config, stopRequested);
         return _placed is null || end.ExitCode != ExitCodes.Ok || stopRequested.IsCompleted
             ? end
             : await RunNodeAsync(_placed, stopRequested);
@@ -142,7 +153,8 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
 
     private static void JoinItselfWithoutSeeds(Cluster cluster, Config config)
     {
-        if (config.GetStringList("akka.cluster.seed-nodes").Count == 0 && config.ReadSwitch("kv.cluster.start-alone"))
+        if (config.GetStringList("akka.cluster.seed-nodes").Count == 0 && config.ReadSwitch("kv.cluster.start-alone")
+            && DiscoverySettings.From(config) is null)
             cluster.Join(cluster.SelfAddress);
     }
 

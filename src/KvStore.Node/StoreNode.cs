@@ -79,6 +79,8 @@ public sealed class StoreNode
         ArgumentNullException.ThrowIfNull(runtime);
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(time);
+        if (settings.Discovery is not null && !runtime.Outside.IsOpen)
+            throw new NodeSettingsException("kv.discovery.name needs ActorEngine.StartAsync and the kvstore transport.");
         var group = GroupConfiguration.Check(settings, runtime.Membership.Cluster.SelfRoles);
         if (disk is FileDisk { Folder: var folder })
             FolderIdentity.Find(folder)?.ThrowIfNotOf(group, folder);

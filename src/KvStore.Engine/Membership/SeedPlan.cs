@@ -33,11 +33,14 @@ internal sealed record SeedPlan(IReadOnlyList<Address> Seeds, TimeSpan Timeout)
     /// The plan of a node that was downed: it asks all seeds and former members. It never founds a cluster after a
     /// time-out, since the others may live on out of reach. Only the head of the list does, once every other has
     /// answered that it is in none: the first seed; without seeds, a node that starts alone, or the lowest address.
+    /// With discovery it only asks, and the node decides who founds.
     /// </summary>
     public static SeedPlan ToRejoin(Config config, Address self, IEnumerable<Address> formerMembers)
     {
         var seeds = Configured(config);
         var former = Sorted(formerMembers);
+        if (config.GetString("kv.discovery.name", "") is { Length: > 0 })
+            return ToMove(former.Where(address => address != self));
         Address[] asked = seeds.Count > 0 ? [.. seeds, .. former]
             : config.GetBoolean("kv.cluster.start-alone") ? [self, .. former]
             : [.. Sorted(former.Append(self))];

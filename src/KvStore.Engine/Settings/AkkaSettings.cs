@@ -36,7 +36,7 @@ internal static class AkkaSettings
     private static readonly string[] Open =
     [
         "akka.actor.deployment.", "akka.actor.serializers.", "akka.actor.serialization-", "akka.actor.mailbox.",
-        "akka.actor.router.", "akka.coordinated-shutdown.phases.", "akka.remote.adapters.",
+        "akka.actor.router.", "akka.coordinated-shutdown.phases.", "akka.remote.adapters.", "akka.discovery.",
     ];
 
     private const string Phases = "akka.coordinated-shutdown.phases.";
@@ -129,6 +129,10 @@ internal static class AkkaSettings
             if (chosen.GetBoolean(path, needed) != needed)
                 throw AkkaValues.Wrong(chosen, path, "a downed node could not rejoin with that");
         }
+        const string discovery = "akka.discovery.method";
+        if (chosen.GetString(discovery, null) is not (null or "system-dns" or "config" or "aggregate") and var method
+            && chosen.GetObject("akka.discovery").FindKey(method) is null)
+            throw AkkaValues.Wrong(chosen, discovery, "use system-dns, config, aggregate, or a section with a class");
         const string strategy = $"{Resolver}.active-strategy", quorum = $"{Resolver}.static-quorum.quorum-size";
         if (chosen.GetString(strategy, null) == "static-quorum" && chosen.GetInt(quorum, 0) < 1)
             throw AkkaValues.Wrong(chosen, strategy, $"static-quorum needs {quorum} of at least 1");

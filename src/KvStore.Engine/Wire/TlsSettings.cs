@@ -48,6 +48,9 @@ internal sealed class TlsSettings
     /// </summary>
     internal bool ValidatesHostname { get; init; }
 
+    /// <summary><c>kv.discovery.name</c>, which a certificate may have instead of a changing address.</summary>
+    internal string? ServiceName { get; init; }
+
     /// <summary>Reads the section, and the files that it names.</summary>
     /// <exception cref="ConfigurationException">There is no certificate with a key, or a file cannot be
     /// read.</exception>
@@ -66,6 +69,7 @@ internal sealed class TlsSettings
             RequiresMutualAuthentication =
                 config.GetBoolean($"{Section}.require-mutual-authentication", @default: true),
             ValidatesHostname = config.GetBoolean($"{Section}.validate-certificate-hostname"),
+            ServiceName = config.GetString("kv.discovery.name"),
         };
     }
 

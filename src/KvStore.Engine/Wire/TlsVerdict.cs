@@ -18,12 +18,16 @@ internal sealed class TlsVerdict
         return Objection is null;
     }
 
+    private static bool IsIssuedTo(X509Certificate certificate, string? name) =>
+        name is { Length: > 0 } && certificate is X509Certificate2 issued && issued.MatchesHostname(name);
+
     private static string? Find(
         TlsSettings settings, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, bool mustHaveOne)
     {
         if (certificate is null)
             return mustHaveOne ? "the peer presented no certificate" : null;
-        if (settings.ValidatesHostname && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
+        if (settings.ValidatesHostname && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
+            && !IsIssuedTo(certificate, settings.ServiceName))
             return $"the certificate '{certificate.Subject}' does not match the peer's host name";
         if (settings.SuppressesValidation || !errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
             return null;

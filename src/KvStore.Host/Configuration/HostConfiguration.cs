@@ -27,7 +27,7 @@ internal static partial class HostConfiguration
         var transport = ActorEngine.Transport(chosen);
         TlsCheck.ThrowIfWrong(chosen, transport.HonoursTls, transport.Title);
         var secret = PeerPort.Settle(chosen, FromArguments(arguments.Set), transport.SecretSetting, transport.Title);
-        return translated.WithFallback(ActorEngine.Defaults(chosen)).WithFallback(Reference).Render() + secret;
+        return translated.WithFallback(Defaults(chosen)).WithFallback(Reference).Render() + secret;
     }
 
     /// <summary>
@@ -36,7 +36,7 @@ internal static partial class HostConfiguration
     public static HoconObject Effective(NodeArguments arguments, IDictionary environment)
     {
         var chosen = Choose(arguments, environment);
-        return chosen.WithFallback(ActorEngine.Defaults(chosen)).WithFallback(Reference);
+        return chosen.WithFallback(Defaults(chosen)).WithFallback(Reference);
     }
 
     /// <summary>
@@ -56,6 +56,9 @@ internal static partial class HostConfiguration
 
     [GeneratedRegex(@"\b(?:kv|akka)(?:\.[a-z0-9-]+)+", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex SettingPath();
+
+    private static HoconObject Defaults(HoconObject chosen) =>
+        DiscoveryDefaults.For(chosen).WithFallback(ActorEngine.Defaults(chosen));
 
     // What the file, the environment and the command line say.
     private static HoconObject Choose(NodeArguments arguments, IDictionary environment)
@@ -90,7 +93,7 @@ internal static partial class HostConfiguration
                 "kv.gateway.port", "kv.gateway.sentinel-offset",
                 "kv.gateway.max-clients", "kv.gateway.loops",
                 "kv.web.port",
-                "kv.conflicts.keep",
+                "kv.conflicts.keep", "kv.discovery.founders",
                 "kv.limits.tracked-keys",
                 "kv.consistency.voters", "kv.cluster.protocol-limit",
                 "kv.replication-factor", "kv.rebalance.throttle",
@@ -109,7 +112,7 @@ internal static partial class HostConfiguration
             "akka.cluster.split-brain-resolver.stable-after",
         ];
         string[] texts = [
-            "kv.node.name", "kv.group", "kv.zone",
+            "kv.node.name", "kv.group", "kv.zone", "kv.discovery.name",
             "kv.gateway.host",
             "kv.web.host",
             "kv.data-folder",

@@ -41,11 +41,14 @@ internal static class NodeGroup
         ];
         var chosen = ports.Where(p => p.Port is not null && config.GetString(p.Path) == "0")
             .Select(static p => $"{p.Path} = {p.Port}");
+        var placed = ConfigurationFactory.ParseString($"kv.group = \"{group}\"\n{string.Join('\n', chosen)}");
+        if (DiscoverySettings.From(config) is not null)
+            return placed.WithFallback(config);
         // The other members need not be seeds, and the first seed would found a second cluster beside them.
         string[] seeds = [.. config.GetStringList(SeedsSetting)];
         if (seeds.Length == 0 && (spare.FormerMembers.Count == 0 || config.ReadSwitch("kv.cluster.start-alone")))
             seeds = [self.ToString()];
-        return ConfigurationFactory.ParseString($"kv.group = \"{group}\"\n{string.Join('\n', chosen)}").WithFallback(
+        return placed.WithFallback(
             WithList(config, SeedsSetting, [.. seeds, .. spare.FormerMembers.Select(static a => a.ToString())]));
     }
 

@@ -19,7 +19,8 @@ internal sealed class SplitHealing(
     IOutsideLine line,
     Replica replica,
     NodeEndpoints endpoints,
-    ILoggingAdapter log)
+    ILoggingAdapter log,
+    IClusterFinder? discovery = null)
 {
     /// <summary>How often it looks whether anything is due.</summary>
     private const long LookIntervalMs = 1000;
@@ -197,11 +198,17 @@ internal sealed class SplitHealing(
         var theirs = sighting.Picture;
         var mine = Picture();
         var isRecognised = IsRecognised(theirs);
+        var isOwn = isRecognised || theirs.Members.Contains(Self());
+        if (discovery is not null && mine.Members.Count == 0)
+        {
+            discovery.OnSighting(sighting, from, isOwn, nowMs);
+            return;
+        }
         if (MayMoveAtOnce(mine, theirs, isRecognised))
             Send(mine, theirs);
         else if (mine.Members.Count > 0)
             _watch.OnPicture(mine, theirs, isRecognised, nowMs);
-        else if (theirs.Members.Count > 0 && (isRecognised || theirs.Members.Contains(Self())))
+        else if (theirs.Members.Count > 0 && isOwn)
             line.JoinInstead(AddressesOf(theirs.Members.Select(static m => m.Address)));
         if (!sighting.IsAnswer)
             Tell(from, new Sighting(mine with { Sees = _watch.Seen }, IsAnswer: true));
@@ -212,6 +219,7 @@ internal sealed class SplitHealing(
         replica.Administration.AwaitedMajority is not null
             && !(replica.Groups.IsActive && LiveNodes().Any(static n => n.Is(NodeTraits.Serving)))
             && mine.Members.Count > 0
+            && theirs.Members.Count > 0
             && theirs.Replicas.Count > mine.Replicas.Count
             && !theirs.Members.Any(mine.Members.Contains)
             && (isRecognised || replica.Status.Registry.Generation == 0);
@@ -231,17 +239,17 @@ internal sealed class SplitHealing(
     }
 
     // No address is asked while all replicas are live: none can be elsewhere then. A forgotten one may be, and may have
-    // forgotten these. So may a whole other group.
+    // forgotten these. So may a whole other group. Discovered nodes are always asked, since they may not see this one.
     private void Probe(ClusterPicture mine)
     {
         var isNobodyMissing =
             replica.Administration.AwaitedMajority is null
                 && !replica.Groups.IsActive
                 && replica.Status.Replicas.All(static r => r.State == ReplicaState.Live);
-        if (mine.Members.Count == 0 || isNobodyMissing)
+        if (mine.Members.Count == 0 || (isNobodyMissing && discovery is null))
             return;
-        Address[] targets = [.. line.RemovedAddresses
-            .Concat(seeds)
+        Address[] targets = [.. (isNobodyMissing ? [] : line.RemovedAddresses)
+            .Concat(discovery?.Contacts ?? seeds)
             .Concat(AddressesOf(_watch.Others.SelectMany(static o => o.Picture.Members).Select(static m => m.Address)))
             .Distinct()
             .Where(address => !mine.Members.Any(m => m.Address == address.ToString()))

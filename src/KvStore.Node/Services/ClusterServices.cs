@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Facets;
+using KvStore.Engine;
 using KvStore.Node.Forming;
 using KvStore.Node.Healing;
 using KvStore.Node.Replication;
@@ -17,6 +18,7 @@ internal sealed class ClusterServices
     private readonly OperatorLog _log;
     private readonly IActorRef _store;
     private readonly ClusterSearch _search;
+    private readonly ClusterDiscovery? _discovery;
     private readonly Groups _groups;
     private readonly SpareService? _spare;
     private readonly GroupDowning? _downing;
@@ -28,8 +30,13 @@ internal sealed class ClusterServices
         (_node, Link, _log, _store) = (node, link, log, store);
         _startedAt = node.Time.GetTimestamp();
         var seeds = ClusterAdministration.Seeds(node.Runtime.System);
+        if (node.Settings.Discovery is { } discovery)
+        {
+            var lookup = ActorEngine.Discover(node.Runtime.System, discovery.Name, link.Cluster.SelfAddress);
+            _discovery = new(discovery, lookup, () => link.Cluster, node.Runtime.Outside, shard.Replica, logger);
+        }
         Healing = new SplitHealing(
-            () => link.Cluster, seeds, node.Runtime.Outside, shard.Replica, node.Endpoints, logger);
+            () => link.Cluster, seeds, node.Runtime.Outside, shard.Replica, node.Endpoints, logger, _discovery);
         _search = new ClusterSearch(() => link.Cluster, seeds, node.Endpoints, logger);
         _groups = shard.Replica.Groups;
         var settings = shard.Replica.Administration.Settings;
@@ -67,6 +74,7 @@ internal sealed class ClusterServices
     {
         Healing.Tick(ElapsedMs);
         _search.Tick(ElapsedMs);
+        _discovery?.Tick(ElapsedMs);
         _spare?.Tick(ElapsedMs);
         if (_groups.IsActive)
             _downing?.Tick(Link.Cluster, _groups.Map, ElapsedMs);

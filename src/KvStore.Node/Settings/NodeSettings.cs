@@ -61,6 +61,9 @@ public sealed record NodeSettings
     /// <summary><c>kv.gateway.redis-version</c>: the version that INFO and HELLO report.</summary>
     public string RedisVersion { get; init; } = StoreCommands.RedisVersion;
 
+    /// <summary><c>kv.discovery</c>; null if the node uses seed nodes.</summary>
+    public DiscoverySettings? Discovery { get; init; }
+
     /// <summary>The data on disk; null to keep all in memory.</summary>
     public DurabilitySettings? Durability { get; init; } = new();
 
@@ -104,6 +107,7 @@ public sealed record NodeSettings
         return new NodeSettings
         {
             Durability = durability,
+            Discovery = DiscoverySettings.From(config),
             Gateway = gateway,
             IsProtected = config.ReadSwitch("kv.protected-mode"),
             Users = users,

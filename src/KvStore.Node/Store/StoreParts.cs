@@ -65,7 +65,9 @@ internal sealed record StoreParts(
             ?? CreateReplica(node.Settings, GroupRoles.GroupOf(cluster.SelfRoles), node.Identity, node.Time);
         var seeds = ClusterAdministration.Seeds(node.Runtime.System);
         replica.Rename(PeerDirectory.Key(cluster.SelfUniqueAddress));
-        replica.Administration.SetFounder(seeds.Count == 0 || seeds[0].Equals(cluster.SelfAddress));
+        // Discovery has no first seed, so only the default group makes the first slot map.
+        replica.Administration.SetFounder(
+            node.Settings.Discovery is null && (seeds.Count == 0 || seeds[0].Equals(cluster.SelfAddress)));
         return replica;
     }
 }

@@ -31,6 +31,13 @@ public sealed class SeedPlanTests
             .ShouldBe(TimeSpan.FromMilliseconds(timeoutMs));
 
     [Fact]
+    public void With_discovery_a_downed_node_is_never_its_own_seed()
+    {
+        var config = Settings("", startsAlone: true).WithFallback("kv.discovery.name = nodes");
+        SeedPlan.ToRejoin(config, Node(1), Nodes("3,2")).Seeds.ShouldBe(Nodes("2,3"));
+    }
+
+    [Fact]
     public void Without_a_setting_the_first_seed_waits_for_the_others_before_it_founds_a_cluster()
     {
         var config = ConfigurationFactory.ParseString($"akka.cluster.seed-nodes = [\"{Node(1)}\", \"{Node(2)}\"]");

@@ -20,9 +20,9 @@ internal sealed class TestNode : IAsyncDisposable
     private ActorSystem? _system;
 
     /// <summary>Binds the port; <paramref name="tcp"/> has settings below <c>akka.remote.dot-netty.tcp</c>.</summary>
-    public TestNode(string tcp = "")
+    public TestNode(string tcp = "", string root = "")
     {
-        _config = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp {{\n{tcp}\n}}").WithFallback("""
+        _config = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp {{\n{tcp}\n}}\n{root}").WithFallback("""
             akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote }
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0, maximum-frame-size = 16m }
             """).WithFallback(EngineSettings.OfNode);

@@ -86,6 +86,19 @@ public sealed class TlsTests : IDisposable
         (await b.ReceiveAsync()).ShouldBe("named");
     }
 
+    [Fact]
+    public async Task With_discovery_a_certificate_for_the_service_passes_the_host_name_check()
+    {
+        await using var a = new TestNode(
+            "ssl.validate-certificate-hostname = on\n" + Pem("a", _ours), "kv.discovery.name = nodes.test");
+        await a.StartSystemAsync();
+        await using var b = await TestNode.StartAsync(Pem("b", _ours, "nodes.test"));
+        await using var misnamed = new TestNode(Pem("c", _ours, "others.test"));
+        (await a.RefusalByAsync(misnamed)).ShouldContain("does not match the peer's host name");
+        a.Send(b, "named");
+        (await b.ReceiveAsync()).ShouldBe("named");
+    }
+
     private string Pem(string name, TestCertificates authority, string host = "127.0.0.1")
     {
         using var certificate = authority.Issue(host);

@@ -61,7 +61,8 @@ public sealed partial class DeploymentTests
     {
         var manifest = string.Concat(patches.Prepend("kubernetes.yml")
             .Select(static file => File.ReadAllText(Path.Combine(Repository.Root, "ops", file))));
-        var environment = Variables().Matches(manifest).ToDictionary(
+        var latest = Variables().Matches(manifest).Reverse().DistinctBy(static v => v.Groups["name"].Value);
+        var environment = latest.ToDictionary(
             static v => v.Groups["name"].Value,
             static v => v.Groups["value"] is { Success: true } value ? value.Value.Trim() : Secret);
         // Kubernetes wants text, and YAML takes a bare number for one.
@@ -71,6 +72,7 @@ public sealed partial class DeploymentTests
             environment[name] = value.Trim('"');
         }
         environment["KV__NODE__NAME"] = "kvstore-0";
+        environment["AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME"] = "192.0.2.1";
         environment["KV__ZONE"] = "eu-west-1a";
         environment.ShouldContainKey("KV__CLUSTER__SECRET");
 

@@ -10,8 +10,9 @@ public sealed class KvSettingTests
     private static readonly Dictionary<string, HoconNode> Defaults =
         Spellings.Leaves(HoconDocument.Parse(NodeSettings.Reference).GetObject("kv"), "kv.").ToDictionary();
 
-    // The host reads the first by itself, and the second counts only with a certificate.
-    private static readonly string[] NotInSettings = ["kv.cluster.start-alone", "kv.gateway.tls.user-by-common-name"];
+    // The host reads the first by itself, the second counts only with a certificate, and the third with a name.
+    private static readonly string[] NotInSettings =
+        ["kv.cluster.start-alone", "kv.gateway.tls.user-by-common-name", "kv.discovery.founders"];
 
     // The secret is refused on a command line, whatever its value.
     public static TheoryData<string> All => [.. Defaults.Keys.Except(["kv.cluster.secret"])];

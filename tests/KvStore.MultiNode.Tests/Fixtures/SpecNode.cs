@@ -74,6 +74,7 @@ internal sealed class SpecNode
     {
         var number = (ulong)Proxy.Port;
         var settings = new NodeSettings { Gateway = new GatewaySettings { Port = 0 }, Replica = new() { Name = name } };
+        settings = settings with { Discovery = DiscoverySettings.From(_runtime.System.Settings.Config) };
         var identity = new NodeIdentity(new(number), 7);
         if (folder is not null)
         {
