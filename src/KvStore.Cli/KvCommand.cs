@@ -5,6 +5,7 @@ using KvStore.Cli.Arguments;
 using KvStore.Cli.Backup;
 using KvStore.Cli.Certificates;
 using KvStore.Cli.Connections;
+using KvStore.Cli.Doctor;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Export;
 using KvStore.Cli.Import;
@@ -77,6 +78,7 @@ internal static class KvCommand
 
     private static Task<int> RunDataAsync(CommandLine line, Terminal terminal) => line.Data!.Verb switch
     {
+        "doctor" => new DoctorCommand(line, terminal).RunAsync(),
         "verify" => new VerifyCommand(line, terminal).RunAsync(),
         "repair" => new RepairCommand(line, terminal).RunAsync(),
         "backup" => new BackupCommand(line, terminal).RunAsync(),

@@ -13,6 +13,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
     public static readonly IReadOnlyDictionary<string, VerbSyntax> Verbs =
         new Dictionary<string, VerbSyntax>(StringComparer.Ordinal)
     {
+        ["doctor"] = new(0, 0, ""),
         ["verify"] = new(0, int.MaxValue, "[ENDPOINT ...]"),
         ["repair"] = new(0, 0, ""),
         ["backup"] = new(1, 1, "DIR"),

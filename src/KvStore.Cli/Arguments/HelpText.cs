@@ -41,6 +41,7 @@ internal static class HelpText
 
         Data verbs (options may appear anywhere; to reach a host named like a verb, write verify:6100):
 
+          doctor                           check all nodes, and print each problem with its remedy
           verify [ENDPOINT ...]            compare all nodes, or those given; list the first differing slots and keys
           repair                           run anti-entropy with all peers now, and show its progress
           backup DIR                       write all keys and their expiry times to DIR/kvstore-backup.kvb
@@ -107,8 +108,8 @@ internal static class HelpText
           --version          print the version
           --help             print this help
 
-        Exit code: 0 success; 1 error reply, nodes differ, or a file is corrupt or already exists;
-        2 connection failed; 3 invalid command line.
+        Exit code: 0 success; 1 error reply, nodes differ, doctor found a problem, or a file is corrupt or already
+        exists; 2 connection failed; 3 invalid command line.
 
         """;
 

@@ -1,3 +1,4 @@
+using KvStore.Commands.Views.Health;
 using KvStore.Commands.Views.Shards;
 using KvStore.Core.Slots;
 using KvStore.Node.Observation;
@@ -7,19 +8,22 @@ namespace KvStore.Host.Web;
 /// <summary>The body of <c>/api/v1/overview</c>: the cluster as this node sees it.</summary>
 /// <param name="Status">The contents of <c>/status.json</c>.</param>
 /// <param name="Warnings">The warnings, with their actions.</param>
+/// <param name="Advice">The findings that are not problems.</param>
 /// <param name="Groups">All groups, also if there is only one.</param>
 /// <param name="Slots">The slot map, as runs of slots.</param>
 /// <param name="Rebalance">The running rebalance; null if there is none.</param>
 internal sealed record Overview(
     PageModel Status,
     IReadOnlyList<Concern> Warnings,
+    IReadOnlyList<Concern> Advice,
     IReadOnlyList<GroupLine> Groups,
     IReadOnlyList<SlotRun> Slots,
     RebalanceLine? Rebalance)
 {
     public static Overview Of(NodeStatus status, TimeSpan silence, long nowMs) => new(
         PageModel.Of(status, silence, nowMs),
-        [.. Concerns.All(status)],
+        [.. Concerns.All(status).Where(static c => !c.IsAdvice)],
+        [.. Concerns.All(status).Where(static c => c.IsAdvice)],
         status.Shards is null ? [] : GroupLine.All(status.Shards),
         status.Shards is null ? [] : SlotRuns(status.Shards),
         status.Shards is { IsRebalancing: true } shards ? RebalanceLine.Of(shards) : null);

@@ -58,7 +58,7 @@ internal sealed record PageModel(
         status.Version,
         Math.Max(0, nowMs - status.StartedAtMs) / 1000,
         NodeHealth.Unready(status, silence),
-        Web.Concerns.Of(status),
+        Node.Observation.Concerns.Of(status),
         status.Commands.Processed,
         status.Commands.PerSecond,
         status.Replication.Conflicts,

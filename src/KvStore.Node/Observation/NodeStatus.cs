@@ -57,6 +57,9 @@ public sealed record NodeStatus
     /// <summary>Why the last snapshot failed; null when it did not.</summary>
     public required string? SnapshotFailure { get; init; }
 
+    /// <summary>Voters, the clock, the disk and certificates.</summary>
+    public UpkeepFigures Upkeep { get; init; } = new();
+
     /// <summary>The other replicas.</summary>
     public required ReplicationFigures Replication { get; init; }
 

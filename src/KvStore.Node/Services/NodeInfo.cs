@@ -43,6 +43,9 @@ internal sealed class NodeInfo(
         ? lines => ConfigurationFile.Keep(file, lines)
         : null;
 
+    /// <summary>Writes <c>INFO doctor</c>. Its writer reads this object, so it is created later.</summary>
+    public Action<InfoText>? AppendDoctor { get; set; }
+
     public Action? RequestShutdown => endpoints.ShutdownRequested;
 
     public IUsersFile? UsersFile { get; } = settings.UsersFile is { } users ? new UsersFile(users) : null;
@@ -121,6 +124,9 @@ internal sealed class NodeInfo(
                 info.Field("total_net_output_bytes", clients.SentBytes);
                 info.Field("expired_keys", replica.Status.Counters.Expired);
                 AppendRounds(info);
+                break;
+            case "doctor":
+                AppendDoctor?.Invoke(info);
                 break;
             case "cpu":
                 info.Field("used_cpu_sys", Seconds(Environment.CpuUsage.PrivilegedTime));

@@ -19,6 +19,7 @@ internal sealed class StatusReporter(
     CommandViews views,
     Replica replica,
     ClientRegistry clients,
+    UpkeepReporter upkeep,
     ClusterEventLog events,
     SplitHealing healing)
 {
@@ -48,6 +49,7 @@ internal sealed class StatusReporter(
             SnapshotFailure = views.Snapshots.Failure,
             Replication = Replication(),
             Leader = Leader(),
+            Upkeep = upkeep.Report(rereadsFiles: last is null),
             Members = Members(),
             Shards = ShardStatus.Of(replica),
             MembersDowned = events.Downed,
@@ -56,6 +58,9 @@ internal sealed class StatusReporter(
             AwaitedMajority = replica.Administration.AwaitedMajority,
             IsSpare = replica.Administration.Settings.Group.IsSpare,
         };
+
+    /// <summary>Writes <c>INFO doctor</c> from a new report.</summary>
+    public void AppendDoctor(InfoText info) => upkeep.AppendInfo(info, Report(last: null));
 
     private ClientFigures Clients()
     {

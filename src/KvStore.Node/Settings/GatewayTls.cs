@@ -22,6 +22,10 @@ public enum ClientCertificates
 /// <param name="Trusted">The authorities whose client certificates count.</param>
 internal sealed record GatewayCertificates(SslStreamCertificateContext Identity, X509Certificate2Collection Trusted)
 {
+    /// <summary>When the node's certificate and its issuers expire.</summary>
+    public DateTimeOffset[] Ends { get; } =
+        CertificateEnds.Of(Identity.TargetCertificate, [.. Identity.IntermediateCertificates, .. Trusted]);
+
     public static GatewayCertificates Of(X509Certificate2Collection own, X509Certificate2Collection trusted) =>
         new(SslStreamCertificateContext.Create(own[0], [.. own.Skip(1)], offline: true), trusted);
 }
@@ -29,7 +33,7 @@ internal sealed record GatewayCertificates(SslStreamCertificateContext Identity,
 /// <summary>TLS for clients; <c>kv.gateway.tls</c>.</summary>
 public sealed record GatewayTls
 {
-    private const string Section = "kv.gateway.tls";
+    internal const string Section = "kv.gateway.tls";
 
     private GatewayTls(FileValue<GatewayCertificates> certificates) => Certificates = certificates;
 

@@ -34,6 +34,9 @@ public sealed record NodeSettings
     /// </summary>
     public bool IsProtected { get; init; } = true;
 
+    /// <summary>When the certificates of TLS between nodes expire; null without their files.</summary>
+    internal FileValue<DateTimeOffset[]>? PeerCertificateEnds { get; init; }
+
     /// <summary>What one request may cost; <c>kv.limits</c>.</summary>
     public RequestLimits Limits { get; init; } = new();
 
@@ -109,6 +112,7 @@ public sealed record NodeSettings
             Durability = durability,
             Discovery = DiscoverySettings.From(config),
             Gateway = gateway,
+            PeerCertificateEnds = CertificateEnds.OfPeers(config),
             IsProtected = config.ReadSwitch("kv.protected-mode"),
             Users = users,
             UsersFile = config.GetString("kv.clients.acl-file") is { Length: > 0 } file ? file : null,

@@ -17,6 +17,7 @@ public sealed class InfoTests
     [InlineData("KEYSPACE foo server", "Server Keyspace")]
     [InlineData("commandstats", "Commandstats")]
     [InlineData("default commandstats", First + " Commandstats Errorstats Cluster Keyspace")]
+    [InlineData("all doctor", All + " Doctor")]
     [InlineData("foo", "")]
     public void Sections_are_those_that_were_asked_for(string asked, string shown)
     {

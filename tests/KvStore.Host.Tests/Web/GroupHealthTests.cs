@@ -31,7 +31,8 @@ public sealed class GroupHealthTests
     {
         var draining = Split.With(new("g1", Lower, RangeSet.All), new("g2", Upper, RangeSet.None, IsDraining: true));
         var status = StatusWith(draining, Statuses.Node("n2", "g2"));
-        Concerns.Of(status).ShouldContain("the rebalance is waiting: group g2 has no leader");
+        Concerns.All(status).Select(static c => c.Problem)
+            .ShouldContain("the rebalance is waiting: group g2 has no leader");
         MetricsOf(status).ShouldContain("\nkvstore_rebalance_waiting 1\n");
         MetricsOf(status).ShouldContain("\nkvstore_rebalance_slots_left 4096\n");
     }

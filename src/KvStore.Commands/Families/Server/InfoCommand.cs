@@ -22,11 +22,12 @@ internal static class InfoCommand
         new("Latencystats", StatisticsSections.Latencies) { IsDetail = true },
         new("Cluster", ServerSections.Cluster),
         new("Keyspace", ServerSections.Keyspace),
+        new("Doctor", InfoSection.OfTheNode) { IsByNameOnly = true },
     ];
 
     /// <summary>
     /// <c>INFO [section …]</c>; <c>default</c> is what comes without a section, <c>all</c> and <c>everything</c> are
-    /// all.
+    /// all but <c>doctor</c>.
     /// </summary>
     public static void Info(ref CommandContext context)
     {
@@ -46,13 +47,16 @@ internal static class InfoCommand
     private static bool IsWanted(ref readonly CommandContext context, InfoSection section)
     {
         if (context.Count == 1)
-            return !section.IsDetail;
+            return !section.IsDetail && !section.IsByNameOnly;
         Span<byte> name = stackalloc byte[section.Title.Length];
         Encoding.ASCII.GetBytes(section.Title, name);
         for (var i = 1; i < context.Count; i++)
         {
-            if (context.Is(i, name)
-                || context.Is(i, "all"u8)
+            if (context.Is(i, name))
+                return true;
+            if (section.IsByNameOnly)
+                continue;
+            if (context.Is(i, "all"u8)
                 || context.Is(i, "everything"u8)
                 || (context.Is(i, "default"u8) && !section.IsDetail))
                 return true;
@@ -71,6 +75,9 @@ internal sealed record InfoSection(string Title, InfoSectionMethod Write)
 {
     /// <summary>It comes only to those who ask for it, or for all.</summary>
     public bool IsDetail { get; init; }
+
+    /// <summary>It is left out of <c>all</c>, which exporters poll and parse.</summary>
+    public bool IsByNameOnly { get; init; }
 
     /// <summary>For a section that has no fields but the node's.</summary>
     public static void OfTheNode(ref readonly CommandContext context, InfoText info)

@@ -13,6 +13,9 @@ namespace KvStore.Commands.Views.Shards;
 /// </summary>
 public sealed class ShardStatus
 {
+    /// <summary><see cref="PinWarning"/> without its remedy.</summary>
+    public const string NeedsPins = "commands use keys of several slots, so a new group needs pins before it gets slots";
+
     /// <summary>Creates the status.</summary>
     /// <param name="map">The slot map.</param>
     /// <param name="group">The group of the node that reports.</param>
@@ -83,7 +86,7 @@ public sealed class ShardStatus
     public string? PinWarning =>
         !IsRebalancing && Groups.Any(static g => g.Slots is { Owned.IsEmpty: true, IsDraining: false } && !g.IsDown)
         && Crossings.Count > 0
-            ? "commands use keys of several slots, so a new group needs pins before it gets slots; run kv rebalance"
+            ? $"{NeedsPins}; run kv rebalance"
             : null;
 
     /// <summary>The report of the node that copies or deletes the keys of the current move.</summary>

@@ -9,6 +9,7 @@ class Cluster extends EventTarget {
   /** The fields of /api/v1/overview. Without access to the API, only those that /status.json has. */
   status;
   warnings = [];
+  advice = [];
   groups = [];
   slots = [];
   rebalance = null;
@@ -63,7 +64,7 @@ class Cluster extends EventTarget {
       const own = { name: status.group, leader: status.leader.name };
       const groups = status.groups.length > 0 ? status.groups : [own];
       const warnings = status.concerns.map(text => ({ text }));
-      return { status, warnings, groups, slots: [], rebalance: null, refusal: error };
+      return { status, warnings, advice: [], groups, slots: [], rebalance: null, refusal: error };
     }
   }
 }

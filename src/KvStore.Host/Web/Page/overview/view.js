@@ -14,12 +14,14 @@ const links = new Map([
 
 export function overviewView(_, signal) {
   const warnings = h("ul", { class: "panel warnings", "aria-label": "Warnings", "aria-live": "polite" });
+  const advice = h("ul", { class: "panel warnings advice soft", "aria-label": "Advice" });
   const figures = h("dl", { class: "figures" });
   const [topology, busiest] = [h("div"), h("div")];
   const lags = watchLag(signal);
   cluster.watch(() => {
     const { status } = cluster;
     update(warnings, [...status.unready.map(text => ({ text })), ...cluster.warnings].map(warning));
+    update(advice, cluster.advice.map(warning));
     update(figures, figuresOf(status));
     update(topology, groupCards(lags), slotMap());
     update(busiest, busiestCommands(status));
@@ -30,6 +32,7 @@ export function overviewView(_, signal) {
     warnings,
     figures,
     panel("Cluster", topology),
+    advice,
     !cluster.refusal && plots(signal),
     panel("Busiest commands on this node", busiest),
   );

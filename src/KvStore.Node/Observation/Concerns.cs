@@ -1,0 +1,139 @@
+using KvStore.Commands.Views.Health;
+using KvStore.Commands.Views.Shards;
+
+namespace KvStore.Node.Observation;
+
+/// <summary>
+/// The rules that find problems in a node's status. The console shows the results, and <c>kv doctor</c> collects them
+/// from all nodes with <c>INFO doctor</c>.
+/// </summary>
+public static class Concerns
+{
+    /// <summary>From this part of a limit on it is near.</summary>
+    private const double Near = 0.9;
+
+    /// <summary>As the log: a machine is rebooted, and a node upgraded, in less.</summary>
+    private const long LongAwaySeconds = 600;
+
+    /// <summary>The problems as sentences, the most urgent first; empty when all is well.</summary>
+    public static IReadOnlyList<string> Of(NodeStatus status) =>
+        [.. All(status).Where(static c => !c.IsAdvice).Select(static c => c.Text)];
+
+    /// <summary>The problems and the advice.</summary>
+    public static IReadOnlyList<Concern> All(NodeStatus status)
+    {
+        ArgumentNullException.ThrowIfNull(status);
+        return
+        [
+            .. OfData(status), .. status.Shards is { } shards ? OfGroups(shards) : [], .. OfNodes(status),
+            .. UpkeepConcerns.All(status), .. OfLimits(status),
+        ];
+    }
+
+    /// <summary>For <c>kv doctor</c> only: the console shows the reasons of <c>/health/ready</c> instead.</summary>
+    internal static IEnumerable<Concern> OfReadiness(NodeStatus status)
+    {
+        if (status.Membership != "up")
+            yield return new("ready",
+                status.Membership == "removed" ? "the node is in no cluster" : $"the node is {status.Membership}",
+                "if this lasts, check its seeds and its log");
+        else if (status is { IsLoading: true, IsSpare: false, AwaitedMajority: null })
+            yield return new("ready", "the node is loading", "wait; 'session' in INFO shows the progress");
+        if (status.WriteRefusal is { } refusal)
+            yield return new("ready", $"writes are refused: {refusal}", "resolve that; until then, use other nodes");
+    }
+
+    private static IEnumerable<Concern> OfData(NodeStatus status)
+    {
+        var replication = status.Replication;
+        if (replication.Diverged > 0)
+            yield return new("data",
+                $"{replication.Diverged} entries had the same version but different contents, which is a bug",
+                "run kv verify, and report it", "repair");
+        if (replication.DigestMismatches > 0)
+            yield return new("data", "memory corruption detected", "check this machine's memory", "leave", status.Name);
+        if (status.Rival is { } rival)
+            yield return new("split",
+                $"{string.Join(", ", rival.Nodes)} in this cluster serve a separately founded database",
+                "run kv keep on a node of the database that you want to keep", "keep", status.Name);
+        if (status.Log.SetAsideFailure is { } error)
+            yield return new("disk", $"this node can't set its data aside, and does not load until it can: {error}",
+                "check the data folder's free space and permissions");
+        foreach (var path in status.Log.SetAsideBackups)
+            yield return new("data", "data was set aside",
+                $"merge it back with kv restore --newer {path}, then delete that file",
+                "merge", Path.GetFileName(path));
+        if (status.AwaitedMajority is { } awaited)
+            yield return new("ready", $"this node is not serving yet: {awaited}",
+                "start the other nodes, or check the seeds and the network");
+        if (status.ClustersOutside > 0)
+            yield return new(
+                "split", "a network split has left a second cluster", "run kv cluster heal to merge them", "heal");
+    }
+
+    private static IEnumerable<Concern> OfNodes(NodeStatus status)
+    {
+        const string Restart = "restart it or check the network";
+        var unreachable = status.Members.Where(static m => m.State == "unreachable")
+            .Select(static m => m.Name.Length > 0 ? m.Name : m.Address).ToList();
+        foreach (var name in unreachable)
+            yield return new(Concern.AbsentNode, $"{name} can't be reached", Restart, "down", name);
+        foreach (var (name, seconds) in status.Replication.Away)
+        {
+            var remedy = $"{Restart}. A majority of the voters forgets it after kv.replication.forget-after, unless "
+                + $"that is 0; if it will not come back, you can run kv forget {name}";
+            if (seconds >= LongAwaySeconds)
+                yield return new(Concern.AbsentNode,
+                    $"{name} has been away for {seconds / 60} minutes, and tombstones are kept for it",
+                    remedy, "forget", name);
+            else if (!unreachable.Contains(name, StringComparer.Ordinal))
+                yield return new(Concern.AbsentNode, $"the replica {name} is away", remedy, Target: name);
+        }
+        // A group that this leaves short of voters has a problem of its own.
+        foreach (var forgotten in status.Replication.RecentlyForgotten)
+            yield return new("forgotten", forgotten, "check the result with kv voters") { IsAdvice = true };
+    }
+
+    private static IEnumerable<Concern> OfLimits(NodeStatus status)
+    {
+        var (data, clients) = (status.Data, status.Clients);
+        if (status.SnapshotFailure is { } failure)
+            yield return new("disk", $"the last snapshot failed, and the log grows until one succeeds: {failure}",
+                "resolve that, and run BGSAVE", "snapshot");
+        if (data.LimitBytes == 0)
+            yield return new("memory", "no memory limit is set, so the data can outgrow the machine",
+                "set kv.limits.memory to at most half of the RAM") { IsAdvice = true };
+        else if (data.Bytes > data.LimitBytes * Near)
+            yield return new("memory", $"the data uses {100 * data.Bytes / data.LimitBytes} % of kv.limits.memory",
+                "raise it with CONFIG SET maxmemory, or delete keys", "keys")
+            {
+                // A cache is meant to be full.
+                IsAdvice = status.Upkeep.EvictsAnyKey,
+            };
+        if (clients.Connected > clients.Limit * Near)
+            yield return new("clients",
+                $"{clients.Connected} clients are connected; kv.gateway.max-clients is {clients.Limit}",
+                "look for leaks in CLIENT LIST, or raise the limit", "clients");
+    }
+
+    private static IEnumerable<Concern> OfGroups(ShardStatus shards)
+    {
+        foreach (var group in shards.Down)
+            yield return new("groups",
+                $"group {group.Name} has no node that serves, so its {group.SlotCount} slots are down",
+                "restart its nodes or check the network");
+        foreach (var group in shards.Leaderless)
+            yield return new("groups", $"group {group.Name} has no leader", "check /health/ready on its nodes");
+        if (shards.Stranger is { } stranger)
+            yield return new("groups", $"{stranger} has the slot map of another cluster, and is ignored",
+                "check its seeds and folder");
+        if (shards.Obstacle is { } obstacle)
+            yield return new("rebalance", $"the rebalance is waiting: {obstacle}",
+                "resolve that, or run kv rebalance --cancel", "cancel");
+        if (shards.PinWarning is not null)
+            yield return new("rebalance", ShardStatus.NeedsPins, "run kv rebalance", "rebalance");
+        if (shards.Map.Plan.Error is { Length: > 0 } error)
+            yield return new("rebalance", $"the last rebalance failed: {error}",
+                "resolve that, and run kv rebalance", "rebalance");
+    }
+}

@@ -1,0 +1,76 @@
+using KvStore.Commands.Views.Health;
+
+namespace KvStore.Node.Observation;
+
+/// <summary>The rules of <see cref="Concerns"/> for voters, the clock, the disk, certificates and backups.</summary>
+internal static class UpkeepConcerns
+{
+    /// <summary>The fewest voters that keep a majority when one fails.</summary>
+    private const int TolerantVoters = 3;
+
+    /// <summary>A snapshot needs room for the data, and the log may grow by as much meanwhile.</summary>
+    private const int CopiesOfRoom = 2;
+
+    /// <summary>Room for the log of a node that has little data.</summary>
+    private const long LeastFreeBytes = 256 << 20;
+
+    /// <summary>The next backup starts after one interval, and takes time.</summary>
+    private const int OverdueIntervals = 2;
+
+    /// <summary>As <c>kv certs show</c>.</summary>
+    private static readonly TimeSpan RenewalTime = TimeSpan.FromDays(30);
+
+    public static IEnumerable<Concern> All(NodeStatus status)
+    {
+        var upkeep = status.Upkeep;
+        var group = status.Shards is { HasSeveralGroups: true } shards ? $"group {shards.Group}" : "the cluster";
+        if (upkeep.Voters is { } voters && OfVoters(voters, group) is { } concern)
+            yield return concern;
+        if (upkeep.ClockFault is { } fault)
+            yield return new("clock", $"the node does not trust its time: {fault}", "synchronize the clocks with NTP");
+        var neededBytes = Math.Max(LeastFreeBytes, CopiesOfRoom * status.Data.Bytes);
+        if (upkeep.FreeDiskBytes is { } free && free < neededBytes)
+            yield return new("disk",
+                $"the data folder's disk has {free >> 20} MB free; a snapshot and the log may need {neededBytes >> 20} MB",
+                "free some space or enlarge the disk, because a full one stops writes");
+        foreach (var (section, isIssuer, end, left) in upkeep.Certificates.Where(static c => c.Left <= RenewalTime))
+            yield return new("certificate",
+                $"{(isIssuer ? "an issuer of " : "")}the certificate of {section} "
+                    + $"{(left > TimeSpan.Zero ? "expires" : "expired")} on {end:yyyy-MM-dd}",
+                "renew it and replace its file; only the transport dotnetty needs a restart");
+        if (upkeep.Backup is { } backup && BackupProblem(backup) is { } problem)
+            yield return new("backup", problem,
+                "check the node's log and the backup folder; meanwhile, run kv backup DIR");
+    }
+
+    private static string? BackupProblem(BackupAge backup)
+    {
+        var overdueSeconds = OverdueIntervals * backup.IntervalSeconds;
+        return backup.Error.Length > 0 ? $"the last scheduled backup failed: {backup.Error}"
+            : backup.AgeSeconds > overdueSeconds ? $"the last backup is overdue: {backup.AgeSeconds / 60} minutes old"
+            : backup.AgeSeconds < 0 && backup.UptimeSeconds > overdueSeconds ? "no scheduled backup has been taken"
+            : null;
+    }
+
+    private static Concern? OfVoters(VoterFigures voters, string group)
+    {
+        const string Add = "start another node, or give one a vote with kv voters add NODE";
+        var (count, live, configured) = voters;
+        var size = Math.Max(count, configured);
+        var has = $"{group} has {count} {(count == 1 ? "voter" : "voters")}";
+        if (live <= size / 2)
+            return new("voters",
+                $"{group} has no majority ({live} of {size} voters), so commands above level leader fail",
+                live < count ? "restart the voters that kv replicas lists as away, or check the network" : Add);
+        if (count < configured)
+            return new("voters", $"{has}, but kv.consistency.voters is {configured}", Add);
+        if (count < TolerantVoters)
+            return new("voters", $"{has}, and needs {TolerantVoters} to keep a majority when one fails", Add)
+            {
+                IsAdvice = count == configured,
+            };
+        return count == configured ? null : new("voters",
+            $"{has}, but kv.consistency.voters is {configured}, so isolated new nodes could form a majority",
+            $"set it to {count} on all nodes") { IsAdvice = true };
+    }
+}

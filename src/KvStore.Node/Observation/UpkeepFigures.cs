@@ -1,0 +1,43 @@
+namespace KvStore.Node.Observation;
+
+/// <summary>The part of a node's status that only <see cref="Concerns"/> reads. Null means unknown or unused.</summary>
+public sealed record UpkeepFigures
+{
+    /// <summary>The voters of the node's group; null while it loads.</summary>
+    public VoterFigures? Voters { get; init; }
+
+    /// <summary>Why the node does not trust its clock.</summary>
+    public string? ClockFault { get; init; }
+
+    /// <summary>True if the eviction policy may remove keys that have no expiry.</summary>
+    public bool EvictsAnyKey { get; init; }
+
+    /// <summary>The free space of the data folder's disk.</summary>
+    public long? FreeDiskBytes { get; init; }
+
+    /// <summary>The scheduled backups.</summary>
+    public BackupAge? Backup { get; init; }
+
+    /// <summary>The certificates for clients and for peers, with their issuers.</summary>
+    public IReadOnlyList<CertificateFigures> Certificates { get; init; } = [];
+}
+
+/// <summary>The voters of a group.</summary>
+/// <param name="Count">How many replicas have a vote.</param>
+/// <param name="Live">How many of these are heard from.</param>
+/// <param name="Configured"><c>kv.consistency.voters</c>.</param>
+public sealed record VoterFigures(int Count, int Live, int Configured);
+
+/// <summary>A certificate that the node depends on.</summary>
+/// <param name="Section">The settings that name its file.</param>
+/// <param name="IsIssuer">False for the node's own.</param>
+/// <param name="End">When it expires.</param>
+/// <param name="Left">The time until then.</param>
+public sealed record CertificateFigures(string Section, bool IsIssuer, DateTimeOffset End, TimeSpan Left);
+
+/// <summary>The scheduled backups of a node.</summary>
+/// <param name="IntervalSeconds">The time between two.</param>
+/// <param name="AgeSeconds">The age of the last; -1 if there is none.</param>
+/// <param name="UptimeSeconds">How long the node has had to take one.</param>
+/// <param name="Error">Why the last attempt failed; empty if it did not.</param>
+public sealed record BackupAge(long IntervalSeconds, long AgeSeconds, long UptimeSeconds, string Error);

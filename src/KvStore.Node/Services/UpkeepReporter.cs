@@ -1,0 +1,79 @@
+using KvStore.Commands.Views;
+using KvStore.Commands.Views.Health;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Node.Observation;
+
+namespace KvStore.Node.Services;
+
+/// <summary>Collects <see cref="UpkeepFigures"/>, and writes <c>INFO doctor</c>. Used on the store's turn.</summary>
+internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, IServerInfo server)
+{
+    /// <summary>Files change rarely, and looking at them takes system calls.</summary>
+    private const long FilesIntervalMs = 10_000;
+
+    private UpkeepFigures _files = new();
+    private long _filesDueMs;
+
+    public UpkeepFigures Report(bool rereadsFiles)
+    {
+        if (rereadsFiles || replica.ElapsedMs >= _filesDueMs)
+            (_files, _filesDueMs) = (ReadFiles(), replica.ElapsedMs + FilesIntervalMs);
+        return _files with
+        {
+            Voters = replica.Ready ? Voters() : null,
+            ClockFault = replica.Status.ClockFault,
+            EvictsAnyKey = Eviction.StartsWith("allkeys", StringComparison.Ordinal),
+        };
+    }
+
+    /// <summary>Writes the values that <c>kv doctor</c> compares between nodes, and this node's concerns.</summary>
+    public void AppendInfo(InfoText info, NodeStatus status)
+    {
+        var settings = replica.Administration.Settings;
+        info.Field("wall_clock_ms", node.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        info.Field("kv.limits.memory", settings.MemoryLimitBytes);
+        info.Field("kv.limits.eviction", Eviction);
+        info.Field("kv.limits.key", node.Settings.Limits.MaxKeyBytes);
+        info.Field("kv.limits.value", node.Settings.Limits.MaxValueBytes);
+        info.Field("kv.consistency.voters", settings.LeastVoters);
+        info.Field("kv.replication-factor", settings.Group.ReplicationFactor);
+        ConcernFields.Write(info, Concerns.OfReadiness(status).Concat(Concerns.All(status)));
+    }
+
+    private string Eviction => replica.Administration.Settings.Eviction.Name();
+
+    private VoterFigures Voters()
+    {
+        var voters = replica.Status.Replicas.Where(static r => r.Votes).ToList();
+        var live = voters.Count(static r => r.State == ReplicaState.Live);
+        return new(voters.Count, live, replica.Administration.Settings.LeastVoters);
+    }
+
+    private UpkeepFigures ReadFiles() => new()
+    {
+        FreeDiskBytes = node.Disk?.FreeBytes,
+        Backup = Backup(),
+        Certificates =
+        [
+            .. Certificates(GatewayTls.Section, node.Settings.Gateway?.Tls?.Certificates.Current.Ends),
+            .. Certificates(CertificateEnds.PeerSection, node.Settings.PeerCertificateEnds?.Current),
+        ],
+    };
+
+    private BackupAge? Backup()
+    {
+        var text = new InfoText();
+        server.AppendInfo("persistence", text);
+        var info = new InfoFields(text.ToString());
+        var uptimeMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds() - server.StartedAtMs;
+        return info.Number("backup_interval_seconds") is { } interval and > 0
+            && info.Number("backup_last_age_seconds") is { } age
+                ? new(interval, age, uptimeMs / 1000, info["backup_last_error"] ?? "")
+                : null;
+    }
+
+    private IEnumerable<CertificateFigures> Certificates(string section, DateTimeOffset[]? ends) =>
+        (ends ?? []).Select((end, at) => new CertificateFigures(section, at > 0, end, end - node.Time.GetUtcNow()));
+}

@@ -1,0 +1,95 @@
+using KvStore.Host.Tests.Configuration;
+using KvStore.Host.Web;
+using KvStore.Node.Observation;
+
+namespace KvStore.Host.Tests.Web;
+
+public sealed class ConcernTests
+{
+    private static NodeStatus Well => Statuses.Well;
+
+    [Theory]
+    [InlineData(3, 3, 3, "^$")]
+    [InlineData(3, 2, 3, "^$")]
+    [InlineData(4, 2, 4, "^problem.*no majority.*restart")]
+    [InlineData(1, 1, 3, "^problem.*no majority.*start another")]
+    [InlineData(2, 2, 3, "^problem.*kv.consistency.voters is 3")]
+    [InlineData(2, 2, 1, "^problem.*needs 3")]
+    [InlineData(1, 1, 1, "^advice.*needs 3")]
+    [InlineData(3, 3, 1, "^advice.*set it to 3")]
+    public void Voters_are_counted_against_the_setting(int count, int live, int configured, string found) =>
+        Found(new() { Voters = new(count, live, configured) }).ShouldMatch(found);
+
+    [Theory]
+    [InlineData(7200, 9000, "", "^$")]
+    [InlineData(7201, 1, "", "^problem.*120 minutes old")]
+    [InlineData(-1, 7200, "", "^$")]
+    [InlineData(-1, 7201, "", "^problem.*no scheduled backup")]
+    [InlineData(1, 1, "disk full", "^problem.*failed: disk full")]
+    public void A_backup_is_overdue_after_two_intervals(long age, long uptime, string error, string found) =>
+        Found(new() { Backup = new(3600, age, uptime, error) }).ShouldMatch(found);
+
+    [Theory]
+    [InlineData(31, "^$")]
+    [InlineData(30, "^problem.*expires on 1970-01-01")]
+    [InlineData(-1, "^problem.*expired on")]
+    public void A_certificate_is_due_a_month_before_its_end(int days, string found) =>
+        Found(new() { Certificates = [new("tls", IsIssuer: false, DateTimeOffset.UnixEpoch, TimeSpan.FromDays(days))] })
+            .ShouldMatch(found);
+
+    [Theory]
+    [InlineData(0, 256, 0)]
+    [InlineData(0, 255, 1)]
+    [InlineData(500, 1000, 0)]
+    [InlineData(500, 999, 1)]
+    public void The_disk_needs_room_for_twice_the_data(long dataMb, long freeMb, int problems) => Concerns.Of(Well with
+    {
+        Data = Well.Data with { Bytes = dataMb << 20, LimitBytes = 0 },
+        Upkeep = new() { FreeDiskBytes = freeMb << 20 },
+    }).Count.ShouldBe(problems);
+
+    [Fact]
+    public void A_distrusted_clock_is_a_problem() =>
+        Found(new() { ClockFault = "jumped" }).ShouldMatch("^problem.*NTP");
+
+    [Fact]
+    public void No_memory_limit_a_full_cache_and_a_forgotten_replica_are_advice_and_no_warnings()
+    {
+        NodeStatus[] cases =
+        [
+            Well with { Data = Well.Data with { LimitBytes = 0 } },
+            Well with { Data = Well.Data with { Bytes = 999 }, Upkeep = new() { EvictsAnyKey = true } },
+            Well with { Replication = Well.Replication with { RecentlyForgotten = ["n3 was forgotten"] } },
+        ];
+        foreach (var overview in cases.Select(static status => Overview.Of(status, TimeSpan.Zero, 0)))
+            (overview.Advice.Count, overview.Warnings.Count, overview.Status.Concerns.Count).ShouldBe((1, 0, 0));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_node_reports_both_its_certificates_in_the_console_and_in_INFO()
+    {
+        var folder = Directory.CreateTempSubdirectory("kv-doctor-");
+        try
+        {
+            await using var node = await ApiNode.StartAsync(new TlsFiles(folder.FullName).In("""
+                kv.gateway.tls { certificate-path = "{pfx}", password = secret, port = 0 }
+                akka.remote.dot-netty.tcp { enable-ssl = true, ssl.certificate { path = "{pfx}", password = secret } }
+                """));
+            using var client = node.Client();
+            string[] texts =
+                [await client.RunAsync("INFO doctor"), string.Concat(Concerns.Of(node.Node.Endpoints.Status!))];
+            foreach (var text in texts)
+                text.ShouldMatch("kv.gateway.tls expires on.*tcp.ssl expires on");
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private static string Found(UpkeepFigures upkeep) =>
+        Concerns.All(Well with { Upkeep = upkeep }).SingleOrDefault() is { } concern
+            ? $"{(concern.IsAdvice ? "advice" : "problem")}: {concern.Text}"
+            : "";
+}
