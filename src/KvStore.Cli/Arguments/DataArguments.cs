@@ -58,7 +58,9 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
     /// <summary>
     /// Whether <paramref name="words"/> mean this. A host of such a name is still reached, as <c>verify:6100</c>.
     /// </summary>
-    public static bool Begin(ReadOnlySpan<string> words) => Verbs.ContainsKey(words[0]);
+    public static bool Begin(ReadOnlySpan<string> words) => Verbs.ContainsKey(words[0])
+        // "doctor 6100" named a host before there was such a verb.
+        && words is not ["doctor", [>= '0' and <= '9', ..], ..];
 
     /// <summary>True when <paramref name="word"/> is a flag of the verb.</summary>
     public static bool IsFlag(string verb, string word) =>
