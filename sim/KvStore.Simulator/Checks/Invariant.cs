@@ -83,6 +83,11 @@ internal abstract class Invariant(RunView view)
     {
     }
 
+    /// <summary>An event has run; called only in runs with upgrades, since it is costly.</summary>
+    public virtual void AfterEvent()
+    {
+    }
+
     /// <summary>A client has sent a command.</summary>
     public virtual void OnCalled(ClientOperation operation)
     {

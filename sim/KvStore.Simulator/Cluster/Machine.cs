@@ -24,6 +24,9 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
     /// <summary>The wall clock.</summary>
     public MachineClock Clock => clock;
 
+    /// <summary>The build of its process.</summary>
+    public InstalledBuild Build { get; } = new();
+
     /// <summary>The disk; null where everything is in memory, as on a spare.</summary>
     public SimulatedDisk? Disk => IsSpare ? null : disk;
 

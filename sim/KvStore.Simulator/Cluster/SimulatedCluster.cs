@@ -118,6 +118,8 @@ internal sealed class SimulatedCluster
         if (isFounder)
             seeds.Insert(0, AddressOf(machine));
         var config = ConfigurationFactory.ParseString(Configuration(machine, seeds)).WithFallback(s_reference);
+        if (_plan.HasUpgrades)
+            machine.Build.Choose(machine, isOriginal: machine.Index < _plan.Nodes, _streams.Upgrades);
         var settings = SettingsOf(machine);
         var engine = EngineSetup.Create()
             .WithDispatcher(new SimulatedDispatcher(_queue, _streams.Turns, lifetime))
@@ -131,7 +133,8 @@ internal sealed class SimulatedCluster
             TraceKind.Start,
             machine,
             (long)incarnation.Value,
-            $"starts as {incarnation:x}{(isFounder ? ", may found the cluster" : "")}");
+            $"starts as {incarnation:x}{(isFounder ? ", may found the cluster" : "")}"
+                + (machine.Build.Protocol == InstalledBuild.Old ? ", with the old build" : ""));
         machine.Process = new NodeProcess(
             lifetime,
             BootstrapSetup.Create().WithConfig(config).And(engine).And(transport),
@@ -245,6 +248,7 @@ internal sealed class SimulatedCluster
     private NodeSettings SettingsOf(Machine machine)
     {
         var replica = _plan.Replica with { Name = machine.Name, ChunkedAboveBytes = RunPlan.ChunkedAboveBytes };
+        replica = replica with { NewestProtocol = machine.Build.Protocol };
         if (machine.IsSpare)
             replica = replica with { Group = replica.Group with { ReplicationFactor = _plan.GroupSize } };
         var durability = machine.Disk is null ? null : _plan.Durability! with { AcceptDamage = machine.AcceptsDamage };

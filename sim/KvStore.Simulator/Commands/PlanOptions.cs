@@ -31,6 +31,8 @@ internal sealed class PlanOptions
         new("--groups") { Description = "Two or three groups, and an operator who keeps moving slots between them." };
     private readonly Option<bool> _pins =
         new("--pins") { Description = "With --groups: the operator also adds, moves and removes pins." };
+    private readonly Option<bool> _upgrades =
+        new("--upgrades") { Description = "Nodes begin with the previous protocol, are upgraded, and some go back." };
     private readonly Option<bool> _disasters =
         new("--disasters") { Description = "Faults beyond the fault model of groups and quorums." };
 
@@ -56,6 +58,7 @@ internal sealed class PlanOptions
         command.Options.Add(_groups);
         command.Options.Add(_pins);
         command.Options.Add(_disasters);
+        command.Options.Add(_upgrades);
         command.Validators.Add(result =>
         {
             var hasModel = result.GetValue(_groups) || result.GetValue(_quorum) || result.GetValue(_linearizable);
@@ -93,7 +96,8 @@ internal sealed class PlanOptions
         if (parsed.GetValue(_chunks))
             plan = PlanGenerator.WithChunks(plan);
         plan = parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
-        return parsed.GetValue(_pins) ? GroupPlan.WithPins(plan) : plan;
+        plan = parsed.GetValue(_pins) ? GroupPlan.WithPins(plan) : plan;
+        return parsed.GetValue(_upgrades) ? UpgradePlan.Of(plan) : plan;
     }
 
     /// <summary>What has to be said with a seed to have the same plan again.</summary>
@@ -106,7 +110,10 @@ internal sealed class PlanOptions
                 arguments.Add(string.Create(CultureInfo.InvariantCulture, $" {option.Name} {value}"));
         }
         Option<bool>[] switches =
-            [_groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm];
+        [
+            _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
+            _upgrades,
+        ];
         foreach (var option in switches)
         {
             if (parsed.GetValue(option))

@@ -1,5 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Faults;
@@ -87,6 +88,7 @@ internal sealed partial class FaultInjector
     }
 
     private bool ForgetsByItself(Replica replica) => replica.Administration.Settings.ForgetAfterMs > 0
+        && replica.Upgrades.Active >= ProtocolVersion.AutomaticForgetting
         && 2 * cluster.Running.Count(m => m.Process!.Replica is { Quorum.IsVoting: true } voter
             && voter.Status.Registry.Hash == replica.Status.Registry.Hash) > replica.Quorum.Electorate.Size;
 

@@ -65,6 +65,9 @@ internal sealed record RunPlan
     /// <summary>True if a run with groups or quorums may exceed the fault model.</summary>
     public bool HasDisasters { get; init; }
 
+    /// <summary>True if the nodes begin with the previous protocol, and may change builds at each start.</summary>
+    public bool HasUpgrades { get; init; }
+
     /// <summary>True if faults that would exceed the fault model are left out.</summary>
     [JsonIgnore]
     public bool IsWithinFaultModel =>

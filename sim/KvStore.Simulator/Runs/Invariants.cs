@@ -46,6 +46,9 @@ internal sealed class Invariants
         view.Cluster.MapChanged += (machine, map) => Each(machine, i => i.OnMapChanged(machine, map));
     }
 
+    /// <inheritdoc cref="Invariant.AfterEvent"/>
+    public void AfterEvent() => Each(static i => i.AfterEvent());
+
     /// <summary>A second has passed.</summary>
     public void AtCheckpoint()
     {
@@ -102,6 +105,7 @@ internal sealed class Invariants
     private Invariant[] All(RunView view) =>
     [
         new NodesRun(view),
+        new UpgradesAreSafe(view),
         new SlotsHaveOneOwner(view),
         new MovesKeepKeys(view),
         .. view.Groups.Select(static group => new VersionIdentity(group)),

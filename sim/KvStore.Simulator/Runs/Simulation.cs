@@ -160,6 +160,8 @@ internal sealed class Simulation
             {
                 _cluster.Watch();
                 _view.Periods.Look();
+                if (_plan.HasUpgrades)
+                    _invariants.AfterEvent();
             }
             _invariants.AtCheckpoint();
         }

@@ -56,6 +56,9 @@ internal sealed class Streams(long seed)
     /// <summary>The jumps of wall clocks.</summary>
     public Random Clocks { get; } = Of(seed, 24);
 
+    /// <summary>When nodes are upgraded, and which go back.</summary>
+    public Random Upgrades { get; } = Of(seed, 30);
+
     /// <summary>Latencies of a disk, and what a crash leaves on it.</summary>
     public static Random Disk(long seed, int machine) => Of(seed, 100 + machine);
 

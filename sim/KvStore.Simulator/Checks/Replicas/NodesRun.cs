@@ -1,3 +1,4 @@
+using KvStore.Core;
 using KvStore.Node.Disk;
 using KvStore.Simulator.Cluster;
 
@@ -26,6 +27,9 @@ internal sealed class NodesRun(RunView view) : Invariant(view)
             if (process.Failure is DiskFailedException && machine.Disk?.Counters.FailedSyncs > 0)
                 continue;
             if (process.Failure is DataFolderException && machine.MayRefuseStart)
+                continue;
+            // UpgradesAreSafe judges this.
+            if (process.Failure is OutdatedBuildException)
                 continue;
             Fail($"{machine} has ended: {process.Failure}");
         }

@@ -41,6 +41,9 @@ public sealed class Upgrades
     /// <summary>Goes before each chunk of a snapshot, so that an older build stops there; null if none must.</summary>
     public ProtocolItem? Item => _stored.Item;
 
+    /// <summary>The last message that was too new. Only a simulated old build gets one past its codec.</summary>
+    internal PeerMessage? Unreadable { get; private set; }
+
     private byte Newest => _context.Settings.NewestProtocol;
 
     // A lineage is the generation of the group that made the first map, so this stays when a cluster gets groups.
@@ -69,7 +72,10 @@ public sealed class Upgrades
     {
         var version = message.SinceProtocol;
         if (version > Newest)
+        {
+            Unreadable = message;
             return false;
+        }
         if (_lifecycle.IsRecovering)
             return true;
         // A node that joins may store it before it has heard which version is active.
