@@ -8,15 +8,19 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
 
     public IReadOnlyList<NodeUnderTest> Nodes => _nodes;
 
-    public static async Task<ClusterUnderTest> StartAsync(int nodes, params string[] more)
+    /// <summary>The folder of the build with which nodes start from now on; null for this build.</summary>
+    public string? Build { get; set; }
+
+    public static Task<ClusterUnderTest> StartAsync(int nodes, params string[] more) =>
+        StartOfAsync(build: null, nodes, more);
+
+    public static async Task<ClusterUnderTest> StartOfAsync(string? build, int nodes, params string[] more)
     {
-        var cluster = new ClusterUnderTest { _more = more };
+        var cluster = new ClusterUnderTest { _more = more, Build = build };
         try
         {
-            cluster._nodes.Add(await NodeUnderTest.StartAsync("n1", more: more));
-            var seed = cluster._nodes[0].Remoting;
-            for (var i = 2; i <= nodes; i++)
-                cluster._nodes.Add(await NodeUnderTest.StartAsync($"n{i}", seeds: [seed], more: more));
+            for (var i = 1; i <= nodes; i++)
+                await cluster.AddAsync(cluster._nodes.Take(1), more: []);
             await cluster.WaitUntilReadyAsync();
             return cluster;
         }
@@ -34,10 +38,12 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     }
 
     /// <summary>Starts one more node, without data; it may still be loading.</summary>
-    public async Task<NodeUnderTest> AddAsync(params string[] more)
+    public Task<NodeUnderTest> AddAsync(params string[] more) => AddAsync(_nodes, more);
+
+    private async Task<NodeUnderTest> AddAsync(IEnumerable<NodeUnderTest> seeds, string[] more)
     {
-        var node = await NodeUnderTest.StartAsync(
-            $"n{_nodes.Count + 1}", seeds: [.. _nodes.Select(static n => n.Remoting)], more: [.. _more, .. more]);
+        var node = await NodeUnderTest.UntilListeningAsync(NodeUnderTest.LaunchOf(
+            Build, $"n{_nodes.Count + 1}", seeds: seeds.Select(static n => n.Remoting), more: [.. _more, .. more]));
         _nodes.Add(node);
         return node;
     }
@@ -57,8 +63,9 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
 
     private async Task<NodeUnderTest> RestartAsync(NodeUnderTest dead, string[] seeds, bool emptied, string[] more)
     {
-        var node = await NodeUnderTest.StartAsync(
-            dead.Name, dead.GatewayPort, dead.Remoting, seeds, emptied ? null : dead.DataFolder, [.. _more, .. more]);
+        var node = await NodeUnderTest.UntilListeningAsync(NodeUnderTest.LaunchOf(
+            Build, dead.Name, dead.GatewayPort, dead.Remoting, seeds, emptied ? null : dead.DataFolder,
+            [.. _more, .. more]));
         _nodes[_nodes.IndexOf(dead)] = node;
         await dead.DisposeAsync();
         return node;

@@ -6,8 +6,9 @@ namespace KvStore.EndToEnd.Tests.Processes;
 /// <summary>A node process, reached as a client reaches it.</summary>
 internal sealed class NodeUnderTest : ProductProcess
 {
-    private NodeUnderTest(string name, string dataFolder, IEnumerable<string> arguments, string[]? launcher)
-        : base("KvStore.Host", arguments, launcher) => (Name, DataFolder) = (name, dataFolder);
+    private NodeUnderTest(
+        string name, string dataFolder, IEnumerable<string> arguments, string[]? launcher, string? build)
+        : base("KvStore.Host", arguments, launcher, build) => (Name, DataFolder) = (name, dataFolder);
 
     public string Name { get; }
 
@@ -48,7 +49,14 @@ internal sealed class NodeUnderTest : ProductProcess
         params string[] more) =>
         LaunchBy(launcher: null, name, gatewayPort, remoting, seeds, dataFolder, more);
 
-    private static async Task<NodeUnderTest> UntilListeningAsync(NodeUnderTest node)
+    /// <summary>The same from the folder of another build; null for this one.</summary>
+    public static NodeUnderTest LaunchOf(
+        string? build, string name, int gatewayPort = 0, string? remoting = null, IEnumerable<string>? seeds = null,
+        string? dataFolder = null, params string[] more) =>
+        LaunchBy(launcher: null, name, gatewayPort, remoting, seeds, dataFolder, more, build);
+
+    /// <summary>Waits until a launched node listens, and ends it if it does not.</summary>
+    public static async Task<NodeUnderTest> UntilListeningAsync(NodeUnderTest node)
     {
         try
         {
@@ -69,7 +77,8 @@ internal sealed class NodeUnderTest : ProductProcess
         string? remoting,
         IEnumerable<string>? seeds,
         string? dataFolder,
-        string[] more)
+        string[] more,
+        string? build = null)
     {
         dataFolder ??= DataFolders.Next();
         var remotingPort = remoting?.Split(':')[1] ?? $"{ReservedPorts.Next()}";
@@ -90,7 +99,8 @@ internal sealed class NodeUnderTest : ProductProcess
             name,
             dataFolder,
             [.. arguments, .. (seeds ?? []).SelectMany(static s => (string[])["--seed", s]), .. more],
-            launcher);
+            launcher,
+            build);
     }
 
     private async Task WaitUntilListeningAsync()

@@ -14,7 +14,8 @@ internal class ProductProcess : IAsyncDisposable
     private readonly ConcurrentQueue<string> _lines = new();
     private readonly List<(Func<string, bool> Matches, TaskCompletionSource<string> Found)> _waiters = [];
 
-    protected ProductProcess(string program, IEnumerable<string> arguments, string[]? launcher = null)
+    protected ProductProcess(
+        string program, IEnumerable<string> arguments, string[]? launcher = null, string? build = null)
     {
         string[] command = [.. launcher ?? [], "dotnet"];
         var start = new ProcessStartInfo(command[0], command[1..])
@@ -29,7 +30,7 @@ internal class ProductProcess : IAsyncDisposable
         start.Environment["DOTNET_TC_CallCountThreshold"] = "0x1000";
         // The gate names a precompiled node here. Otherwise most of a node's short life is spent in the JIT compiler.
         var folder = program == "KvStore.Host" ? Environment.GetEnvironmentVariable("KV_NODE_FOLDER") : null;
-        start.ArgumentList.Add(Path.Combine(folder ?? AppContext.BaseDirectory, program + ".dll"));
+        start.ArgumentList.Add(Path.Combine(build ?? folder ?? AppContext.BaseDirectory, program + ".dll"));
         foreach (var argument in arguments)
             start.ArgumentList.Add(argument);
         _process = new Process { StartInfo = start, EnableRaisingEvents = true };

@@ -1,0 +1,104 @@
+using System.Diagnostics;
+using KvStore.Core.Replication.Messages;
+using KvStore.EndToEnd.Tests.Processes;
+
+namespace KvStore.EndToEnd.Tests.Upgrade;
+
+/// <summary>
+/// This build beside the last one with the previous protocol. That one is built from the git history, unless
+/// <c>KV_PREVIOUS_BUILD</c> names its folder.
+/// </summary>
+[Trait("Category", "Slow")]
+public sealed class RollingUpgradeTests
+{
+    private const int New = ProtocolVersion.Newest;
+    private const int Old = New - 1;
+
+    // Level all needs every voter, so it runs only between the restarts.
+    private static readonly string[] Levels = ["one", "leader", "quorum", "linearizable"];
+
+    private readonly LevelLoad _load = new();
+
+    [Fact]
+    public async Task Three_nodes_are_upgraded_under_load_and_one_goes_back_without_an_error_or_a_loss()
+    {
+        var previous = await PreviousBuildAsync();
+        await using var cluster = await ClusterUnderTest.StartOfAsync(previous, 3, "--set", "kv.consistency.voters=3");
+        await UntilActiveAsync(cluster, Old);
+        var leader = cluster.Nodes.ToList().IndexOf(await cluster.UntilOneLeaderAsync());
+
+        await ReplaceAsync(cluster, leader, build: null);
+        await ReplaceAsync(cluster, (leader + 1) % 3, build: null);
+        (await cluster.Nodes[leader].AskAsync($"CONFIG SET protocol-limit {Old}")).ShouldBe("OK");
+        await ReplaceAsync(cluster, (leader + 2) % 3, build: null);
+        (await cluster.Nodes[leader].AskAsync("SAVE")).ShouldBe("OK");
+        await ReplaceAsync(cluster, leader, previous);
+        (await cluster.Nodes[leader].AskAsync("CONFIG SET protocol-limit 0")).ShouldBe("OK");
+        await UntilActiveAsync(cluster, Old);
+        await ReplaceAsync(cluster, leader, build: null);
+        await _load.DuringAsync(cluster.Nodes, [.. Levels, "all"], () => UntilActiveAsync(cluster, New));
+
+        await _load.ShouldBeStoredAsync(cluster);
+    }
+
+    [Fact]
+    public async Task The_previous_build_neither_joins_an_upgraded_cluster_nor_opens_its_folder()
+    {
+        var previous = await PreviousBuildAsync();
+        await using var cluster = await ClusterUnderTest.StartAsync(1);
+        await UntilActiveAsync(cluster, New);
+        var node = cluster.Nodes[0];
+
+        await using var joiner = NodeUnderTest.LaunchOf(previous, "n2", seeds: [node.Remoting]);
+        (await joiner.WaitForExitAsync()).ShouldBe(1, joiner.Output);
+        (await node.AskAsync("SAVE")).ShouldBe("OK");
+        await node.KillAsync();
+        await using var opener = NodeUnderTest.LaunchOf(previous, node.Name, dataFolder: node.DataFolder);
+        (await opener.WaitForExitAsync()).ShouldBe(4, opener.Output);
+
+        joiner.Output.ShouldContain($"The cluster uses protocol {New}, but this build speaks only up to protocol {Old}");
+        opener.Output.ShouldContain($"The data folder needs protocol {New}");
+        (joiner.Output + opener.Output).ShouldNotContain("ready:");
+    }
+
+    private static async Task<string> PreviousBuildAsync()
+    {
+        if (Environment.GetEnvironmentVariable("KV_PREVIOUS_BUILD") is { Length: > 0 } ready)
+            return ready;
+        var script = Path.Combine(Repository.Root, "tests", "upgrade", "build-previous");
+        using var build = Process.Start(new ProcessStartInfo(script)
+        {
+            UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true,
+        })!;
+        var output = await Task.WhenAll(build.StandardOutput.ReadToEndAsync(), build.StandardError.ReadToEndAsync());
+        await build.WaitForExitAsync();
+        build.ExitCode.ShouldBe(0, output[1]);
+        return output[0].Trim();
+    }
+
+    private static async Task UntilActiveAsync(ClusterUnderTest cluster, int version)
+    {
+        foreach (var node in cluster.Nodes)
+        {
+            await Eventually.AreTrueAsync(
+                async () => (await node.InfoAsync())["protocol_active"] == $"{version}",
+                () => $"{node.Name} does not use protocol {version}:\n{node.Output}");
+        }
+    }
+
+    private async Task ReplaceAsync(ClusterUnderTest cluster, int index, string? build)
+    {
+        var node = cluster.Nodes[index];
+        await _load.DuringAsync(cluster.Nodes, [.. Levels, "all"], static () => Task.CompletedTask);
+        await _load.DuringAsync(cluster.Nodes.Where(other => other != node), Levels, async () =>
+        {
+            node.Terminate();
+            (await node.WaitForExitAsync()).ShouldBe(0, node.Output);
+            cluster.Build = build;
+            var next = await cluster.RestartAsync(node);
+            await cluster.WaitUntilReadyAsync();
+            await next.WaitUntilWritableAsync();
+            (await next.InfoAsync())["protocol_newest"].ShouldBe($"{(build is null ? New : Old)}");
+        });
+    }
+}
