@@ -117,6 +117,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has set data aside that may be missing from the database."
+      - alert: KvStoreBackupOld
+        expr: >-
+          kvstore_backup_last_age_seconds > 2 * kvstore_backup_interval_seconds
+          or (kvstore_backup_last_age_seconds < 0 and kvstore_backup_interval_seconds > 0)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no recent backup."
+      - alert: KvStoreBackupFailing
+        expr: kvstore_backup_failing > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduled backups of {{ $labels.instance }} fail."
       - alert: KvStoreTwoDatabases
         expr: kvstore_other_database_nodes > 0
         for: 1m

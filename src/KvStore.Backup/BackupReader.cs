@@ -35,6 +35,15 @@ public sealed class BackupReader : IDisposable
     /// <summary>The code of the function libraries that this pass has read.</summary>
     public IReadOnlyList<byte[]> Libraries => _decoder?.Libraries ?? [];
 
+    /// <summary>The users that this pass has read.</summary>
+    public IReadOnlyList<byte[]> Users => _decoder?.Users ?? [];
+
+    /// <summary>The settings that this pass has read.</summary>
+    public IReadOnlyList<byte[]> Settings => _decoder?.Settings ?? [];
+
+    /// <summary>When the backup was started, in Unix milliseconds; 0 before the first pass.</summary>
+    public long CreatedAtMs => _decoder?.CreatedAtMs ?? 0;
+
     /// <summary>Starts a pass at the first record, and returns the file's format number.</summary>
     /// <exception cref="BackupException">It is not a backup, or has an unknown format.</exception>
     public uint Rewind()

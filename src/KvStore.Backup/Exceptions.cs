@@ -1,3 +1,5 @@
+using KvStore.Client;
+
 namespace KvStore.Backup;
 
 /// <summary>A file cannot be read, or a node does not accept its entries. The message is for the user.</summary>
@@ -5,3 +7,21 @@ public sealed class BackupException(string message) : Exception(message);
 
 /// <summary>A reply is not what a node of this release sends. The message is for the user.</summary>
 public sealed class InvalidReplyException(string message) : Exception(message);
+
+/// <summary>A node that a backup was reading is unavailable. Another attempt may succeed.</summary>
+public sealed class BackupInterruptedException(string message) : Exception(message);
+
+/// <summary>A node has answered a backup's command with an error.</summary>
+public sealed class BackupRefusedException(Reply reply) : Exception(reply.ToString())
+{
+    /// <summary>The error.</summary>
+    public Reply Reply { get; } = reply;
+
+    internal bool IsTemporary => Begins("TRYAGAIN");
+
+    internal bool IsOfEarlierRelease => Begins("ERR wrong number");
+
+    internal static Reply ThrowIfError(Reply reply) => reply.IsError ? throw new BackupRefusedException(reply) : reply;
+
+    private bool Begins(string text) => Message.StartsWith(text, StringComparison.Ordinal);
+}

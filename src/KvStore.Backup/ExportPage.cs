@@ -1,5 +1,4 @@
 using KvStore.Client;
-using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Backup;
@@ -30,13 +29,5 @@ public sealed record ExportPage(string Next, ReadOnlyMemory<byte> Records, int C
             throw new InvalidReplyException($"invalid reply from the node: {error.Message}");
         }
         return page;
-    }
-
-    /// <summary>Counts the keys of its entries.</summary>
-    public void AddTo(KeyCounter keys)
-    {
-        ArgumentNullException.ThrowIfNull(keys);
-        for (var rest = Records.Span; !rest.IsEmpty;)
-            keys.Add(EntryRecord.Read(ref rest, IncarnationId.None).Key);
     }
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
+using KvStore.Host.Backups;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
 using KvStore.Host.Memory;
@@ -76,6 +77,10 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
             var shutdown = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             node.ShutdownRequested = () => shutdown.TrySetResult();
             stopRequested = Task.WhenAny(stopRequested, shutdown.Task);
+            await using var backups = nodeSettings.Backup.Folder.Length == 0 || group == SlotMap.SpareGroup
+                ? null
+                : new BackupSchedule(nodeSettings.Backup, node.Endpoints, system.Log, TimeProvider.System);
+            backups?.Start();
             await ServeAsync(node, config, webSettings, collector, stopRequested);
             if (node.Failure is { } failure)
                 return (failure.Message, failure is DataFolderException ? ExitCodes.Data : ExitCodes.Failed);

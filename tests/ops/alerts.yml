@@ -2,6 +2,33 @@
 rule_files: [../../ops/alerts.yml]
 
 tests:
+  - name: The alerts on backups name only nodes with a schedule that they do not keep
+    interval: 1m
+    input_series:
+      - {series: 'kvstore_backup_interval_seconds{instance="recent"}', values: 3600x40}
+      - {series: 'kvstore_backup_last_age_seconds{instance="recent"}', values: 4000x40}
+      - {series: 'kvstore_backup_interval_seconds{instance="old"}', values: 3600x40}
+      - {series: 'kvstore_backup_last_age_seconds{instance="old"}', values: 7300x40}
+      - {series: 'kvstore_backup_interval_seconds{instance="never"}', values: 3600x40}
+      - {series: 'kvstore_backup_last_age_seconds{instance="never"}', values: -1x40}
+      - {series: 'kvstore_backup_interval_seconds{instance="unscheduled"}', values: 0x40}
+      - {series: 'kvstore_backup_last_age_seconds{instance="unscheduled"}', values: -1x40}
+      - {series: 'kvstore_backup_failing{instance="recent"}', values: 1 0x39}
+      - {series: 'kvstore_backup_failing{instance="old"}', values: 1x40}
+    alert_rule_test:
+      - alertname: KvStoreBackupOld
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: old}
+            exp_annotations: {summary: old has no recent backup.}
+          - exp_labels: {severity: warning, instance: never}
+            exp_annotations: {summary: never has no recent backup.}
+      - alertname: KvStoreBackupFailing
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: old}
+            exp_annotations: {summary: The scheduled backups of old fail.}
+
   - name: KvStoreDown names a node that cannot be scraped, and no other
     input_series:
       - {series: 'up{job="kvstore", instance="n1"}', values: 1x5}

@@ -16,9 +16,10 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["doctor"] = new(0, 0, ""),
         ["verify"] = new(0, int.MaxValue, "[ENDPOINT ...]"),
         ["repair"] = new(0, 0, ""),
-        ["backup"] = new(1, 1, "DIR"),
-        ["restore"] =
-            new(1, 1, "DIR|FILE.kvb", ["--replace", "--merge", "--newer"], ["--plain-keys", "--encoded-keys"]),
+        ["backup"] = new(1, 1, "DIR", ["--check"], ["--exact"], ["--users"], ["--settings"]),
+        ["restore"] = new(
+            1, 1, "DIR|FILE.kvb", ["--replace", "--merge", "--newer"], ["--plain-keys", "--encoded-keys"], ["--users"],
+            ["--settings"]),
         ["import"] = new(
             1,
             1,

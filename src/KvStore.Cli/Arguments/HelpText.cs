@@ -44,11 +44,15 @@ internal static class HelpText
           doctor                           check all nodes, and print each problem with its remedy
           verify [ENDPOINT ...]            compare all nodes, or those given; list the first differing slots and keys
           repair                           run anti-entropy with all peers now, and show its progress
-          backup DIR                       write all keys and their expiry times to DIR/kvstore-backup.kvb
+          backup DIR                       write each group's keys as of one moment to DIR/kvstore-backup.kvb
+            --users, --settings            add the users, or the cluster's settings from CONFIG SET
+            --exact                        fail instead of warning if the backup cannot be of one moment
+          backup --check DIR|FILE.kvb      verify a backup, without a node
           restore DIR|FILE.kvb [MODE]      check a backup, then write its keys. A non-empty database needs a MODE:
             --replace                      remove all keys first (FLUSHALL)
             --merge                        overwrite keys that are in the backup, and keep the others
             --newer                        like --merge, but skip keys that the database wrote or deleted later
+            --users, --settings            also restore the backup's users, or its settings
             --plain-keys, --encoded-keys   the key format of an old backup; use only if restore asks for it
           import FILE|URL                  add the keys of an RDB, JSON Lines or two-column CSV file (- for standard
                                            input), or of a server at redis://HOST:PORT; existing keys are kept;

@@ -32,6 +32,8 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             : line.Data.Flags.Contains("--encoded-keys") ? false
             : null;
         var plan = RestorePlan.Verify(file, hasPlainKeys, keys => _progress.Show($"checking the file: {keys} keys"));
+        var configuration = new ConfigurationRestore(line, terminal, file);
+        configuration.Check();
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var nowMs = await NodeClock.AskAsync(connection);
         await CheckClusterAsync(connection, plan, nowMs);
@@ -53,7 +55,8 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         }
         _progress.Clear();
         terminal.WriteLine(Summary(restorer));
-        return await LoadLibrariesAsync(connection, file.Libraries);
+        var exitCode = await LoadLibrariesAsync(connection, file.Libraries);
+        return await configuration.RunAsync(connection) ? exitCode : ExitCode.ErrorReply;
     }
 
     // After the keys, which a refused library must not keep from being restored.

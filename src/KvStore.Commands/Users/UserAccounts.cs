@@ -15,6 +15,8 @@ public sealed class UserAccounts : IUsers
 {
     private const string OpenRules = "on nopass ~* &* +@all";
 
+    private const string BackupRules = "on ~* +kvdata +kvcluster|on +function|list +acl|list";
+
     private readonly CommandTable _table;
     private readonly IReadOnlyDictionary<string, UserRules> _configured;
     private readonly Administration _store;
@@ -74,6 +76,11 @@ public sealed class UserAccounts : IUsers
     public void Admit(ClientSession session)
     {
         ArgumentNullException.ThrowIfNull(session);
+        if (session.IsScheduledBackup)
+        {
+            session.User = new User("(backup)", RuleBuilder.Read(_table, BackupRules, []));
+            return;
+        }
         // Whom a certificate names is that user or has to log in: to be switched off must not give it more.
         var user = _users.GetValueOrDefault(session.CertificateName is { } name ? User.NameOf(name) : User.Default);
         if (user is { Rules.IsOn: true } && (session.CertificateName is not null || user.Rules.IsOpen))

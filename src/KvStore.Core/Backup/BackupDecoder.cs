@@ -15,6 +15,8 @@ public sealed class BackupDecoder
     private readonly BackupSource _source;
     private readonly long _length;
     private readonly List<byte[]> _libraries = [];
+    private readonly List<byte[]> _users = [];
+    private readonly List<byte[]> _settings = [];
     private byte[] _body = [];
     private long _position;
     private uint _checksum;
@@ -41,10 +43,10 @@ public sealed class BackupDecoder
         if (_checksum != BackupFormat.HeaderChecksum(header[..20]))
             throw Damaged(0, "the checksum is wrong");
         Version = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
-        if (Version is < BackupFormat.OldestVersion or > BackupFormat.Version)
+        if (Version is < BackupFormat.OldestVersion or > BackupFormat.ConfigurationVersion)
             throw new FormatException(
                 $"is a backup of format {Version}; this release reads formats "
-                + $"{BackupFormat.OldestVersion} to {BackupFormat.Version}");
+                + $"{BackupFormat.OldestVersion} to {BackupFormat.ConfigurationVersion}");
         CreatedAtMs = BinaryPrimitives.ReadInt64LittleEndian(header[12..]);
     }
 
@@ -60,6 +62,12 @@ public sealed class BackupDecoder
     /// <summary>The code of the function libraries read so far.</summary>
     public IReadOnlyList<byte[]> Libraries => _libraries;
 
+    /// <summary>The users read so far; see <see cref="BackupEncoder.AddUser"/>.</summary>
+    public IReadOnlyList<byte[]> Users => _users;
+
+    /// <summary>The settings read so far; see <see cref="BackupEncoder.AddSetting"/>.</summary>
+    public IReadOnlyList<byte[]> Settings => _settings;
+
     /// <summary>Reads the next block of records; false at the verified end of the file.</summary>
     /// <param name="records">Valid <see cref="EntryRecord"/>s without origin, usable until the next call.</param>
     /// <param name="count">The number of records.</param>
@@ -68,12 +76,20 @@ public sealed class BackupDecoder
     {
         while (TryReadBlock(out records, out count))
         {
-            if (count != BackupFormat.LibraryCount)
+            if (ListFor(count) is not { } list)
                 return true;
-            _libraries.Add(records.ToArray());
+            list.Add(records.ToArray());
         }
         return false;
     }
+
+    private List<byte[]>? ListFor(int count) => (count, Version) switch
+    {
+        (BackupFormat.LibraryCount, > BackupFormat.CollectionsVersion) => _libraries,
+        (BackupFormat.UserCount, >= BackupFormat.ConfigurationVersion) => _users,
+        (BackupFormat.SettingCount, >= BackupFormat.ConfigurationVersion) => _settings,
+        _ => null,
+    };
 
     private bool TryReadBlock(out ReadOnlyMemory<byte> records, out int count)
     {
@@ -101,7 +117,7 @@ public sealed class BackupDecoder
             CheckEnd(body.Span, at);
             return false;
         }
-        if (count != BackupFormat.LibraryCount || Version <= BackupFormat.CollectionsVersion)
+        if (ListFor(count) is null)
             CheckRecords(body.Span, count, at);
         records = body;
         return true;

@@ -22,12 +22,13 @@ public sealed class BackupEncoder
     /// <summary>Writes the header.</summary>
     /// <param name="output">Receives the bytes of the file, in order.</param>
     /// <param name="createdAtMs">When the backup was started, in Unix milliseconds.</param>
-    public BackupEncoder(IBufferWriter<byte> output, long createdAtMs)
+    /// <param name="version">The format number.</param>
+    public BackupEncoder(IBufferWriter<byte> output, long createdAtMs, uint version = BackupFormat.Version)
     {
         _output = output;
         Span<byte> header = stackalloc byte[BackupFormat.HeaderBytes];
         BackupFormat.Magic.CopyTo(header);
-        BinaryPrimitives.WriteUInt32LittleEndian(header[8..], BackupFormat.Version);
+        BinaryPrimitives.WriteUInt32LittleEndian(header[8..], version);
         BinaryPrimitives.WriteInt64LittleEndian(header[12..], createdAtMs);
         _checksum = BackupFormat.HeaderChecksum(header[..20]);
         BinaryPrimitives.WriteUInt32LittleEndian(header[20..], _checksum);
@@ -66,20 +67,11 @@ public sealed class BackupEncoder
         EmitBlock(code.Length, BackupFormat.LibraryCount, code);
     }
 
-    /// <summary>Ends the current block, and returns the state for <see cref="Rewind"/>.</summary>
-    public BackupMark Mark()
-    {
-        EmitPending();
-        return new(Length, Entries, _recordBytes, _checksum);
-    }
+    /// <summary>Adds a user: its name, a space, and its rules. This needs format 5.</summary>
+    public void AddUser(ReadOnlySpan<byte> line) => EmitBlock(line.Length, BackupFormat.UserCount, line);
 
-    /// <summary>Forgets the records added after a mark. The caller cuts its output to the mark's length.</summary>
-    public void Rewind(BackupMark mark)
-    {
-        _pending.ResetWrittenCount();
-        _pendingCount = 0;
-        (Length, Entries, _recordBytes, _checksum) = mark;
-    }
+    /// <summary>Adds a setting: its name, a space, and its value. This needs format 5.</summary>
+    public void AddSetting(ReadOnlySpan<byte> line) => EmitBlock(line.Length, BackupFormat.SettingCount, line);
 
     /// <summary>Writes the last block and the end marker with the totals. Call it once.</summary>
     public void Complete()
@@ -124,10 +116,3 @@ public sealed class BackupEncoder
         Length += bytes.Length;
     }
 }
-
-/// <summary>The state of a <see cref="BackupEncoder"/> between two blocks.</summary>
-/// <param name="Length">The bytes of the file.</param>
-/// <param name="Entries">The number of records.</param>
-/// <param name="RecordBytes">Their size.</param>
-/// <param name="Checksum">The checksum that the next block continues.</param>
-public sealed record BackupMark(long Length, long Entries, long RecordBytes, uint Checksum);

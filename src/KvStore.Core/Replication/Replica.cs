@@ -169,6 +169,9 @@ public sealed partial class Replica : IDisposable
     /// <summary>Recovery, syncs and snapshots.</summary>
     public Persistence Persistence { get; }
 
+    /// <summary>Copies for exact backups.</summary>
+    public Copies Copies => field ??= new(_context, _contents, _origins, _stream, _scheduler, Data);
+
     /// <summary>Operator actions.</summary>
     public Administration Administration { get; }
 

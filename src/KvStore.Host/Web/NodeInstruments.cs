@@ -113,6 +113,12 @@ internal sealed class NodeInstruments : IDisposable
         Counter("snapshots", "Snapshots completed.", static s => s.Log.Snapshots);
         Counter("snapshot.failures", "Snapshots that failed.", static s => s.Log.FailedSnapshots);
         Gauge("set.aside.backups", "Backups of data set aside by a rebuild.", static s => s.Log.SetAsideBackups.Count);
+        Gauge("backup.interval", "Time between scheduled backups; 0 without a schedule.", static s =>
+            s.Backups.IntervalSeconds, "s");
+        Gauge("backup.last.age", "Age of this node's newest scheduled backup; -1 for none.", static s =>
+            s.Backups.LastAgeSeconds, "s");
+        Gauge("backup.failing", "1 if the last scheduled backup failed.", static s =>
+            s.Backups.LastError.Length > 0 ? 1 : 0);
     }
 
     private void OfReplication()

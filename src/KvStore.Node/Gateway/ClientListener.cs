@@ -57,7 +57,8 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
 
     /// <summary>Hands a client to the gateway, or closes its connection if there are too many. Any thread.</summary>
     public async Task AdmitAsync(
-        Stream input, Stream output, EndPoint? remote, EndPoint? local, X509Certificate2? shown, NetworkStream? network)
+        Stream input, Stream output, EndPoint? remote, EndPoint? local, X509Certificate2? shown, NetworkStream? network,
+        bool isBackup = false)
     {
         var transport = new StreamTransport(input, output, network);
         if (!_isDisposed && environment.Clients.TryEnter(out var id))
@@ -69,6 +70,7 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
                 new ClientConnected(id, transport, remote, local, name, IsInProcess: network is null)
                 {
                     IsToSentinel = local is IPEndPoint { Port: var port } && port == _sentinelPort,
+                    IsScheduledBackup = isBackup,
                 },
                 ActorRefs.NoSender);
             return;

@@ -44,6 +44,7 @@ internal sealed class ConnectionActor : ActorBase
         var session = new ClientSession(client.Id, $"{client.Remote}", $"{client.Local}", nowMs)
         {
             CertificateName = client.CertificateName,
+            IsScheduledBackup = client.IsScheduledBackup,
             Pushes = _pushes,
             DefaultLevels = gateway.Settings.Levels,
             WantsForwarding = client.IsInProcess,

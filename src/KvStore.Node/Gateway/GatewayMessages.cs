@@ -26,6 +26,9 @@ internal sealed record ClientConnected(
 {
     /// <summary>True if it came to the port on which the node answers as Redis Sentinel.</summary>
     public bool IsToSentinel { get; init; }
+
+    /// <summary>True for the node's own scheduled backup.</summary>
+    public bool IsScheduledBackup { get; init; }
 }
 
 /// <summary>A connection has closed because its client spoke HTTP. If this is lost, so is a warning.</summary>

@@ -20,13 +20,23 @@ internal sealed class LocalGateway(GatewayEnvironment environment, ClientListene
         GatewayEncryption.Options(Tls ?? throw new InvalidOperationException("The gateway has no TLS."));
 
     /// <inheritdoc/>
-    public ILocalConnection Connect(EndPoint? remote, EndPoint? local, X509Certificate2? certificate)
+    public ILocalConnection Connect(EndPoint? remote, EndPoint? local, X509Certificate2? certificate) =>
+        Open(remote, local, certificate, isBackup: false);
+
+    /// <inheritdoc/>
+    public ILocalConnection ConnectForBackup()
+    {
+        var self = new IPEndPoint(IPAddress.Loopback, 0);
+        return Open(self, self, certificate: null, isBackup: true);
+    }
+
+    private ClientEnd Open(EndPoint? remote, EndPoint? local, X509Certificate2? certificate, bool isBackup)
     {
         // The client writes a whole pipeline before it reads, which would deadlock if its writes could wait.
         var requests = new Pipe(new PipeOptions(pauseWriterThreshold: 0, useSynchronizationContext: false));
         var replies = new Pipe(new PipeOptions(useSynchronizationContext: false));
         _ = listener.AdmitAsync(
-            requests.Reader.AsStream(), replies.Writer.AsStream(), remote, local, certificate, network: null);
+            requests.Reader.AsStream(), replies.Writer.AsStream(), remote, local, certificate, network: null, isBackup);
         return new ClientEnd(replies.Reader, requests.Writer);
     }
 

@@ -26,6 +26,9 @@ public interface ILocalGateway
     /// <param name="local">The address that the client connected to.</param>
     /// <param name="certificate">The client's certificate, verified with <see cref="HandshakeOptions"/>.</param>
     ILocalConnection Connect(EndPoint? remote, EndPoint? local, X509Certificate2? certificate);
+
+    /// <summary>Opens such a connection for the node's own scheduled backup. It needs no login.</summary>
+    ILocalConnection ConnectForBackup();
 }
 
 /// <summary>The client's end of an in-memory connection. Writes never wait, so the caller must bound them.</summary>

@@ -70,6 +70,13 @@ public sealed class NodeEndpoints
         set => Volatile.Write(ref _isDraining, value);
     }
 
+    /// <summary>Reads the state of the scheduled backups, on any thread. Set by whoever takes them.</summary>
+    public Func<BackupFigures> Backups
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = static () => BackupFigures.None;
+
     /// <summary>The remoting address, <c>host:port</c>.</summary>
     public string Remoting { get; internal set; } = "";
 

@@ -60,6 +60,12 @@ public sealed record NodeStatus
     /// <summary>Voters, the clock, the disk and certificates.</summary>
     public UpkeepFigures Upkeep { get; init; } = new();
 
+    /// <summary>The scheduled backups.</summary>
+    public BackupFigures Backups { get; init; } = BackupFigures.None;
+
+    /// <summary>Tells this database from one that was founded separately; 0 while the node has none.</summary>
+    public ulong Generation { get; init; }
+
     /// <summary>The other replicas.</summary>
     public required ReplicationFigures Replication { get; init; }
 

@@ -117,6 +117,10 @@ internal sealed class NodeInfo(
                 break;
             case "persistence":
                 log.AppendInfo(info, gate.Count(HoldReason.Sync));
+                var backups = endpoints.Backups();
+                info.Field("backup_interval_seconds", backups.IntervalSeconds);
+                info.Field("backup_last_age_seconds", backups.LastAgeSeconds);
+                info.Field("backup_last_error", backups.LastError);
                 break;
             case "stats":
                 info.Field("rejected_connections", clients.Rejected);

@@ -61,8 +61,8 @@ internal sealed class NodeServices : IDisposable
         _switch = new(_replica, Messages.Subscriptions);
         _ = new MonitorFeed(Commands.Executor, Messages.Subscriptions);
         _reporter = new(
-            settings, Commands.Statistics, views, _replica, node.Clients, new(node, _replica, _info), cluster.Events,
-            cluster.Healing);
+            settings, node.Endpoints, Commands.Statistics, views, _replica, node.Clients, new(node, _replica, _info),
+            cluster.Events, cluster.Healing);
         _info.AppendDoctor = _reporter.AppendDoctor;
         JitWarmUp.RunOnce(settings, _info, views);
     }

@@ -15,6 +15,7 @@ namespace KvStore.Node.Services;
 /// </summary>
 internal sealed class StatusReporter(
     NodeSettings settings,
+    NodeEndpoints endpoints,
     CallStatistics statistics,
     CommandViews views,
     Replica replica,
@@ -47,6 +48,8 @@ internal sealed class StatusReporter(
             Data = Data(),
             Log = views.Snapshots.Persistence,
             SnapshotFailure = views.Snapshots.Failure,
+            Backups = endpoints.Backups(),
+            Generation = replica.Status.Registry.Generation,
             Replication = Replication(),
             Leader = Leader(),
             Upkeep = upkeep.Report(rereadsFiles: last is null),

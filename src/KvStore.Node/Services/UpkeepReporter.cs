@@ -64,14 +64,9 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
 
     private BackupAge? Backup()
     {
-        var text = new InfoText();
-        server.AppendInfo("persistence", text);
-        var info = new InfoFields(text.ToString());
+        var (interval, age, error) = node.Endpoints.Backups();
         var uptimeMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds() - server.StartedAtMs;
-        return info.Number("backup_interval_seconds") is { } interval and > 0
-            && info.Number("backup_last_age_seconds") is { } age
-                ? new(interval, age, uptimeMs / 1000, info["backup_last_error"] ?? "")
-                : null;
+        return interval > 0 ? new(interval, age, uptimeMs / 1000, error) : null;
     }
 
     private IEnumerable<CertificateFigures> Certificates(string section, DateTimeOffset[]? ends) =>

@@ -49,6 +49,9 @@ public sealed record NodeSettings
     /// <summary>The file of ACL SAVE and ACL LOAD; <c>kv.clients.acl-file</c>, null for none.</summary>
     public string? UsersFile { get; init; }
 
+    /// <summary>The schedule of backups, which the host carries out.</summary>
+    public BackupSettings Backup { get; init; } = new();
+
     /// <summary>The replica's bounds; <c>kv.node.name</c> and <c>kv.replication</c>.</summary>
     public ReplicaSettings Replica { get; init; } = new();
 
@@ -97,12 +100,7 @@ public sealed record NodeSettings
             MaxLineBytes = Bytes(config, "kv.limits.line", 64, 1 << 24),
             MaxReplyBytes = Bytes(config, "kv.limits.reply", 1 << 16, 1 << 30),
         };
-        var needed = (long)limits.MaxKeyBytes + limits.MaxValueBytes + PeerCodec.OverheadBytes;
-        if (frame < needed)
-        {
-            throw new NodeSettingsException(
-                $"akka.remote.dot-netty.tcp.maximum-frame-size is {frame} bytes, and a write of kv.limits.key and kv.limits.value needs {needed}: raise the frame size or lower those limits.");
-        }
+        CheckFrame(frame, limits);
         var durability = config.ReadSwitch("kv.durability") ? ReadDurability(config) : null;
         var gateway = ReadGateway(config, limits);
         var users = ClientAccess.Read(config);
@@ -114,6 +112,7 @@ public sealed record NodeSettings
             Gateway = gateway,
             PeerCertificateEnds = CertificateEnds.OfPeers(config),
             IsProtected = config.ReadSwitch("kv.protected-mode"),
+            Backup = BackupSettings.From(config),
             Users = users,
             UsersFile = config.GetString("kv.clients.acl-file") is { Length: > 0 } file ? file : null,
             KeyspaceEvents = KeyspaceEvents.TryParse(config.GetString("kv.notify-keyspace-events"), out var events)
@@ -205,6 +204,16 @@ public sealed record NodeSettings
             DefaultLevel(config, "kv.consistency.write"),
             Level(config, "kv.consistency.conditional")),
     };
+
+    private static void CheckFrame(int frame, RequestLimits limits)
+    {
+        var needed = (long)limits.MaxKeyBytes + limits.MaxValueBytes + PeerCodec.OverheadBytes;
+        if (frame < needed)
+        {
+            throw new NodeSettingsException(
+                $"akka.remote.dot-netty.tcp.maximum-frame-size is {frame} bytes, and a write of kv.limits.key and kv.limits.value needs {needed}: raise the frame size or lower those limits.");
+        }
+    }
 
     private static DurabilitySettings ReadDurability(Config config) => new()
     {

@@ -13,6 +13,7 @@ public sealed class BackupFixtureTests : IDisposable
     [Theory]
     [InlineData(3, 3, "0")]
     [InlineData(4, 4, "104857604")]
+    [InlineData(5, 4, "104857604")]
     public async Task A_backup_of_each_format_is_restored(int format, int keys, string hugeLength)
     {
         (await RunAsync("restore", PathOf(format))).ShouldBe($"{keys} keys restored");
@@ -34,6 +35,19 @@ public sealed class BackupFixtureTests : IDisposable
 
         (await AskAsync("STRLEN", "long")).ShouldEndWith("5124");
         (await AskAsync("BITPOS", "huge", "1", "5")).ShouldEndWith($"{(8L * 100 * 1024 * 1024) + 1}");
+    }
+
+    [Fact]
+    public async Task The_users_of_a_backup_are_restored_only_if_asked()
+    {
+        (await RunAsync("backup", "--check", PathOf(5)))
+            .ShouldEndWith("keys: 4, function libraries: 0, users: 2, settings: 1");
+        await RunAsync("restore", PathOf(5));
+        (await AskAsync("ACL", "USERS")).ShouldNotContain("ann");
+
+        await RunAsync("restore", PathOf(5), "--merge", "--users");
+
+        (await AskAsync("ACL", "LIST")).ShouldContain("~a:* resetchannels -@all +get (~b:* resetchannels -@all +set)");
     }
 
     private static string PathOf(int format) =>

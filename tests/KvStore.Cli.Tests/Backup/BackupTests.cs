@@ -1,5 +1,5 @@
+using System.Buffers;
 using System.Text;
-using KvStore.Cli.Backup;
 using KvStore.Cli.Errors;
 using KvStore.Core;
 using KvStore.Core.Backup;
@@ -81,6 +81,20 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task Users_need_the_right_to_list_them_and_make_the_file_private()
+    {
+        await _kv.RunAsync(_node.Port, "ACL", "SETUSER", "default", "-acl|list");
+        (await _kv.RunAsync("backup", _folder, "--users", "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
+        _kv.Error.ShouldContain("NOPERM");
+        await _kv.RunAsync(_node.Port, "ACL", "SETUSER", "default", "+acl|list");
+
+        (await _kv.RunAsync("backup", _folder, "--users", "--at", _node.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+
+        if (!OperatingSystem.IsWindows())
+            File.GetUnixFileMode(FileName).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    }
+
+    [Fact]
     public async Task A_backup_is_not_overwritten()
     {
         await _kv.RunAsync("backup", _folder, "--at", _node.Port);
@@ -104,8 +118,7 @@ public sealed class BackupTests : IDisposable
     public async Task A_backup_that_breaks_off_leaves_nothing_that_looks_like_one()
     {
         Fill(_node.Replica, 10_000);
-        var batches = 0;
-        _node.OnBatch = () => _node.Loading = ++batches > 3;
+        _node.OnBatch = () => _node.Loading = Directory.Exists(_folder);
         (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
         Directory.GetFiles(_folder).ShouldBeEmpty();
     }
@@ -185,21 +198,18 @@ public sealed class BackupTests : IDisposable
     [Fact]
     public async Task Blocks_that_changed_places_are_noticed()
     {
-        using (var file = new BackupWriter(_folder, 1))
+        var file = new ArrayBufferWriter<byte>();
+        var encoder = new BackupEncoder(file, createdAtMs: 1);
+        var record = new byte[100];
+        foreach (var key in "ab"u8.ToArray())
         {
-            foreach (var key in (string[])["a", "b"])
-            {
-                var record = new byte[100];
-                file.Write(
-                    record.AsSpan(
-                        0,
-                        new EntryRecord(RecordKind.Value, default, default, 0, Encoding.ASCII.GetBytes(key), "1"u8)
-                            .Write(record, IncarnationId.None)),
-                    1);
-            }
-            file.Complete();
+            var length =
+                new EntryRecord(RecordKind.Value, default, default, 0, [key], "1"u8).Write(record, IncarnationId.None);
+            encoder.AddBlock(record.AsSpan(0, length), 1);
         }
-        var bytes = File.ReadAllBytes(FileName);
+        encoder.Complete();
+        Directory.CreateDirectory(_folder);
+        var bytes = file.WrittenSpan.ToArray();
         var block = (bytes.Length - BackupFormat.HeaderBytes - BackupFormat.BlockHeadBytes - BackupFormat.TotalsBytes) / 2;
         var first = BackupFormat.HeaderBytes;
         File.WriteAllBytes(
@@ -258,6 +268,7 @@ public sealed class BackupTests : IDisposable
         (await _kv.RunAsync("restore", _folder, "--at", other.Port)).ShouldBe(ExitCode.ErrorReply, why);
         _kv.Error.ShouldMatch("is damaged at byte|is not a backup|is a backup of format", why);
         other.Replica.Data.Count.ShouldBe(0);
+        (await _kv.RunAsync("backup", "--check", FileName)).ShouldBe(ExitCode.ErrorReply, why);
     }
 
     private sealed class Collector : IEntryVisitor

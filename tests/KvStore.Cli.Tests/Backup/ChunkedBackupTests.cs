@@ -108,18 +108,18 @@ public sealed class ChunkedBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_string_that_is_deleted_between_two_pages_is_backed_up_whole()
+    public async Task A_string_that_is_deleted_between_two_pages_leaves_no_part_in_the_backup()
     {
         await AskAsync(_source, "SETRANGE k 5999999 x");
         await AskAsync(_source, "BITOP NOT k k");
-        var bits = await AskAsync(_source, "BITCOUNT k");
-        // The file is begun when the first page has arrived.
-        _source.OnBatch = () => _ = Directory.GetFiles(_folder).Length > 0 && _source.Replica.Data.Delete("k"u8);
+        Directory.Delete(_folder);
+        // The folder is created when the first page has arrived.
+        _source.OnBatch = () => _ = Directory.Exists(_folder) && _source.Replica.Data.Delete("k"u8);
 
         await CopyAsync("--merge");
 
         (await AskAsync(_source, "EXISTS k")).ShouldEndWith("0");
-        (await AskAsync(_target, "BITCOUNT k")).ShouldBe(bits);
+        (await AskAsync(_target, "EXISTS k")).ShouldEndWith("0");
     }
 
     private static FakeNode Start(ulong id) => new(

@@ -78,10 +78,14 @@ public sealed class GroupVerbTests : IDisposable
         (await RunAsync("forget n8 --yes")).ShouldBe(ExitCode.ErrorReply);
     }
 
-    [Fact]
-    public async Task A_backup_has_every_key_once_although_a_range_moves_between_its_pages()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_backup_has_every_key_once_although_a_range_moves_between_its_pages(bool isExact)
     {
         await SplitAsync(100);
+        for (var i = 0; i < 4 && !isExact; i++)
+            _cluster["g1-1"].Replica.Copies.Read(0, 1, out _);
         // Enough for several pages in the last range.
         for (var n = 0; n < 8; n++)
             _cluster.Set($"{{{UpperKey}}}{n}", new string('v', 100_000));
@@ -89,8 +93,8 @@ public sealed class GroupVerbTests : IDisposable
         var (first, pages) = (_cluster["g1-1"].Replica, 0);
         _cluster["g2-1"].OnBatch = () =>
         {
-            // The handshake, the check of its id, 31 small ranges, and the first page of the last.
-            if (++pages != 35)
+            // The handshake, the check of its id, 31 small ranges unless exact, and the first page of the last.
+            if (++pages != (isExact ? 4 : 35))
                 return;
             GroupSlots[] targets = [new("g1", default, RangeSet.All), new("g2", default, RangeSet.None)];
             _cluster.Net.Turn(first, replica => replica.Groups.RequestPlan(2, replica.Groups.Map.With(targets), 0));
@@ -107,13 +111,48 @@ public sealed class GroupVerbTests : IDisposable
     }
 
     [Fact]
+    public async Task A_backup_has_every_key_although_all_move_to_a_group_that_had_none()
+    {
+        _cluster.Fill(100);
+        var (first, batches) = (_cluster["g1-1"].Replica, 0);
+        _cluster["g1-1"].OnBatch = () =>
+        {
+            if (++batches != 1)
+                return;
+            GroupSlots[] targets = [new("g1", default, RangeSet.None), new("g2", default, RangeSet.All)];
+            _cluster.Net.Turn(first, replica => replica.Groups.RequestPlan(1, replica.Groups.Map.With(targets), 0));
+            _cluster.Pass(5_000);
+        };
+
+        (await RunAsync($"backup {_folder} --exact")).ShouldBe(ExitCode.Ok, _kv.Error);
+
+        _kv.Output.ShouldStartWith("100 keys");
+        first.Data.Count.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task A_backup_that_cannot_be_exact_is_made_with_a_warning_unless_it_must_be()
+    {
+        await SplitAsync(100);
+        for (var i = 0; i < 4; i++)
+            _cluster["g1-1"].Replica.Copies.Read(0, 1, out _);
+
+        (await RunAsync($"backup {_folder} --exact --timeout 2")).ShouldBe(ExitCode.ErrorReply);
+        _kv.Error.ShouldBe("kv: no exact backup can be made now: the node is serving too many backups\n");
+        (await RunAsync($"backup {_folder} --timeout 2")).ShouldBe(ExitCode.Ok, _kv.Error);
+
+        _kv.Error.ShouldStartWith("kv: warning: the backup is not exact");
+        _kv.Output.ShouldStartWith("100 keys");
+    }
+
+    [Fact]
     public async Task A_backup_without_one_group_fails_and_leaves_no_file()
     {
         await SplitAsync(100);
         _cluster.Kill("g2-1");
         _cluster.Kill("g2-2");
         (await RunAsync($"backup {_folder} --timeout 1")).ShouldBe(ExitCode.NoConnection);
-        _kv.Error.ShouldStartWith("kv: no backup was made: slots 8192-8447: no connection to group g2");
+        _kv.Error.ShouldStartWith("kv: no backup was made: no connection to group g2");
         _folder.EnumerateFiles().ShouldBeEmpty();
     }
 

@@ -80,7 +80,7 @@ internal static class AdministrationTable
         },
         new(Group, "kvdata|export", -3, OnData | ReadOnly, NoKey, KvExportCommand.Export)
         {
-            Syntax = "cursor [FORMAT number [RANGE range [DIVISION division]]]",
+            Syntax = "cursor [FORMAT number [RANGE range [DIVISION division]] | EXACT number | END]",
             Summary = "Return a page of live entries with value and expiry, of all slots or a range of 256",
             Since = "0.1.0",
             Complexity = "O(1) for every call. O(N) for a complete iteration.",
@@ -90,6 +90,11 @@ internal static class AdministrationTable
             Syntax = "<name value unix-milliseconds [NEWER clock incarnation] | CHECK>",
             Summary = "Import an entry returned by EXPORT as a new write, or return the import limits",
             Since = "0.1.0",
+        },
+        new(Group, "kvdata|settings", 2, OnData, NoKey, KvDataCommands.Settings)
+        {
+            Summary = "Return the settings that CONFIG SET has changed for the whole cluster",
+            Since = "0.3.0",
         },
         ContainerCommands.HelpOf(Group, "kvdata", "0.1.0", ForOperators),
     ];

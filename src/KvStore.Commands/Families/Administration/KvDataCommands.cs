@@ -14,6 +14,7 @@ namespace KvStore.Commands.Families.Administration;
 /// REPAIR STATUS = map: done (boolean), peers (array of map: peer, phase, percent, slots-differing, received, sent,
 /// done)
 /// REPLICAS      = array of map: name, store, start, state, lag, since-ms, votes (boolean)
+/// SETTINGS      = array of "name value"
 /// FORGET        = OK, or why not
 /// VOTERS        = array of names; with ADD or REMOVE OK, or why not; with PENDING a sentence, or null
 /// </code>
@@ -40,6 +41,14 @@ internal static class KvDataCommands
             reply.Field("gateway", node.Gateway);
             reply.Field("state", node.State);
         }
+    }
+
+    public static void Settings(ref CommandContext context)
+    {
+        var settings = context.Replica.Administration.ClusterSettings.ToList();
+        context.Reply.Array(settings.Count);
+        foreach (var (name, value) in settings)
+            context.Reply.Bulk($"{name} {value}");
     }
 
     public static void Repair(ref CommandContext context)

@@ -12,7 +12,7 @@ using KvStore.Core.Versioning;
 namespace KvStore.Commands.Families.Administration;
 
 /// <summary>
-/// KVDATA EXPORT: the live entries page by page, for <c>kv backup</c>.
+/// KVDATA EXPORT: the live entries by pages, for a backup that cannot be exact (<see cref="KvCopyCommand"/>).
 /// <code>
 /// EXPORT cursor [FORMAT n [RANGE r [DIVISION d]]] = array: next cursor ("0" at the end), records (without origin),
 /// count
@@ -30,7 +30,7 @@ internal static class KvExportCommand
     /// Where a page ends, but for the bucket that it is in: enough to amortise a round trip, and a fraction of a
     /// millisecond to copy.
     /// </summary>
-    private const int PageBytes = 256 * 1024;
+    public const int PageBytes = 256 * 1024;
 
     /// <summary>A page may grow to this size rather than leave parts of a string for the node to keep.</summary>
     private const int PageBytesWithParts = 4 * PageBytes;
@@ -42,6 +42,29 @@ internal static class KvExportCommand
 
     public static void Export(ref CommandContext context)
     {
+        if (context.Count == 5 && context.Is(3, "EXACT"u8))
+            KvCopyCommand.Read(ref context);
+        else if (context.Count == 4 && context.Is(3, "END"u8))
+            KvCopyCommand.End(ref context);
+        else
+            ExportLive(ref context);
+    }
+
+    /// <inheritdoc cref="BackupWalk.PartBytes"/>
+    public static int PartBytes(ref readonly CommandContext context) =>
+        Math.Min(context.Limits.MaxReplyBytes, context.Limits.MaxRequestBytes) / 2;
+
+    /// <summary>Replies with an error if values may have expired early here.</summary>
+    public static bool HasSoundClock(ref CommandContext context)
+    {
+        if (context.Replica.Status.ClockFault is not { } fault)
+            return true;
+        context.Reply.Error($"MISCONF this node does not back up, because {fault}; use another node");
+        return false;
+    }
+
+    private static void ExportLive(ref CommandContext context)
+    {
         if (!TryReadOptions(ref context, out var format, out var range, out var division))
             return;
         if (!UInt128.TryParse(context[2], NumberStyles.None, CultureInfo.InvariantCulture, out var cursor))
@@ -49,14 +72,14 @@ internal static class KvExportCommand
             context.Reply.Error(Errors.InvalidCursor);
             return;
         }
-        if (!IsServed(ref context, range, division))
+        if (!HasSoundClock(ref context) || !IsServed(ref context, range, division))
             return;
         var page = new Page(range, context.Replica.Groups);
         try
         {
             var walk = new BackupWalk(context.Replica.Data, page, format, range)
             {
-                PartBytes = Math.Min(context.Limits.MaxReplyBytes, context.Limits.MaxRequestBytes) / 2,
+                PartBytes = PartBytes(in context),
             };
             if (!walk.TryResume(cursor))
             {
@@ -88,11 +111,6 @@ internal static class KvExportCommand
 
     private static bool IsServed(ref CommandContext context, int? range, long division)
     {
-        if (context.Replica.Status.ClockFault is { } fault)
-        {
-            context.Reply.Error($"MISCONF this node does not back up, because {fault}; use another node");
-            return false;
-        }
         var groups = context.Replica.Groups;
         if (range is { } only ? ServesItsPart(groups, only, division) : !groups.IsRouting)
             return true;

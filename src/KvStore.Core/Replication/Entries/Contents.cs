@@ -34,6 +34,7 @@ internal sealed partial class Contents : IDisposable
         Expiry = new Expiry(context, log, Keyspace);
         Unsent = new UnsentEntries(context);
         TombstoneBudget = new TombstoneBudget(context, this);
+        Copies = new OpenCopies(context, Keyspace);
     }
 
     public Keyspace Keyspace { get; }
@@ -43,6 +44,10 @@ internal sealed partial class Contents : IDisposable
     public Expiry Expiry { get; }
 
     public UnsentEntries Unsent { get; }
+
+    public OpenCopies Copies { get; }
+
+    public Watermark Watermark => _watermark;
 
     /// <summary>The last entry that <see cref="Apply"/> overwrote with one whose author had not seen it.</summary>
     public DisplacedEntry Displaced { get; } = new();
@@ -138,7 +143,8 @@ internal sealed partial class Contents : IDisposable
     /// <summary>Takes in an entry; true when it is what its key has now.</summary>
     /// <param name="record">The entry, or a flush version.</param>
     /// <param name="previous">The version that the key had.</param>
-    public bool Apply(in EntryRecord record, out VersionStamp previous)
+    /// <param name="isDrafted">True if it will be undone.</param>
+    public bool Apply(in EntryRecord record, out VersionStamp previous, bool isDrafted = false)
     {
         previous = VersionStamp.None;
         _context.Clock.Observe(record.WrittenClock);
@@ -157,6 +163,8 @@ internal sealed partial class Contents : IDisposable
             _context.Counters.Diverged++;
         if (outcome == ApplyOutcome.Restored)
             _context.Counters.RottenEntries++;
+        if (Copies.Count > 0 && outcome == ApplyOutcome.Applied && !isDrafted)
+            Copies.Add(record);
         return outcome == ApplyOutcome.Applied;
     }
 
@@ -244,6 +252,7 @@ internal sealed partial class Contents : IDisposable
     {
         Keyspace.Reclaim(MembersFreedPerTick);
         Unsent.DropAbandoned();
+        Copies.CloseAbandoned();
     }
 
     /// <summary>Whether clients see a collection under a key.</summary>
@@ -303,6 +312,7 @@ internal sealed partial class Contents : IDisposable
     {
         Keyspace.Clear();
         Expiry.Clear();
+        Copies.CloseAll();
         IsSnapshotVoid = true;
     }
 

@@ -69,6 +69,9 @@ public sealed class Administration
         set => _users.Changed = value;
     }
 
+    /// <summary>The settings that have a value for the whole cluster.</summary>
+    public IEnumerable<(string Name, string Value)> ClusterSettings => _users.Registry.Settings;
+
     /// <summary>Called when a result of <see cref="FindSetting"/> may have changed.</summary>
     public Action? SettingsChanged
     {

@@ -87,6 +87,11 @@ public sealed class UserRegistry
     public IEnumerable<RegisteredUser> Users =>
         _entries.Values.Where(static e => e.Rules.Length > 0 && e.Name is not [' ', ..]);
 
+    /// <summary>The settings that have a value.</summary>
+    public IEnumerable<(string Name, string Value)> Settings => _entries.Values
+        .Where(static e => e is { Name: [' ', not ' ', ..], Rules: ['=', ..] })
+        .Select(static e => (e.Name[1..], e.Rules[1..]));
+
     /// <summary>The function libraries by name. Each character of their code is one byte.</summary>
     public IEnumerable<(string Name, string Code)> Libraries => _entries.Values
         .Where(static e => e.IsLibrary && e.Rules.Length > 0)

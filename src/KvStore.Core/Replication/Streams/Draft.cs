@@ -80,7 +80,7 @@ internal sealed class Draft(ReplicaContext context, Contents contents)
         var observer = contents.Keyspace.Observer;
         contents.Keyspace.Observer = null;
         for (var records = _mutations.Records.Span; !records.IsEmpty;)
-            contents.Apply(EntryRecord.Read(ref records, Origin), out _);
+            contents.Apply(EntryRecord.Read(ref records, Origin), out _, isDrafted: true);
         contents.Keyspace.Observer = observer;
     }
 

@@ -62,9 +62,10 @@ internal sealed partial class MutationStream(
     /// <summary>Whether mutations were queued that <see cref="RollBack"/> would discard.</summary>
     public bool HasUncommitted => _savepoint is { } savepoint && savepoint.Last != origins.Pending.Last;
 
-    /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
+    /// <summary>False while no log, peer, subscriber or backup could read a mutation.</summary>
     public bool HasReaders =>
-        context.Settings is { Durable: true } or { PublishesAlone: true } or { MutationTap: not null } || HasPeers;
+        context.Settings is { Durable: true } or { PublishesAlone: true } or { MutationTap: not null } || HasPeers
+        || contents.Copies.Count > 0;
 
     /// <summary>False for the only replica. It needs no backlog, since a joiner copies the contents first.</summary>
     public bool HasPeers => peers.HasMembers || registrations.Registry.Entries.Count > 1;
@@ -268,6 +269,7 @@ internal sealed partial class MutationStream(
 
     private void Publish(Mutations message)
     {
+        contents.Copies.Add(message);
         if (HasPeers)
             _backlog.Add(message);
         context.Settings.MutationTap?.Invoke(message);

@@ -74,7 +74,7 @@ internal sealed class TombstoneCollector(
         var collected = CollectMembers(MembersPerTick);
         if (isWalkDue || _walkCursor != 0)
         {
-            var (timeMs, clock) = _horizon.Collectable;
+            var (timeMs, clock) = contents.Copies.Restrict(_horizon.Collectable);
             _walkCursor = contents.Keyspace.Collect(
                 _walkCursor, BucketsPerTick, _walkClock, timeMs, ref collected, clock);
         }

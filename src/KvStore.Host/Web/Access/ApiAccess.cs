@@ -72,7 +72,7 @@ internal sealed class ApiAccess(ApiMode mode, NodeEndpoints node, TimeProvider t
             EndPointOf(http.RemoteIpAddress, http.RemotePort),
             EndPointOf(http.LocalIpAddress, http.LocalPort),
             http.ClientCertificate);
-        var store = new StoreConnection(pipe, time, context.RequestAborted);
+        var store = new StoreConnection(pipe, time, StoreConnection.MaxReplyBytes, context.RequestAborted);
         KvValue[] login = credentials is null ? [] : ["AUTH", credentials.User, credentials.Password];
         try
         {

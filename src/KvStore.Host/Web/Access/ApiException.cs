@@ -31,7 +31,9 @@ internal sealed class ApiException(string code, string message) : Exception(mess
     public static ApiException Invalid(string message) => new("INVALID", message);
 
     /// <summary>Returns the reply, or throws it if it is an error.</summary>
-    public static Reply ThrowIfError(Reply reply) => !reply.IsError ? reply
-        : reply.ToString().Split(' ', 2) is [var code, var message] ? throw new ApiException(code, message)
-        : throw new ApiException("ERR", reply.ToString());
+    public static Reply ThrowIfError(Reply reply) => reply.IsError ? throw Of(reply) : reply;
+
+    /// <summary>The exception for an error reply.</summary>
+    public static ApiException Of(Reply error) =>
+        error.ToString().Split(' ', 2) is [var code, var message] ? new(code, message) : new("ERR", error.ToString());
 }

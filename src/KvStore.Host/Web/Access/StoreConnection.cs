@@ -6,8 +6,10 @@ namespace KvStore.Host.Web.Access;
 /// <summary>One request's connection to the gateway. One caller may use it at a time.</summary>
 /// <param name="pipe">The connection.</param>
 /// <param name="time">The clock.</param>
+/// <param name="maxBytes">Bounds the replies to one pipeline.</param>
 /// <param name="aborted">Cancelled when the HTTP client has gone.</param>
-internal sealed class StoreConnection(ILocalConnection pipe, TimeProvider time, CancellationToken aborted)
+internal sealed class StoreConnection(
+    ILocalConnection pipe, TimeProvider time, int maxBytes, CancellationToken aborted)
     : IAsyncDisposable
 {
     /// <summary>Bounds the replies to one pipeline together, because they are kept in memory.</summary>
@@ -16,7 +18,8 @@ internal sealed class StoreConnection(ILocalConnection pipe, TimeProvider time, 
     /// <summary>Bounds the wait for each reply, so that a blocking command cannot keep a request open.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly ReplyReader _reader = new(MaxReplyBytes);
+    private readonly ReplyReader _reader = new(maxBytes);
+    private readonly int _maxBytes = maxBytes;
 
     /// <summary>Runs one command.</summary>
     /// <exception cref="ApiException">The reply is an error, or none came.</exception>
@@ -49,9 +52,9 @@ internal sealed class StoreConnection(ILocalConnection pipe, TimeProvider time, 
 
     public ValueTask DisposeAsync() => pipe.DisposeAsync();
 
-    private static ApiException TooLarge() => new(
+    private ApiException TooLarge() => new(
         "TOOLARGE",
-        $"the command ran, but its reply exceeds {MaxReplyBytes >> 20} MiB or nests too deeply; use kv");
+        $"the command ran, but its reply exceeds {_maxBytes >> 20} MiB or nests too deeply; use kv");
 
     // Reads until there are `count` replies, and returns the pipeline's new total of bytes.
     private async Task<long> ReadAsync(List<Reply> replies, int count, long received)
@@ -65,7 +68,7 @@ internal sealed class StoreConnection(ILocalConnection pipe, TimeProvider time, 
                 if (!_reader.TryRead(out var reply))
                 {
                     received += await ReceiveAsync(replies, either.Token);
-                    if (received > MaxReplyBytes)
+                    if (received > _maxBytes)
                         throw TooLarge();
                 }
                 else if (reply.Kind != ReplyKind.Push)

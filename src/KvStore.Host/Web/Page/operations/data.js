@@ -60,6 +60,7 @@ export const backup = () => ({
   ),
   verb: "Download",
   async run({ report, signal }) {
+    report("Reading the keys");
     const response = await send("/backup", { signal });
     const estimate = Number(response.headers.get("KvStore-Estimated-Bytes"));
     let received = 0;
@@ -74,7 +75,8 @@ export const backup = () => ({
       throw new Error("The download broke off, so nothing was saved. A node may have failed, or slots are moving.");
     });
     save(file, "kvstore-backup.kvb");
-    return `Saved kvstore-backup.kvb, ${size(file.size)}.`;
+    const caveat = response.headers.get("KvStore-Exact") === "false" ? " It may have half a transaction." : "";
+    return `Saved kvstore-backup.kvb, ${size(file.size)}.${caveat}`;
   },
 });
 

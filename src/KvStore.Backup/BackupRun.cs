@@ -1,0 +1,144 @@
+using System.Buffers;
+using System.Security.Cryptography;
+using KvStore.Client;
+using KvStore.Core;
+using KvStore.Core.Backup;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+
+namespace KvStore.Backup;
+
+/// <summary>
+/// One backup of all groups, for <c>kv backup</c>, the console and the schedule. <see cref="ReadAsync"/> copies the
+/// nodes' pages into temporary files, and <see cref="WriteAsync"/> turns those into the backup.
+/// </summary>
+/// <param name="cluster">The nodes.</param>
+/// <param name="createdAtMs">The time for the file's header, in Unix milliseconds.</param>
+public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryVisitor, IDisposable
+{
+    /// <summary>A few milliseconds. A node's actors share the thread pool with its backups.</summary>
+    private const int EntriesPerSlice = 16 * 1024;
+
+    private readonly ArrayBufferWriter<byte> _encoded = new();
+    private readonly KeyCounter _keys = new();
+    private ExactCopy? _exact;
+    private Spool? _fuzzy;
+
+    /// <summary>Whether to add the users, with the hashes of their passwords.</summary>
+    public bool IncludesUsers { get; init; }
+
+    /// <summary>Whether to add the settings that CONFIG SET has changed for the whole cluster.</summary>
+    public bool IncludesSettings { get; init; }
+
+    /// <summary>Whether to fail rather than make a backup that is not exact, or lacks the libraries.</summary>
+    public bool MustBeExact { get; init; }
+
+    /// <summary>Is told the progress, in words.</summary>
+    public Action<string>? Report { get; init; }
+
+    /// <summary>Why the backup is not exact; null if it is.</summary>
+    public string? Inexactness { get; private set; }
+
+    /// <summary>The error because of which the backup has no function libraries; null if there was none.</summary>
+    public Reply? LibraryRefusal { get; private set; }
+
+    /// <summary>The keys written so far.</summary>
+    public long Keys => _keys.Count;
+
+    /// <summary>The bytes written so far.</summary>
+    public long Length => Encoder.Length;
+
+    private BackupEncoder Encoder => field ??= new(
+        _encoded,
+        createdAtMs,
+        IncludesUsers || IncludesSettings ? BackupFormat.ConfigurationVersion : BackupFormat.Version);
+
+    /// <summary>Reads the cluster.</summary>
+    /// <param name="folder">The folder for temporary files.</param>
+    /// <exception cref="BackupRefusedException">A node refuses.</exception>
+    /// <exception cref="BackupInterruptedException">A group stays unavailable.</exception>
+    /// <exception cref="BackupException">It must be exact, and cannot be.</exception>
+    public async Task ReadAsync(string folder)
+    {
+        void ReportBytes(long bytes) => Report?.Invoke($"{bytes} bytes read");
+
+        // First, so that a missing permission shows at once.
+        await AddConfigurationAsync();
+        (_exact, _fuzzy) = (new(cluster, folder, ReportBytes), new(folder));
+        Inexactness = await _exact.ReadAsync();
+        if (Inexactness is not null && MustBeExact)
+            throw new BackupException($"no exact backup can be made now: {Inexactness}");
+        if (Inexactness is not null)
+            await new FuzzyCopy(cluster, _fuzzy, ReportBytes).ReadAsync();
+        await AddLibrariesAsync();
+    }
+
+    /// <summary>Writes the backup, after <see cref="ReadAsync"/>. This needs no node.</summary>
+    public async Task WriteAsync(Stream output, CancellationToken cancellation)
+    {
+        using var replay = new CopyReplay(this, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
+        var entries = 0;
+        foreach (var cost in Enumerable.Range(0, RangeSet.Ranges).SelectMany(range => StepsOf(range, replay)))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if ((entries += cost) >= EntriesPerSlice)
+            {
+                entries = 0;
+                await Task.Yield();
+            }
+            if (_encoded.WrittenCount == 0)
+                continue;
+            await output.WriteAsync(_encoded.WrittenMemory, cancellation);
+            _encoded.ResetWrittenCount();
+            Report?.Invoke($"{Keys} keys");
+        }
+        Encoder.Complete();
+        await output.WriteAsync(_encoded.WrittenMemory, cancellation);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _exact?.Dispose();
+        _fuzzy?.Dispose();
+    }
+
+    void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry) => Add(EntryRecord.Of(key, entry));
+
+    private IEnumerable<int> StepsOf(int range, CopyReplay replay) => Inexactness is null
+        ? _exact!.Groups.SelectMany(group => group.Replay(replay, range))
+        : _fuzzy!.Read(range).Select(AddAll);
+
+    private int AddAll(ReadOnlyMemory<byte> records)
+    {
+        var count = 0;
+        for (var rest = records.Span; !rest.IsEmpty; count++)
+            Add(EntryRecord.Read(ref rest, IncarnationId.None));
+        return count;
+    }
+
+    private void Add(scoped in EntryRecord record)
+    {
+        Encoder.Add(record);
+        _keys.Add(record.Key);
+    }
+
+    private async Task AddConfigurationAsync()
+    {
+        foreach (var user in IncludesUsers ? (await cluster.AskAsync(null, "ACL", "LIST")).Items : [])
+            Encoder.AddUser(user.Bytes.Span["user ".Length..]);
+        foreach (var setting in IncludesSettings ? (await cluster.AskAsync(null, "KVDATA", "SETTINGS")).Items : [])
+            Encoder.AddSetting(setting.Bytes.Span);
+    }
+
+    private async Task AddLibrariesAsync()
+    {
+        var list = await cluster.SendAsync(null, "FUNCTION", "LIST", "WITHCODE");
+        // A user or a loading node that could back up the keys before there were libraries still can.
+        if (list.IsError && !list.ToString().StartsWith("ERR unknown command", StringComparison.Ordinal))
+            LibraryRefusal = MustBeExact ? throw new BackupRefusedException(list) : list;
+        foreach (var code in list.IsError ? [] : LibraryReplies.CodeIn(list))
+            Encoder.AddLibrary(code.Span);
+    }
+}

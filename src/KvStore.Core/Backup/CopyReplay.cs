@@ -1,0 +1,56 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+
+namespace KvStore.Core.Backup;
+
+/// <summary>
+/// Turns the pages of a copy into the entries that clients saw at its cut. It merges them in a scratch replica, as
+/// recovery does, one range at a time. So it needs the memory of the largest range.
+/// </summary>
+/// <param name="output">Receives the entries.</param>
+/// <param name="hashSeed">Secret from clients.</param>
+public sealed class CopyReplay(IEntryVisitor output, ulong hashSeed) : IDisposable
+{
+    private readonly Replica _scratch = new(new ReplicaSettings(), new(1), hashSeed, "backup");
+
+    /// <summary>Replays a range. It yields the cost of each step, in entries, so that the caller can pause.</summary>
+    /// <param name="cut">The cut of the last page.</param>
+    /// <param name="range">From 0 to 63.</param>
+    /// <param name="blocks">The range's records: those of the walk first, which keeps the order of fields.</param>
+    public IEnumerable<int> Steps(CopyCut cut, int range, IEnumerable<ReadOnlyMemory<byte>> blocks)
+    {
+        _scratch.Data.Keyspace.Clear();
+        _scratch.Data.Keyspace.IsRecovering = true;
+        _scratch.Data.Keyspace.RaiseFlushVersion(cut.FlushVersion);
+        foreach (var block in blocks)
+        {
+            _scratch.Advance(cut.NowMs);
+            yield return Merge(block.Span, cut);
+        }
+        var walk = new BackupWalk(_scratch.Data, output, BackupFormat.Version, range) { PartBytes = cut.LongestBytes };
+        while (!walk.IsOver)
+        {
+            // This frees the buffers of the last step.
+            _scratch.Data.Keyspace.Advance(cut.NowMs);
+            yield return walk.Step();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _scratch.Dispose();
+
+    private int Merge(ReadOnlySpan<byte> records, CopyCut cut)
+    {
+        var count = 0;
+        for (; !records.IsEmpty; count++)
+        {
+            var record = EntryRecord.Read(ref records, IncarnationId.None);
+            if (cut.Owned.Contains(cut.Pins.PlaceOf(record.Key)))
+                _scratch.Data.Keyspace.Apply(record.Key, record.Entry, out _, out _);
+        }
+        return count;
+    }
+}

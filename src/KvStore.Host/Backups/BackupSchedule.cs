@@ -1,0 +1,108 @@
+using KvStore.Backup;
+using KvStore.Host.Web.Access;
+using KvStore.Host.Web.Api;
+using KvStore.Node;
+using KvStore.Node.Observation;
+
+namespace KvStore.Host.Backups;
+
+/// <summary>Takes a node's scheduled backups. The files are its only state, so a restart keeps the rhythm.</summary>
+internal sealed class BackupSchedule : IAsyncDisposable
+{
+    /// <summary>The node's own limits bound a page, and its longest values must fit.</summary>
+    private const int MaxPageBytes = 1 << 30;
+
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>The pause after a failure, and the time within which a deleted file is noticed.</summary>
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
+
+    /// <summary>A folder that hangs must not keep the node from stopping.</summary>
+    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(2);
+
+    private readonly BackupSettings _settings;
+    private readonly NodeEndpoints _node;
+    private readonly ILoggingAdapter _log;
+    private readonly TimeProvider _time;
+    private readonly CancellationTokenSource _stop = new();
+    private Task _loop = Task.CompletedTask;
+
+    // Written by the loop, and read by the store.
+    private volatile Outcome _last = new(TakenAt: null, Error: "");
+
+    public BackupSchedule(BackupSettings settings, NodeEndpoints node, ILoggingAdapter log, TimeProvider time)
+    {
+        (_settings, _node, _log, _time) = (settings, node, log, time);
+        node.Backups = Figures;
+    }
+
+    public void Start() => _loop = RunAsync(_stop.Token);
+
+    /// <summary>Takes a backup if one is due, and returns the time until the next.</summary>
+    public async Task<TimeSpan> TakeIfDueAsync(CancellationToken cancellation)
+    {
+        if (_node.Status is not { IsLoading: false } status || _node.IsStopping)
+            return ShortestPause;
+        var (folder, now) = (new BackupFolder(_settings.Folder, status.Name, status.Generation), _time.GetUtcNow());
+        try
+        {
+            _last = _last with { TakenAt = folder.Newest(now) };
+            if (now - _last.TakenAt is { } age && age < _settings.Interval)
+                return _settings.Interval - age;
+            folder.DeleteUnfinished();
+            await TakeAsync(folder.PathAt(now), now, cancellation);
+            _last = new(now, Error: "");
+            folder.Prune(_settings.Keep, now);
+            return TimeSpan.Zero;
+        }
+        catch (Exception error) when (!cancellation.IsCancellationRequested)
+        {
+            // Whatever has failed, the schedule must go on and report it.
+            _last = _last with { Error = error.Message.ReplaceLineEndings(" ") };
+            if (!_node.IsStopping)
+                _log.Warning("the scheduled backup failed: {0}", _last.Error);
+            return _settings.Interval;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _loop.WaitAsync(StopPatience, _time, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+
+    private BackupFigures Figures()
+    {
+        var (takenAt, error) = _last;
+        var ageSeconds = _time.GetUtcNow() - takenAt is { } age ? Math.Max((long)age.TotalSeconds, 0) : -1;
+        return new((long)_settings.Interval.TotalSeconds, ageSeconds, error);
+    }
+
+    private async Task RunAsync(CancellationToken cancellation)
+    {
+        for (var wait = ShortestPause; ; wait = await TakeIfDueAsync(cancellation))
+        {
+            var pause = new TimeSpan(Math.Clamp(wait.Ticks, ShortestPause.Ticks, LongestPause.Ticks));
+            await Task.Delay(pause, _time, cancellation);
+        }
+    }
+
+    private async Task TakeAsync(string path, DateTimeOffset now, CancellationToken cancellation)
+    {
+        var gateway = _node.Local ?? throw new BackupException("this node has no gateway");
+        await using var store = new StoreConnection(gateway.ConnectForBackup(), _time, MaxPageBytes, cancellation);
+        var cluster = new RelayedCluster(store, () => _node.Status!.Shards!, _time, cancellation);
+        using var run = new BackupRun(cluster, now.ToUnixTimeMilliseconds())
+        {
+            IncludesUsers = _settings.IncludesUsers,
+            IncludesSettings = _settings.IncludesSettings,
+            MustBeExact = true,
+        };
+        await BackupFile.WriteAsync(path, run, cancellation);
+        _log.Info("backed up {0} keys to {1}", run.Keys, path);
+    }
+
+    private sealed record Outcome(DateTimeOffset? TakenAt, string Error);
+}
