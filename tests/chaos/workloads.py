@@ -21,8 +21,8 @@ class ErrorReply(Exception):
 
 
 class Connection:
-    def __init__(self, address):
-        self.socket = socket.create_connection((address, 6100), timeout=REPLY_SECONDS)
+    def __init__(self, address, port=6100):
+        self.socket = socket.create_connection((address, port), timeout=REPLY_SECONDS)
         self.replies = self.socket.makefile("rb")
 
     def __enter__(self):
@@ -57,7 +57,10 @@ class Connection:
             return None
         if kind == "*":
             return [self.read() for _ in range(int(text))]
-        return self.replies.read(int(text) + 2)[:-2].decode()
+        data = self.replies.read(int(text) + 2)
+        if len(data) < int(text) + 2:
+            raise ConnectionError("the connection was closed")
+        return data[:-2].decode()
 
 
 class Client(threading.Thread):
