@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.TestKit;
@@ -12,7 +13,7 @@ internal sealed class SetAsideShelf
     private DiscardedEntries? _discarded;
     private bool _wasComplete;
 
-    /// <summary>Each backup, as the versions of its keys.</summary>
+    /// <summary>Each backup, as the versions of its keys. A deleted key has a minus before its name.</summary>
     public List<Dictionary<string, VersionStamp>> Backups { get; } = [];
 
     /// <summary>A process has read the folder.</summary>
@@ -56,7 +57,17 @@ internal sealed class SetAsideShelf
         });
         foreach (var (key, version) in backup)
             _discarded?.Saved(key, version);
+        var cursor = 0UL;
+        do
+            cursor = replica.Persistence.ScanDeletions(cursor, budget: 1_024, new Deletions(backup));
+        while (cursor != 0);
         Backups.Add(backup);
         replica.Persistence.CompleteSetAside();
+    }
+
+    private sealed class Deletions(Dictionary<string, VersionStamp> backup) : IEntryVisitor
+    {
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
+            backup["-" + System.Text.Encoding.Latin1.GetString(key)] = entry.Version;
     }
 }

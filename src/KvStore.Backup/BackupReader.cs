@@ -1,6 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Backup;
 
@@ -40,6 +41,9 @@ public sealed class BackupReader : IDisposable
 
     /// <summary>The settings that this pass has read.</summary>
     public IReadOnlyList<byte[]> Settings => _decoder?.Settings ?? [];
+
+    /// <summary>The deletions that this pass has read.</summary>
+    public IReadOnlyList<(byte[] Name, VersionStamp Version)> Deletions => _decoder?.Deletions ?? [];
 
     /// <summary>When the backup was started, in Unix milliseconds; 0 before the first pass.</summary>
     public long CreatedAtMs => _decoder?.CreatedAtMs ?? 0;

@@ -2,6 +2,7 @@ using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 using KvStore.Protocol.Text;
 
 namespace KvStore.Backup;
@@ -20,6 +21,9 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
 
     /// <summary>The oldest backup format that a node must know to store its entries.</summary>
     public uint FormatNeeded { get; private init; }
+
+    /// <summary>The deletions of a set-aside backup.</summary>
+    public IReadOnlyList<(byte[] Name, VersionStamp Version)> Deletions { get; private init; } = [];
 
     /// <summary>The key of an entry for an error message.</summary>
     public static string Shown(ReadOnlySpan<byte> name)
@@ -68,6 +72,7 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         }
         return new RestorePlan(file, encoding == KeyEncoding.Plain ? entries : counter.Count, encoding)
         {
+            Deletions = file.Deletions,
             FormatNeeded = Math.Min(needed, version),
             Warning = (keys.Encoding ?? given) is null
                 ? $"{file.FileName} has format 1 and names that begin with the byte 0xFF. They are read as hashes and "

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Client;
 using KvStore.Core.Backup;
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Backup;
 
@@ -21,12 +22,13 @@ public sealed class Restorer
     private readonly RestorePlan _plan;
     private readonly long _nowMs;
     private readonly bool _onlyNewer;
-    private readonly Queue<byte[]> _unanswered = new();
+    private readonly Queue<(byte[] Name, bool IsDeletion)> _unanswered = new();
     private readonly KeyCounter _restored = new();
     private readonly KeyCounter _skipped = new();
     private readonly KeyCounter _expired = new();
     private byte[] _name = [];
     private bool _isAtEnd;
+    private int _deletionsSent;
 
     // Whether the last reply said to leave out the remaining parts of its string.
     private bool _skipsParts;
@@ -51,6 +53,9 @@ public sealed class Restorer
     /// <summary>The keys that had expired.</summary>
     public long Expired => _expired.Count;
 
+    /// <summary>The deletions that removed something.</summary>
+    public long Deleted { get; private set; }
+
     /// <summary>The keys so far. It is capped, because a collection can be both restored and skipped.</summary>
     public long Done => Math.Min(Restored + Skipped + Expired, _plan.Keys);
 
@@ -62,10 +67,11 @@ public sealed class Restorer
         for (var bytes = 0; commands.Count < CommandsAtOnce && bytes < BytesAtOnce && NextCommand() is { } command;)
         {
             commands.Add(command);
-            _unanswered.Enqueue(command[2]);
             bytes += command.Sum(static word => word.Length);
             // Its reply decides whether the next part is sent.
-            if (StorageKey.Parse(command[2]).Collection == KeyType.Chunks && !new StringPart(command[3]).IsLast)
+            if (command.Length is 5 or 8
+                && StorageKey.Parse(command[2]).Collection == KeyType.Chunks
+                && !new StringPart(command[3]).IsLast)
                 break;
         }
         return commands;
@@ -76,11 +82,16 @@ public sealed class Restorer
     public void Take(Reply reply)
     {
         ArgumentNullException.ThrowIfNull(reply);
-        var name = _unanswered.Dequeue();
+        var (name, isDeletion) = _unanswered.Dequeue();
         if (reply.IsError)
         {
             throw new BackupException(
                 $"the node refused the key {RestorePlan.Shown(name)} after {Restored} were restored: {reply}");
+        }
+        if (isDeletion)
+        {
+            Deleted += reply.Integer;
+            return;
         }
         _skipsParts = _onlyNewer && reply.Integer < 0;
         (_onlyNewer && reply.Integer <= 0 ? _skipped : _restored).Add(name);
@@ -88,7 +99,28 @@ public sealed class Restorer
 
     private static byte[] Ascii(string text) => Encoding.ASCII.GetBytes(text);
 
-    private byte[][]? NextCommand()
+    // A key's deletion is older than its members in the backup. If forced, it must come first or it would remove them.
+    // If compared, it must come last or its new version would outdate them.
+    private byte[][]? NextCommand() => _onlyNewer ? NextValue() ?? NextDeletion() : NextDeletion() ?? NextValue();
+
+    private byte[][] Import(byte[] name, VersionStamp version, params byte[][] entry)
+    {
+        byte[][] command = [Ascii("KVDATA"), Ascii("IMPORT"), name, .. entry];
+        return _onlyNewer
+            ? [.. command, Ascii("NEWER"), Ascii($"{version.Clock}"), Ascii($"{version.Incarnation.Value}")]
+            : command;
+    }
+
+    private byte[][]? NextDeletion()
+    {
+        if (_deletionsSent == _plan.Deletions.Count)
+            return null;
+        var (name, version) = _plan.Deletions[_deletionsSent++];
+        _unanswered.Enqueue((name, true));
+        return Import(name, version, Ascii("DELETED"));
+    }
+
+    private byte[][]? NextValue()
     {
         while (!_isAtEnd && _plan.File.TryRead(out var record))
         {
@@ -100,12 +132,8 @@ public sealed class Restorer
             }
             if (_skipsParts && StorageKey.Parse(name) is { Collection: KeyType.Chunks, Member: not [0, 0, 0, 0] })
                 continue;
-            byte[][] command =
-                [Ascii("KVDATA"), Ascii("IMPORT"), name, record.Value.ToArray(), Ascii($"{record.ExpiresAtMs}")];
-            var (clock, incarnation) = record.Version;
-            return _onlyNewer
-                ? [.. command, Ascii("NEWER"), Ascii($"{clock}"), Ascii($"{incarnation.Value}")]
-                : command;
+            _unanswered.Enqueue((name, false));
+            return Import(name, record.Version, record.Value.ToArray(), Ascii($"{record.ExpiresAtMs}"));
         }
         _isAtEnd = true;
         return null;

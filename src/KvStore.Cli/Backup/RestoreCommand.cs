@@ -54,7 +54,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
                 $"{error.Message}; {restorer.Restored} of {plan.Keys} keys were restored: {HowToResume}");
         }
         _progress.Clear();
-        terminal.WriteLine(Summary(restorer));
+        terminal.WriteLine(Summary(restorer, plan.Deletions.Count));
         var exitCode = await LoadLibrariesAsync(connection, file.Libraries);
         return await configuration.RunAsync(connection) ? exitCode : ExitCode.ErrorReply;
     }
@@ -171,13 +171,15 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         }
     }
 
-    private string Summary(Restorer restorer)
+    private string Summary(Restorer restorer, int deletions)
     {
         var skipped = _onlyNewer ? $",\"skipped\":{restorer.Skipped}" : "";
+        var deleted = deletions > 0 ? $",\"deleted\":{restorer.Deleted}" : "";
         if (line.Json)
-            return $$"""{"restored":{{restorer.Restored}},"expired":{{restorer.Expired}}{{skipped}}}""";
+            return $$"""{"restored":{{restorer.Restored}},"expired":{{restorer.Expired}}{{skipped}}{{deleted}}}""";
         return $"{restorer.Restored} {(restorer.Restored == 1 ? "key" : "keys")} restored"
             + (_onlyNewer ? $", {restorer.Skipped} skipped (the database has the same or a later version)" : "")
-            + (restorer.Expired > 0 ? $", {restorer.Expired} had expired" : "");
+            + (restorer.Expired > 0 ? $", {restorer.Expired} had expired" : "")
+            + (deletions > 0 ? $", {restorer.Deleted} of {deletions} deletions applied" : "");
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Backup;
 
@@ -17,6 +18,7 @@ public sealed class BackupDecoder
     private readonly List<byte[]> _libraries = [];
     private readonly List<byte[]> _users = [];
     private readonly List<byte[]> _settings = [];
+    private readonly List<(byte[] Name, VersionStamp Version)> _deletions = [];
     private byte[] _body = [];
     private long _position;
     private uint _checksum;
@@ -68,6 +70,9 @@ public sealed class BackupDecoder
     /// <summary>The settings read so far; see <see cref="BackupEncoder.AddSetting"/>.</summary>
     public IReadOnlyList<byte[]> Settings => _settings;
 
+    /// <summary>The deletions read so far. They were all in one node's memory, which bounds them.</summary>
+    public IReadOnlyList<(byte[] Name, VersionStamp Version)> Deletions => _deletions;
+
     /// <summary>Reads the next block of records; false at the verified end of the file.</summary>
     /// <param name="records">Valid <see cref="EntryRecord"/>s without origin, usable until the next call.</param>
     /// <param name="count">The number of records.</param>
@@ -76,12 +81,17 @@ public sealed class BackupDecoder
     {
         while (TryReadBlock(out records, out count))
         {
+            if (AreDeletions(count))
+                continue;
             if (ListFor(count) is not { } list)
                 return true;
             list.Add(records.ToArray());
         }
         return false;
     }
+
+    private bool AreDeletions(int count) =>
+        count == BackupFormat.DeletionsCount && Version >= BackupFormat.ConfigurationVersion;
 
     private List<byte[]>? ListFor(int count) => (count, Version) switch
     {
@@ -117,13 +127,32 @@ public sealed class BackupDecoder
             CheckEnd(body.Span, at);
             return false;
         }
-        if (ListFor(count) is null)
+        if (AreDeletions(count))
+            ReadDeletions(body.Span, at);
+        else if (ListFor(count) is null)
             CheckRecords(body.Span, count, at);
         records = body;
         return true;
     }
 
     private static FormatException Damaged(long at, string what) => new($"is damaged at byte {at}: {what}");
+
+    private void ReadDeletions(ReadOnlySpan<byte> records, long at)
+    {
+        try
+        {
+            while (!records.IsEmpty)
+            {
+                if (EntryRecord.Read(ref records, IncarnationId.None) is not { Kind: RecordKind.Deleted } record)
+                    throw new FormatException("a block of deletions has another record");
+                _deletions.Add((record.Key.ToArray(), record.Version));
+            }
+        }
+        catch (FormatException error)
+        {
+            throw Damaged(at, error.Message);
+        }
+    }
 
     private void CheckRecords(ReadOnlySpan<byte> records, int count, long at)
     {

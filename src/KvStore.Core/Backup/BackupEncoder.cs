@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Backup;
 
@@ -15,6 +16,7 @@ public sealed class BackupEncoder
 
     private readonly IBufferWriter<byte> _output;
     private readonly ArrayBufferWriter<byte> _pending = new();
+    private readonly ArrayBufferWriter<byte> _deletions = new();
     private int _pendingCount;
     private uint _checksum;
     private long _recordBytes;
@@ -37,6 +39,9 @@ public sealed class BackupEncoder
 
     /// <summary>The number of records added so far.</summary>
     public long Entries { get; private set; }
+
+    /// <summary>The number of deletions added so far.</summary>
+    public long Deletions { get; private set; }
 
     /// <summary>The number of bytes written to the output so far; the file's length after completion.</summary>
     public long Length { get; private set; }
@@ -73,14 +78,32 @@ public sealed class BackupEncoder
     /// <summary>Adds a setting: its name, a space, and its value. This needs format 5.</summary>
     public void AddSetting(ReadOnlySpan<byte> line) => EmitBlock(line.Length, BackupFormat.SettingCount, line);
 
+    /// <summary>Adds the deletion of a key or member. This needs format 5.</summary>
+    public void AddDeletion(ReadOnlySpan<byte> name, VersionStamp version)
+    {
+        var record = new EntryRecord(RecordKind.Deleted, version, VersionStamp.None, 0, name, []);
+        _deletions.Advance(record.Write(_deletions.GetSpan(EntryRecord.MaxSize(name.Length, 0)), IncarnationId.None));
+        Deletions++;
+        if (_deletions.WrittenCount >= BlockBytes)
+            EmitDeletions();
+    }
+
     /// <summary>Writes the last block and the end marker with the totals. Call it once.</summary>
     public void Complete()
     {
         EmitPending();
+        EmitDeletions();
         Span<byte> totals = stackalloc byte[BackupFormat.TotalsBytes];
         BinaryPrimitives.WriteInt64LittleEndian(totals, Entries);
         BinaryPrimitives.WriteInt64LittleEndian(totals[8..], _recordBytes);
         EmitBlock(0, 0, totals);
+    }
+
+    private void EmitDeletions()
+    {
+        if (_deletions.WrittenCount > 0)
+            EmitBlock(_deletions.WrittenCount, BackupFormat.DeletionsCount, _deletions.WrittenSpan);
+        _deletions.ResetWrittenCount();
     }
 
     private void EmitPending()

@@ -64,6 +64,7 @@ public sealed partial class Replica : IDisposable
     private readonly StatusIntake _statuses;
     private readonly Bootstrap _bootstrap;
     private readonly AbsentReplicas _absent;
+    private readonly Rebuild _rebuild;
 
     /// <summary>Creates an empty replica, which loads until it has found out what its peers hold.</summary>
     /// <param name="settings">Bounds and intervals.</param>
@@ -105,12 +106,12 @@ public sealed partial class Replica : IDisposable
         Data = new(_context, _contents, writes, _stream, draft);
         _closer = new(_context, _lifecycle, log, registrations, _peers, watermark, _origins);
         _collector = new(_context, _lifecycle, log, registrations, watermark, _contents, _origins, _tail, _closer);
-        var rebuild = new Rebuild(
+        _rebuild = new(
             _context, _lifecycle, log, durability, registrations, _peers, watermark, _contents, _origins, _tail,
             _stream, _collector, new(_context, registrations, _peers, watermark, _contents, _origins, writes));
         _receiver = new(
             _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, _stream,
-            new SuspectRepair(_context, _lifecycle, watermark, _contents, _stream), rebuild);
+            new SuspectRepair(_context, _lifecycle, watermark, _contents, _stream), _rebuild);
         _scheduler = new(_context, _lifecycle, registrations, _peers, _contents, _receiver);
         var donor = new SyncDonor(_context, _lifecycle, registrations, _peers, watermark, _contents, _origins, _stream);
         _syncs = new(donor, _receiver, _scheduler);
@@ -120,14 +121,14 @@ public sealed partial class Replica : IDisposable
         var directory = new ReplicaDirectory(_context, registrations, _peers, _origins);
         _registrar = new(
             _context, _lifecycle, _clock, registrations, _peers, directory, _status, _receiver,
-            rebuild, new(_context, registrations, _peers));
-        _generations = new(_context, _lifecycle, registrations, _users, _peers, _origins, rebuild, _registrar);
+            _rebuild, new(_context, registrations, _peers));
+        _generations = new(_context, _lifecycle, registrations, _users, _peers, _origins, _rebuild, _registrar);
         _statuses = new(
             _context, _lifecycle, registrations, _registrar, _generations, _users, _peers, _guard, _origins, _stream,
             _closer, _collector);
         _bootstrap = new(
             _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents,
-            _origins, _backfills, _guard, _status, _receiver, _registrar, rebuild.Unreplicated);
+            _origins, _backfills, _guard, _status, _receiver, _registrar, _rebuild.Unreplicated);
         Leadership = new(
             _context, _lifecycle, registrations, _peers, _guard, watermark, _origins, _tail, _backfills, _stream,
             _scheduler);
@@ -139,10 +140,10 @@ public sealed partial class Replica : IDisposable
         _absent = new(
             _context, registrations, _peers, _origins, _contents.TombstoneBudget, voters, _registrar, () => maps.Map);
         var recovery = new ReplicaRecovery(
-            _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, rebuild, voters,
+            _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, _rebuild, voters,
             _tail, maps);
         Persistence = new(
-            _context, _lifecycle, log, _clock, durability, registrations, _contents, _origins, rebuild, Quorum, Groups,
+            _context, _lifecycle, log, _clock, durability, registrations, _contents, _origins, _rebuild, Quorum, Groups,
             new(
                 _context, _lifecycle, _clock, registrations, _users, watermark, _contents, _origins, voters, _tail,
                 maps),
@@ -245,6 +246,7 @@ public sealed partial class Replica : IDisposable
         _registrar.ForgetPredecessors();
         _registrar.TakeVote();
         _absent.Tick();
+        _rebuild.Tick(Groups.Map);
         _guard.Check();
         _stream.Tick();
         _backfills.RequestAll();

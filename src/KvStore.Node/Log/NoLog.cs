@@ -1,14 +1,18 @@
 using KvStore.Commands.Views;
+using KvStore.Core.Log;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Node.Disk;
+using KvStore.Node.Reporting;
 
 namespace KvStore.Node.Log;
 
 /// <summary>
 /// The log of a node that keeps its data in memory only: it forgets what is written to it, nothing waits for it, and
-/// nothing is refused because of it.
+/// nothing is refused because of it. Its only files are set-aside backups, if it has a folder for them.
 /// </summary>
-internal sealed class NoLog : IStoreLog
+internal sealed class NoLog(IDisk? disk = null, SetAsideBackups? setAside = null) : IStoreLog
 {
     /// <inheritdoc/>
     public long Awaited => 0;
@@ -44,7 +48,15 @@ internal sealed class NoLog : IStoreLog
     public long LastSnapshotMs => 0;
 
     /// <inheritdoc/>
-    public PersistenceInfo Info => new();
+    public PersistenceInfo Info =>
+        new() { SetAsideBackups = setAside?.Paths ?? [], SetAsideFailure = setAside?.Failure };
+
+    /// <summary>Returns one that creates a folder when it has something to set aside.</summary>
+    public static NoLog WithFolder(string folder, Replica replica, SetAsideLog log, IActorRef store)
+    {
+        var lazy = new LazyDisk(folder) { Completed = done => store.Tell(new DiskCompleted(done), ActorRefs.NoSender) };
+        return new(lazy, new(lazy, folder, replica, log, store));
+    }
 
     /// <inheritdoc/>
     public void Start(ITimerScheduler timers)
@@ -53,10 +65,7 @@ internal sealed class NoLog : IStoreLog
     }
 
     /// <inheritdoc/>
-    public void Stop(bool isInOrder)
-    {
-        // There is nothing to complete.
-    }
+    public void Stop(bool isInOrder) => disk?.Close();
 
     /// <inheritdoc/>
     public bool Write(IReadOnlyList<LogItem> items) => true;
@@ -74,10 +83,7 @@ internal sealed class NoLog : IStoreLog
     }
 
     /// <inheritdoc/>
-    public void Tick()
-    {
-        // A replica without a disk sets nothing aside.
-    }
+    public void Tick() => setAside?.Tick();
 
     /// <inheritdoc/>
     public string? StartSnapshot() => "this node keeps no files: kv.durability is off";
@@ -86,11 +92,15 @@ internal sealed class NoLog : IStoreLog
     public bool MayReceive(PeerMessage message) => true;
 
     /// <inheritdoc/>
-    public bool Receive(object message) => false;
+    public bool Receive(object message)
+    {
+        if (message is DiskCompleted completed)
+            setAside?.OnDone(completed.Done);
+        else if (message is SetAsideStep)
+            setAside?.Step();
+        return setAside is not null && message is DiskCompleted or SetAsideStep;
+    }
 
     /// <inheritdoc/>
-    public void AppendInfo(InfoText info, int repliesHeld)
-    {
-        // Nothing waits for a log, and there are no files to count.
-    }
+    public void AppendInfo(InfoText info, int repliesHeld) => setAside?.AppendInfo(info);
 }

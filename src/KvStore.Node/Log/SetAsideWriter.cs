@@ -31,12 +31,16 @@ internal sealed class SetAsideWriter : IEntryVisitor
     private IDiskFile? _file;
     private long _offset;
 
+    // Null after the last deletion.
+    private ulong? _deletionCursor = 0;
+
     /// <summary>Starts by creating the temporary file.</summary>
     public SetAsideWriter(IDisk disk, Replica replica, string name)
     {
         (_disk, _replica, Name) = (disk, replica, name);
         _walk = new BackupWalk(replica.Data, this, BackupFormat.Version);
-        _backup = new BackupEncoder(_buffer, replica.NowMs);
+        var format = replica.Persistence.SetsAsideDeletions ? BackupFormat.ConfigurationVersion : BackupFormat.Version;
+        _backup = new BackupEncoder(_buffer, replica.NowMs, format);
         Submit(new CreateFile(TemporaryName, ReadOnlyMemory<byte>.Empty, ReserveBytes: 0));
     }
 
@@ -44,7 +48,7 @@ internal sealed class SetAsideWriter : IEntryVisitor
     public string Name { get; }
 
     /// <summary>The number of entries written so far.</summary>
-    public long Entries => _backup.Entries;
+    public long Entries => _backup.Entries + _backup.Deletions;
 
     /// <summary>True when <see cref="Step"/> has work to do.</summary>
     public bool CanStep => _file is not null && _request is null;
@@ -62,7 +66,13 @@ internal sealed class SetAsideWriter : IEntryVisitor
             return;
         for (var buckets = 0; !_walk.IsOver && _buffer.WrittenCount < BytesPerStep && buckets < BucketsPerStep;)
             buckets += _walk.Step();
-        if (_walk.IsOver)
+        if (_deletionCursor is { } cursor)
+        {
+            cursor = _replica.Persistence.ScanDeletions(cursor, BucketsPerStep, this);
+            _deletionCursor = cursor == 0 ? null : cursor;
+        }
+        var isOver = _walk.IsOver && _deletionCursor is null;
+        if (isOver)
             _backup.Complete();
         try
         {
@@ -75,7 +85,7 @@ internal sealed class SetAsideWriter : IEntryVisitor
         }
         _offset += _buffer.WrittenCount;
         _buffer.ResetWrittenCount();
-        if (_walk.IsOver)
+        if (isOver)
             Submit(new PublishFile(file, Name));
     }
 
@@ -95,7 +105,9 @@ internal sealed class SetAsideWriter : IEntryVisitor
     /// <inheritdoc/>
     public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
     {
-        if (_replica.Persistence.SetsAside(key, entry.Version))
+        if (entry.Kind == EntryKind.Deleted)
+            _backup.AddDeletion(key, entry.Version);
+        else if (_replica.Persistence.SetsAside(key, entry.Version))
             _backup.Add(EntryRecord.Of(key, entry));
     }
 

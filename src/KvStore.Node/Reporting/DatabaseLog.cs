@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Node.Reporting;
 
@@ -13,6 +14,7 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
     private long? _waitingWarningAtMs;
     private long? _rivalErrorAtMs;
     private long _forgotten;
+    private VersionStamp _flush;
 
     /// <summary>Called with every tick.</summary>
     public void Observe()
@@ -20,6 +22,18 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
         ObserveWaiting();
         ObserveRival();
         ObserveForgotten();
+        ObserveFlush();
+    }
+
+    private void ObserveFlush()
+    {
+        if (replica.Persistence.UnreplicatedFlush == _flush)
+            return;
+        _flush = replica.Persistence.UnreplicatedFlush;
+        log.Warning(
+            "the FLUSHALL of {0:u} may not have reached the majority, and is not repeated because it would delete "
+                + "their data; run it again if you still want that",
+            DateTimeOffset.FromUnixTimeMilliseconds((long)(_flush.Clock >> HybridClock.CounterBits)));
     }
 
     private void ObserveForgotten()

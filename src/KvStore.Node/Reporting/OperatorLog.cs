@@ -218,7 +218,10 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     private string FateOfData() => (replica.Persistence.KnowsUnreplicated, replica.Persistence.IsDurable) switch
     {
-        (true, true) => "values that only it has, if any, are set aside in a backup first",
+        (true, true) => "writes that only it has, if any, are set aside in a backup first",
+        (true, false) when replica.Persistence.MayHaveMovedKeys =>
+            "writes that only it has are merged afterwards; slots may have moved, so they are first set aside in "
+                + "kv.data-folder, although kv.durability is off",
         (true, false) => "writes that only it has are merged afterwards",
         (false, true) => "its keys, if it has any, are set aside in a backup first",
         (false, false) => "with kv.durability = off nothing is set aside",
@@ -236,7 +239,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                 _saidAway.Remove(old);
             _saidAway[away.ReplicaId] = time.GetTimestamp();
             log.Warning(
-                "replica {0} (store {1:x}) has been away for {2} minutes, and {3} tombstones are kept until it returns; if it is gone for good: kv forget {0}{4}; writes stored only on that replica are then dropped: if it returns, it sets its data aside and loads a peer's",
+                "replica {0} (store {1:x}) has been away for {2} minutes, and {3} tombstones are kept until it returns or a majority of the voters forgets it (kv.replication.forget-after); if it is gone for good, you need not wait: kv forget {0}{4}; writes stored only on that replica then leave the database: if it returns, it sets its data aside and loads a peer's",
                 [
                     away.Name,
                     away.ReplicaId,

@@ -32,5 +32,9 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
     private string Advice(string path) =>
         $"to merge it back: kv restore --newer {path}"
         + (replica.Administration.Gateway is { Length: > 0 } gateway ? $" --at {gateway}; " : "; ")
+            + (replica.Persistence.MayHaveMovedKeys
+                ? "if slots moved while this node was away, their keys have new versions and need --merge instead, "
+                    + "which also overwrites later writes; "
+                : "")
             + "then, or to drop it, delete the file";
 }

@@ -73,6 +73,9 @@ public sealed record NodeSettings
     /// <summary>The data on disk; null to keep all in memory.</summary>
     public DurabilitySettings? Durability { get; init; } = new();
 
+    /// <summary>The folder for the set-aside backups of a node without durability; null for none.</summary>
+    public string? SetAsideFolder { get; init; }
+
     /// <summary>The file from which the node has its settings; null without one.</summary>
     public string? ConfigurationFile { get; init; }
 
@@ -109,6 +112,7 @@ public sealed record NodeSettings
         {
             Durability = durability,
             Discovery = DiscoverySettings.From(config),
+            SetAsideFolder = durability is null ? ReadSetAsideFolder(config) : null,
             Gateway = gateway,
             PeerCertificateEnds = CertificateEnds.OfPeers(config),
             IsProtected = config.ReadSwitch("kv.protected-mode"),
@@ -121,12 +125,7 @@ public sealed record NodeSettings
             Limits = limits,
             TrackedKeys = Number(config, "kv.limits.tracked-keys", 0, int.MaxValue),
             RedisVersion = ReadRedisVersion(config),
-            Scripts = new ScriptSettings
-            {
-                TimeLimit = TimeSpan.FromMilliseconds(Milliseconds(config, "kv.scripts.time-limit", 1)),
-                MemoryBytes = Bytes(config, "kv.scripts.memory", 1 << 20, int.MaxValue),
-                MaxScripts = Number(config, "kv.scripts.keep", 1, 1 << 20),
-            },
+            Scripts = ReadScripts(config),
             NamesGroup = GroupConfiguration.NamedGroup(config) is not null,
             Replica = new ReplicaSettings
             {
@@ -152,6 +151,13 @@ public sealed record NodeSettings
             },
         };
     }
+
+    private static ScriptSettings ReadScripts(Config config) => new()
+    {
+        TimeLimit = TimeSpan.FromMilliseconds(Milliseconds(config, "kv.scripts.time-limit", 1)),
+        MemoryBytes = Bytes(config, "kv.scripts.memory", 1 << 20, int.MaxValue),
+        MaxScripts = Number(config, "kv.scripts.keep", 1, 1 << 20),
+    };
 
     private static string ReadRedisVersion(Config config)
     {
@@ -231,6 +237,11 @@ public sealed record NodeSettings
         SnapshotAfterBytes = Bytes(config, "kv.log.snapshot-after", 1 << 20, int.MaxValue),
         AcceptDamage = config.ReadSwitch("kv.log.accept-damage"),
     };
+
+    // Without durability, any name is valid.
+    private static string ReadSetAsideFolder(Config config) => Path.Combine(
+        config.GetString("kv.data-folder") ?? "",
+        Uri.EscapeDataString(Text(config, "kv.node.name")).TrimStart('.') is { Length: > 0 } name ? name : "node");
 
     private static string FileName(string name) =>
         name.Length > 0 && name[0] != '.' && name.AsSpan().IndexOfAny(Path.GetInvalidFileNameChars()) < 0

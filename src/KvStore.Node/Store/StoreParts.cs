@@ -27,9 +27,11 @@ internal sealed record StoreParts(
         var link = new ClusterLink(node.Runtime, store);
         var replica = ReplicaOf(node, link.Cluster);
         var operatorLog = new OperatorLog(logger, replica, node.Time);
-        var log = StoreDisk.Open(
-            node.Disk, node.Settings.Durability, replica, operatorLog, node.Time, store,
-            share => node.Endpoints.Recovered = share, node.Recovery);
+        var log = node is { Disk: null, Settings.SetAsideFolder: { } folder }
+            ? NoLog.WithFolder(folder, replica, operatorLog.SetAside, store)
+            : StoreDisk.Open(
+                node.Disk, node.Settings.Durability, replica, operatorLog, node.Time, store,
+                share => node.Endpoints.Recovered = share, node.Recovery);
         var shard = new Shard(replica, log, link, operatorLog, store);
         var cluster = new ClusterServices(node, link, shard, operatorLog, store, logger);
         var services = new NodeServices(node, shard, cluster, operatorLog, store);
@@ -48,6 +50,7 @@ internal sealed record StoreParts(
         {
             LongestBytes = (node.Limits.MaxKeyBytes, node.Limits.MaxValueBytes),
             Group = node.Replica.Group with { Name = group },
+            HasSetAsideFolder = node.SetAsideFolder is not null,
         };
         var replica = new Replica(settings, identity.Incarnation, identity.HashSeed, member: "", identity.ReplicaId);
         Advance(replica, time, time.GetTimestamp());

@@ -52,13 +52,14 @@ public sealed class TwoClustersTests
         await cluster.StartAsync("3s", "--set", "kv.replication.forget-after=5s");
         cluster.Network.Cut(1);
         var alone = await cluster.RestartAsync(cluster.Nodes[0]);
-        (await alone.AskAsync("SET k v")).ShouldBe("OK");
+        (await alone.AskAsync("FLUSHALL\nSET k v")).ShouldBe("OK\nOK");
         await cluster.Nodes[1].UntilInfoAsync("kvstore_members:2", "replicas_forgotten_by_vote:1");
 
         cluster.Network.Heal(1);
 
         await cluster.UntilWholeAsync();
         await alone.UntilInfoAsync("set_aside_backups:1");
+        alone.Output.ShouldMatch(@"the FLUSHALL of \d{4}-\d\d-\d\d [\d:]+Z");
     }
 
     private static async Task RunAsync(bool isTold)

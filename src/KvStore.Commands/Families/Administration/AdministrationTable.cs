@@ -87,7 +87,7 @@ internal static class AdministrationTable
         },
         new(Group, "kvdata|import", -3, OnData | Write, NoKey, KvImportCommand.Import)
         {
-            Syntax = "<name value unix-milliseconds [NEWER clock incarnation] | CHECK>",
+            Syntax = "<name <value unix-milliseconds | DELETED> [NEWER clock incarnation] | CHECK>",
             Summary = "Import an entry returned by EXPORT as a new write, or return the import limits",
             Since = "0.1.0",
         },

@@ -16,6 +16,8 @@ namespace KvStore.Commands.Families.Administration;
 /// <code>
 /// IMPORT name value ms                          = OK
 /// IMPORT name value ms NEWER clock incarnation  = 1 if written, 0 if the node has that version or a later one
+/// IMPORT name DELETED                           = 1 if deleted, 0 if absent
+/// IMPORT name DELETED NEWER clock incarnation   = likewise, but it keeps what has a later version
 /// IMPORT CHECK                                  = map of the node's limits
 /// </code>
 /// To a <see cref="StringPart"/> NEWER may also reply -1: the remaining parts of that string must be left out.
@@ -55,10 +57,30 @@ public static class KvImportCommand
             Check(ref context);
         else if (context.Count == 5)
             Write(ref context, inBackup: null);
+        else if (context.Count is 4 or 7 && context.Is(3, "DELETED"u8))
+            Delete(ref context);
         else if (context.Count != 8)
             context.Reply.Error(Errors.WrongArity(context.Spec));
-        else if (context.Is(5, "NEWER"u8) && TryParse(context[6], out var clock) && TryParse(context[7], out var id))
-            Write(ref context, new VersionStamp(clock, new(id)));
+        else if (VersionAt(ref context, 5) is { } version)
+            Write(ref context, version);
+        else
+            context.Reply.Error(Errors.Syntax);
+    }
+
+    private static VersionStamp? VersionAt(ref CommandContext context, int at) =>
+        context.Is(at, "NEWER"u8) && TryParse(context[at + 1], out var clock) && TryParse(context[at + 2], out var id)
+            ? new VersionStamp(clock, new(id))
+            : null;
+
+    private static void Delete(ref CommandContext context)
+    {
+        if (StorageKey.Parse(context[2]) is
+            { IsExpiry: true } or { IsFieldDeadline: true } or { Collection: KeyType.Chunks })
+            context.Reply.Error("ERR only the deletion of a key or a member can be imported"u8);
+        else if (context.Count == 4)
+            context.Reply.Integer(context.Replica.Data.Delete(context[2]) ? 1 : 0);
+        else if (VersionAt(ref context, 4) is { } version)
+            context.Reply.Integer(context.Replica.Data.DeleteOlder(context[2], version) ? 1 : 0);
         else
             context.Reply.Error(Errors.Syntax);
     }

@@ -47,7 +47,8 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
     {
         null => IsDown ? $"group {Name} has no node that serves" : $"group {Name} has no leader",
         { Missing: not "" and var missing } =>
-            $"{missing} of group {Name} is away or loading: start it, or remove it with 'kv forget {missing}'",
+            $"{missing} of group {Name} is away or loading: start it, or wait for the voters to forget it; without a "
+                + $"majority, or with kv.replication.forget-after = 0s, run 'kv forget {missing}'",
         { } leader when !leader.Is(NodeTraits.Eligible) => $"{leader.Name}, the leader of group {Name}, refuses writes",
         _ => null,
     };

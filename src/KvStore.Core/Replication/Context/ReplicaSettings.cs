@@ -139,6 +139,9 @@ public sealed record ReplicaSettings
     /// </summary>
     public long ForgetAfterMs { get; init; }
 
+    /// <summary>Whether the owner can write a set-aside backup even if it keeps no log.</summary>
+    public bool HasSetAsideFolder { get; init; }
+
     /// <summary>The last conflicts are kept, this many at most.</summary>
     public int ConflictsKept { get; init; } = 16_384;
 

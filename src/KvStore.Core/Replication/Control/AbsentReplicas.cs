@@ -118,12 +118,15 @@ internal sealed class AbsentReplicas(
     {
         var vote = new ForgetVote(
             context.Identity.Incarnation, electorate.Registry, [.. overdue.Select(static entry => entry.ReplicaId)]);
-        context.Outbox.BroadcastAtOnce(vote);
         OnVote(vote);
         _votedMs = context.ElapsedMs;
         _proposed.UnionWith(vote.Absent);
-        _listeners.UnionWith(electorate.Voters.Select(static voter => voter.ReplicaId)
-            .Where(id => id != context.Identity.ReplicaId && IsHeard(id)));
+        // Only listeners may get it, and a silent voter may still receive.
+        foreach (var voter in electorate.Voters.Where(v => v.Incarnation != vote.Replica && IsHeard(v.ReplicaId)))
+        {
+            _listeners.Add(voter.ReplicaId);
+            context.Outbox.SendAtOnce(voter.Incarnation, vote);
+        }
         var votes = _votes.Values.Select(static cast => cast.Vote).Where(cast => cast.Registry == vote.Registry);
         foreach (var entry in overdue.Where(e => IsMajority(votes.Count(cast => cast.Absent.Contains(e.ReplicaId)))))
         {

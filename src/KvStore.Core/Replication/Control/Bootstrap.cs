@@ -47,6 +47,7 @@ internal sealed class Bootstrap(
             return;
         if (!peers.IsSelfUp
             || lifecycle.IsRecovering
+            || unreplicated.IsScanning
             || lifecycle.HasUnsavedContents
             || receiver.SyncSession is not null)
             return;
@@ -83,8 +84,7 @@ internal sealed class Bootstrap(
         _leader = null;
         _target = VersionVector.Empty;
         clock.Extend();
-        if (registrations.IsRegistered)
-            unreplicated.Repeat();
+        unreplicated.End();
         guard.Check();
         status.Send();
         status.Publish();

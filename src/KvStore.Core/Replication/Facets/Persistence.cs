@@ -4,6 +4,7 @@ using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Facets;
@@ -114,6 +115,15 @@ public sealed class Persistence
     /// <summary>True during a rebuild that keeps only the writes which the peers lack.</summary>
     public bool KnowsUnreplicated => _rebuild.Unreplicated.AreSelected;
 
+    /// <summary>True during a rebuild whose backup has deletions too.</summary>
+    public bool SetsAsideDeletions => _rebuild.Unreplicated.IsAfterVote;
+
+    /// <summary>Whether keys may have moved to another group, which gives them new versions.</summary>
+    public bool MayHaveMovedKeys => _rebuild.Unreplicated.MayHaveMoved;
+
+    /// <summary>The version of the last FLUSHALL that a rebuild has undone, because the peers may lack it.</summary>
+    public VersionStamp UnreplicatedFlush => _rebuild.Unreplicated.Flush;
+
     private bool HasPendingItems => _origins.Pending.Length > 0 || _log.HasUnwritten;
 
     /// <summary>Replays one item of a snapshot or the log, in written order. Replaying it twice is harmless.</summary>
@@ -186,4 +196,20 @@ public sealed class Persistence
     /// <summary>Whether that backup needs an entry, which it does unless the peers are known to have it.</summary>
     public bool SetsAside(ReadOnlySpan<byte> name, VersionStamp version) =>
         _rebuild.Unreplicated.Includes(name, version);
+
+    /// <summary>Visits the deletions that the backup needs, from cursor 0 until it returns 0.</summary>
+    public ulong ScanDeletions(ulong cursor, int budget, IEntryVisitor visitor)
+    {
+        var filter = new DeletionFilter(_rebuild.Unreplicated, visitor);
+        return SetsAsideDeletions ? _contents.Keyspace.Scan(cursor, budget, Keyspace.Everything, ref filter) : 0;
+    }
+
+    private readonly struct DeletionFilter(UnreplicatedWrites unreplicated, IEntryVisitor output) : IEntryVisitor
+    {
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
+        {
+            if (unreplicated.IncludesDeletion(key, entry))
+                output.Visit(key, entry);
+        }
+    }
 }

@@ -27,6 +27,19 @@ public sealed partial class ReplicaData
     /// <summary>Deletes a key. False if it is absent; then it writes a tombstone only over an expired key.</summary>
     public bool Delete(ReadOnlySpan<byte> key) => _writes.Delete(key);
 
+    /// <summary>Deletes a key or member as of a version, and keeps what is newer. False if nothing was older.</summary>
+    public bool DeleteOlder(ReadOnlySpan<byte> name, VersionStamp version)
+    {
+        if (NewestVersion(name) < version)
+            return Delete(name);
+        if (StorageKey.NamesMember(name) || _contents.TypeOfCollection(name) is KeyType.None or KeyType.Chunks
+            || NewestVersion(name).Clock == version.Clock)
+            return false;
+        var before = CountMembers(name).Live;
+        _writes.Repeat(name, new(version, EntryKind.Deleted, 0, []));
+        return CountMembers(name).Live < before;
+    }
+
     /// <summary>Deletes all keys of a database, from 0 to 15, one by one.</summary>
     public void FlushDatabase(int database) => _writes.FlushDatabase(database);
 

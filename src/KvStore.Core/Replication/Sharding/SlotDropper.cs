@@ -42,7 +42,7 @@ internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : 
         for (var entries = 0; entries < EntriesPerSlice && _walk.Next() is { } key; entries++)
         {
             entries += parts.Contents.Keyspace.CountMembers(key).Live;
-            keys += parts.Writes.Drop(key) ? 1 : 0;
+            keys += parts.Writes.DropCopy(key) ? 1 : 0;
         }
         parts.Pace.EndSlice();
         Report = Report with { Keys = keys };

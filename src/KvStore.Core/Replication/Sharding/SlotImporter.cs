@@ -67,7 +67,7 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
         if (record.Value is { } value)
             parts.Writes.SetJoined(record.Name.Span, value.Span, record.ExpiresAtMs);
         else
-            parts.Writes.Delete(record.Name.Span);
+            parts.Writes.DropCopy(record.Name.Span);
     }
 
     private void Acknowledge() =>

@@ -71,6 +71,23 @@ internal sealed partial class ClientWrites(
 
     public void Erase(ReadOnlySpan<byte> key) => Write(key, new EntryView(NextStamp(), EntryKind.Deleted, 0, []));
 
+    /// <summary>
+    /// As <see cref="Drop"/>, for a copy of another group's key. The tombstone is backdated to its own clock, which
+    /// changes no merge but keeps it out of set-aside backups: restoring it would delete the owner's key.
+    /// </summary>
+    public bool DropCopy(ReadOnlySpan<byte> name)
+    {
+        if (StorageKey.NamesMember(name))
+            return Delete(name);
+        var exists = contents.Keyspace.HasManyDueFields(name, context.NowMs) || contents.Exists(name);
+        if (exists || contents.Keyspace.HasLapsed(name))
+        {
+            var version = NextStamp();
+            Write(name, EntryView.Backdated(version, version.Clock));
+        }
+        return exists;
+    }
+
     /// <summary>Writes an entry of an earlier identity. A deletion keeps its place among the key's versions.</summary>
     public void Repeat(ReadOnlySpan<byte> name, in EntryView entry)
     {

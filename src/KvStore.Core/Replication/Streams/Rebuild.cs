@@ -72,7 +72,26 @@ internal sealed class Rebuild(
     {
         lifecycle.EndRecovery();
         if (!lifecycle.IsComplete && lifecycle.Source is null)
+        {
+            unreplicated.Resume();
             RequireSetAside();
+        }
+    }
+
+    /// <summary>Continues the search for unreplicated writes, or their merge.</summary>
+    public void Tick(SlotMap map)
+    {
+        if (unreplicated.IsScanning)
+        {
+            unreplicated.Scan();
+            RequireSetAside();
+        }
+        // The receiver of a move would miss a write behind the fence.
+        else if (unreplicated.Repeated.HasWork && lifecycle.IsServing && registrations.IsRegistered
+            && map.Fenced.IsEmpty)
+        {
+            unreplicated.Repeated.WriteSlice();
+        }
     }
 
     /// <summary>The backup is on disk.</summary>
@@ -143,7 +162,12 @@ internal sealed class Rebuild(
         RequireSetAside();
     }
 
-    private void RequireSetAside() =>
-        lifecycle.HasUnsavedContents = context.Settings.Durable && contents.Keyspace.Live > 0
-            && unreplicated is not { AreSelected: true, HasValues: false };
+    private void RequireSetAside()
+    {
+        var isSaved = context.Settings.Durable
+            || (context.Settings.HasSetAsideFolder && unreplicated is { IsAfterVote: true, MayHaveMoved: true });
+        lifecycle.HasUnsavedContents = isSaved && (unreplicated.AreSelected
+            ? unreplicated is { IsScanning: false, HasAny: true }
+            : (unreplicated.IsAfterVote ? contents.Keyspace.Count : contents.Keyspace.Live) > 0);
+    }
 }

@@ -1,3 +1,4 @@
+using KvStore.Core.Binary;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Membership;
@@ -7,9 +8,9 @@ using KvStore.Core.Versioning;
 namespace KvStore.Core.Replication.Streams;
 
 /// <summary>
-/// The writes that only this replica has when it learns that the voters have forgotten it. Deletions are repeated after
-/// the rebuild, with their old versions. Values are set aside, because a peer may have deleted their keys since and
-/// collected the tombstones. A replica without a folder writes them again instead.
+/// The writes that only this replica has when it learns that the voters have forgotten it. They are set aside, and the
+/// deletions are also repeated after the rebuild. Values are not, because a peer may have deleted their keys since and
+/// collected the tombstones. Only a replica without a log repeats them too.
 /// </summary>
 internal sealed class UnreplicatedWrites(
     ReplicaContext context,
@@ -20,31 +21,68 @@ internal sealed class UnreplicatedWrites(
     Origins origins,
     ClientWrites writes) : IEntryVisitor
 {
+    /// <summary>About ten milliseconds of a replica that serves no client.</summary>
+    private const int EntriesPerScan = 100_000;
+
     // For each origin of which the peers may lack writes, the clock up to which they have all.
     private Dictionary<IncarnationId, (ulong Clock, bool IsExact)>? _cutoffs;
 
-    // Copies of a part of the keyspace, which bounds them.
-    private List<(byte[] Name, VersionStamp Version, EntryKind Kind, long ExpiresAtMs, byte[] Value)> _kept = [];
+    private ulong _cursor;
     private byte[] _name = [];
+
+    public RepeatedWrites Repeated { get; } = new(context, contents, writes);
 
     /// <summary>True from <see cref="Select"/> until the replica serves again.</summary>
     public bool AreSelected => _cutoffs is not null;
 
-    /// <summary>Whether a live value is among them.</summary>
-    public bool HasValues { get; private set; }
+    /// <summary>True while <see cref="Scan"/> has more to do. The keyspace must not change meanwhile.</summary>
+    public bool IsScanning => _cursor != 0;
 
-    /// <summary>Finds them. The replica must still have its version vector.</summary>
+    /// <summary>Whether the scan has found anything for a backup.</summary>
+    public bool HasAny { get; private set; }
+
+    /// <summary>True during a rebuild that the voters have caused, even if nothing is selected.</summary>
+    public bool IsAfterVote { get; private set; }
+
+    /// <summary>The version of the last FLUSHALL that was among them. It is never repeated.</summary>
+    public VersionStamp Flush { get; private set; }
+
+    /// <summary>This replica's own map may be from before there was a second group.</summary>
+    public bool MayHaveMoved => context.MapEpoch > 0 || peers.All.Any(static peer => peer.MapEpoch > 0);
+
+    /// <summary>Starts to find them. The replica must still have its version vector.</summary>
     public void Select()
     {
         _cutoffs = origins.Others.Keys.Append(context.Identity.Incarnation).Distinct()
             .Where(MayBeUnreplicated).ToDictionary(static origin => origin, CutoffOf);
-        if (_cutoffs.Count == 0)
-            return;
-        var (visitor, cursor) = (this, 0UL);
-        do
-            cursor = contents.Keyspace.Scan(cursor, budget: 1_024, Keyspace.Everything, ref visitor);
-        while (cursor != 0);
+        IsAfterVote = true;
+        if (IsUnreplicated(contents.Keyspace.FlushVersion))
+            Flush = contents.Keyspace.FlushVersion;
+        if (_cutoffs.Count > 0)
+            Scan();
     }
+
+    /// <summary>Searches the next slice of the keyspace.</summary>
+    public void Scan()
+    {
+        var visitor = this;
+        _cursor = contents.Keyspace.Scan(_cursor, EntriesPerScan, Keyspace.Everything, ref visitor);
+    }
+
+    /// <summary>An earlier process began the rebuild. Its selection is lost, so every tombstone is set aside.</summary>
+    public void Resume() => IsAfterVote = registrations.Registry.Entries
+        .Where(entry => entry.Forgotten && entry.Name == ByteWriter.CutToShort(context.Identity.Name))
+        .MaxBy(static entry => entry.Clock) is { IsForgottenByVote: true };
+
+    /// <summary>
+    /// Whether an entry is a deletion that must be set aside. A backdated one is not a client's: it is from an
+    /// eviction, a move or a merge. Deadlines and chunks are saved with their values.
+    /// </summary>
+    public bool IncludesDeletion(ReadOnlySpan<byte> name, in EntryView entry) =>
+        IsAfterVote
+        && entry is { Kind: EntryKind.Deleted, ExpiresAtMs: 0 }
+        && (_cutoffs is null || IsUnreplicated(entry.Version))
+        && StorageKey.Parse(name) is { IsExpiry: false, IsFieldDeadline: false, Collection: not KeyType.Chunks };
 
     /// <summary>Whether a value of a backup must be set aside. Every one must unless they were selected.</summary>
     public bool Includes(ReadOnlySpan<byte> joined, VersionStamp version)
@@ -62,49 +100,43 @@ internal sealed class UnreplicatedWrites(
                 && IsUnreplicated(deadline.Version));
     }
 
-    /// <summary>Writes those that nothing newer has replaced. The replica must have loaded and be registered.</summary>
-    public void Repeat()
+    /// <summary>The replica serves again.</summary>
+    public void End()
     {
-        // Judged first, because each write hides the versions of its key.
-        foreach (var kept in _kept.FindAll(k => IsNeeded(k.Name, k.Version, k.Kind)).OrderBy(static k => k.Version))
-        {
-            if (contents.Owned.Contains(contents.Keyspace.Pins.PlaceOf(kept.Name)))
-                writes.Repeat(kept.Name, new(kept.Version, kept.Kind, kept.ExpiresAtMs, kept.Value));
-            else
-                context.Counters.Lost++;
-        }
-        _kept = [];
+        IsAfterVote = false;
         Deselect();
     }
 
-    /// <summary>Has every value set aside. The writes are still repeated.</summary>
-    public void Deselect() => (_cutoffs, HasValues) = (null, false);
+    /// <summary>Has everything set aside. The writes that were found are still repeated.</summary>
+    public void Deselect() => (_cutoffs, HasAny, _cursor) = (null, false, 0);
 
     void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry)
     {
         if (entry.IsLapsed || !IsUnreplicated(entry.Version))
             return;
         // Deleting a field's deadline keeps the field.
-        HasValues |= entry.Kind == EntryKind.Value || StorageKey.Parse(key).IsFieldDeadline;
+        HasAny |= entry.Kind == EntryKind.Value
+            || StorageKey.Parse(key).IsFieldDeadline
+            || IncludesDeletion(key, entry);
         // A value that the peers did have must not be written again: it may have been deleted since.
         if (entry.Kind == EntryKind.Deleted
             || (!context.Settings.Durable && _cutoffs![entry.Version.Incarnation].IsExact))
-            _kept.Add((key.ToArray(), entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray()));
+            Repeated.Add(key, entry);
     }
 
     private bool IsUnreplicated(VersionStamp version) =>
         _cutoffs!.TryGetValue(version.Incarnation, out var cutoff) && version.Clock > cutoff.Clock;
 
-    // A deletion merges by its version, and may take only the older members of a collection.
-    private bool IsNeeded(byte[] name, VersionStamp version, EntryKind kind) => kind == EntryKind.Deleted
-        ? contents.IsCollection(name) || (contents.Keyspace.TryGet(name, out var entry) && entry.Kind != kind)
-        : contents.Keyspace.NewestVersion(name) < version;
-
-    private bool MayBeUnreplicated(IncarnationId origin) =>
-        !registrations.Registry.IsCurrent(origin)
-        && (origins.HoldsBeyond(origin) || origins.AppliedOf(origin) > peers.All
-            .Where(peer => peer.Complete && registrations.Registry.IsCurrent(peer.Replica))
-            .Select(peer => peer.Vector[origin].Number).DefaultIfEmpty().Max());
+    // A silent peer may have been on this replica's side, and may never return.
+    private bool MayBeUnreplicated(IncarnationId origin)
+    {
+        var holders = peers.All
+            .Where(peer => peer.Complete && peers.IsHeard(peer) && registrations.Registry.IsCurrent(peer.Replica))
+            .ToList();
+        return !holders.Exists(peer => peer.Replica == origin)
+            && (origins.HoldsBeyond(origin)
+                || origins.AppliedOf(origin) > holders.Select(p => p.Vector[origin].Number).DefaultIfEmpty().Max());
+    }
 
     private (ulong Clock, bool IsExact) CutoffOf(IncarnationId origin) =>
         registrations.Registry.Entries.FirstOrDefault(entry => entry.Cutoff.Incarnation == origin) is { } forgotten

@@ -63,6 +63,26 @@ public sealed class ForgetVoteTests
     }
 
     [Fact]
+    public void A_vote_goes_only_to_voters_that_its_sender_hears()
+    {
+        using var stage = new AbsenceStage(replicas: 5);
+        stage.Cluster.Kill(stage.Nodes[4]);
+        stage.Cluster.Run(BudgetMs / 2);
+        var (mute, receivers) = (stage.Nodes[0].Incarnation, new HashSet<IncarnationId>());
+        stage.Cluster.Loses = (from, to, message) =>
+        {
+            if (message is ForgetVote)
+                receivers.Add(to);
+            return from == mute;
+        };
+
+        stage.Cluster.Run(BudgetMs - 5_000);
+
+        receivers.ShouldNotBeEmpty();
+        receivers.ShouldNotContain(mute);
+    }
+
+    [Fact]
     public void A_node_on_a_new_disk_takes_its_old_place_and_a_later_forget_still_succeeds()
     {
         using var stage = new AbsenceStage();

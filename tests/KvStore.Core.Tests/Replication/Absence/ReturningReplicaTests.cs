@@ -51,7 +51,87 @@ public sealed class ReturningReplicaTests
         stage.Heal();
 
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
-        cluster.SetAside(stage.Nodes[2]).ShouldHaveSingleItem().Keys.ShouldBe(["session"]);
+        cluster.SetAside(stage.Nodes[2]).ShouldHaveSingleItem().Keys.ShouldBe(["session", "-\u00ff\u0010\u0001hf"]);
+    }
+
+    [Fact]
+    public void A_deletion_is_set_aside_although_the_node_restarts_first()
+    {
+        using var stage = new AbsenceStage();
+        stage.Write(0, "k", "v");
+        stage.Cluster.Run(1_000);
+        stage.Cut(2);
+        stage.Write(2, "k", null);
+        stage.Cluster.Run(BudgetMs + 10_000);
+        stage.Cluster.SetsAside = static _ => false;
+        stage.Heal();
+
+        stage.Cluster.Kill(stage.Nodes[2]);
+        stage.Cluster.SetsAside = static _ => true;
+        var back = stage.Cluster.Join(stage.Cluster.StartAgain(stage.Nodes[2].Incarnation));
+        stage.Heal();
+
+        stage.Cluster.SetAside(back).ShouldHaveSingleItem().Keys.ShouldBe(["-k"]);
+    }
+
+    [Fact]
+    public void Writes_that_only_a_silent_peer_shares_are_set_aside()
+    {
+        using var stage = new AbsenceStage(replicas: 5);
+        stage.Cut(3);
+        stage.Cluster.Run(BudgetMs - 10_000);
+        stage.Cut(3, 4);
+        stage.Write(3, "own", "v");
+        stage.Write(4, "theirs", "v");
+        stage.Cluster.Run(3_000);
+        stage.Cluster.Crash(stage.Nodes[4]);
+        stage.Cluster.Run(15_000);
+
+        stage.Heal();
+
+        stage.Cluster.SetAside(stage.Nodes[3]).ShouldHaveSingleItem().Keys
+            .ShouldBe(["own", "theirs"], ignoreOrder: true);
+    }
+
+    [Fact]
+    public void A_flush_is_reported_and_not_repeated()
+    {
+        using var stage = new AbsenceStage();
+        stage.Write(0, "k", "v");
+        stage.Cut(2);
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.FlushAll());
+        var flush = stage.Nodes[2].Data.FlushVersion;
+        stage.Cluster.Run(BudgetMs + 10_000);
+
+        stage.Heal();
+
+        (stage.Nodes[2].Persistence.UnreplicatedFlush, stage.Nodes[2].Data.Count).ShouldBe((flush, 1));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Many_writes_are_found_and_merged_in_slices()
+    {
+        const int writes = 350_000;
+        using var stage = new AbsenceStage(durable: false);
+        stage.Cut(2);
+        stage.Cluster.Run(BudgetMs + 10_000);
+        stage.Cluster.Turn(stage.Nodes[2], static r =>
+        {
+            for (var key = 0; key < writes; key++)
+                ReplicaCluster.Set(r, $"k{key}", "v");
+        });
+        stage.Cluster.DeliverAll();
+
+        stage.Cut();
+        for (var tick = 0; tick < 150; tick++)
+        {
+            var before = stage.Nodes[0].Data.Count;
+            stage.Cluster.Run(100);
+            (stage.Nodes[0].Data.Count - before).ShouldBeLessThan(20_000);
+        }
+
+        stage.Nodes[0].Data.Count.ShouldBe(writes);
     }
 
     private static void Diverge(Random random, bool durable)
@@ -71,8 +151,8 @@ public sealed class ReturningReplicaTests
                 stage.Write(node, $"k{key}", value);
             var isMerged = own is null || (own == "minority" && !durable);
             expected.Add(isMerged && (isOwnLater || theirs != "majority") ? own : theirs);
-            if (own == "minority" && durable)
-                aside.Add($"k{key}");
+            if (own != "old" && durable)
+                aside.Add(own is null ? $"-k{key}" : $"k{key}");
         }
         stage.Cluster.Run(BudgetMs + 10_000);
         stage.Nodes[0].Data.Tombstones.ShouldBe(0);

@@ -122,6 +122,7 @@ function merged(file, { restored, skipped, expired }) {
       remove.replaceWith(h("p", {}, "The file is deleted."));
     },
     h("p", { class: "soft" }, "The file still has the older values. Deleting it clears the warning."),
+    h("p", { class: "soft" }, "Keys whose slots have moved count as newer: they need kv restore --merge."),
     submit("Delete the file", "danger"),
   );
   return [
