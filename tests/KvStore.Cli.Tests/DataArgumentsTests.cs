@@ -37,9 +37,11 @@ public sealed class DataArgumentsTests
         Should.Throw<UsageException>(() => CommandLine.Parse(words.Split(' '))).Message.ShouldContain(reason);
 
     [Fact]
-    public void A_host_of_such_a_name_is_still_reached() =>
+    public void A_host_of_such_a_name_is_still_reached()
+    {
         CommandLine.Parse(["verify:6100", "GET", "a"]).Data.ShouldBeNull();
         CommandLine.Parse(["doctor", "6100", "GET", "a"]).Data.ShouldBeNull();
+    }
 
     [Fact]
     public void Help_tells_of_every_verb_and_flag()
