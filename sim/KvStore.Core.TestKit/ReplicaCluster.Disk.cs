@@ -27,7 +27,8 @@ internal sealed partial class ReplicaCluster
     private void TendShelf(Replica replica)
     {
         _latestClockMs = Math.Max(_latestClockMs, replica.NowMs);
-        if (replica.Persistence.IsDurable && _disks.TryGetValue(replica.Incarnation, out var disk))
+        if ((replica.Persistence.IsDurable || replica.Administration.Settings.HasSetAsideFolder)
+            && _disks.TryGetValue(replica.Incarnation, out var disk))
             disk.Shelf.AfterTurn(replica, () => SetsAside(replica), _latestClockMs, _replicas.Values);
     }
 

@@ -218,11 +218,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     private string FateOfData() => (replica.Persistence.KnowsUnreplicated, replica.Persistence.IsDurable) switch
     {
-        (true, true) => "writes that only it has, if any, are set aside in a backup first",
-        (true, false) when replica.Persistence.MayHaveMovedKeys =>
-            "writes that only it has are merged afterwards; slots may have moved, so they are first set aside in "
-                + "kv.data-folder, although kv.durability is off",
-        (true, false) => "writes that only it has are merged afterwards",
+        (true, _) => "writes that only it has, if any, are set aside in a backup first",
         (false, true) => "its keys, if it has any, are set aside in a backup first",
         (false, false) => "with kv.durability = off nothing is set aside",
     };

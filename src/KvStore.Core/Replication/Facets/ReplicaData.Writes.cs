@@ -36,7 +36,7 @@ public sealed partial class ReplicaData
             || NewestVersion(name).Clock == version.Clock)
             return false;
         var before = CountMembers(name).Live;
-        _writes.Repeat(name, new(version, EntryKind.Deleted, 0, []));
+        _writes.DeleteAsOf(name, version);
         return CountMembers(name).Live < before;
     }
 

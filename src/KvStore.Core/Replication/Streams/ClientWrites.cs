@@ -88,13 +88,11 @@ internal sealed partial class ClientWrites(
         return exists;
     }
 
-    /// <summary>Writes an entry of an earlier identity. A deletion keeps its place among the key's versions.</summary>
-    public void Repeat(ReadOnlySpan<byte> name, in EntryView entry)
+    /// <summary>Writes a tombstone that ranks at an earlier version, and so spares everything newer.</summary>
+    public void DeleteAsOf(ReadOnlySpan<byte> name, VersionStamp version)
     {
-        context.Clock.Observe(entry.Version.Clock);
-        var again = entry.Kind == EntryKind.Deleted
-            ? EntryView.Backdated(NextStamp(), entry.Version.Clock)
-            : new EntryView(NextStamp(), entry.Kind, entry.ExpiresAtMs, entry.Value);
+        context.Clock.Observe(version.Clock);
+        var again = EntryView.Backdated(NextStamp(), version.Clock);
         if (contents.Write(name, again, out var replaced, out var stored) == ApplyOutcome.Applied)
             Publish(name, stored, replaced);
     }

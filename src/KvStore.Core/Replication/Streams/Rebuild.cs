@@ -164,8 +164,7 @@ internal sealed class Rebuild(
 
     private void RequireSetAside()
     {
-        var isSaved = context.Settings.Durable
-            || (context.Settings.HasSetAsideFolder && unreplicated is { IsAfterVote: true, MayHaveMoved: true });
+        var isSaved = context.Settings.Durable || (context.Settings.HasSetAsideFolder && unreplicated.IsAfterVote);
         lifecycle.HasUnsavedContents = isSaved && (unreplicated.AreSelected
             ? unreplicated is { IsScanning: false, HasAny: true }
             : (unreplicated.IsAfterVote ? contents.Keyspace.Count : contents.Keyspace.Live) > 0);

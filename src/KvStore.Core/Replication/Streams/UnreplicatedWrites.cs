@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.Streams;
 /// <summary>
 /// The writes that only this replica has when it learns that the voters have forgotten it. They are set aside, and the
 /// deletions are also repeated after the rebuild. Values are not, because a peer may have deleted their keys since and
-/// collected the tombstones. Only a replica without a log repeats them too.
+/// collected the tombstones.
 /// </summary>
 internal sealed class UnreplicatedWrites(
     ReplicaContext context,
@@ -25,12 +25,12 @@ internal sealed class UnreplicatedWrites(
     private const int EntriesPerScan = 100_000;
 
     // For each origin of which the peers may lack writes, the clock up to which they have all.
-    private Dictionary<IncarnationId, (ulong Clock, bool IsExact)>? _cutoffs;
+    private Dictionary<IncarnationId, ulong>? _cutoffs;
 
     private ulong _cursor;
     private byte[] _name = [];
 
-    public RepeatedWrites Repeated { get; } = new(context, contents, writes);
+    public RepeatedDeletions Repeated { get; } = new(context, contents, writes);
 
     /// <summary>True from <see cref="Select"/> until the replica serves again.</summary>
     public bool AreSelected => _cutoffs is not null;
@@ -92,7 +92,7 @@ internal sealed class UnreplicatedWrites(
         var name = ExpiringField.Split(joined, out _);
         var parsed = StorageKey.Parse(name);
         // A chunked string has the version of its newest chunk, which hides those of the others.
-        if (parsed.Collection == KeyType.Chunks && _cutoffs.Values.Any(cutoff => version.Clock > cutoff.Clock))
+        if (parsed.Collection == KeyType.Chunks && _cutoffs.Values.Any(cutoff => version.Clock > cutoff))
             return true;
         return IsUnreplicated(contents.Keyspace.RuleOf(name).Version)
             || (parsed.Collection == KeyType.Hash
@@ -107,25 +107,22 @@ internal sealed class UnreplicatedWrites(
         Deselect();
     }
 
-    /// <summary>Has everything set aside. The writes that were found are still repeated.</summary>
+    /// <summary>Has everything set aside. The deletions that were found are still repeated.</summary>
     public void Deselect() => (_cutoffs, HasAny, _cursor) = (null, false, 0);
 
     void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry)
     {
         if (entry.IsLapsed || !IsUnreplicated(entry.Version))
             return;
+        var isDeletion = IncludesDeletion(key, entry);
         // Deleting a field's deadline keeps the field.
-        HasAny |= entry.Kind == EntryKind.Value
-            || StorageKey.Parse(key).IsFieldDeadline
-            || IncludesDeletion(key, entry);
-        // A value that the peers did have must not be written again: it may have been deleted since.
-        if (entry.Kind == EntryKind.Deleted
-            || (!context.Settings.Durable && _cutoffs![entry.Version.Incarnation].IsExact))
-            Repeated.Add(key, entry);
+        HasAny |= isDeletion || entry.Kind == EntryKind.Value || StorageKey.Parse(key).IsFieldDeadline;
+        if (isDeletion)
+            Repeated.Add(key, entry.Version);
     }
 
     private bool IsUnreplicated(VersionStamp version) =>
-        _cutoffs!.TryGetValue(version.Incarnation, out var cutoff) && version.Clock > cutoff.Clock;
+        _cutoffs!.TryGetValue(version.Incarnation, out var cutoff) && version.Clock > cutoff;
 
     // A silent peer may have been on this replica's side, and may never return.
     private bool MayBeUnreplicated(IncarnationId origin)
@@ -138,8 +135,7 @@ internal sealed class UnreplicatedWrites(
                 || origins.AppliedOf(origin) > holders.Select(p => p.Vector[origin].Number).DefaultIfEmpty().Max());
     }
 
-    private (ulong Clock, bool IsExact) CutoffOf(IncarnationId origin) =>
-        registrations.Registry.Entries.FirstOrDefault(entry => entry.Cutoff.Incarnation == origin) is { } forgotten
-            ? (Math.Max(forgotten.Cutoff.Clock, watermark.Clock), true)
-            : (watermark.Clock, false);
+    private ulong CutoffOf(IncarnationId origin) => Math.Max(
+        watermark.Clock,
+        registrations.Registry.Entries.FirstOrDefault(entry => entry.Cutoff.Incarnation == origin)?.Cutoff.Clock ?? 0);
 }

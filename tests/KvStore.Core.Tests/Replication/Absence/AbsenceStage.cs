@@ -14,6 +14,7 @@ internal sealed class AbsenceStage : IDisposable
         Cluster = new ReplicaCluster(replicas, new ReplicaSettings
         {
             Durable = durable,
+            HasSetAsideFolder = true,
             ForgetAfterMs = BudgetMs,
             SilenceMs = 10_000,
             MemoryLimitBytes = memoryBytes,

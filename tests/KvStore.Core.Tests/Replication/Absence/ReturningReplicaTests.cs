@@ -110,17 +110,19 @@ public sealed class ReturningReplicaTests
 
     [Fact]
     [Trait("Category", "Slow")]
-    public void Many_writes_are_found_and_merged_in_slices()
+    public void Many_deletions_are_found_and_merged_in_slices()
     {
         const int writes = 350_000;
         using var stage = new AbsenceStage(durable: false);
-        stage.Cut(2);
-        stage.Cluster.Run(BudgetMs + 10_000);
         stage.Cluster.Turn(stage.Nodes[2], static r =>
         {
             for (var key = 0; key < writes; key++)
                 ReplicaCluster.Set(r, $"k{key}", "v");
         });
+        stage.Cluster.Run(1_000);
+        stage.Cut(2);
+        stage.Cluster.Run(BudgetMs + 10_000);
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.FlushDatabase(0));
         stage.Cluster.DeliverAll();
 
         stage.Cut();
@@ -128,10 +130,10 @@ public sealed class ReturningReplicaTests
         {
             var before = stage.Nodes[0].Data.Count;
             stage.Cluster.Run(100);
-            (stage.Nodes[0].Data.Count - before).ShouldBeLessThan(20_000);
+            (before - stage.Nodes[0].Data.Count).ShouldBeLessThan(20_000);
         }
 
-        stage.Nodes[0].Data.Count.ShouldBe(writes);
+        stage.Nodes[0].Data.Count.ShouldBe(0);
     }
 
     private static void Diverge(Random random, bool durable)
@@ -149,9 +151,8 @@ public sealed class ReturningReplicaTests
             (int Node, string? Value)[] writes = isOwnLater ? [(0, theirs), (2, own)] : [(2, own), (0, theirs)];
             foreach (var (node, value) in writes.Where(static write => write.Value != "old"))
                 stage.Write(node, $"k{key}", value);
-            var isMerged = own is null || (own == "minority" && !durable);
-            expected.Add(isMerged && (isOwnLater || theirs != "majority") ? own : theirs);
-            if (own != "old" && durable)
+            expected.Add(own is null && (isOwnLater || theirs != "majority") ? own : theirs);
+            if (own != "old")
                 aside.Add(own is null ? $"-k{key}" : $"k{key}");
         }
         stage.Cluster.Run(BudgetMs + 10_000);
