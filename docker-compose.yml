@@ -5,7 +5,8 @@
 # Compose mounts them with their owner and mode, and the image runs as user 1654: so the files must be readable by all,
 # and their folder keeps other users out. A node that can't read them restarts for ever; `docker compose logs` says why.
 # From outside: kv --password-file client-password verify localhost:6100 localhost:6101 localhost:6102
-# To upgrade from an earlier build, stop all nodes first: docker compose stop && docker compose up -d --build
+# Upgrade one node at a time (docs/operations/upgrading.md): docker compose up -d --build --no-deps --wait n1
+# From 0.1.0, stop all nodes first: docker compose stop && docker compose up -d --build
 x-node: &node
   build: .
   secrets: [cluster, clients]

@@ -1,4 +1,4 @@
-# Alerts for Prometheus. docs/operations/monitoring.md#failure-handbook has a line for each: what it means, and what to do.
+# Alerts for Prometheus. docs/operations/monitoring.md#failure-handbook gives the cause and the action for each.
 # Several of them are seen by every node, and one notification is enough: group by alertname.
 # KvStoreDown needs the scrape job to be named kvstore, as in prometheus.yml and prometheus.kubernetes.yml.
 # The leader alerts assume one cluster for each job. If a job has several, add your cluster label to their "sum by".

@@ -3,8 +3,8 @@
 #   kubectl create secret generic kvstore --from-literal=cluster=$(openssl rand -hex 32) --from-literal=clients=$(openssl rand -hex 32)
 #   kubectl apply -f kubernetes.yml
 # Clients connect to kvstore:6379, from pods of the namespace alone.
-# A rolling update from an earlier build stalls, because the nodes refuse each other (docs/operations/upgrading.md).
-# Run `kubectl scale statefulset kvstore --replicas=0`, wait until the pods are gone, and apply the new image. Volumes stay.
+# To upgrade, apply the next release's image (docs/operations/upgrading.md). From 0.1.0, or from a manifest with seeds,
+# first run `kubectl scale statefulset kvstore --replicas=0`, and wait until the pods are gone. Volumes stay.
 apiVersion: v1
 kind: Service
 metadata:
@@ -115,7 +115,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /data}
-            # .NET keeps its diagnostics socket there.
+            # For .NET's diagnostics socket, and backups that the console downloads.
             - {name: temporary, mountPath: /tmp}
       volumes:
         - name: temporary
