@@ -62,9 +62,9 @@ class Soak:
                 require(time.monotonic() < until, f"after {seconds} s: {error}")
             time.sleep(1)
 
-    def on_any_node(self, action):
+    def with_connection(self, action):
         def attempt():
-            with self.cluster.running()[-1].connect() as connection:
+            with self.spared.connect() as connection:
                 return action(connection)
         return self.eventually(attempt)
 
@@ -82,7 +82,7 @@ class Soak:
         for one in self.clients:
             self.eventually(lambda: require(one.stepped_at > one.audited_at > now,
                                             f"{one.name} makes no progress: {dict(one.errors)}"))
-        lost = self.on_any_node(Archive.lost)
+        lost = self.with_connection(Archive.lost)
         require(not lost, f"{len(lost)} keys are lost, such as {lost[:3]}")
 
     def found(self):
@@ -92,7 +92,7 @@ class Soak:
         self.spared = self.cluster.nodes[-1]
         self.await_whole()
         for data in (Archive, *self.banks):
-            self.on_any_node(data.open)
+            self.with_connection(data.open)
         for thread in (*self.clients, self.memory):
             thread.start()
         if self.backups:
@@ -137,7 +137,8 @@ class Soak:
             return now
 
         before = self.eventually(state)["number"]
-        self.on_any_node(lambda to: state()["number"] > before or to.ask(f"KVSHARDS START THROTTLE {THROTTLE} {plan}"))
+        start = f"KVSHARDS START THROTTLE {THROTTLE} {plan}"
+        self.eventually(lambda: state()["number"] > before or self.spared.ask(start))
         say(f"started a rebalance {plan}".strip())
         meanwhile()
         error = self.eventually(finished)["error"]
