@@ -86,6 +86,21 @@ public sealed class KvShardsTests
     }
 
     [Fact]
+    public void A_drained_group_that_has_lost_a_node_can_be_undrained()
+    {
+        using var cluster = new ShardCluster();
+        cluster.Settings = static settings => settings with { Group = settings.Group with { ReplicationFactor = 3 } };
+        cluster.Start("g1-1", "g1-2", "g2-1", "g2-2", "g2-3");
+        cluster.Rebalance("g1-1", "");
+        cluster.Rebalance("g1-1", "DRAIN g2");
+
+        cluster.Net.Crash(cluster["g2-3"].Replica);
+        cluster.Net.Run(5_000);
+
+        cluster.Ask("g1-1", "KVSHARDS START UNDRAIN g2").ShouldBe("OK");
+    }
+
+    [Fact]
     public void A_throttled_rebalance_shows_its_progress_and_can_be_cancelled()
     {
         using var cluster = new ShardCluster("g1-1", "g2-1");

@@ -59,9 +59,9 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
             ? $"group {Name} has {ready} of {Size} nodes"
             : null);
 
-    /// <summary>Whether it owns slots and most of its nodes take writes, so it can do without the rest.</summary>
-    public bool IsServedByMajority =>
-        !Slots.Owned.IsEmpty && Leader is not null && Live.Count(static n => n.Is(NodeTraits.Eligible)) > Size / 2;
+    /// <summary>Whether it has formed and most of its nodes take writes, so it can do without the rest.</summary>
+    public bool IsServedByMajority => (!Slots.Owned.IsEmpty || Slots.IsDraining)
+        && Leader is not null && Live.Count(static n => n.Is(NodeTraits.Eligible)) > Size / 2;
 
     /// <summary>The keys of a database, if this is not the group of the node that reports.</summary>
     public DatabaseCounts CountsOf(int database) => Sample?.Databases.ElementAtOrDefault(database) ?? default;
