@@ -53,7 +53,7 @@ public sealed record NodeSettings
     public BackupSettings Backup { get; init; } = new();
 
     /// <summary>The replica's bounds; <c>kv.node.name</c> and <c>kv.replication</c>.</summary>
-    public ReplicaSettings Replica { get; init; } = new();
+    public ReplicaSettings Replica { get; init; } = new() { ForgetAfterMs = TimeSpan.MillisecondsPerHour };
 
     /// <summary>True if <c>kv.group</c> or a role names the group. Otherwise the data folder may.</summary>
     public bool NamesGroup { get; init; }

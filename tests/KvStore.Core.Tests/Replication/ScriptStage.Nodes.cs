@@ -169,6 +169,7 @@ internal sealed partial class ScriptStage
         FlushVersionItem => "flush version",
         ReadyItem => "complete",
         VoterItem => "votes",
+        ProtocolItem protocol => protocol.Active < protocol.Required ? "protocol required" : "protocol active",
         CollectedItem m => $"collected [{Show(m.Vector)}]",
         _ => item.GetType().Name[..^"Item".Length],
     };

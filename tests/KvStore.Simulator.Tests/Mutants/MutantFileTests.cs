@@ -13,6 +13,7 @@ public sealed class MutantFileTests
     [
         "src/KvStore.Core/", "src/KvStore.Protocol/", "src/KvStore.Commands/", "src/KvStore.Hocon/", "sim/KvStore.Actors/",
         "sim/KvStore.Actors.Remoting/", "sim/KvStore.Actors.Cluster/", "src/KvStore.Node/", "sim/KvStore.Simulator/",
+        "src/KvStore.Cli/", "src/KvStore.Backup/",
     ];
 
     public static TheoryData<string> Names => [.. Mutant.Names];
