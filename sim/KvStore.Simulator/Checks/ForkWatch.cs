@@ -7,7 +7,7 @@ namespace KvStore.Simulator.Checks;
 
 /// <summary>
 /// Notices when the faults have gone beyond what the slot map can survive: a group that was in use is founded again, a
-/// replica serves although its group has forgotten it, or a majority of the acceptors lose their data. Such a fork
+/// replica serves although an operator forgot it, or a majority of the acceptors lose their data. Such a fork
 /// affects that group and the slots that it has had. It affects all groups if that group has kept the map.
 /// </summary>
 internal sealed class ForkWatch(RunView view)
@@ -17,6 +17,7 @@ internal sealed class ForkWatch(RunView view)
         new(StringComparer.Ordinal) { [SlotMap.DefaultGroup] = [RangeSet.All] };
     private readonly HashSet<string> _acceptorGroups = [SlotMap.DefaultGroup];
     private readonly HashSet<string> _forked = [];
+    private readonly HashSet<ulong> _outvoted = [];
     private ulong _lineage;
     private bool _hasTwoClusters;
 
@@ -33,6 +34,15 @@ internal sealed class ForkWatch(RunView view)
     /// <summary>The groups that have owned or imported a slot, by any map.</summary>
     public IEnumerable<string> HoldersOf(int slot) =>
         _ranges.Where(group => group.Value.Any(ranges => ranges.ContainsSlot(slot))).Select(static group => group.Key);
+
+    /// <summary>Whether the voters have forgotten a replica. It may serve by an old map, which is no fork.</summary>
+    public bool IsOutvoted(Replica replica)
+    {
+        // Remembered, because those who know may crash.
+        if (Forgettings(replica).Any(static entry => entry.IsForgottenByVote))
+            _outvoted.Add(replica.Status.ReplicaId.Value);
+        return _outvoted.Contains(replica.Status.ReplicaId.Value);
+    }
 
     public void OnMapChanged(SlotMap map)
     {
@@ -82,18 +92,22 @@ internal sealed class ForkWatch(RunView view)
             _generations.TryAdd(machine.Group, registry.Generation);
         if (_generations.GetValueOrDefault(machine.Group, registry.Generation) != registry.Generation)
             return "a group was founded again";
-        if (view.Running.Any(m => m.Process!.Replica is { } other && IsForgotten(replica, other.Status.Registry)))
+        if (Forgettings(replica).Any() && !IsOutvoted(replica))
             return "a forgotten replica serves";
         var lost = map.Acceptors.Count(acceptor => registry.Find(acceptor) is { Forgotten: true });
         return lost * 2 > map.Acceptors.Count ? "a majority of the acceptors was forgotten" : null;
     }
 
-    // So is a replica that the others do not know, and that has loaded from one that they have forgotten.
-    private static bool IsForgotten(Replica replica, ReplicaRegistry theirs)
+    private IEnumerable<RegisteredReplica> Forgettings(Replica replica) => view.Running
+        .Select(m => m.Process!.Replica is { } other ? EntryOf(replica, other.Status.Registry) : null)
+        .OfType<RegisteredReplica>().Where(static entry => entry.Forgotten);
+
+    // A replica that the others do not know shares the fate of the one that it has loaded from.
+    private static RegisteredReplica? EntryOf(Replica replica, ReplicaRegistry theirs)
     {
         var (own, id) = (replica.Status.Registry, replica.Status.ReplicaId);
         for (var step = 0; step < own.Entries.Count && theirs.Find(id) is null && own.Find(id) is { } entry; step++)
             id = entry.Donor;
-        return theirs.Find(id) is { Forgotten: true };
+        return theirs.Find(id);
     }
 }

@@ -82,7 +82,8 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
         foreach (var other in View.Running.Where(m => m.Group != machine.Group))
         {
             if (other.Process!.Replica is { Ready: true } rival
-                && ServeOneKey(replica.Groups, rival.Groups))
+                && ServeOneKey(replica.Groups, rival.Groups)
+                && !View.Forks.IsOutvoted(replica) && !View.Forks.IsOutvoted(rival))
             {
                 FailUnlessForked(
                     $"{machine} of {machine.Group} serves by {MapText.Of(replica.Groups.Map)}, "
