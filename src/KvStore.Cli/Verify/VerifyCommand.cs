@@ -96,7 +96,7 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
             for (var look = 1; look <= Looks; look++)
             {
                 comparison.Add(await LookAsync(nodes));
-                if (comparison.IsIdentical || comparison.Differing.Count > 0)
+                if (comparison.IsIdentical || (comparison.Differing.Count > 0 && !MayBeCollecting(nodes)))
                     break;
                 progress.Show($"{comparison.Open} slots differ; checking again");
                 await terminal.Pause(BetweenLooks);
@@ -115,6 +115,11 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
             report.Problem = error.Message;
         }
     }
+
+    // Nodes collect the same tombstones a few seconds apart.
+    private static bool MayBeCollecting(List<VerifiedNode> nodes) =>
+        nodes.TrueForAll(node => node.Digest!.Number("keys") == nodes[0].Digest!.Number("keys"))
+        && nodes.Exists(node => node.Digest!.Number("entries") != nodes[0].Digest!.Number("entries"));
 
     private async Task<IReadOnlyDictionary<int, string[]>> LookAsync(List<VerifiedNode> nodes)
     {

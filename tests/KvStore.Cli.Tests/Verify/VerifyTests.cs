@@ -97,6 +97,20 @@ public sealed class VerifyTests : IDisposable
     }
 
     [Fact]
+    public async Task Tombstones_that_differ_for_a_few_looks_are_no_difference()
+    {
+        var pauses = 0;
+        _first.Replica.Data.Set("a"u8, "v"u8);
+        _first.Replica.Data.Delete("a"u8);
+        _kv.OnPause = () =>
+        {
+            if (++pauses == 4)
+                _second.Learn(_first);
+        };
+        (await RunAsync(Verify)).ShouldBe(ExitCode.Ok, _kv.Output);
+    }
+
+    [Fact]
     public async Task Writes_that_never_stop_to_one_slot_leave_it_undecided()
     {
         var writes = 0;
