@@ -35,13 +35,25 @@ internal static class DiscoveryDefaults
         }
         else if (bound.Equals(IPAddress.Any) || bound.Equals(IPAddress.IPv6Any))
         {
-            IPAddress[] own = [.. (machine ?? MachineAddresses()).Where(
+            IPAddress[] own = [.. ListAddresses(chosen, machine).Where(
                 ip => ip.AddressFamily == bound.AddressFamily && !IPAddress.IsLoopback(ip) && !ip.IsIPv6LinkLocal)];
             if (own.Length != 1 || chosen.Find(PublicHostname) is not null)
                 throw Needs(chosen, $"{PublicHostname}: choose from [{string.Join<IPAddress>(", ", own)}]");
             defaults += $"{PublicHostname} = \"{own[0]}\"";
         }
         return HoconDocument.Parse(defaults, "engine.discovery");
+    }
+
+    private static IPAddress[] ListAddresses(HoconObject chosen, IEnumerable<IPAddress>? machine)
+    {
+        try
+        {
+            return [.. machine ?? MachineAddresses()];
+        }
+        catch (NetworkInformationException e)
+        {
+            throw Needs(chosen, $"{PublicHostname}: this machine's addresses can't be listed ({e.Message})");
+        }
     }
 
     private static IEnumerable<IPAddress> MachineAddresses() => NetworkInterface.GetAllNetworkInterfaces()

@@ -25,9 +25,13 @@ internal sealed class FounderElection(string self, int founders)
     /// <summary>Time for a running cluster to resolve the name and call nodes whose own answers omit it.</summary>
     public const long NewDatabaseMs = 12_000;
 
+    /// <summary>The time that each lower address with data gets to found the cluster; it needs a few seconds.</summary>
+    public const long TurnMs = 30_000;
+
     private readonly Dictionary<string, (Candidate Node, long HeardMs)> _heard = new(StringComparer.Ordinal);
     private bool _knowsDatabase;
     private (Candidate As, long SinceMs)? _elected;
+    private long? _majoritySinceMs;
     private long _steppedMs;
 
     /// <summary>Why the last step did not elect this node; null if it only waits for the result to last.</summary>
@@ -70,7 +74,7 @@ internal sealed class FounderElection(string self, int founders)
                 _heard.Remove(address);
         }
         var silent = listed.FirstOrDefault(address => address != self && !_heard.ContainsKey(address));
-        Obstacle = own.HasData ? ObstacleToRestart(silent, voters) : ObstacleToNewDatabase(own, listed, silent);
+        Obstacle = own.HasData ? ObstacleToRestart(silent, voters, nowMs) : ObstacleToNewDatabase(own, listed, silent);
         // Time in which this node was paused, or saw a cluster, does not count.
         if (Obstacle is not null || _elected?.As != own || nowMs - _steppedMs > FreshMs)
             _elected = Obstacle is null ? (own, nowMs) : null;
@@ -78,12 +82,21 @@ internal sealed class FounderElection(string self, int founders)
         return nowMs - _elected?.SinceMs >= (own.HasData ? RestartMs : NewDatabaseMs);
     }
 
-    private string? ObstacleToRestart(string? silent, int voters)
+    private string? ObstacleToRestart(string? silent, int voters, long nowMs)
     {
         string[] withData = [.. _heard.Where(static h => h.Value.Node.HasData).Select(static h => h.Key)];
         // Nodes on new disks count only if no address is left at which the cluster could be running.
         var present = 1 + (silent is null ? _heard.Count : withData.Length);
-        return present <= voters / 2 ? $"it needs a majority of {voters} voters and sees {present}" : Lower(withData);
+        if (present <= voters / 2)
+        {
+            _majoritySinceMs = null;
+            return $"it needs a majority of {voters} voters and sees {present}";
+        }
+        if (_majoritySinceMs is null || nowMs - _steppedMs > FreshMs)
+            _majoritySinceMs = nowMs;
+        // A lower address may never see a majority, because its registry is stale.
+        var rank = withData.Count(address => string.CompareOrdinal(address, self) < 0);
+        return nowMs - _majoritySinceMs < rank * TurnMs ? Lower(withData) : null;
     }
 
     private string? ObstacleToNewDatabase(Candidate own, IReadOnlyList<string> listed, string? silent)

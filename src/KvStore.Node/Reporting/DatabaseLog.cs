@@ -55,10 +55,10 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
         if (replica.ElapsedMs < _waitingWarningAtMs)
             return;
         _waitingWarningAtMs = replica.ElapsedMs + RepeatMs;
-        log.Warning(
-            "this node is not serving yet: {0}. Start the others; if they are lost, restart this one with "
-                + "kv.cluster.wait-for-majority = off",
-            reason);
+        var remedy = replica.Administration.AwaitsCompleteCopy
+            ? "if every copy is lost, restart this group's nodes on empty folders with kv.discovery.founders above 0"
+            : "if they are lost, restart this one with kv.cluster.wait-for-majority = off";
+        log.Warning("this node is not serving yet: {0}. Start the others; {1}", reason, remedy);
     }
 
     private void ObserveRival()

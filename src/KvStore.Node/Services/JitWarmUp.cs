@@ -52,7 +52,7 @@ internal static class JitWarmUp
     private static void Run(NodeSettings settings, NodeInfo nodeInfo, CommandViews views)
     {
         nodeInfo.IsWarmingUp = true;
-        var inMemory = settings.Replica with { Durable = false, WaitsForMajority = false };
+        var inMemory = settings.Replica with { Durable = false, WaitsForMajority = false, MayFoundDatabase = true };
         using var origin = new Replica(inMemory with { Name = "origin" }, new(1), 1, "origin");
         using var peer = new Replica(inMemory with { Name = "peer" }, new(2), 2, "peer");
         Join(origin, peer, nodeInfo.StartedAtMs);

@@ -133,6 +133,7 @@ public sealed record NodeSettings
                 LeastVoters = Number(config, "kv.consistency.voters", 1, ReplicaRegistry.MaxEntries),
                 TakesVote = config.ReadSwitch("kv.consistency.votes"),
                 WaitsForMajority = config.ReadSwitch("kv.cluster.wait-for-majority"),
+                MayFoundDatabase = DiscoverySettings.From(config) is not { Founders: 0 },
                 ProtocolLimit = Number(config, "kv.cluster.protocol-limit", 0, byte.MaxValue),
                 QuorumTimeoutMs = Milliseconds(config, "kv.consistency.timeout", 1_000),
                 LeaderTimeoutMs = Milliseconds(config, "kv.consistency.leader-timeout", 1_500, 10_000),

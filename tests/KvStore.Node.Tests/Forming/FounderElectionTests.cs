@@ -44,6 +44,28 @@ public sealed class FounderElectionTests
         Rounds().Where(nowMs => StepAlone(election, nowMs)).ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData("b", 1)]
+    [InlineData("d", 2)]
+    public void Each_lower_address_gets_one_turn_from_when_a_majority_is_seen(string self, int rank)
+    {
+        const long aloneMs = 100_000;
+        var election = new FounderElection(self, founders: 0);
+        var withData = new Candidate(HasData: true, Consent: null);
+
+        var electedMs = Rounds(200).First(nowMs =>
+        {
+            if (nowMs >= aloneMs)
+            {
+                election.OnCandidate("a", withData, nowMs);
+                election.OnCandidate("c", withData, nowMs);
+            }
+            return election.Step(withData, ["a", "c", self], voters: 3, nowMs);
+        });
+
+        electedMs.ShouldBe(aloneMs + (rank * FounderElection.TurnMs) + FounderElection.RestartMs);
+    }
+
     [Fact]
     public void The_wait_begins_again_after_a_pause()
     {
@@ -65,7 +87,8 @@ public sealed class FounderElectionTests
         }
     }
 
-    private static IEnumerable<long> Rounds() => Enumerable.Range(0, 30).Select(static round => round * RoundMs);
+    private static IEnumerable<long> Rounds(int count = 30) =>
+        Enumerable.Range(0, count).Select(static round => round * RoundMs);
 
     private static bool StepAlone(FounderElection election, long nowMs) =>
         election.Step(new(HasData: false, election.ConsentTo(["a"])), ["a"], voters: 1, nowMs);

@@ -70,6 +70,9 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
     /// <summary>False while the replica must wait for a newer slot map before it serves.</summary>
     public Func<bool> IsMapCurrent { get; set; } = static () => true;
 
+    /// <summary>True if the cluster has a slot map, and this replica's group owns nothing in it.</summary>
+    public Func<bool> IsNewGroup { get; set; } = static () => false;
+
     public StoredProtocol StoredProtocol => field ??= new(Settings, Outbox);
 
     /// <summary>The protocol versions that statuses and heartbeats report.</summary>

@@ -110,6 +110,9 @@ public sealed record ReplicaSettings
     /// </summary>
     public bool WaitsForMajority { get; init; }
 
+    /// <summary>False if only a new group may start without data; <c>kv.discovery.founders = 0</c>.</summary>
+    public bool MayFoundDatabase { get; init; } = true;
+
     /// <summary>
     /// The highest protocol version that this node agrees to activate; <c>kv.cluster.protocol-limit</c>, 0 for any.
     /// </summary>

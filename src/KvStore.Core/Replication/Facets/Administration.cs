@@ -85,8 +85,11 @@ public sealed class Administration
     /// <summary>A second established database in this cluster; null if there is none.</summary>
     public RivalDatabase? Rival => _generations.Rival;
 
-    /// <summary>Why <c>kv.cluster.wait-for-majority</c> keeps this replica from serving; null if it does not.</summary>
+    /// <summary>Why this replica waits for a majority, or for a node with data; null if it does not.</summary>
     public string? AwaitedMajority => _lifecycle.IsServing ? null : _bootstrap.AwaitedMajority;
+
+    /// <summary>True if it waits because it has no complete data, and may not found a database.</summary>
+    public bool AwaitsCompleteCopy => AwaitedMajority is StartQuorum.NoCompleteCopy;
 
     /// <summary>Why this replica last discarded its data; null if it never has.</summary>
     public string? RebuildReason => _registrar.RebuildReason;

@@ -52,6 +52,7 @@ public sealed class Groups
         _heartbeats = new(lifecycle, registrations, users, status, _mover, Crossings, parts);
         // A group that cannot make the first map waits for it, because the cluster's users come with it.
         _context.IsMapCurrent = () => _intake.IsCurrent && (Map.Epoch > 0 || Name == SlotMap.DefaultGroup || MayFound);
+        _context.IsNewGroup = () => Map.Epoch > 0 && Map[Name].Owned.IsEmpty && _intake.IsCurrent;
         _store.Changed = OnMapChanged;
         OnMapChanged();
     }

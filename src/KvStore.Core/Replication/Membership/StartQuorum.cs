@@ -3,16 +3,21 @@ using KvStore.Core.Replication.Context;
 namespace KvStore.Core.Replication.Membership;
 
 /// <summary>
-/// Applies <see cref="ReplicaSettings.WaitsForMajority"/> to a replica that finds no serving peer. Without it, a node
-/// that starts out of reach of its cluster would serve stale data, or found a second database.
+/// Applies <see cref="ReplicaSettings.WaitsForMajority"/> and <see cref="ReplicaSettings.MayFoundDatabase"/> to a
+/// replica that finds no serving peer. Without them, a node that starts out of reach of its cluster would serve stale
+/// data, or found a second database.
 /// </summary>
 internal sealed class StartQuorum(
     ReplicaContext context, Lifecycle lifecycle, Registrations registrations, Peers peers)
 {
+    public const string NoCompleteCopy = "no node with a complete copy serves, and kv.discovery.founders is 0";
+
     /// <summary>Why this replica may not be the first to serve; null if it may.</summary>
     /// <param name="entries">The number of entries in its keyspace.</param>
     public string? FindObstacle(long entries)
     {
+        if (!context.Settings.MayFoundDatabase && !lifecycle.IsComplete && !context.IsNewGroup())
+            return NoCompleteCopy;
         if (!context.Settings.WaitsForMajority)
             return null;
         var others = peers.All.Where(peers.IsWitness).ToList();

@@ -26,6 +26,45 @@ public sealed class WaitForMajorityTests
     }
 
     [Fact]
+    public void Without_founders_empty_nodes_wait_for_their_dead_donor()
+    {
+        using var cluster = CollectionTests.Started(1, Waiting with { LeastVoters = 1 }, durable: true);
+        var donor = cluster.Replicas[0];
+        cluster.Write(donor, "old", 10);
+        cluster.Told = static settings => settings with { MayFoundDatabase = false };
+        cluster.Loses = static (_, _, message) => message is TransferChunk;
+        cluster.Start();
+        cluster.Start();
+        cluster.Run(1_500);
+
+        cluster.Kill(donor);
+        cluster.Loses = static (_, _, _) => false;
+        cluster.Run(60_000);
+        cluster.Replicas.ShouldAllBe(static r => !r.Ready && r.Administration.AwaitsCompleteCopy);
+
+        cluster.Restart(donor.Incarnation);
+        cluster.Run(10_000);
+        cluster.ShouldAllServe("old", 10);
+    }
+
+    [Fact]
+    public void Without_founders_only_a_group_without_slots_starts_empty()
+    {
+        using var cluster = CollectionTests.Started(1, Waiting with { LeastVoters = 1 }, durable: true);
+        var owner = cluster.Replicas[0];
+        cluster.Told = static settings => settings with { MayFoundDatabase = false, Group = new() { Name = "g2" } };
+        var added = cluster.Start();
+        cluster.Run(5_000);
+        added.Ready.ShouldBeTrue();
+
+        cluster.Kill(owner);
+        cluster.Told = static settings => settings with { MayFoundDatabase = false };
+        var empty = cluster.Start();
+        cluster.Run(60_000);
+        empty.Administration.AwaitsCompleteCopy.ShouldBeTrue();
+    }
+
+    [Fact]
     public void A_single_node_with_one_voter_serves()
     {
         using var cluster = new ReplicaCluster(1, Waiting with { LeastVoters = 1 });

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using KvStore.Hocon;
 using KvStore.Host.Configuration;
 using KvStore.Node;
@@ -27,6 +28,23 @@ public sealed class DiscoverySettingTests
         NodeSettings.From(SetOption.Load(Name)).Replica.WaitsForMajority.ShouldBeTrue();
         NodeSettings.From(SetOption.Load(Name, "kv.cluster.wait-for-majority=off"))
             .Replica.WaitsForMajority.ShouldBeFalse();
+    }
+
+    [Theory]
+    [InlineData(false, Name)]
+    [InlineData(true, Name, "kv.discovery.founders=3")]
+    [InlineData(true, "kv.discovery.founders=0")]
+    public void Only_discovery_without_founders_forbids_a_new_database(bool mayFound, params string[] settings) =>
+        NodeSettings.From(SetOption.Load(settings)).Replica.MayFoundDatabase.ShouldBe(mayFound);
+
+    [Fact]
+    public void A_node_that_cannot_list_its_addresses_asks_for_one()
+    {
+        var chosen = HoconDocument.Parse($"{Name}\n{Tcp}.hostname = \"0.0.0.0\"");
+        var denied = Enumerable.Range(0, 1).Select<int, IPAddress>(static _ => throw new NetworkInformationException());
+
+        Should.Throw<HoconException>(() => DiscoveryDefaults.For(chosen, denied))
+            .Message.ShouldContain($"needs {Tcp}.public-hostname");
     }
 
     [Fact]
