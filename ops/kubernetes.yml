@@ -91,15 +91,16 @@ spec:
                 secretKeyRef: {name: kvstore, key: clients}
             - name: KV__CONSISTENCY__VOTERS
               value: "3"
-            # The container's 2Gi: 1g of data, 128m of incomplete requests, 256m for the largest reply, 128m for
-            # scripts, and 512m for the runtime and the buffers of the log and of replication.
+            # The container's 3Gi: 1g of data, 1g of tombstones while a replica is away, 128m of incomplete requests,
+            # 256m for the largest reply, 128m for scripts, and 512m for the runtime and the buffers of the log and of
+            # replication.
             - name: KV__LIMITS__MEMORY
               value: 1g
             - name: KV__LIMITS__INPUT
               value: 128m
           resources:
-            requests: {cpu: 500m, memory: 2Gi}
-            limits: {memory: 2Gi}
+            requests: {cpu: 500m, memory: 3Gi}
+            limits: {memory: 3Gi}
           # It may read a large data folder first, and is alive while it does.
           livenessProbe:
             httpGet: {path: /health/live, port: web}

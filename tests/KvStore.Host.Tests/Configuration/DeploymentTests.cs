@@ -29,8 +29,10 @@ public sealed partial class DeploymentTests
     {
         var config = PodConfiguration();
         string[] limits = ["kv.limits.memory", "kv.limits.input", "kv.limits.reply", "kv.scripts.memory"];
-        File.ReadAllText(Path.Combine(Repository.Root, "ops", "kubernetes.yml")).ShouldContain("limits: {memory: 2Gi}");
-        limits.Sum(limit => config.GetByteSize(limit)!.Value).ShouldBeLessThanOrEqualTo((2048L - 512) << 20);
+        File.ReadAllText(Path.Combine(Repository.Root, "ops", "kubernetes.yml")).ShouldContain("limits: {memory: 3Gi}");
+        var tombstones = config.GetByteSize("kv.limits.memory")!.Value;
+        (limits.Sum(limit => config.GetByteSize(limit)!.Value) + tombstones)
+            .ShouldBeLessThanOrEqualTo((3072L - 512) << 20);
     }
 
     [Fact]
