@@ -31,6 +31,24 @@ public sealed class ClusterCommandTests
         server.Received.ShouldEndWith("*2\r\n$9\r\nKVCLUSTER\r\n$4\r\nshow\r\n");
     }
 
+    [Theory]
+    [InlineData(false, "")]
+    [InlineData(true, "protocol 14, can use 15 (n1)\n")]
+    public async Task Show_tells_a_person_the_protocol_without_changing_its_output(bool isPerson, string summary)
+    {
+        using var server = new ScriptedServer(
+            [
+                Hello + "%1\r\n+members\r\n*2\r\n"
+                + "%8\r\n" + First + "+protocol-active\r\n:14\r\n+protocol-newest\r\n:15\r\n"
+                + "%8\r\n" + Second + "+protocol-active\r\n:0\r\n+protocol-newest\r\n:0\r\n",
+            ]);
+        await KvCommand.RunAsync(
+            ["cluster", "show", "--at", server.Port],
+            new Terminal(Stream.Null, _output, _error) { Prompt = isPerson ? static _ => null! : null });
+        Output.ShouldEndWith("| 1.2.3\n- | second:2 | [] | leaving | unreachable\nCount: 2 nodes\n");
+        Error.ShouldBe(summary);
+    }
+
     [Fact]
     public async Task Show_reads_a_server_that_speaks_RESP2_alike()
     {

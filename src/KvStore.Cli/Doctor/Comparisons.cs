@@ -56,7 +56,8 @@ internal static class Comparisons
             .FirstOrDefault(static i => i.Number("protocol_active") < i.Number("protocol_newest")) is { } info)
             yield return new("versions",
                 $"protocol {info["protocol_active"]} is active, although the nodes support {info["protocol_newest"]}",
-                "to finish the upgrade, set kv.cluster.protocol-limit to 0, and upgrade or forget absent replicas")
+                "to finish the upgrade, run kv CONFIG UNSET protocol-limit, remove kv.cluster.protocol-limit from "
+                    + "each node's configuration, and upgrade or forget absent replicas")
             {
                 IsAdvice = true,
             };

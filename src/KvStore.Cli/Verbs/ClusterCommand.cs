@@ -43,6 +43,8 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
         if (!reply.IsError && !line.Json && _arguments.Verb is "show" or "status")
         {
             PrintLines(_arguments.Verb == "show" ? Show(reply) : Status(reply));
+            if (_arguments.Verb == "show" && terminal.IsInteractive)
+                PrintProtocols(reply);
             return ExitCode.Ok;
         }
         return ReplyOutput.Print(reply, line, terminal);
@@ -162,15 +164,24 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
         var roles = string.Join(',', member.Field("roles").Items);
         var reachability = member.Number("reachable") != 0 ? "reachable" : "unreachable";
         return $"{(name.Length > 0 ? name : "-")} | {member.Text("address")} | [{roles}] | {member.Text("status")}"
-            + $" | {reachability}{(version.Length > 0 ? $" | {version}" : "")}{Protocol(member)}";
+            + $" | {reachability}{(version.Length > 0 ? $" | {version}" : "")}";
+    }
+
+    // Apart from the output, because scripts rely on its columns, and on the count being its last line.
+    private void PrintProtocols(Reply reply)
+    {
+        var versions = reply.Field("members").Items
+            .Where(static m => m.Find("protocol-active") is not null && m.Number("protocol-active") > 0)
+            .GroupBy(Protocol, static m => m.Text("name"), StringComparer.Ordinal)
+            .Select(static nodes => $"{nodes.Key} ({string.Join(", ", nodes)})");
+        if (string.Join("; ", versions) is { Length: > 0 } summary)
+            terminal.WriteError(summary);
     }
 
     private static string Protocol(Reply member)
     {
-        if (member.Find("protocol-active") is null)
-            return "";
         var (active, newest) = (member.Number("protocol-active"), member.Number("protocol-newest"));
-        return newest > active ? $" | protocol {active}, can use {newest}" : $" | protocol {active}";
+        return newest > active ? $"protocol {active}, can use {newest}" : $"protocol {active}";
     }
 
     private static long Number(Reply change) => change.Number("number");

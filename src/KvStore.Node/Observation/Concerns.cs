@@ -1,5 +1,6 @@
 using KvStore.Commands.Views.Health;
 using KvStore.Commands.Views.Shards;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Node.Observation;
 
@@ -80,8 +81,10 @@ public static class Concerns
             yield return new(Concern.AbsentNode, $"{name} can't be reached", Restart, "down", name);
         foreach (var (name, seconds) in status.Replication.Away)
         {
-            var remedy = $"{Restart}. A majority of the voters forgets it after kv.replication.forget-after, unless "
-                + $"that is 0; if it will not come back, you can run kv forget {name}";
+            var remedy = status.Protocol.Active < ProtocolVersion.AutomaticForgetting
+                ? $"{Restart}; if it will not come back, run kv forget {name}"
+                : $"{Restart}. A majority of the voters forgets it after kv.replication.forget-after, unless "
+                    + $"that is 0; if it will not come back, you can run kv forget {name}";
             if (seconds >= LongAwaySeconds)
                 yield return new(Concern.AbsentNode,
                     $"{name} has been away for {seconds / 60} minutes, and tombstones are kept for it",

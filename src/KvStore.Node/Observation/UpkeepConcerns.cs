@@ -67,7 +67,7 @@ internal static class UpkeepConcerns
         if (count < TolerantVoters)
             return new("voters", $"{has}, and needs {TolerantVoters} to keep a majority when one fails", Add)
             {
-                IsAdvice = count == configured,
+                IsAdvice = true,
             };
         return count == configured ? null : new("voters",
             $"{has}, but kv.consistency.voters is {configured}, so isolated new nodes could form a majority",

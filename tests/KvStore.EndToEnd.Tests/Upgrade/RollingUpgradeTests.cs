@@ -33,7 +33,7 @@ public sealed class RollingUpgradeTests
         await ReplaceAsync(cluster, (leader + 2) % 3, build: null);
         (await cluster.Nodes[leader].AskAsync("SAVE")).ShouldBe("OK");
         await ReplaceAsync(cluster, leader, previous);
-        (await cluster.Nodes[leader].AskAsync("CONFIG SET protocol-limit 0")).ShouldBe("OK");
+        (await cluster.Nodes[leader].AskAsync("CONFIG UNSET protocol-limit")).ShouldBe("OK");
         await UntilActiveAsync(cluster, Old);
         await ReplaceAsync(cluster, leader, build: null);
         await _load.DuringAsync(cluster.Nodes, [.. Levels, "all"], () => UntilActiveAsync(cluster, New));

@@ -14,7 +14,7 @@ public sealed class ConcernTests
     [InlineData(4, 2, 4, "^problem.*no majority.*restart")]
     [InlineData(1, 1, 3, "^problem.*no majority.*start another")]
     [InlineData(2, 2, 3, "^problem.*kv.consistency.voters is 3")]
-    [InlineData(2, 2, 1, "^problem.*needs 3")]
+    [InlineData(2, 2, 1, "^advice.*needs 3")]
     [InlineData(1, 1, 1, "^advice.*needs 3")]
     [InlineData(3, 3, 1, "^advice.*set it to 3")]
     public void Voters_are_counted_against_the_setting(int count, int live, int configured, string found) =>
@@ -47,6 +47,16 @@ public sealed class ConcernTests
         Data = Well.Data with { Bytes = dataMb << 20, LimitBytes = 0 },
         Upkeep = new() { FreeDiskBytes = freeMb << 20 },
     }).Count.ShouldBe(problems);
+
+    [Theory]
+    [InlineData(14, "network; if it will not come back, run kv forget n3")]
+    [InlineData(15, "forgets it after")]
+    public void Automatic_forgetting_is_promised_only_once_its_protocol_is_active(byte active, string remedy) =>
+        Concerns.Of(Well with
+        {
+            Protocol = Well.Protocol with { Active = active },
+            Replication = Well.Replication with { Away = [new("n3", 1)] },
+        }).ShouldHaveSingleItem().ShouldContain(remedy);
 
     [Fact]
     public void A_distrusted_clock_is_a_problem() =>

@@ -9,7 +9,7 @@ namespace KvStore.Commands.Families.Cluster;
 /// since Redis's CLUSTER is about slots and its subcommands have other meanings.
 /// <code>
 /// member = map: name, address, roles (array), status, reachable (boolean), app-version
-/// SHOW   = map: self, leader, members (array of member, with protocol-active and protocol-newest once it was heard)
+/// SHOW   = map: self, leader, members (array of member, with protocol-active and protocol-newest, 0 if unknown)
 /// STATUS = map: the six of member, then leader, members (count), unreachable (count), command-leader
 /// LEADER = the command leader's name, or null during an election; with a name, OK
 /// EVENTS = map: last, events (array of map: number, at-ms, event, address)
@@ -41,13 +41,11 @@ internal static class KvClusterCommands
         reply.Array(members.Count);
         foreach (var member in members)
         {
-            var protocol = context.Replica.Upgrades.Of(member.Name);
-            reply.Map(protocol is null ? 6 : 8);
+            var protocol = context.Replica.Upgrades.Of(member.Name) ?? default;
+            reply.Map(8);
             Describe(reply, member);
-            if (protocol is not { } heard)
-                continue;
-            reply.Field("protocol-active", heard.Active);
-            reply.Field("protocol-newest", heard.Newest);
+            reply.Field("protocol-active", protocol.Active);
+            reply.Field("protocol-newest", protocol.Newest);
         }
     }
 
