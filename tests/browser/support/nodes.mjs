@@ -38,7 +38,8 @@ class Node {
     const sets = Object.entries(settings).flatMap(pair => ["--set", pair.join("=")]);
     Object.assign(this, { name, folder: settings["kv.data-folder"], password: settings["kv.clients.password"] });
     this.#process = spawn(
-      "src/KvStore.Host/bin/Release/net10.0/KvStore.Host", ["node", "--name", name, ...ports, ...sets, ...words]);
+      `${process.env.KV_NODE_FOLDER ?? "src/KvStore.Host/bin/Release/net10.0"}/KvStore.Host`,
+      ["node", "--name", name, ...ports, ...sets, ...words]);
     this.exited = once(this.#process, "close").then(([code]) => code);
     for (const stream of [this.#process.stdout, this.#process.stderr])
       stream.on("data", text => this.output += text);
