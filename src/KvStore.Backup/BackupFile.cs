@@ -42,6 +42,9 @@ public static class BackupFile
     internal static FileStream Create(string path, bool isPrivate)
     {
         FileSync.CreateFolder(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        // A crash has left it. If another backup is writing it, its lock makes this fail.
+        if (isPrivate && File.Exists(path))
+            File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.None, FileOptions.DeleteOnClose).Dispose();
         var options = new FileStreamOptions
         {
             // An existing file would keep its permissions.

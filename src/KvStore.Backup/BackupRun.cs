@@ -55,27 +55,69 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
         IncludesUsers || IncludesSettings ? BackupFormat.ConfigurationVersion : BackupFormat.Version);
 
     /// <summary>Reads the cluster.</summary>
-    /// <param name="folder">The folder for temporary files.</param>
+    /// <param name="folder">
+    /// The folder for temporary files. With null, <see cref="WriteAsync"/> reads the keys, and the backup is not exact.
+    /// </param>
     /// <exception cref="BackupRefusedException">A node refuses.</exception>
     /// <exception cref="BackupInterruptedException">A group stays unavailable.</exception>
     /// <exception cref="BackupException">It must be exact, and cannot be.</exception>
-    public async Task ReadAsync(string folder)
+    public async Task ReadAsync(string? folder)
     {
-        void ReportBytes(long bytes) => Report?.Invoke($"{bytes} bytes read");
-
         // First, so that a missing permission shows at once.
         await AddConfigurationAsync();
-        (_exact, _fuzzy) = (new(cluster, folder, ReportBytes), new(folder));
-        Inexactness = await _exact.ReadAsync();
+        if (folder is not null)
+            (_exact, _fuzzy) = (new(cluster, folder, ReportBytes), new(folder));
+        Inexactness = _exact is null ? "there is no folder for temporary files" : await _exact.ReadAsync();
         if (Inexactness is not null && MustBeExact)
             throw new BackupException($"no exact backup can be made now: {Inexactness}");
-        if (Inexactness is not null)
-            await new FuzzyCopy(cluster, _fuzzy, ReportBytes).ReadAsync();
+        if (Inexactness is not null && _fuzzy is not null)
+            await new FuzzyCopy(cluster, _fuzzy.Discard, SpoolAsync).ReadAsync();
         await AddLibrariesAsync();
     }
 
-    /// <summary>Writes the backup, after <see cref="ReadAsync"/>. This needs no node.</summary>
+    /// <summary>Writes the backup, after <see cref="ReadAsync"/>. If that had a folder, this needs no node.</summary>
     public async Task WriteAsync(Stream output, CancellationToken cancellation)
+    {
+        await (_exact is null ? StreamAsync(output, cancellation) : ReplayAsync(output, cancellation));
+        Encoder.Complete();
+        await FlushAsync(output, cancellation);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _exact?.Dispose();
+        _fuzzy?.Dispose();
+    }
+
+    void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry) => Add(EntryRecord.Of(key, entry));
+
+    private void ReportBytes(long bytes) => Report?.Invoke($"{bytes} bytes read");
+
+    private Task SpoolAsync(ReadOnlyMemory<byte> records)
+    {
+        _fuzzy!.Add(records);
+        ReportBytes(_fuzzy.Length);
+        return Task.CompletedTask;
+    }
+
+    private Task StreamAsync(Stream output, CancellationToken cancellation)
+    {
+        (int? Range, long Entries) sent = default;
+        return new FuzzyCopy(cluster, Begin, SendAsync).ReadAsync();
+
+        void Begin(int? range) => sent = range == sent.Range && sent.Entries > 0
+            ? throw new BackupException("slots have moved or lost their node after some of their keys were sent")
+            : (range, 0);
+
+        Task SendAsync(ReadOnlyMemory<byte> records)
+        {
+            sent.Entries += AddAll(records);
+            return FlushAsync(output, cancellation);
+        }
+    }
+
+    private async Task ReplayAsync(Stream output, CancellationToken cancellation)
     {
         using var replay = new CopyReplay(this, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
         var entries = 0;
@@ -87,24 +129,18 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
                 entries = 0;
                 await Task.Yield();
             }
-            if (_encoded.WrittenCount == 0)
-                continue;
-            await output.WriteAsync(_encoded.WrittenMemory, cancellation);
-            _encoded.ResetWrittenCount();
-            Report?.Invoke($"{Keys} keys");
+            await FlushAsync(output, cancellation);
         }
-        Encoder.Complete();
-        await output.WriteAsync(_encoded.WrittenMemory, cancellation);
     }
 
-    /// <inheritdoc/>
-    public void Dispose()
+    private async Task FlushAsync(Stream output, CancellationToken cancellation)
     {
-        _exact?.Dispose();
-        _fuzzy?.Dispose();
+        if (_encoded.WrittenCount == 0)
+            return;
+        await output.WriteAsync(_encoded.WrittenMemory, cancellation);
+        _encoded.ResetWrittenCount();
+        Report?.Invoke($"{Keys} keys");
     }
-
-    void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry) => Add(EntryRecord.Of(key, entry));
 
     private IEnumerable<int> StepsOf(int range, CopyReplay replay) => Inexactness is null
         ? _exact!.Groups.SelectMany(group => group.Replay(replay, range))

@@ -6,7 +6,10 @@ namespace KvStore.Backup;
 /// Copies the live entries where no exact copy can be had: each is as it was when its page was read. If keys of a range
 /// move or its node fails, the range is read again.
 /// </summary>
-internal sealed class FuzzyCopy(BackupCluster cluster, Spool spool, Action<long> report)
+/// <param name="cluster">The nodes.</param>
+/// <param name="begin">Called before each attempt at a range, whose earlier records are then void.</param>
+/// <param name="add">Takes the records of a page.</param>
+internal sealed class FuzzyCopy(BackupCluster cluster, Action<int?> begin, Func<ReadOnlyMemory<byte>, Task> add)
 {
     public async Task ReadAsync()
     {
@@ -16,7 +19,7 @@ internal sealed class FuzzyCopy(BackupCluster cluster, Spool spool, Action<long>
 
     private async Task ReadRangeAsync(int? range)
     {
-        spool.Discard(range);
+        begin(range);
         // The cluster may have gained its second group since the start, or lost it.
         var parts = (await cluster.ListPartsAsync()).Select(part => part with { Range = part.Range ?? range });
         foreach (var part in parts.Where(part => range is null || part.Range == range))
@@ -50,8 +53,7 @@ internal sealed class FuzzyCopy(BackupCluster cluster, Spool spool, Action<long>
         do
         {
             var page = ExportPage.Read(await cluster.AskAsync(group, commandFor(cursor)));
-            spool.Add(convert(page.Records));
-            report(spool.Length);
+            await add(convert(page.Records));
             cursor = page.Next;
         }
         while (cursor != "0");

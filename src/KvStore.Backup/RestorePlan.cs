@@ -1,3 +1,4 @@
+using KvStore.Client;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
@@ -19,7 +20,7 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
     /// <summary>Says that the encoding was assumed; null if it is certain.</summary>
     public string? Warning { get; private init; }
 
-    /// <summary>The oldest backup format that a node must know to store its entries.</summary>
+    /// <summary>The oldest backup format that a node must know to take its entries and deletions.</summary>
     public uint FormatNeeded { get; private init; }
 
     /// <summary>The deletions of a set-aside backup.</summary>
@@ -73,12 +74,27 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         return new RestorePlan(file, encoding == KeyEncoding.Plain ? entries : counter.Count, encoding)
         {
             Deletions = file.Deletions,
-            FormatNeeded = Math.Min(needed, version),
+            FormatNeeded = file.Deletions.Count > 0 ? BackupFormat.ConfigurationVersion : Math.Min(needed, version),
             Warning = (keys.Encoding ?? given) is null
                 ? $"{file.FileName} has format 1 and names that begin with the byte 0xFF. They are read as hashes and "
                     + "keys of other databases; if its release had neither, restore it again with --plain-keys"
                 : null,
         };
+    }
+
+    /// <summary>Checks the format of a node, which might store members as strings, or refuse deletions.</summary>
+    /// <param name="limits">Its answer to <c>KVDATA IMPORT CHECK</c>; null if its release has none.</param>
+    /// <exception cref="BackupException">It is too old.</exception>
+    public void CheckFormat(Reply? limits)
+    {
+        if (FormatNeeded <= (limits?.Find("backup-format")?.Integer ?? BackupFormat.HashesOnlyVersion))
+            return;
+        throw new BackupException("nothing was changed: the backup has " + FormatNeeded switch
+        {
+            BackupFormat.ConfigurationVersion => "deletions; upgrade all nodes first, and lift protocol-limit",
+            BackupFormat.Version => "strings in chunks; upgrade the node first",
+            _ => "sets, sorted sets, lists or streams; upgrade the node first",
+        });
     }
 
     /// <summary>Checks every entry against the limits of its group. Returns a warning, or null.</summary>

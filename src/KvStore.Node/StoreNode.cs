@@ -88,7 +88,11 @@ public sealed class StoreNode
         _runtime = runtime;
         _settings = settings;
         var address = Cluster.SelfAddress;
-        var endpoints = new NodeEndpoints { Remoting = $"{address.Host}:{address.Port}" };
+        var endpoints = new NodeEndpoints
+        {
+            Remoting = $"{address.Host}:{address.Port}",
+            DataFolder = (disk as FileDisk)?.Folder,
+        };
         Endpoints = endpoints;
         var (members, ended) = (_members, _ended);
         _node = System.ActorOf(

@@ -1,4 +1,7 @@
 using KvStore.Backup;
+using KvStore.Commands.Views.Shards;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Host.Backups;
 using KvStore.Host.Tests.Web;
 using KvStore.Node;
@@ -46,9 +49,52 @@ public sealed class BackupScheduleTests : IDisposable
     }
 
     [Fact]
+    public async Task Old_files_stay_while_the_node_is_cut_off_and_after_another_group_has_lost_its_data()
+    {
+        await using var node = await ApiNode.StartAsync();
+        var (endpoints, live, generation, changes) = (node.Node.Endpoints, 2, 7UL, false);
+        var settings = new BackupSettings { Folder = _folder, Interval = Hour, Keep = 2 };
+        await using var schedule = new BackupSchedule(settings, endpoints, node.Node.System.Log, _time)
+        {
+            ReadStatus = () => endpoints.Status! with
+            {
+                Upkeep = new() { Voters = new(3, live, 3) },
+                Shards = WithSecondGroup(changes && Directory.GetFiles(_folder).Length > 2 ? 8 : generation),
+            },
+        };
+
+        (await HoursKeptAfterAsync(3)).ShouldBe("01 02");
+        live = 1;
+        (await HoursKeptAfterAsync(3)).ShouldBe("01 02 03");
+        endpoints.Backups().LastError.ShouldContain("no majority");
+        live = 2;
+        (await HoursKeptAfterAsync(1)).ShouldBe("03 06");
+        generation = 0;
+        (await HoursKeptAfterAsync(1)).ShouldBe("03 06");
+        endpoints.Backups().LastError.ShouldContain("group g2");
+        // The generation changes while the file of hour 8 is written.
+        (generation, changes) = (7, true);
+        (await HoursKeptAfterAsync(4)).ShouldBe("03 06 08 10 11");
+        endpoints.Backups().LastError.ShouldBeEmpty();
+
+        async Task<string> HoursKeptAfterAsync(int hours)
+        {
+            for (var hour = 0; hour < hours; hour++, _time.Advance(Hour))
+                await schedule.TakeIfDueAsync(default);
+            return string.Join(' ', Directory.GetFiles(_folder).Select(static path => path[^11..^9]).Order());
+        }
+
+        static ShardStatus WithSecondGroup(ulong data) => new(
+            SlotMap.Initial.With(new GroupSlots("g2", RangeSet.Of(1), RangeSet.Of(1))),
+            "g1",
+            [new(new(new(9), 1, "m", "n9", "g2") { Generation = data, Traits = NodeTraits.Serving }, IsAlive: true)],
+            groupSize: 1);
+    }
+
+    [Fact]
     public void A_node_deletes_only_its_own_older_files_of_its_database()
     {
-        var (own, now) = (new BackupFolder(_folder, "n1", generation: 7), _time.GetUtcNow());
+        var (own, now) = (new BackupFolder(_folder, "n1", database: 7), _time.GetUtcNow());
         var (old, peers) = (own.PathAt(now - Hour), new BackupFolder(_folder, "n10", 7).PathAt(now - Hour));
         string[] kept =
         [

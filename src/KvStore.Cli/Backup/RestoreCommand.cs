@@ -5,7 +5,6 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
-using KvStore.Core.Backup;
 using KvStore.Core.Slots;
 
 namespace KvStore.Cli.Backup;
@@ -94,7 +93,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
                 "nothing was changed: a rebalance is running; wait for it, or stop it with kv rebalance --cancel");
         }
         var gateway = new RestoreTarget(await asked.AskAsync("KVDATA", "IMPORT", "CHECK"), RangeSet.None, Group: null);
-        CheckFormat(plan, gateway.Node.Find("backup-format")?.Integer);
+        plan.CheckFormat(gateway.Node);
         var keys = 0L;
         var targets = new List<RestoreTarget>();
         foreach (var group in layout.Owners)
@@ -102,20 +101,10 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             using var connection = await group.ConnectAsync(line);
             keys += (await connection.AskAsync("KVDATA", "DIGEST")).Number("keys");
             targets.Add(new(await connection.AskAsync("KVDATA", "IMPORT", "CHECK"), group.Ranges, group.Name));
+            plan.CheckFormat(targets[^1].Node);
         }
         CheckMode(keys);
         Warn(plan.Warning, plan.CheckLimits(targets, nowMs, writesAll: !_onlyNewer, gateway, layout.Pins));
-    }
-
-    // An older node would store each member as a string.
-    private static void CheckFormat(RestorePlan plan, long? known)
-    {
-        if (plan.FormatNeeded <= (known ?? BackupFormat.HashesOnlyVersion))
-            return;
-        var what = plan.FormatNeeded > BackupFormat.CollectionsVersion
-            ? "strings in chunks"
-            : "sets, sorted sets, lists or streams";
-        throw new FailedException($"nothing was changed: the backup has {what}; upgrade the node first");
     }
 
     private void CheckMode(long keys)
@@ -138,7 +127,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         if (isOld && _onlyNewer)
             throw new FailedException("the node's release does not support --newer");
         if (isOld || !limits.IsError)
-            CheckFormat(plan, isOld ? null : limits.Find("backup-format")?.Integer);
+            plan.CheckFormat(isOld ? null : limits);
         var warning = isOld ? "the node's release does not report its limits, so entries are not checked against them"
             : limits.IsError ? throw new RefusedException(limits)
             : plan.CheckLimits([new(limits, RangeSet.All, Group: null)], nowMs, writesAll: !_onlyNewer);

@@ -6,13 +6,13 @@ namespace KvStore.Host.Backups;
 
 /// <summary>
 /// One node's files in a folder of backups, named <c>NODE-DATABASE-TIME.kvb</c>. The database is in the name so that
-/// neither a namesake in another cluster nor a node that has lost its data deletes these files.
+/// neither a namesake in another cluster nor a cluster that has lost data deletes these files.
 /// </summary>
-internal sealed class BackupFolder(string folder, string node, ulong generation)
+internal sealed class BackupFolder(string folder, string node, ulong database)
 {
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
 
-    private readonly string _prefix = $"{Uri.EscapeDataString(node)}-{generation:x16}-";
+    private readonly string _prefix = $"{Uri.EscapeDataString(node)}-{database:x16}-";
 
     public string PathAt(DateTimeOffset time) => Path.Combine(
         folder, _prefix + time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture) + BackupFormat.Extension);
@@ -20,6 +20,9 @@ internal sealed class BackupFolder(string folder, string node, ulong generation)
     /// <summary>The time of the newest backup that is not from the future; null if there is none.</summary>
     public DateTimeOffset? Newest(DateTimeOffset now) =>
         List(BackupFormat.Extension).Where(time => time <= now).Max(static time => (DateTimeOffset?)time);
+
+    /// <summary>The number of backups that are not from the future.</summary>
+    public int Count(DateTimeOffset now) => List(BackupFormat.Extension).Count(time => time <= now);
 
     /// <summary>Deletes the files that a crash has left unfinished.</summary>
     public void DeleteUnfinished()

@@ -33,26 +33,38 @@ internal sealed class BackupSchedule : IAsyncDisposable
     public BackupSchedule(BackupSettings settings, NodeEndpoints node, ILoggingAdapter log, TimeProvider time)
     {
         (_settings, _node, _log, _time) = (settings, node, log, time);
+        ReadStatus = () => node.Status;
         node.Backups = Figures;
     }
+
+    /// <summary>Reads the status that decides which files are written and deleted.</summary>
+    public Func<NodeStatus?> ReadStatus { get; init; }
 
     public void Start() => _loop = RunAsync(_stop.Token);
 
     /// <summary>Takes a backup if one is due, and returns the time until the next.</summary>
     public async Task<TimeSpan> TakeIfDueAsync(CancellationToken cancellation)
     {
-        if (_node.Status is not { IsLoading: false } status || _node.IsStopping)
+        if (ReadStatus() is not { IsLoading: false } status || _node.IsStopping)
             return ShortestPause;
-        var (folder, now) = (new BackupFolder(_settings.Folder, status.Name, status.Generation), _time.GetUtcNow());
+        if (BackupSource.Of(status) is not { Id: { } id } source)
+            return ShortestPause;
+        var (folder, now) = (new BackupFolder(_settings.Folder, status.Name, id), _time.GetUtcNow());
         try
         {
             _last = _last with { TakenAt = folder.Newest(now) };
             if (now - _last.TakenAt is { } age && age < _settings.Interval)
                 return _settings.Interval - age;
+            // One file beyond the limit, because this node may have the last copy of the data.
+            if (source.Doubt is not null && folder.Count(now) > _settings.Keep)
+                return ShortestPause;
             folder.DeleteUnfinished();
             await TakeAsync(folder.PathAt(now), now, cancellation);
             _last = new(now, Error: "");
-            folder.Prune(_settings.Keep, now);
+            if (source.Doubt is null && BackupSource.Of(ReadStatus()!) == source)
+                folder.Prune(_settings.Keep, now);
+            else
+                _log.Warning("no old backup was deleted: {0}", source.Doubt ?? "the cluster changed meanwhile");
             return TimeSpan.Zero;
         }
         catch (Exception error) when (!cancellation.IsCancellationRequested)
@@ -77,7 +89,8 @@ internal sealed class BackupSchedule : IAsyncDisposable
     {
         var (takenAt, error) = _last;
         var ageSeconds = _time.GetUtcNow() - takenAt is { } age ? Math.Max((long)age.TotalSeconds, 0) : -1;
-        return new((long)_settings.Interval.TotalSeconds, ageSeconds, error);
+        var doubt = ReadStatus() is { IsLoading: false } status ? BackupSource.Of(status).Doubt : null;
+        return new((long)_settings.Interval.TotalSeconds, ageSeconds, doubt ?? error);
     }
 
     private async Task RunAsync(CancellationToken cancellation)

@@ -77,6 +77,9 @@ public sealed class NodeEndpoints
         set => Volatile.Write(ref field, value);
     } = static () => BackupFigures.None;
 
+    /// <summary>The node's data folder; null if it is not durable.</summary>
+    public string? DataFolder { get; internal init; }
+
     /// <summary>The remoting address, <c>host:port</c>.</summary>
     public string Remoting { get; internal set; } = "";
 

@@ -95,6 +95,20 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_private_backup_replaces_a_temporary_file_unless_that_is_being_written()
+    {
+        Directory.CreateDirectory(_folder);
+        await using (File.Create(FileName + ".tmp"))
+            (await _kv.RunAsync("backup", _folder, "--users", "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
+        Directory.GetFiles(_folder).ShouldBe([FileName + ".tmp"]);
+
+        (await _kv.RunAsync("backup", _folder, "--users", "--at", _node.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+
+        if (!OperatingSystem.IsWindows())
+            File.GetUnixFileMode(FileName).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    }
+
+    [Fact]
     public async Task A_backup_is_not_overwritten()
     {
         await _kv.RunAsync("backup", _folder, "--at", _node.Port);

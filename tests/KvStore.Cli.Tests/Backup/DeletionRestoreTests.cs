@@ -1,6 +1,8 @@
 using System.Text;
 using KvStore.Cli.Errors;
 using KvStore.Core.Backup;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -23,13 +25,15 @@ public sealed class DeletionRestoreTests : IDisposable
     public async Task Deletions_spare_the_backups_members_and_with_newer_also_later_writes(
         string mode, string applied, string left)
     {
+        _node.Replica.Persistence.Restore(
+            new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
         var data = _node.Replica.Data;
         string[] names = ["gone", "rewritten", "h.old", "h.new", "h.later", "s.gone", "s.kept"];
         var createdAtMs = new BackupDecoder(await File.ReadAllBytesAsync(Fixture)).CreatedAtMs;
         foreach (var name in (string[])["gone", "h.old", "s.gone", "s.kept"])
             data.Set(NameOf(name), "v"u8);
         _node.Replica.Persistence.Restore(
-            new Core.Replication.LogItems.ClockReservationItem((ulong)createdAtMs << HybridClock.CounterBits));
+            new ClockReservationItem((ulong)createdAtMs << HybridClock.CounterBits));
         data.Set(NameOf("rewritten"), "v"u8);
         data.Set(NameOf("h.later"), "v"u8);
 
@@ -37,6 +41,28 @@ public sealed class DeletionRestoreTests : IDisposable
 
         _kv.Output.ShouldContain($"{applied} deletions applied");
         string.Join(' ', names.Where(name => data.TryGet(NameOf(name), out _))).ShouldBe(left);
+    }
+
+    [Fact]
+    public async Task Deletions_are_refused_before_any_change_until_the_upgrade_is_complete()
+    {
+        _node.Replica.Upgrades.Limit = ProtocolVersion.Oldest;
+        _node.Replica.Data.Set("gone"u8, "v"u8);
+
+        (await _kv.RunAsync("restore", Fixture, "--replace", "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
+
+        _kv.Error.ShouldStartWith("kv: nothing was changed: the backup has deletions");
+        (await _kv.RunAsync(_node.Port, "KVDATA", "IMPORT", "gone", "DELETED")).ShouldBe(ExitCode.ErrorReply);
+        _node.Replica.Data.TryGet("gone"u8, out _).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task A_check_counts_the_deletions()
+    {
+        await _kv.RunAsync("backup", "--check", Fixture);
+        _kv.Output.ShouldEndWith(", deletions: 4\n");
+        await _kv.RunAsync("backup", "--check", Fixture, "--json");
+        _kv.Output.ShouldEndWith(",\"deletions\":4}\n");
     }
 
     private static byte[] NameOf(string name) => name.Split('.') is [var key, var field]

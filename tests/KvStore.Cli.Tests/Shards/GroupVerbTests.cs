@@ -139,10 +139,10 @@ public sealed class GroupVerbTests : IDisposable
 
         (await RunAsync($"backup {_folder} --exact --timeout 2")).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldBe("kv: no exact backup can be made now: the node is serving too many backups\n");
-        (await RunAsync($"backup {_folder} --timeout 2")).ShouldBe(ExitCode.Ok, _kv.Error);
+        (await RunAsync($"backup {_folder} --timeout 2 --json")).ShouldBe(ExitCode.Ok, _kv.Error);
 
         _kv.Error.ShouldStartWith("kv: warning: the backup is not exact");
-        _kv.Output.ShouldStartWith("100 keys");
+        _kv.Output.ShouldMatch("""^{"keys":100,"bytes":[0-9]+,"exact":false}$""");
     }
 
     [Fact]

@@ -65,7 +65,7 @@ public sealed class BackupApiTests : IDisposable
         var lines = (await MergeAsync(node, Good)).Body.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
         lines[0].ShouldBe("""{"done":0,"total":2000}""");
-        lines[^1].ShouldBe("""{"result":{"restored":1999,"skipped":1,"expired":0}}""");
+        lines[^1].ShouldBe("""{"result":{"restored":1999,"skipped":1,"expired":0,"deleted":0,"deletions":0}}""");
         (await node.AskAllAsync(["GET k0", "GET k1999"])).ShouldBe(["newer", "old"]);
         (await DeleteAsync(node, Damaged)).ShouldBe(HttpStatusCode.Conflict);
         (await DeleteAsync(node, Good)).ShouldBe(HttpStatusCode.NoContent);

@@ -72,9 +72,15 @@ public static class KvImportCommand
             ? new VersionStamp(clock, new(id))
             : null;
 
+    // Until then the command could be forwarded to a node that does not know it.
+    private static bool TakesDeletions(ref CommandContext context) =>
+        context.Replica.Upgrades.Active >= ProtocolVersion.AutomaticForgetting;
+
     private static void Delete(ref CommandContext context)
     {
-        if (StorageKey.Parse(context[2]) is
+        if (!TakesDeletions(ref context))
+            context.Reply.Error("ERR deletions cannot be imported yet; upgrade all nodes, and lift protocol-limit"u8);
+        else if (StorageKey.Parse(context[2]) is
             { IsExpiry: true } or { IsFieldDeadline: true } or { Collection: KeyType.Chunks })
             context.Reply.Error("ERR only the deletion of a key or a member can be imported"u8);
         else if (context.Count == 4)
@@ -96,7 +102,8 @@ public static class KvImportCommand
         context.Reply.Field("request-limit", context.Limits.MaxRequestBytes);
         context.Reply.Field("memory-limit", memoryBytes);
         context.Reply.Field("evicts", eviction != EvictionPolicy.NoEviction && !eviction.IsVolatile());
-        context.Reply.Field("backup-format", BackupFormat.Version);
+        context.Reply.Field(
+            "backup-format", TakesDeletions(ref context) ? BackupFormat.ConfigurationVersion : BackupFormat.Version);
     }
 
     private static void Write(ref CommandContext context, VersionStamp? inBackup)

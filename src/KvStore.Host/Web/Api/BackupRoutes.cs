@@ -13,11 +13,9 @@ internal static class BackupRoutes
         NodeStatus Status() => node.Status ?? throw new ApiException("LOADING", "the node is starting");
 
         var setAside = new SetAsideFiles(() => Status().Log.SetAsideBackups, time);
-        api.MapGet("/backup", async request =>
-        {
-            var download = new BackupDownload(await request.ConnectAsync(), () => Status().Shards!, time);
-            await download.SendAsync(request.Http);
-        });
+        var turns = new SemaphoreSlim(BackupDownload.MaxExact);
+        var download = new BackupDownload(Status, turns, node.DataFolder, Path.GetTempPath(), time);
+        api.MapGet("/backup", async request => await download.SendAsync(await request.ConnectAsync(), request.Http));
         api.Map(HttpMethods.Post, "/set-aside/merge", setAside.MergeAsync);
         api.Map(HttpMethods.Delete, "/set-aside/{file}", setAside.DeleteAsync);
     }

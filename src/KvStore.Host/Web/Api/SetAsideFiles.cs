@@ -12,7 +12,8 @@ namespace KvStore.Host.Web.Api;
 /// Merges this node's set-aside backups as <c>kv restore --newer</c> does, and deletes those that it has merged. A
 /// request's file name only selects among the paths that the store lists. Thread-safe.
 /// <code>
-/// merge = { {"done": keys, "total": keys} LF } ( {"result": {"restored", "skipped", "expired"}} | {"error": text} ) LF
+/// merge  = { {"done": keys, "total": keys} LF } ( {"result": counts} | {"error": text} ) LF
+/// counts = {"restored", "skipped", "expired", "deleted", "deletions"}
 /// </code>
 /// </summary>
 /// <param name="paths">The backups in the data folder.</param>
@@ -42,7 +43,14 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
                 var restorer = new Restorer(plan, nowMs, onlyNewer: true);
                 await RestoreAsync(request, restorer, plan.Keys);
                 _merged.Add(path);
-                var counts = new { restorer.Restored, restorer.Skipped, restorer.Expired };
+                var counts = new
+                {
+                    restorer.Restored,
+                    restorer.Skipped,
+                    restorer.Expired,
+                    restorer.Deleted,
+                    Deletions = plan.Deletions.Count,
+                };
                 await WriteLineAsync(request, new { Result = counts });
             }
             catch (Exception error) when (error is BackupException or ApiException or IOException)
@@ -67,6 +75,7 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
     private static RestorePlan Check(BackupReader reader, Reply limits, long nowMs, CancellationToken aborted)
     {
         var plan = RestorePlan.Verify(reader, hasPlainKeys: null, _ => aborted.ThrowIfCancellationRequested());
+        plan.CheckFormat(limits);
         plan.CheckLimits([new(limits, RangeSet.All, Group: null)], nowMs, writesAll: false);
         return plan;
     }

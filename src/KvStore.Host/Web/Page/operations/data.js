@@ -81,7 +81,7 @@ export const backup = () => ({
 });
 
 export const merge = file => ({
-  body: h("p", {}, "This writes the file's keys, except those that the database has written or deleted since."),
+  body: h("p", {}, "This writes the file's keys and applies its deletions, except where the database is newer."),
   verb: "Merge",
   async run({ report, signal }) {
     report("Checking the file");
@@ -115,7 +115,7 @@ async function repairGroup({ name, leader }, onPeers, signal) {
   ]);
 }
 
-function merged(file, { restored, skipped, expired }) {
+function merged(file, { restored, skipped, expired, deleted, deletions }) {
   const remove = form(
     async () => {
       await send(`/set-aside/${encodeURIComponent(file)}`, { method: "DELETE" });
@@ -130,6 +130,7 @@ function merged(file, { restored, skipped, expired }) {
       "p",
       {},
       `Merged ${count(restored, "key")}; ${whole(skipped)} were newer here, and ${whole(expired)} had expired.`,
+      deletions > 0 ? ` Applied ${whole(deleted)} of ${count(deletions, "deletion")}.` : "",
     ),
     remove,
   ];
