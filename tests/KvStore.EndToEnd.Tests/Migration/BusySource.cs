@@ -11,7 +11,11 @@ internal sealed class BusySource : IAsyncDisposable
         redis.call('ZADD', KEYS[2], redis.call('INCR', KEYS[3]), job)
         """;
 
+    // Beyond this the load waits, so that the test does not depend on the machine's speed.
+    private const int MaxLagBytes = 1 << 20;
+
     private readonly Task _running;
+    private volatile bool _isAhead;
     private volatile bool _isStopped;
     private volatile int _jobs;
 
@@ -34,6 +38,8 @@ internal sealed class BusySource : IAsyncDisposable
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
         do
         {
+            if (_isAhead)
+                continue;
             using var run = Process.Start(new ProcessStartInfo("redis-benchmark", arguments)
             {
                 RedirectStandardOutput = true,
@@ -54,6 +60,12 @@ internal sealed class BusySource : IAsyncDisposable
         await redis.SayAsync("XGROUP CREATE events workers $ MKSTREAM");
         for (var job = 0; await pace.WaitForNextTickAsync() && !_isStopped; _jobs = ++job)
         {
+            var role = (await redis.SayAsync("ROLE")).Items;
+            if (role[2].Items is [var follower])
+                _isAhead = role[1].Integer - long.Parse($"{follower.Items[2]}") > MaxLagBytes;
+            // A few jobs go on, so the source is never idle.
+            if (_isAhead && job % 10 != 0)
+                continue;
             string[] fields = [$"HEXPIRE job:{job} 3000 FIELDS 1 state", $"HGETEX job:{job} EX 2000 FIELDS 1 tries",
                 $"HSETEX leases EX 3000 FIELDS 1 {job} worker"];
             string[] steps =
