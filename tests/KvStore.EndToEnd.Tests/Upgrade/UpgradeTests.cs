@@ -115,6 +115,16 @@ public sealed class UpgradeTests : IAsyncLifetime
         replies.ShouldBe(["plain", "0", "written"]);
     }
 
+    [Fact]
+    public async Task A_folder_with_a_replica_that_the_voters_forgot_opens()
+    {
+        await StartAsync("n1", Path.Combine(await ExtractAsync("protocol15"), "data"));
+        await _nodes[0].WaitUntilWritableAsync();
+
+        (await _nodes[0].TalkAsync("GET kept\nEXISTS gone\nKVDATA VOTERS\n")).ShouldBe("v\n0\nn1\nn2\n\n");
+        (await _nodes[0].InfoAsync())["protocol_active"].ShouldBe("15");
+    }
+
     private static string FixtureOf(string release) =>
         Path.Combine(AppContext.BaseDirectory, "Upgrade", "Fixtures", release);
 
