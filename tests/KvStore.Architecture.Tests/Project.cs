@@ -24,6 +24,8 @@ internal sealed class Project(string file)
 
     public string Folder => Path.GetDirectoryName(file)!;
 
+    public string Output => Path.Combine(Folder, OutputFolder);
+
     public static Project Named(string name) => All.Single(project => project.Name == name);
 
     /// <summary>Finds elements in the project file and in the files that it imports.</summary>
@@ -39,6 +41,6 @@ internal sealed class Project(string file)
     public Types LoadTypes()
     {
         var assembly = Elements("AssemblyName").SingleOrDefault()?.Value ?? Name;
-        return Types.FromFile(Path.Combine(Folder, OutputFolder, assembly + ".dll"));
+        return Types.FromFile(Path.Combine(Output, assembly + ".dll"));
     }
 }

@@ -10,7 +10,8 @@ internal sealed record ExpectedContents(
     IReadOnlyList<ExpectedContents.Entry> Keys,
     IReadOnlyList<ExpectedContents.AbsentKey> Absent,
     IReadOnlyList<string>? AclList,
-    IReadOnlyDictionary<string, string> Passwords)
+    IReadOnlyDictionary<string, string> Passwords,
+    string? Function = null)
 {
     private const int Databases = 16;
 
@@ -25,10 +26,12 @@ internal sealed record ExpectedContents(
             : root.Deserialize<ExpectedContents>(Json)!;
     }
 
-    /// <summary>Asserts that a node has exactly these keys, in every database.</summary>
+    /// <summary>Asserts that a node has exactly these keys, in every database, and the function.</summary>
     public async Task ShouldMatchKeysAsync(int port)
     {
         await using var connection = await ConnectAsync(port);
+        if (Function is not null)
+            (await connection.ExecuteAsync("FCALL", Function, 0)).Integer.ShouldBe(7);
         for (var db = 0; db < Databases; db++)
         {
             await connection.ExecuteAsync("SELECT", db);
@@ -89,6 +92,8 @@ internal sealed record ExpectedContents(
         var fields = (await connection.ExecuteAsync("HGETALL", key)).Items.Chunk(2)
             .Select(static pair => KeyValuePair.Create(Text(pair[0]), Text(pair[1])));
         fields.ShouldBe(entry.Fields, ignoreOrder: true, where);
+        foreach (var (field, deadline) in entry.Fields.Keys.Zip(entry.FieldDeadlines ?? []))
+            Flatten(await connection.ExecuteAsync("HPEXPIRETIME", key, "FIELDS", 1, field)).ShouldBe([deadline], where);
     }
 
     private static async Task<List<string>> ReadGroupsAsync(KvConnection connection, byte[] key)
@@ -130,7 +135,8 @@ internal sealed record ExpectedContents(
         int Repeat = 1,
         IReadOnlyDictionary<string, string>? Fields = null,
         IReadOnlyList<ExpectedRead>? Reads = null,
-        IReadOnlyList<string>? Groups = null);
+        IReadOnlyList<string>? Groups = null,
+        IReadOnlyList<string>? FieldDeadlines = null);
 
     /// <summary>A command and its reply, with nested arrays flattened.</summary>
     internal sealed record ExpectedRead(IReadOnlyList<string> Command, IReadOnlyList<string> Reply);

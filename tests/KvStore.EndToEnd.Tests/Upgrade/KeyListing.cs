@@ -10,7 +10,8 @@ internal static class KeyListing
         [.. root.GetProperty("keys").EnumerateObject().Select(EntryOf)],
         Absent: [],
         AclList: null,
-        root.GetProperty("passwords").Deserialize<Dictionary<string, string>>()!);
+        root.GetProperty("passwords").Deserialize<Dictionary<string, string>>()!,
+        root.TryGetProperty("function", out var function) ? function.GetString() : null);
 
     private static Entry EntryOf(JsonProperty listed)
     {
@@ -24,7 +25,12 @@ internal static class KeyListing
         return entry.Type switch
         {
             "string" => entry with { Value = value.GetString() },
-            "hash" => entry with { Fields = value.Deserialize<Dictionary<string, string>>() },
+            "hash" => entry with
+            {
+                Fields = value.Deserialize<Dictionary<string, string>>(),
+                FieldDeadlines = listed.Value.TryGetProperty("field_deadlines", out var ms) ? [.. Flatten(ms)] : null,
+            },
+            "ReJSON-RL" => ReadBy("JSON.GET", entry.Key),
             "list" => ReadBy("LRANGE", entry.Key, "0", "-1"),
             "set" => ReadBy("SMEMBERS", entry.Key),
             "zset" => ReadBy("ZRANGE", entry.Key, "0", "-1", "WITHSCORES"),

@@ -13,7 +13,7 @@ public sealed class UpgradeTests : IAsyncLifetime
     private readonly List<NodeUnderTest> _nodes = [];
 
     public static TheoryData<string> Releases =>
-        ["9f5f7db", "934514a", "format3", "format4", "307deecd", "307deecd-groups"];
+        ["9f5f7db", "934514a", "format3", "format4", "307deecd", "307deecd-groups", "2706f0e6", "2706f0e6-groups"];
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -61,6 +61,18 @@ public sealed class UpgradeTests : IAsyncLifetime
 
         (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
         await expected.ShouldMatchKeysAsync(node.GatewayPort);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task The_folders_of_a_release_keep_its_settings_and_pins()
+    {
+        await StartAllAsync(Path.Combine(await ExtractAsync("2706f0e6-groups"), "data"));
+
+        (await _nodes[^1].TalkAsync("CONFIG GET notify-keyspace-events\n")).ShouldContain("xE", Case.Sensitive);
+        await using var kv = ProductProcess.Start("kv", "shards", "--at", $"{_nodes[^1].GatewayPort}");
+        (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
+        kv.Output.ShouldContain("also:");
     }
 
     /// <summary>The first node lacks an acknowledged write, and the node that acknowledged it stays down.</summary>
