@@ -35,6 +35,9 @@ public static class ActorEngine
     /// <summary>None: <see cref="Translate"/> refuses the settings that this engine does not read.</summary>
     public static IEnumerable<string> Warnings(Config config) => [];
 
+    /// <summary>False: this engine's configurations do not remember their fallbacks.</summary>
+    public static bool IsOverridden(Config config, string path) => false;
+
     /// <summary>The transport that the user chose.</summary>
     /// <exception cref="HoconException">This engine does not have it.</exception>
     public static TransportFeatures Transport(HoconObject chosen)

@@ -48,6 +48,20 @@ public static class ActorEngine
         return IgnoredSettings.Describe(config, IsOwnTransport(config.GetString(TransportClass, "")));
     }
 
+    /// <summary>Whether a setting is made above the last fallback that has it, even to the same value.</summary>
+    public static bool IsOverridden(Config config, string path)
+    {
+        ArgumentNullException.ThrowIfNull(config);
+        // Merging copies objects, but shares the parsed literals.
+        var literal = config.GetValue(path)?.Values.FirstOrDefault();
+        for (var layer = config.Fallback; layer is not null; layer = layer.Fallback)
+        {
+            if (layer.GetValue(path)?.Values is [var other, ..] && !ReferenceEquals(other, literal))
+                return true;
+        }
+        return false;
+    }
+
     /// <summary>The transport that the user chose.</summary>
     /// <exception cref="HoconException">There is none of that name.</exception>
     public static TransportFeatures Transport(HoconObject chosen)

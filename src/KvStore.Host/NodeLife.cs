@@ -1,6 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
-using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
 using KvStore.Host.Backups;
@@ -56,7 +53,7 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
             var (webSettings, collector) = (WebSettings.From(config), MetricsExport.Collector(config));
             var logsJson = LogFormat.IsJson(config);
             Ports.ThrowIfTaken(config);
-            var identity = NewIdentity();
+            var identity = NodeIdentity.Create();
             disk = nodeSettings.Durability is { } durability ? new FileDisk(durability.Folder) : null;
             var group = NodeGroup.Choose(nodeSettings, disk is null ? null : FolderIdentity.Find(disk.Folder));
             // A spare only locks its folder, which stays new until the node has a group.
@@ -161,21 +158,5 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
         if (config.GetStringList("akka.cluster.seed-nodes").Count == 0 && config.ReadSwitch("kv.cluster.start-alone")
             && DiscoverySettings.From(config) is null)
             cluster.Join(cluster.SelfAddress);
-    }
-
-    private static NodeIdentity NewIdentity()
-    {
-        Span<byte> random = stackalloc byte[16];
-        ulong incarnation;
-        do
-        {
-            RandomNumberGenerator.Fill(random);
-            incarnation = BinaryPrimitives.ReadUInt64LittleEndian(random);
-        }
-        while (incarnation == 0);
-        return new NodeIdentity(
-            new IncarnationId(incarnation),
-            BinaryPrimitives.ReadUInt64LittleEndian(random[8..]),
-            new ReplicaId(incarnation));
     }
 }

@@ -66,6 +66,9 @@ internal sealed class NodeActor(
     protected override void PostStop()
     {
         _cluster.Unsubscribe(Self);
+        // The store only begins to close its disk, and the next node may start as soon as this one has ended.
+        if (recovery is null && !Context.GetChildren().Any())
+            (disk as FileDisk)?.Dispose();
         ended.TrySetResult();
     }
 

@@ -30,9 +30,11 @@ public sealed class StoreNode
     /// </summary>
     /// <param name="system">With provider <c>cluster</c>.</param>
     /// <param name="settings">What the node is told.</param>
-    /// <param name="identity">Fresh for each node, also for the second one of a process.</param>
+    /// <param name="identity">Fresh for each start: <see cref="NodeIdentity.Create"/>.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="disk">The data folder, which becomes the node's; null to keep all in memory.</param>
+    /// <param name="disk">
+    /// The data folder, which becomes the node's. With null, the node opens the one that is configured, if any.
+    /// </param>
     public StoreNode(
         ActorSystem system, NodeSettings settings, NodeIdentity identity, TimeProvider time, IDisk? disk = null)
         : this(ActorEngine.Use(system), settings, identity, time, disk)
@@ -42,11 +44,13 @@ public sealed class StoreNode
     /// <summary>Creates a node that keeps serving when it is downed, and rejoins by itself.</summary>
     /// <param name="runtime">From <see cref="ActorEngine.StartAsync"/>.</param>
     /// <param name="settings">The node's settings.</param>
-    /// <param name="identity">Fresh for each node, also for the second one of a process.</param>
+    /// <param name="identity">Fresh for each start: <see cref="NodeIdentity.Create"/>.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="disk">The data folder, which becomes the node's; null to keep all in memory.</param>
+    /// <param name="disk">
+    /// The data folder, which becomes the node's. With null, the node opens the one that is configured, if any.
+    /// </param>
     /// <exception cref="NodeSettingsException"><c>kv.group</c> disagrees with the system's roles.</exception>
-    /// <exception cref="DataFolderException">The data folder belongs to another group.</exception>
+    /// <exception cref="DataFolderException">The data folder is unusable, or belongs to another group.</exception>
     public StoreNode(
         INodeRuntime runtime, NodeSettings settings, NodeIdentity identity, TimeProvider time, IDisk? disk = null)
         : this(runtime, settings, identity, time, disk, recovery: null)
@@ -82,8 +86,22 @@ public sealed class StoreNode
         if (settings.Discovery is not null && !runtime.Outside.IsOpen)
             throw new NodeSettingsException("kv.discovery.name needs ActorEngine.StartAsync and the kvstore transport.");
         var group = GroupConfiguration.Check(settings, runtime.Membership.Cluster.SelfRoles);
-        if (disk is FileDisk { Folder: var folder })
-            FolderIdentity.Find(folder)?.ThrowIfNotOf(group, folder);
+        if (identity == default)
+            identity = NodeIdentity.Create();
+        var opened = disk is null ? NodeFolder.Open(settings, group, runtime.System.Log) : null;
+        disk ??= opened;
+        try
+        {
+            if (recovery is null)
+                identity = NodeFolder.Identify(disk, identity, group);
+            else if (disk is FileDisk { Folder: var folder })
+                FolderIdentity.Find(folder)?.ThrowIfNotOf(group, folder);
+        }
+        catch
+        {
+            opened?.Dispose();
+            throw;
+        }
         settings = settings with { Replica = settings.Replica with { Durable = disk is not null } };
         _runtime = runtime;
         _settings = settings;
@@ -172,7 +190,7 @@ public sealed class StoreNode
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(time);
         settings = settings with { Replica = settings.Replica with { Durable = true } };
-        var replica = StoreParts.CreateReplica(settings, group, identity, time);
+        var replica = StoreParts.CreateReplica(settings, group, NodeFolder.Identify(disk, identity, group), time);
         return new EarlyRecovery(disk, settings.Durability ?? new(), replica, time);
     }
 

@@ -19,7 +19,7 @@ internal sealed class NodeFixture : IAsyncDisposable
         """;
 
     // A node waits for a few leader actions when it starts, and again when it stops.
-    private const string QuickCluster = """
+    public const string QuickCluster = """
         akka.remote.flush-wait-on-shutdown = 100ms
         akka.cluster {
           periodic-tasks-initial-delay = 20ms, leader-actions-interval = 20ms, gossip-interval = 50ms
@@ -35,6 +35,9 @@ internal sealed class NodeFixture : IAsyncDisposable
         (Node, _incarnation, _disk) = (node, incarnation, disk);
 
     public StoreNode Node { get; }
+
+    /// <summary>Takes over a node that the test has started.</summary>
+    public static NodeFixture Of(StoreNode node) => new(node, IncarnationId.None, disk: null);
 
     public static Config Configuration(string overrides = "") =>
         ConfigurationFactory.ParseString($$"""

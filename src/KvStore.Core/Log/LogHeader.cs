@@ -112,6 +112,16 @@ public readonly record struct LogHeader(
         return true;
     }
 
+    /// <summary>The replica that wrote a file; null if its header is damaged or was never written.</summary>
+    public static ReplicaId? WriterOf(IDiskFile file)
+    {
+        ArgumentNullException.ThrowIfNull(file);
+        Span<byte> bytes = stackalloc byte[Size];
+        return file.Read(0, bytes) == Size && BinaryPrimitives.ReadUInt32LittleEndian(bytes[CrcAt..]) == Crc(bytes)
+            ? new ReplicaId(BinaryPrimitives.ReadUInt64LittleEndian(bytes[20..]))
+            : null;
+    }
+
     private static ReadOnlySpan<byte> Magic(LogFileKind kind) =>
         kind == LogFileKind.Segment ? "KVLOG\0\r\n"u8 : "KVSNAP\r\n"u8;
 

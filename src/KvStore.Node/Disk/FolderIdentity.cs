@@ -58,13 +58,20 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
         }
     }
 
-    internal static FolderIdentity ReadOrCreate(FileDisk disk, ReplicaId fresh, string group)
+    internal static FolderIdentity ReadOrCreate(FileDisk disk, ReplicaId fresh, string group) =>
+        Find(disk.Folder) ?? Write(disk, new(fresh, IsNew: true) { Group = group });
+
+    /// <summary>Gives an identity to a folder that has a log but none.</summary>
+    internal static void Adopt(FileDisk disk, ReplicaId writer, string group)
     {
-        if (Find(disk.Folder) is { } found)
-            return found;
+        if (!disk.Files.Contains(Name, StringComparer.Ordinal))
+            Write(disk, new(writer, IsNew: false) { Group = group });
+    }
+
+    private static FolderIdentity Write(FileDisk disk, FolderIdentity identity)
+    {
         try
         {
-            var identity = new FolderIdentity(fresh, IsNew: true) { Group = group };
             disk.WriteAtomically(Name, identity.Format());
             return identity;
         }

@@ -28,7 +28,7 @@ public interface ILocalGateway
     ILocalConnection Connect(EndPoint? remote, EndPoint? local, X509Certificate2? certificate);
 
     /// <summary>Opens such a connection for the node's own scheduled backup. It needs no login.</summary>
-    ILocalConnection ConnectForBackup();
+    ILocalConnection ConnectForBackup() => throw new NotSupportedException("This gateway serves no backups.");
 }
 
 /// <summary>The client's end of an in-memory connection. Writes never wait, so the caller must bound them.</summary>

@@ -172,13 +172,13 @@ public sealed record ReplicationFigures
     public required long BackfillsSent { get; init; }
 
     /// <summary>The number of the last mutation of consensus that is applied here.</summary>
-    public required long ConsensusCommitted { get; init; }
+    public long ConsensusCommitted { get; init; }
 
     /// <summary>Rounds of consensus that this node has committed as the leader.</summary>
-    public required long ConsensusRounds { get; init; }
+    public long ConsensusRounds { get; init; }
 
     /// <summary>Terms that this node has asked the voters for.</summary>
-    public required long ConsensusTerms { get; init; }
+    public long ConsensusTerms { get; init; }
 
     /// <summary>Comparisons with a peer that were begun.</summary>
     public required long SessionsStarted { get; init; }

@@ -176,7 +176,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         if (replica.Ready && !_wasReady)
         {
             LoadingMs = replica.ElapsedMs - _startedMs;
-            log.Info("ready: serving {0} keys after {1} ms of loading", replica.Data.Count, LoadingMs);
+            log.Info("ready: serving {0} keys after {1} ms of loading", replica.Data.KeyCount, LoadingMs);
         }
         if (replica.Status.Counters.Rebuilds > _rebuilds)
         {

@@ -18,7 +18,7 @@ internal sealed class ClusterSearch(
     private const long RepeatMs = 60_000;
 
     private long _nextMs = PatienceMs;
-    private bool _hasFound = seeds.Count == 0 || seeds[0].Equals(current().SelfAddress);
+    private bool _hasFound = seeds.Count > 0 && seeds[0].Equals(current().SelfAddress);
 
     /// <summary>Time has passed since the start.</summary>
     public void Tick(long elapsedMs)
@@ -28,6 +28,15 @@ internal sealed class ClusterSearch(
             return;
         _nextMs = elapsedMs + RepeatMs;
         var self = current().SelfAddress;
+        if (seeds.Count == 0)
+        {
+            log.Warning(
+                "not in a cluster after {0} s: this node has no seed nodes, and serves once it is told to join a "
+                + "node, or itself ({1}), with Cluster.Join or kv cluster join",
+                elapsedMs / 1000,
+                self);
+            return;
+        }
         log.Warning(
             "not in a cluster after {0} s: no seed node has accepted it, and only the first seed, {1}:{2}, founds "
             + "a cluster. Start that node. Or, if it can't be started and no other node runs, make this node found the "

@@ -73,7 +73,8 @@ internal sealed class ClusterServices
     public void Tick()
     {
         Healing.Tick(ElapsedMs);
-        _search.Tick(ElapsedMs);
+        if (_discovery is null)
+            _search.Tick(ElapsedMs);
         _discovery?.Tick(ElapsedMs);
         _spare?.Tick(ElapsedMs);
         if (_groups.IsActive)

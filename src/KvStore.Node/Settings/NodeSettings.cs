@@ -9,6 +9,7 @@ using KvStore.Core;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
+using KvStore.Engine;
 using KvStore.Loop;
 using KvStore.Node.Disk;
 using KvStore.Protocol.Peer;
@@ -73,6 +74,9 @@ public sealed record NodeSettings
     /// <summary>The data on disk; null to keep all in memory.</summary>
     public DurabilitySettings? Durability { get; init; } = new();
 
+    /// <summary>True if the user's configuration names <c>kv.durability</c> or <c>kv.data-folder</c>.</summary>
+    internal bool NamesDurability { get; init; }
+
     /// <summary>The folder for the set-aside backups of a node without durability; null for none.</summary>
     public string? SetAsideFolder { get; init; }
 
@@ -111,6 +115,8 @@ public sealed record NodeSettings
         return new NodeSettings
         {
             Durability = durability,
+            NamesDurability =
+                ActorEngine.IsOverridden(config, "kv.durability") || ActorEngine.IsOverridden(config, "kv.data-folder"),
             Discovery = DiscoverySettings.From(config),
             SetAsideFolder = durability is null ? ReadSetAsideFolder(config) : null,
             Gateway = gateway,
@@ -333,6 +339,15 @@ public sealed class NodeSettingsException : Exception
 /// </param>
 public readonly record struct NodeIdentity(IncarnationId Incarnation, ulong HashSeed, ReplicaId ReplicaId = default)
 {
+    /// <summary>Draws a fresh identity. A data folder that has been used keeps its own replica id.</summary>
+    public static NodeIdentity Create()
+    {
+        var incarnation = Math.Max(Draw(), 1);
+        return new(new(incarnation), Draw(), new(incarnation));
+
+        static ulong Draw() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+    }
+
     /// <summary>
     /// Where <c>math.random</c> of scripts begins. Clients see its numbers, from which its state follows: they must not
     /// tell the seed of the hashes.

@@ -94,6 +94,10 @@ public sealed partial class ReplicaData
     /// <summary>Entries with a value, including expired ones that have not been found yet.</summary>
     public long Count => _contents.Keyspace.Live;
 
+    /// <summary>The stored keys of all databases. A collection counts once.</summary>
+    public long KeyCount =>
+        Enumerable.Range(0, StorageKey.Databases).Sum(database => _contents.Keyspace.CountsOf(database).Keys);
+
     /// <summary>Entries with a value and an expiry.</summary>
     public long ExpiringCount => _contents.Keyspace.Expiring;
 

@@ -1,0 +1,120 @@
+using System.Text.Json;
+using KvStore.Engine;
+using KvStore.Node.Disk;
+using Programs;
+
+namespace KvStore.Node.Tests;
+
+/// <summary>Programs that run a <see cref="StoreNode"/> without the host.</summary>
+public sealed class EmbeddingTests : NodeSpec
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("kvstore").FullName;
+
+    [Fact]
+    public async Task A_program_for_307deecd_runs() => await ShouldRunAsync(
+        await Release307deecd.StartAsync(NodeFixture.Configuration()), Release307deecd.Describe);
+
+    [Fact]
+    public async Task A_program_for_2706f0e6_runs() => await ShouldRunAsync(
+        await Release2706f0e6.StartAsync(NodeFixture.Configuration(), _folder), Release2706f0e6.Describe);
+
+    [Fact]
+    public void The_manual_prints_the_sample_that_is_tested() =>
+        File.ReadAllText(Path.Combine(Repository.Root, "docs/internals/akka.md")).ShouldContain(
+            File.ReadAllText(Path.Combine(Repository.Root, "tests/Released/Programs/EmbeddedStore.cs")));
+
+    [Fact]
+    public Task The_sample_keeps_its_data_over_a_restart() => ShouldKeepDataAsync(() => EmbeddedStore.StartAsync($"""
+        kv.data-folder = {JsonSerializer.Serialize(_folder)}
+        kv.gateway.port = 0
+        akka.remote.dot-netty.tcp.port = 0
+        akka.loglevel = ERROR
+        {NodeFixture.QuickCluster}
+        """));
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_disk_that_its_owner_did_not_identify_keeps_its_data(bool isOfEarlierRelease) =>
+        ShouldKeepDataAsync(async () =>
+        {
+            if (isOfEarlierRelease)
+                File.Delete(Path.Combine(_folder, "identity"));
+            return await StartAsync(CreateSystem(), new FileDisk(_folder));
+        });
+
+    [Fact]
+    public async Task A_node_without_a_configured_folder_warns_that_it_runs_in_memory()
+    {
+        var system = CreateSystem();
+        system.EventStream.Subscribe(TestActor, typeof(Warning));
+
+        await using var node = NodeFixture.Of(await StartAsync(system, disk: null));
+
+        node.Node.Endpoints.DataFolder.ShouldBeNull();
+        await FishForMessageAsync<Warning>(static warning => $"{warning.Message}".Contains("only in memory"));
+    }
+
+    [Fact]
+    public async Task The_ready_line_counts_a_collection_once()
+    {
+        await using (var first = NodeFixture.Of(await StartAsync(CreateSystem(), new FileDisk(_folder))))
+            await AwaitReplyAsync(first, "SADD s a b c\n", "3\n");
+        var system = CreateSystem();
+        system.EventStream.Subscribe(TestActor, typeof(Info));
+
+        await using var node = NodeFixture.Of(await StartAsync(system, new FileDisk(_folder)));
+
+        var ready = await FishForMessageAsync<Info>(static info => $"{info.Message}".Contains("ready: serving"));
+        $"{ready.Message}".ShouldContain("serving 1 keys");
+    }
+
+    [Theory]
+    [InlineData("kv.node.name = n1", false)]
+    [InlineData("akka.loglevel = INFO", false)]
+    [InlineData("kv.durability = on", true)]
+    [InlineData("kv.data-folder = \"./data\"", true)]
+    public void Repeating_a_default_counts_as_configuring_the_folder(string hocon, bool counts)
+    {
+        var config = ConfigurationFactory.ParseString(hocon)
+            .WithFallback(EngineSettings.OfNode).WithFallback(NodeSettings.Reference);
+        NodeSettings.From(config).NamesDurability.ShouldBe(counts);
+        NodeSettings.From(config.WithFallback(ConfigurationFactory.Default())).NamesDurability.ShouldBe(counts);
+    }
+
+    protected override void AfterAll()
+    {
+        Directory.Delete(_folder, recursive: true);
+        base.AfterAll();
+    }
+
+    private static ActorSystem CreateSystem() =>
+        ActorSystem.Create("kvstore", NodeFixture.Configuration("akka.loglevel = INFO"));
+
+    private static async Task<StoreNode> StartAsync(ActorSystem system, FileDisk? disk)
+    {
+        var settings = new NodeSettings { Gateway = new() { Port = 0 } };
+        var node = new StoreNode(ActorEngine.Use(system), settings, default, TimeProvider.System, disk);
+        await node.StartAsync();
+        node.Cluster.Join(node.Cluster.SelfAddress);
+        return node;
+    }
+
+    private async Task ShouldRunAsync(StoreNode started, Func<StoreNode, string> describe)
+    {
+        await using var node = NodeFixture.Of(started);
+        await AwaitReplyAsync(node, "SET k v\nAUTH app secret\n", "OK\nOK\n");
+        (await node.TalkAsync("CONFIG GET notify-keyspace-events\n")).ShouldContain("xE", Case.Sensitive);
+        await AwaitAssertAsync(() => describe(started).ShouldBe("embedded: 64 ranges, 0 failures"));
+    }
+
+    private async Task ShouldKeepDataAsync(Func<Task<StoreNode>> start)
+    {
+        await using (var first = NodeFixture.Of(await start()))
+            await AwaitReplyAsync(first, "SET k kept\n", "OK\n");
+
+        await using var second = NodeFixture.Of(await start());
+
+        await AwaitReplyAsync(second, "GET k\n", "kept\n");
+    }
+}
