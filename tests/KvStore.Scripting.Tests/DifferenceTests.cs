@@ -12,6 +12,32 @@ public sealed class DifferenceTests
         Evaluate($"return {{redis.call('INCRBY', 'n', {zero}), {zero} .. ''}}").ShouldBe("*2\r\n:0\r\n$1\r\n0\r\n");
 
     [Fact]
+    public void The_os_library_has_only_a_clock_in_seconds()
+    {
+        using var scripts = Scripts.Create(time: new SteppingTime());
+        using var store = Scripts.Store(scripts);
+        const string script = """
+            local start = os.clock()
+            local seconds = os.clock() - start
+            return {seconds > 0 and seconds < 0.1, (next(os)), (next(os, 'clock'))}
+            """;
+
+        store.Resp("EVAL", script, "0").ShouldBe("*2\r\n:1\r\n$5\r\nclock\r\n");
+    }
+
+    [Theory]
+    [InlineData("true", "cjson.decode('[[],{}]')", "[[],{}]")]
+    [InlineData("false", "cjson.decode('[[],{}]')", "[{},{}]")]
+    [InlineData("true", "setmetatable({1, a = 2}, getmetatable(cjson.decode('[]')))", "[1]")]
+    [InlineData("true", "getmetatable(cjson.decode('[]')).__is_cjson_array", "true")]
+    [InlineData("true", "(pcall(function() getmetatable(cjson.decode('[]')).__is_cjson_array = 1 end))", "false")]
+    [InlineData("", "setmetatable({}, {__is_cjson_array = true})", "[]")]
+    [InlineData("", "setmetatable({}, {__is_cjson_array = false})", "{}")]
+    public void A_metatable_marks_an_array_as_in_Redis_8(string setting, string value, string json) =>
+        Evaluate($"cjson.decode_array_with_array_mt({setting}) return cjson.encode({value})")
+            .ShouldBe($"${json.Length}\r\n{json}\r\n");
+
+    [Fact]
     public void A_command_gets_a_negative_zero_as_zero() =>
         Evaluate("return redis.call('INCRBY', 'n', -math.floor(0.3))").ShouldBe(":0\r\n");
 

@@ -97,6 +97,7 @@ internal ref struct JsonDecoder
     {
         Descend();
         _stack.PushTable(0, 0);
+        _settings.DecodedArrayMark?.Apply(_stack);
         SkipBlanks();
         for (var i = 1; !TryTake("]"u8); i++)
         {

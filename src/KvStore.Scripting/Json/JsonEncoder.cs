@@ -11,7 +11,7 @@ namespace KvStore.Scripting.Json;
 /// one too. The fields of an object come in the order of their bytes, so that equal tables give equal text on every
 /// node; in Redis they come as they lie in memory.
 /// </summary>
-internal sealed unsafe class JsonEncoder(JsonSettings settings, LuaMachine machine)
+internal sealed unsafe class JsonEncoder(JsonSettings settings, ArrayMark mark, LuaMachine machine)
 {
     // What stays for the next call.
     private const int RetainedBytes = 64 * 1024;
@@ -104,8 +104,9 @@ internal sealed unsafe class JsonEncoder(JsonSettings settings, LuaMachine machi
             throw new LuaException($"Cannot serialise, excessive nesting ({depth})");
         machine.CheckTime();
         var table = stack.Top;
-        var length = ListLength(stack, table);
-        if (length <= 0)
+        var isMarked = mark.IsOnTop(stack);
+        var length = isMarked ? LuaApi.RawLength(stack.State, table) : ListLength(stack, table);
+        if (length <= 0 && !isMarked)
         {
             WriteObject(stack, table, depth);
             return;

@@ -17,7 +17,7 @@ internal sealed class JsonLibrary
     public JsonLibrary(LuaMachine machine)
     {
         _machine = machine;
-        _encoder = new JsonEncoder(_settings, machine);
+        _encoder = new JsonEncoder(_settings, ArrayMark, machine);
         _check = () =>
         {
             machine.CheckTime();
@@ -25,11 +25,14 @@ internal sealed class JsonLibrary
         };
     }
 
+    /// <summary>The sandbox defines it before any script runs.</summary>
+    public ArrayMark ArrayMark { get; } = new();
+
     /// <summary>Pushes its table.</summary>
     public void Push()
     {
         var stack = _machine.Stack;
-        stack.PushTable(0, 12);
+        stack.PushTable(0, 13);
         Add("encode"u8, _encoder.Encode);
         Add("decode"u8, Decode);
         Add("encode_max_depth"u8, EncodeMaxDepth);
@@ -38,6 +41,7 @@ internal sealed class JsonLibrary
         Add("encode_keep_buffer"u8, KeepBuffer);
         Add("encode_invalid_numbers"u8, EncodeInvalidNumbers);
         Add("decode_invalid_numbers"u8, DecodeInvalidNumbers);
+        Add("decode_array_with_array_mt"u8, MarkDecodedArrays);
         Add("encode_sparse_array"u8, SparseArray);
         LuaApi.PushPointer(stack.State, 0);
         stack.SetField("null"u8);
@@ -131,6 +135,14 @@ internal sealed class JsonLibrary
     {
         _settings.DecodesInvalidNumbers = Switch(stack, 1, _settings.DecodesInvalidNumbers);
         stack.Push(_settings.DecodesInvalidNumbers);
+        return 1;
+    }
+
+    private int MarkDecodedArrays(LuaStack stack)
+    {
+        var isOn = Switch(stack, 1, _settings.DecodedArrayMark is not null);
+        _settings.DecodedArrayMark = isOn ? ArrayMark : null;
+        stack.Push(isOn);
         return 1;
     }
 

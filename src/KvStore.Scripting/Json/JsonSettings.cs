@@ -29,6 +29,9 @@ internal sealed class JsonSettings
     /// <summary>True to read hexadecimal numbers, infinity, NaN and leading zeros.</summary>
     public bool DecodesInvalidNumbers { get; set; } = true;
 
+    /// <summary>The mark that decoded arrays get; null for none.</summary>
+    public ArrayMark? DecodedArrayMark { get; set; }
+
     /// <summary>Of no effect here; kept for scripts that ask for it.</summary>
     public bool KeepsBuffer { get; set; } = true;
 }

@@ -171,6 +171,22 @@ internal static unsafe partial class LuaApi
     public static partial LuaType RawGet(nint state, int table);
 
     [SuppressGCTransition]
+    [LibraryImport(Library, EntryPoint = "lua_rawlen")]
+    public static partial long RawLength(nint state, int index);
+
+    [SuppressGCTransition]
+    [LibraryImport(Library, EntryPoint = "lua_rawequal")]
+    public static partial int RawEqual(nint state, int left, int right);
+
+    [SuppressGCTransition]
+    [LibraryImport(Library, EntryPoint = "lua_getmetatable")]
+    public static partial int PushMetatable(nint state, int index);
+
+    [SuppressGCTransition]
+    [LibraryImport(Library, EntryPoint = "lua_setmetatable")]
+    public static partial void SetMetatable(nint state, int index);
+
+    [SuppressGCTransition]
     [LibraryImport(Library, EntryPoint = "lua_rawgeti")]
     public static partial LuaType RawGetAt(nint state, int table, long index);
 

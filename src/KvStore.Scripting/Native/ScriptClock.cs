@@ -10,6 +10,7 @@ internal sealed class ScriptClock(TimeProvider time)
     private const long ServeEveryMs = 1;
 
     private readonly double _ticksPerMs = time.TimestampFrequency / 1000.0;
+    private readonly long _createdAt = time.GetTimestamp();
     private IScriptCaller? _caller;
     private long _startedAt;
 
@@ -32,6 +33,13 @@ internal sealed class ScriptClock(TimeProvider time)
 
     /// <summary>Whether the limit has passed or the script was killed. Serves other clients when that is due.</summary>
     public bool MustStop() => time.GetTimestamp() - _startedAt is var elapsed && elapsed > _due && !TryGoOn(elapsed);
+
+    /// <summary><c>os.clock</c>. It counts elapsed time, because CPU time would include all other threads.</summary>
+    public int PushSeconds(LuaStack stack)
+    {
+        stack.Push(time.GetElapsedTime(_createdAt).TotalSeconds);
+        return 1;
+    }
 
     /// <summary>Throws the <see cref="Failure"/>, once.</summary>
     public void ThrowIfFailed()

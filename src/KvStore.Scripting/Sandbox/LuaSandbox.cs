@@ -191,10 +191,13 @@ internal sealed partial class LuaSandbox : IDisposable
     private void PushHost(ulong seed)
     {
         Stack.PushTable(0, 12);
-        new JsonLibrary(_machine).Push();
+        var json = new JsonLibrary(_machine);
+        json.Push();
         Stack.SetField("cjson"u8);
         Stack.Push((long)(seed & 0xFFFF_FFFF_FFFF));
         Stack.SetField("seed"u8);
+        Add("defineArrayMark"u8, json.ArrayMark.Define);
+        Add("clock"u8, _machine.Clock.PushSeconds);
         Add("include"u8, Include);
         Add("search"u8, Search);
         Add("load"u8, Load);
