@@ -14,8 +14,8 @@ internal static class RdbHeader
     public const string AppendOnlyFile = "this is part of an append-only file (AOF), not a complete snapshot; "
         + "import the RDB file that SAVE writes, or from redis://HOST:PORT";
 
-    // Redis 2.6 (the first with a checksum) to 8.10, and Valkey 9.0 to 9.2. Valkey 7 and 8 write Redis's version 11.
-    private const int OldestRedis = 5;
+    // Redis 1.0 to 8.10, and Valkey 9.0 to 9.2. Valkey 7 and 8 write Redis's version 11.
+    private const int OldestRedis = 1;
     private const int NewestRedis = 15;
     private const int OldestValkey = 80;
     private const int NewestValkey = 81;

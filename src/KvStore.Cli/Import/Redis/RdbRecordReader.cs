@@ -21,6 +21,9 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
     /// <summary>A diskless transfer ends with such a mark, which <c>redis-cli --rdb -</c> passes on.</summary>
     private const int TransferMarkBytes = 40;
 
+    /// <summary>Redis 2.6. An older file ends after its FF.</summary>
+    private const int FirstVersionWithChecksum = 5;
+
     private const byte EnterpriseIdleTime = 0x6B;
     private const byte EnterpriseSlot = 0x79;
     private const byte KeyData = 0xF3;
@@ -64,7 +67,7 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
                 ReadOther(format, ref input);
         }
         var computed = file.ChecksumUpTo(input.Remaining);
-        var stored = (ulong)input.LittleEndian(sizeof(ulong));
+        var stored = version < FirstVersionWithChecksum ? 0 : (ulong)input.LittleEndian(sizeof(ulong));
         var end = file.OffsetOf(input.Remaining);
         if (stored != 0 && stored != computed)
         {

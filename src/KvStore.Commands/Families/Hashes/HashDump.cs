@@ -14,7 +14,8 @@ internal static class HashDump
     // The number of fields, then each field and its value.
     private const byte Plain = 4;
 
-    // Small hashes, before and since Redis 7: fields and values alternate.
+    // Small hashes, before Redis 2.6, before Redis 7, and since: fields and values alternate.
+    private const byte Zipmap = 9;
     private const byte Ziplist = 13;
     private const byte Listpack = 16;
 
@@ -72,7 +73,7 @@ internal static class HashDump
         return minimumMs == 0 ? DumpPayload.Seal(output) : DumpPayload.Seal(output, ExpiringVersion);
     }
 
-    public static bool CanRead(DumpFormat format) => format.Type is Plain or Ziplist or Listpack or Expiring
+    public static bool CanRead(DumpFormat format) => format.Type is Plain or Zipmap or Ziplist or Listpack or Expiring
         || (!format.IsValkey && format.Type is EarlyListpackWithExpiry or ExpiringWithMinimum or ListpackWithExpiry);
 
     public static DumpedMembers? Read(DumpFormat format, ref ByteCursor input, DumpBudget budget)
@@ -126,9 +127,13 @@ internal static class HashDump
         DumpBudget budget,
         Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>, long> onField)
     {
-        var parts = RdbText.ReadPacked(
-            ref input, budget, format.Type == Ziplist ? PackedList.ReadZiplist : PackedList.ReadListpack);
-        var step = format.Type is Ziplist or Listpack ? 2 : 3;
+        var parts = RdbText.ReadPacked(ref input, budget, format.Type switch
+        {
+            Zipmap => PackedList.ReadZipmap,
+            Ziplist => PackedList.ReadZiplist,
+            _ => PackedList.ReadListpack,
+        });
+        var step = format.Type is Zipmap or Ziplist or Listpack ? 2 : 3;
         if (parts.Count % step != 0)
             input.Fail();
         for (var i = 0; i + step <= parts.Count; i += step)

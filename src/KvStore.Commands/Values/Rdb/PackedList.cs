@@ -5,12 +5,16 @@ namespace KvStore.Commands.Values.Rdb;
 /// <code>
 /// listpack = size (4 bytes), count (2), { element, its length backwards }, FF
 /// ziplist  = size (4 bytes), offset of the last (4), count (2), { length of the one before, element }, FF
+/// zipmap   = count (1 byte), { length, field, length, unused (1), value, the unused bytes }, FF      before 2.6
 /// </code>
 /// The code of an element says whether it is a string or an integer, and how long.
 /// </summary>
 internal static class PackedList
 {
     private const byte End = 0xFF;
+
+    // In a zipmap: as the count, that it is unknown; as a length, that the next 4 bytes have it.
+    private const byte ZipmapLarge = 0xFE;
 
     // In a header: the list has this many elements or more.
     private const ushort UnknownCount = ushort.MaxValue;
@@ -50,6 +54,24 @@ internal static class PackedList
             elements.Add(ReadZiplistElement(ref input, input.Byte()));
         }
         return size == list.Length && IsComplete(input, count, elements) ? elements : null;
+    }
+
+    /// <summary>Reads a zipmap's fields and values in turn; null when it is damaged or exceeds the budget.</summary>
+    public static List<byte[]>? ReadZipmap(ReadOnlySpan<byte> map, DumpBudget budget)
+    {
+        var input = new ByteCursor(map);
+        var elements = new List<byte[]>();
+        var pairs = input.Byte();
+        for (var code = input.Byte(); code != End && !input.HasFailed; code = input.Byte())
+        {
+            if (!budget.TrySpendElements())
+                return null;
+            var length = code == ZipmapLarge ? (uint)input.LittleEndian(4) : code;
+            var unused = elements.Count % 2 == 0 ? 0u : input.Byte();
+            elements.Add(input.Take(length).ToArray());
+            input.Take(unused);
+        }
+        return IsComplete(input, pairs >= ZipmapLarge ? UnknownCount : (ushort)(2 * pairs), elements) ? elements : null;
     }
 
     private static bool IsComplete(scoped ByteCursor input, ushort count, List<byte[]> elements) =>

@@ -17,7 +17,11 @@ public sealed class RdbRecordTests
     [InlineData("key,value\n", "byte 0: this is not an RDB file")]
     [InlineData("REDIS0016", "byte 5: RDB version 16 is newer")]
     [InlineData("VALKEY082", "byte 6: RDB version 82 is newer")]
-    [InlineData("REDIS0004", "byte 5: RDB version 4 is older")]
+    [InlineData("REDIS0000", "byte 5: RDB version 0 is older")]
+    [InlineData("REDIS0004" + Key, "byte 14: the file ends inside")]
+    [InlineData("REDIS0005\u00FF", "byte 10: the file ends inside")]
+    [InlineData("REDIS0003\t\u0001h\u0004\u00FE\u0001f\u00FF\u00FF", "byte 17: the record that starts at byte 9")]
+    [InlineData("REDIS0003\t\u0001h\u0005\u0002\0\0\0\u00FF\u00FF", "byte 18: the record that starts at byte 9")]
     [InlineData("VALKEY080\u00F3", "byte 9: Valkey saved this file during a slot migration")]
     [InlineData("VALKEY080\u0018", "byte 9: unknown record type 24")]
     [InlineData("REDIS0010\u00F6", "byte 9: a function in the format of")]
@@ -103,6 +107,20 @@ public sealed class RdbRecordTests
         var lines = await RecordedKeys.OfFileAsync(FileOf(string.Concat(records)));
 
         lines.ShouldBe(values.Select(static (value, i) => $"0/{i} String {value}"));
+    }
+
+    [Theory]
+    [InlineData(1, '\u0002')]
+    [InlineData(4, '\u00FE')]
+    public async Task An_old_file_has_zipmaps_and_no_checksum(int version, char count)
+    {
+        var value = new string('x', 256);
+        var map = $"{count}\u0001a\u0001\u00021\u00FF\u00FF\u0001b\u00FE\0\u0001\0\0\0{value}\u00FF";
+        var file = $"REDIS000{version}\t\u0001h\u0041{(char)(map.Length - 256)}{map}{Key}\u00FF";
+
+        var lines = await RecordedKeys.OfFileAsync(Encoding.Latin1.GetBytes(file));
+
+        lines.ShouldBe([$"0/h Hash a=1,b={value}", "0/k String v"]);
     }
 
     private static byte[] FileOf(string records) =>
