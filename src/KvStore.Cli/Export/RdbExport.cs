@@ -27,8 +27,9 @@ internal sealed record RdbOptions(RdbDialect Dialect, bool HasDocuments, bool Ha
         {
             null or "redis-7.0" => RdbDialect.Redis70,
             "redis-7.4" => RdbDialect.Redis74,
+            "redis-8.8" => RdbDialect.Redis88,
             "valkey-9" => RdbDialect.Valkey9,
-            _ => throw new UsageException($"--for takes redis-7.0, redis-7.4 or valkey-9, not '{server}'"),
+            _ => throw new UsageException($"--for takes redis-7.0, redis-7.4, redis-8.8 or valkey-9, not '{server}'"),
         };
         return new(dialect, data.Flags.Contains("--with-json"), !data.Flags.Contains("--no-functions"));
     }

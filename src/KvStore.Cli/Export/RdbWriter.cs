@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using KvStore.Cli.Errors;
 using KvStore.Commands.Families.Hashes;
+using KvStore.Commands.Families.Streams;
 using KvStore.Commands.Values.Rdb;
 
 namespace KvStore.Cli.Export;
@@ -12,6 +13,9 @@ internal enum RdbDialect
     /// <summary>Redis 7.0, and every later Redis and Valkey. It has no such deadlines.</summary>
     Redis70,
     Redis74,
+
+    /// <summary>It also stores pending entries without a consumer.</summary>
+    Redis88,
     Valkey9,
 }
 
@@ -45,6 +49,7 @@ internal sealed class RdbWriter
         {
             RdbDialect.Redis70 => "REDIS0010"u8,
             RdbDialect.Redis74 => "REDIS0012"u8,
+            RdbDialect.Redis88 => "REDIS0014"u8,
             _ => "VALKEY080"u8,
         });
     }
@@ -74,7 +79,12 @@ internal sealed class RdbWriter
             _buffer.Write([ExpiryMs]);
             WriteNumber(_buffer, key.ExpiresAtMs);
         }
-        var value = payload[0] == RedisExpiringHash && _dialect != RdbDialect.Redis74 ? ConvertHash(payload) : payload;
+        var value = (payload[0], _dialect) switch
+        {
+            (RedisExpiringHash, RdbDialect.Redis70 or RdbDialect.Valkey9) => ConvertHash(payload),
+            (StreamDumpReader.WithCounters, RdbDialect.Redis88) => ReleasedEntries.Convert(payload),
+            _ => payload,
+        };
         _buffer.Write(value[..1]);
         RdbText.Write(_buffer, key.Name);
         _buffer.Write(value[1..^DumpPayload.FooterBytes]);

@@ -14,6 +14,7 @@ public sealed class RdbExportTests : IDisposable
     [Theory]
     [InlineData("redis-7.0", ExitCode.ErrorReply, -1)]
     [InlineData("redis-7.4", ExitCode.Ok, DeadlineMs)]
+    [InlineData("redis-8.8", ExitCode.Ok, DeadlineMs)]
     [InlineData("valkey-9", ExitCode.Ok, DeadlineMs)]
     public async Task A_deadline_of_a_field_is_kept_or_reported(string server, int exitCode, long deadlineMs)
     {
@@ -26,6 +27,24 @@ public sealed class RdbExportTests : IDisposable
         (await copy.RunAsync("import", Target)).ShouldBe(ExitCode.Ok, copy.Kv.Error);
         copy.Contents().ShouldBe(_source.Contents());
         copy.Call("HPEXPIRETIME", "h", "FIELDS", "2", "a", "b").ToString().ShouldBe($"[{deadlineMs}, -1]");
+    }
+
+    [Fact]
+    public async Task A_released_entry_has_no_consumer_in_a_file_for_Redis_8_8()
+    {
+        string[] commands =
+        [
+            "XADD s 1 f v", "XADD s 2 f v", "XGROUP CREATE s a 0", "XGROUP CREATE s g 0", "XGROUP CREATE s z 0",
+            "XREADGROUP GROUP g c STREAMS s >", "XNACK s g FAIL IDS 1 1-0",
+        ];
+        foreach (var command in commands)
+            _source.Call(command.Split(' '));
+
+        (await ExportAsync("--for", "redis-8.8")).ShouldBe(ExitCode.Ok);
+
+        var parts = (await RecordedKeys.OfFileAsync(await File.ReadAllBytesAsync(Target))).Single().Split(',');
+        parts.Where(static part => part.StartsWith("consumer", StringComparison.Ordinal)).ShouldBe(["consumer c"]);
+        parts.ShouldContain("pending 1-0 '' x1 at 0");
     }
 
     [Fact]
