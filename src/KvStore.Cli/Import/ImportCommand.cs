@@ -46,7 +46,10 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
         var options = new WriteOptions(
             line.Data.Flags.Contains("--replace"), _isDryRun, database, await NowAsync(connection));
         var activity = _isDryRun ? "checking" : "importing";
-        using var writer = new KeyWriter(pipeline, target, options, () => Show(activity, source));
+        using var writer = new KeyWriter(pipeline, target, options, () => Show(activity, source))
+        {
+            OnWarning = Notify,
+        };
         await WriteAsync(source, writer);
         _progress.Clear();
         terminal.WriteLine(line.Json ? writer.Report.ToJson(_isDryRun) : writer.Report.ToText(_isDryRun));

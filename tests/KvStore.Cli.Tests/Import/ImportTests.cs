@@ -88,9 +88,17 @@ public sealed class ImportTests : IDisposable
             {"imported":2,"skipped":7,"reasons":{"already exists":2,"already expired":1,
             "database not available on the target":1,"empty collection":1,"key longer than kv.limits.key":1,
             "value longer than kv.limits.value":1},"lostPendingEntries":0,"repeatedStreamIds":0,"unfinishedKeys":0,
-            "dryRun":false}
+            "dryRun":false,"expiredFields":0}
             """.ReplaceLineEndings(""));
         _server.Call("GET", "new").ToString().ShouldBe("first");
+    }
+
+    [Fact]
+    public async Task A_field_whose_deadline_has_passed_is_counted()
+    {
+        (await _server.ImportAsync("""{"key":"a","type":"hash","value":[["f","v",1],["g","w"]]}""")).ShouldBe(0);
+
+        _server.Kv.Output.ShouldBe("1 key imported, 0 skipped\n1 hash field had already expired\n");
     }
 
     [Theory]

@@ -56,7 +56,7 @@ internal sealed class CommandBatch() : Request(failOver: null, isRead: false)
     public void Finish(TimeSpan timeout)
     {
 #pragma warning disable VSTHRD002 // Sources pass spans, so they cannot await. Blocking is their back pressure.
-        if (!_done.Task.Wait(timeout))
+        if (!_done.Task.Wait((int)Math.Min(timeout.TotalMilliseconds, int.MaxValue)))
             throw new NoConnectionException($"no reply from the node within {timeout.TotalSeconds:0.###} s");
         var error = _done.Task.Result;
 #pragma warning restore VSTHRD002

@@ -28,6 +28,8 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
     private CommandBatch _batch = new();
     private int _database;
 
+    public TimeSpan Timeout => timeout;
+
     /// <summary>A handler for a command that must succeed.</summary>
     /// <exception cref="FailedException">The reply is an error.</exception>
     public static void Require(RecordKey key, Reply reply)
@@ -68,11 +70,11 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
     }
 
     /// <summary>Sends a command with one argument, and waits for its reply and all earlier ones.</summary>
-    public Reply Ask(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
+    public Reply Ask(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key, int timeouts = 1)
     {
         Reply? answer = null;
         Begin(name, key, 0, (_, reply) => answer = reply);
-        Drain();
+        Drain(timeouts);
         return answer!;
     }
 
@@ -83,13 +85,13 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
             Send();
     }
 
-    /// <summary>Waits for all replies.</summary>
-    public void Drain()
+    /// <summary>Waits for all replies, for up to a multiple of the timeout.</summary>
+    public void Drain(int timeouts = 1)
     {
         if (_batch.Count > 0)
             Send();
         while (_inFlight.Count > 0)
-            FinishOldest();
+            FinishOldest(timeouts);
     }
 
     private void Send()
@@ -102,10 +104,10 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
         _batch = _free.TryPop(out var free) ? free : new CommandBatch();
     }
 
-    private void FinishOldest()
+    private void FinishOldest(int timeouts = 1)
     {
         var oldest = _inFlight.Dequeue();
-        oldest.Finish(timeout);
+        oldest.Finish(timeout * timeouts);
         _free.Push(oldest);
     }
 }

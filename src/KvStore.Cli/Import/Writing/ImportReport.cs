@@ -26,6 +26,9 @@ internal sealed class ImportReport
     /// <summary>Stream entries that were left out; see <see cref="StreamBuffer.RepeatedIds"/>.</summary>
     public long RepeatedIds { get; set; }
 
+    /// <summary>Hash fields that were left out because their deadline had passed. That is no loss.</summary>
+    public long ExpiredFields { get; set; }
+
     public long Skipped => _skipped.Values.Sum(static skips => skips.Count);
 
     /// <summary>Whether anything was left out for a reason that the user may not expect.</summary>
@@ -70,6 +73,8 @@ internal sealed class ImportReport
         text.Append(isDryRun ? "would be imported" : "imported").Append($", {Skipped} skipped");
         foreach (var (reason, skips) in Reasons)
             text.Append($"\n  {reason}: {skips.Count}").Append(skips.First is null ? "" : $" (first: {skips.First})");
+        if (ExpiredFields > 0)
+            text.Append($"\n{ExpiredFields} hash {(ExpiredFields == 1 ? "field" : "fields")} had already expired");
         if (LostPendingEntries > 0)
             text.Append($"\n{LostPendingEntries} pending entries whose stream entries are deleted were left out");
         if (RepeatedIds > 0)
@@ -91,6 +96,7 @@ internal sealed class ImportReport
         ["repeatedStreamIds"] = RepeatedIds,
         ["unfinishedKeys"] = _unfinished.Count,
         ["dryRun"] = isDryRun,
+        ["expiredFields"] = ExpiredFields,
     }.ToJsonString();
 
     private Skips Of(string reason)

@@ -48,6 +48,8 @@ internal sealed partial class KeyWriter
             _shortLived++;
         if (deadlineMs == 0 || deadlineMs > _options.NowMs)
             AddMember(name, value, score: deadlineMs, (long)name.Length + value.Length);
+        else if (_skipReason is null)
+            Report.ExpiredFields++;
     }
 
     /// <inheritdoc/>
@@ -196,8 +198,13 @@ internal sealed partial class KeyWriter
         }
         // An error for an earlier key must surface before this one exists.
         _pipeline.Drain();
-        _large = new LargeKey(_pipeline, Report, _key.Name, _key.Kind) { ShortLived = () => _shortLived };
-        _large.Create(payload, _options.Replaces);
+        _large = new LargeKey(_pipeline, Report, _key.Name, _key.Kind)
+        {
+            ShortLived = () => _shortLived,
+            OnUnstaged = () => OnWarning?.Invoke($"replacing {ImportReport.Show(_key.Name)} in place, so a failure "
+                + "loses its old value; allow the user RENAME, and keys that start with this one"),
+        };
+        _large.Create(payload, _options.Replaces, _target.MaxKeyBytes);
     }
 
     // A key that an earlier import left unfinished may since have shrunk or expired in the source.

@@ -39,6 +39,8 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
 
     public ImportReport Report { get; } = new();
 
+    public Action<string>? OnWarning { get; init; }
+
     /// <inheritdoc/>
     public int MaxValueBytes => _target.MaxValueBytes;
 

@@ -5,7 +5,8 @@ using KvStore.Client;
 namespace KvStore.Cli.Import.Writing;
 
 /// <summary>
-/// A large collection, written in chunks under its own name, because RENAME copies every member and blocks the node.
+/// A large collection, written in chunks. A new key has its own name from the start, because RENAME copies every member
+/// and blocks the node. A replacement has a <see cref="StagingName"/>, so that a failure leaves the old value.
 /// Until it is complete, its expiry time is <see cref="UnfinishedMark"/>. Unlike a separate marker key, that mark is
 /// created and removed atomically with the key, so a rerun cannot mistake another client's key for an unfinished one.
 /// </summary>
@@ -17,16 +18,32 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
     /// <summary>A stream takes a command for each entry, and is checked after this many.</summary>
     private const int EntriesPerCheck = 1024;
 
+    /// <summary>RENAME gets the usual timeout once more for each this many chunks.</summary>
+    private const int ChunksPerTimeout = 8;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    private byte[]? _stagingName;
+    private int _chunks;
+    private bool _hasExpired;
+
     // The length at the last check, and the members that were added since.
     private long? _length;
     private long _added;
     private Reply? _error;
 
     /// <summary>Null, or the reason why the node does not accept the key.</summary>
-    public string? Refusal => _error is null ? null : ImportTarget.SkipReasonOf(_error);
+    public string? Refusal => _hasExpired ? SkipReason.Expired : _error is null ? null : ImportTarget.SkipReasonOf(_error);
 
     /// <summary>Counts the fields that may have expired since they were written.</summary>
     public required Func<long> ShortLived { get; init; }
+
+    /// <summary>Called before the old value is overwritten, if the user may not build its replacement aside.</summary>
+    public required Action OnUnstaged { get; init; }
+
+    private int RenameTimeouts => 1 + (_chunks / ChunksPerTimeout);
+
+    private byte[] Name => _stagingName ?? key;
 
     private ReadOnlySpan<byte> LengthCommand => kind switch
     {
@@ -39,22 +56,16 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
     };
 
     /// <summary>Creates the key from a payload of RESTORE. An unfinished key is always replaced.</summary>
-    public void Create(ReadOnlySpan<byte> payload, bool replaces)
+    public void Create(ReadOnlySpan<byte> payload, bool replaces, int maxKeyBytes)
     {
-        _error = null;
-        pipeline.Begin("RESTORE"u8, key, replaces ? 4 : 3, OnWritten);
-        pipeline.Add(UnfinishedMark);
-        pipeline.Add(payload);
-        pipeline.Add("ABSTTL"u8);
-        if (replaces)
-            pipeline.Add("REPLACE"u8);
-        // Asked after RESTORE, which makes a lagging node catch up with the leader.
-        var expiry = pipeline.Ask("PEXPIRETIME"u8, key);
-        CommandPipeline.Require(new RecordKey(0, key), expiry);
-        if (!replaces && Refusal == SkipReason.Exists && expiry.Integer == UnfinishedMark)
-            Create(payload, replaces: true);
-        else
-            ThrowIfFailed();
+        var expiry = Restore(payload, replaces: false);
+        if (Refusal == SkipReason.Exists && (replaces || expiry == UnfinishedMark))
+        {
+            if (expiry != UnfinishedMark)
+                Stage(StagingName.Of(key, maxKeyBytes));
+            Restore(payload, replaces: true);
+        }
+        ThrowIfFailed();
     }
 
     /// <summary>Sends a command that adds <paramref name="members"/>, or -1. The words follow the key.</summary>
@@ -67,7 +78,7 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
         // A source may repeat a name, so only the replies tell how much a hash or a set grows.
         var isCounted = members < 0 || kind is CollectionKind.List or CollectionKind.Stream or CollectionKind.String;
         _added += isCounted ? members : 0;
-        pipeline.Begin(command, key, words.Count, isCounted ? OnWritten : OnAdded);
+        pipeline.Begin(command, Name, words.Count, isCounted ? OnWritten : OnAdded);
         foreach (var word in words)
             pipeline.Add(word);
         pipeline.SendIfFull();
@@ -82,21 +93,33 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
         Reply? reply = null;
         if (expiresAtMs is { } deadline)
         {
-            pipeline.Begin("PEXPIREAT"u8, key, 1, (_, answer) => reply = answer);
+            pipeline.Begin("PEXPIREAT"u8, Name, 1, (_, answer) => reply = answer);
             pipeline.Add(deadline);
             pipeline.Drain();
         }
-        reply ??= pipeline.Ask("PERSIST"u8, key);
+        reply ??= pipeline.Ask("PERSIST"u8, Name);
         CommandPipeline.Require(new RecordKey(0, key), reply);
         if (reply.Integer == 0)
             throw Failure("was deleted, evicted or replaced while it was written");
+        if (_stagingName is null)
+            return;
+        reply = Rename(_stagingName, key);
+        if (reply.ToString().StartsWith("TIMEOUT", StringComparison.Ordinal))
+        {
+            WaitForRename(_stagingName);
+            return;
+        }
+        // As with any expired record, the old value stays.
+        _hasExpired = IsMissing(reply) && expiresAtMs <= TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+        if (!_hasExpired)
+            CommandPipeline.Require(new RecordKey(0, key), reply);
     }
 
     /// <summary>Deletes the key if it is still unfinished.</summary>
     public void Discard()
     {
-        if (pipeline.Ask("PEXPIRETIME"u8, key).Integer == UnfinishedMark)
-            pipeline.Ask("DEL"u8, key);
+        if (_stagingName is not null || pipeline.Ask("PEXPIRETIME"u8, Name).Integer == UnfinishedMark)
+            pipeline.Ask("DEL"u8, Name);
     }
 
     /// <summary>Gives a field that was just written its deadline.</summary>
@@ -104,7 +127,7 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
     {
         if (Refusal is not null)
             return;
-        pipeline.Begin("HPEXPIREAT"u8, key, 4, OnWritten);
+        pipeline.Begin("HPEXPIREAT"u8, Name, 4, OnWritten);
         pipeline.Add(deadlineMs);
         pipeline.Add("FIELDS"u8);
         pipeline.Add(1);
@@ -112,19 +135,70 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
         pipeline.SendIfFull();
     }
 
+    private static bool IsMissing(Reply reply) => reply.ToString() == "ERR no such key";
+
+    // Returns the expiry time that the key has afterwards.
+    private long Restore(ReadOnlySpan<byte> payload, bool replaces)
+    {
+        _error = null;
+        pipeline.Begin("RESTORE"u8, Name, replaces ? 4 : 3, OnWritten);
+        pipeline.Add(UnfinishedMark);
+        pipeline.Add(payload);
+        pipeline.Add("ABSTTL"u8);
+        if (replaces)
+            pipeline.Add("REPLACE"u8);
+        // Asked after RESTORE, which makes a lagging node catch up with the leader.
+        var expiry = pipeline.Ask("PEXPIRETIME"u8, Name);
+        CommandPipeline.Require(new RecordKey(0, key), expiry);
+        return expiry.Integer;
+    }
+
+    // Renaming a key to itself changes nothing, and shows whether the user has the command and the name.
+    private void Stage(byte[] name)
+    {
+        if (Rename(name, name).ToString().StartsWith("NOPERM", StringComparison.Ordinal))
+            OnUnstaged();
+        else
+            _stagingName = name;
+    }
+
+    private Reply Rename(byte[] from, byte[] to)
+    {
+        Reply? reply = null;
+        pipeline.Begin("RENAME"u8, from, 1, (_, answer) => reply = answer);
+        pipeline.Add(to);
+        pipeline.Drain(RenameTimeouts);
+        return reply!;
+    }
+
+    // A leader that is busy with the RENAME looks failed to a node that has forwarded it.
+    private void WaitForRename(byte[] from)
+    {
+        var startedAt = TimeProvider.System.GetTimestamp();
+        while (!(Count("EXISTS"u8, from) == 0 && Count(LengthCommand, key) >= _length - ShortLived()))
+        {
+            if (TimeProvider.System.GetElapsedTime(startedAt) > pipeline.Timeout * RenameTimeouts)
+                throw Failure("may have been replaced, but the node has not confirmed it");
+            Thread.Sleep(PollInterval);
+        }
+
+        long? Count(ReadOnlySpan<byte> command, byte[] name) =>
+            pipeline.Ask(command, name, RenameTimeouts) is { IsError: false } reply ? reply.Integer : null;
+    }
+
     private void Check()
     {
         if (Refusal is not null)
             return;
         var expiry = 0L;
-        pipeline.Begin("PEXPIRETIME"u8, key, 0, (_, reply) => expiry = Accept(reply));
-        var length = Accept(pipeline.Ask(LengthCommand, key));
+        pipeline.Begin("PEXPIRETIME"u8, Name, 0, (_, reply) => expiry = Accept(reply));
+        var length = Accept(pipeline.Ask(LengthCommand, Name));
         if (expiry is not (0 or UnfinishedMark))
         {
             // If it has just the last chunk, that chunk created it again, and a rerun would skip it as existing.
             var isRemnant = expiry == -1 && length > 0 && length == _added;
-            var isGone = expiry == -2 || (isRemnant && !pipeline.Ask("DEL"u8, key).IsError);
-            throw Failure(isGone
+            var isGone = expiry == -2 || (isRemnant && !pipeline.Ask("DEL"u8, Name).IsError);
+            throw Failure(isGone || _stagingName is not null
                 ? "was deleted or evicted while it was written"
                 : "was replaced or given an expiry by another client while it was written, and may have a part of the "
                     + "imported members; delete it to import it again");
@@ -133,7 +207,7 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
         if (Refusal is null && _length + _added is { } expected
             && (length > expected || length < expected - ShortLived()))
             throw Failure($"has {length} members instead of {expected}: the leader changed, or a client wrote it");
-        (_length, _added) = (length, 0);
+        (_length, _added, _chunks) = (length, 0, _chunks + 1);
     }
 
     private void ThrowIfFailed()
