@@ -66,10 +66,12 @@ internal static class HelpText
                                            the layout of a CSV file; use them if import asks for them
             --follow                       copy a server into an empty cluster, then apply its writes as a replica does
             --finish [--force]             end --follow, and say if it is safe to switch; --force skips the checks
+            --finish --replace             copy the keys that differ from the source, instead of failing
           export [FILE]                    write keys as JSON Lines to a new file, or to standard output
             --match PATTERN, --db N        only the keys that match, or only one database
             --format rdb                   write a file that Redis and Valkey load
             --for redis-7.4|valkey-9       keep the deadlines of hash fields; other servers cannot load that file
+            --for redis-8.8                also keep the entries that XNACK has released without a consumer
             --with-json, --no-functions    add JSON documents, which need a module; leave function libraries out
           replicas                         list the registered replicas and their lag
           voters [add NODE | remove NODE | replace OLD NEW]

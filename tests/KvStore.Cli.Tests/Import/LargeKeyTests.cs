@@ -178,6 +178,7 @@ public sealed class LargeKeyTests : IDisposable
 
         (await _server.ImportAsync(List, "--replace")).ShouldBe(0, _server.Kv.Error);
 
+        _chunks.ShouldBe(2);
         _server.Contents().ShouldBe([$"0 large list -1 [{Members}]"]);
     }
 

@@ -19,8 +19,8 @@ internal sealed class BusySource : IAsyncDisposable
     private volatile bool _isStopped;
     private volatile int _jobs;
 
-    public BusySource(RealServer server, bool hasFieldDeadlines) =>
-        _running = Task.WhenAll(BenchmarkAsync(server), WorkAsync(server, hasFieldDeadlines));
+    public BusySource(RealServer server, bool hasFieldDeadlines, Func<Task<long?>> appliedOffset) =>
+        _running = Task.WhenAll(BenchmarkAsync(server), WorkAsync(server, hasFieldDeadlines, appliedOffset));
 
     public int Jobs => _jobs;
 
@@ -52,7 +52,7 @@ internal sealed class BusySource : IAsyncDisposable
         while (await pace.WaitForNextTickAsync() && !_isStopped);
     }
 
-    private async Task WorkAsync(RealServer server, bool hasFieldDeadlines)
+    private async Task WorkAsync(RealServer server, bool hasFieldDeadlines, Func<Task<long?>> appliedOffset)
     {
         using var redis = await server.ConnectAsync();
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
@@ -60,9 +60,8 @@ internal sealed class BusySource : IAsyncDisposable
         await redis.SayAsync("XGROUP CREATE events workers $ MKSTREAM");
         for (var job = 0; await pace.WaitForNextTickAsync() && !_isStopped; _jobs = ++job)
         {
-            var role = (await redis.SayAsync("ROLE")).Items;
-            if (role[2].Items is [var follower])
-                _isAhead = role[1].Integer - long.Parse($"{follower.Items[2]}") > MaxLagBytes;
+            if (await appliedOffset() is { } applied)
+                _isAhead = (await redis.SayAsync("ROLE")).Items[1].Integer - applied > MaxLagBytes;
             // A few jobs go on, so the source is never idle.
             if (_isAhead && job % 10 != 0)
                 continue;

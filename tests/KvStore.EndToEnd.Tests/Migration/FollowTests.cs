@@ -1,6 +1,7 @@
 using System.Globalization;
 using KvStore.Cli.Tests.Import.Redis;
 using KvStore.Client;
+using KvStore.Commands.Tests.Differential;
 using KvStore.EndToEnd.Tests.Processes;
 using KvStore.EndToEnd.Tests.Sharding;
 using Xunit.Abstractions;
@@ -28,7 +29,7 @@ public sealed class FollowTests(ITestOutputHelper output)
         using var target = await ConnectAsync(cluster, isSharded);
         var dialect = await DialectAsync(source);
         await LoadLibraryAsync(source, "early");
-        await using var load = new BusySource(server, dialect is not null);
+        await using var load = new BusySource(server, dialect is not null, () => AppliedOffsetAsync(target));
         await Eventually.Holds(() => load.Jobs > 20);
 
         await using var follower = cluster.StartKv("import", "--follow", UrlOf(server));
@@ -98,11 +99,91 @@ public sealed class FollowTests(ITestOutputHelper output)
         }
     }
 
-    private static RealServer Start(string program, string diskless) => new(program, snapshot: null,
-    [
-        "--repl-diskless-sync", diskless, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "256mb",
-        "--repl-ping-replica-period", "50",
-    ]);
+    [ProgramsFact("redis-server")]
+    public async Task A_failover_promotes_the_real_replica_and_a_shutdown_does_not_wait_for_the_follower()
+    {
+        string[] options = ["--masterauth", RealServer.Password, "--shutdown-timeout", "3600"];
+        using RealServer first = Start(Programs[0], "yes", options), second = Start(Programs[0], "yes", options);
+        using KvConnection primary = await first.ConnectAsync(), replica = await second.ConnectAsync();
+        await using var cluster = new ShardedCluster(1);
+        using var target = await ConnectAsync(cluster, isSharded: false);
+        await using var follower = cluster.StartKv("import", "--follow", UrlOf(first));
+        await CatchUpAsync(primary, target, follower);
+        await replica.SayAsync($"REPLICAOF 127.0.0.1 {first.Port}");
+        await UntilInfoAsync(replica, "master_link_status:up");
+        await CatchUpAsync(primary, target, follower);
+
+        (await primary.SayAsync("WAIT 2 3000")).Integer.ShouldBeLessThan(2);
+        await primary.SayAsync("FAILOVER");
+
+        await UntilInfoAsync(replica, "role:master");
+        (await follower.WaitForExitAsync()).ShouldBe(1, follower.Output);
+        follower.Output.ShouldContain($"name its primary, 127.0.0.1:{second.Port}");
+        await using var next = cluster.StartKv("import", "--follow", UrlOf(second));
+        await CatchUpAsync(replica, target, next);
+        next.Output.ShouldContain("resumed at offset");
+        var shutdown = Record.ExceptionAsync(() => replica.SayAsync("SHUTDOWN"));
+        await Eventually.Holds(() => second.HasExited);
+        (await shutdown).ShouldNotBeNull();
+    }
+
+    [ProgramsFact("redis-server")]
+    public async Task Long_writes_and_those_that_depend_on_the_server_arrive_equal()
+    {
+        using var server = Start(Programs[0], diskless: "yes", "--rdbcompression", "no");
+        await ShouldArriveEqualAsync(server, isSharded: false, async source =>
+        {
+            string[] writes =
+            [
+                "SELECT 2", "GEOADD g 0.01 0.01 a -0.01 -0.01 b",
+                "GEOSEARCHSTORE d g FROMLONLAT 0.01 0.01 BYRADIUS 10 km COUNT 1 ANY", "ZREM d b", "RENAME d near",
+                $"SET long {new string('x', 9_000_000)} EX 3600",
+            ];
+            await Task.WhenAll(writes.Select(source.SayAsync));
+            await source.ExecuteAsync(["RESTORE", "copy", 3_600_000, (await source.SayAsync("DUMP long")).Value]);
+        });
+    }
+
+    [JsonModuleFact]
+    public async Task Documents_arrive_equal_although_valkey_json_gives_commands_another_meaning()
+    {
+        const string writes = """
+            JSON.SET a $ {"x":1}; EXPIRE a 1000; JSON.SET a $ {"x":2};
+            JSON.SET b $ {"l":[{"s":"keep"},{"s":"old"},{"id":3}]}; JSON.DEL b $.l[?(@.s!="keep")];
+            JSON.SET c $ {"s":"text","b":true}; JSON.CLEAR c $.*;
+            JSON.SET d $ {"x":1}; JSON.DEL d $.x; JSON.SET d $.y 2; RENAME d {d}2;
+            JSON.SET e $ {"l":[{"k":1},{"k":2}]}; JSON.SET e $.l[*].n 0
+            """;
+        foreach (var isSharded in (bool[])[false, true])
+        {
+            using var server = Start("valkey-server", diskless: "yes", "--loadmodule", JsonModuleFactAttribute.Path);
+            await ShouldArriveEqualAsync(server, isSharded, source =>
+                Task.WhenAll(writes.Split(';', StringSplitOptions.TrimEntries).Select(source.SayAsync)));
+        }
+    }
+
+    private static async Task ShouldArriveEqualAsync(RealServer server, bool isSharded, Func<KvConnection, Task> write)
+    {
+        using var source = await server.ConnectAsync();
+        await using var cluster = new ShardedCluster(1);
+        using var target = await ConnectAsync(cluster, isSharded);
+        await using var follower = cluster.StartKv("import", "--follow", UrlOf(server));
+        await CatchUpAsync(source, target, follower);
+
+        await write(source);
+        await CatchUpAsync(source, target, follower);
+        await cluster.RunKvAsync("import", "--finish", UrlOf(server));
+
+        await target.ShouldHaveAsync(await source.ContentsAsync(withFieldDeadlines: false), withFieldDeadlines: false);
+    }
+
+    private static RealServer Start(string program, string diskless, params string[] more) => new(
+        program,
+        snapshot: null,
+        [
+            "--repl-diskless-sync", diskless, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "256mb",
+            "--repl-ping-replica-period", "50", .. more,
+        ]);
 
     private static string UrlOf(RealServer server) => $"redis://:{RealServer.Password}@127.0.0.1:{server.Port}";
 
@@ -133,13 +214,21 @@ public sealed class FollowTests(ITestOutputHelper output)
         kv.Output.ShouldContain(reason, customMessage: kv.Output);
     }
 
+    private static async Task<long?> AppliedOffsetAsync(KvConnection target) =>
+        $"{await target.SayAsync("GET kv-import:checkpoint")}".Split(' ') is [_, _, var offset, ..]
+            ? long.Parse(offset, CultureInfo.InvariantCulture)
+            : null;
+
+    private static Task UntilInfoAsync(KvConnection server, string text) => Eventually.AreTrueAsync(
+        async () => $"{await server.SayAsync("INFO")}".Contains(text, StringComparison.Ordinal), () => text);
+
     private static async Task CatchUpAsync(KvConnection source, KvConnection target, ProductProcess follower)
     {
         await source.SayAsync("INCR rounds");
         var offset = (await source.SayAsync("ROLE")).Items[1].Integer;
         await Eventually.AreTrueAsync(
             async () => follower.HasExited
-                || ($"{await target.SayAsync("GET kv-import:checkpoint")}".Split(' ') is ["Following", _, var at, _]
+                || ($"{await target.SayAsync("GET kv-import:checkpoint")}".Split(' ') is ["Following", _, var at, ..]
                     && long.Parse(at, CultureInfo.InvariantCulture) >= offset),
             () => follower.Output);
         follower.HasExited.ShouldBeFalse(follower.Output);

@@ -38,6 +38,7 @@ internal static class ServerContents
         $"{await server.SayAsync($"TYPE {key}")}" switch
         {
             "string" => Encoding.Latin1.GetString((await server.SayAsync($"GET {key}")).Bytes.Span),
+            "ReJSON-RL" => $"{await server.SayAsync($"JSON.GET {key}")}",
             "list" => $"{await server.SayAsync($"LRANGE {key} 0 -1")}",
             "zset" => $"{await server.SayAsync($"ZRANGE {key} 0 -1 WITHSCORES")}",
             "set" => Sorted((await server.SayAsync($"SMEMBERS {key}")).Items.Select(static member => $"{member}")),

@@ -19,7 +19,7 @@ internal enum FollowPhase
     Finishing,
 }
 
-/// <summary>The position in the source's stream, stored in the target: <c>phase id offset database</c>.</summary>
+/// <summary>The position in the source's stream, as stored: <c>phase id offset database [ inexact ]</c>.</summary>
 /// <param name="Phase">The state of the data.</param>
 /// <param name="ReplicationId">The source's name for its history.</param>
 /// <param name="Offset">The bytes of the stream that are applied.</param>
@@ -29,13 +29,18 @@ internal sealed record Checkpoint(FollowPhase Phase, string ReplicationId, long 
     /// <summary>Its key in database 0.</summary>
     public const string Key = "kv-import:checkpoint";
 
+    /// <summary>The types of the keys that may differ from the source's, whatever the phase.</summary>
+    public InexactTypes Inexact { get; init; }
+
     public static Checkpoint Parse(string text) =>
-        text.Split(' ') is [var name, var id, var bytes, var number]
+        text.Split(' ') is [var name, var id, var bytes, var number, .. { Length: <= 1 } rest]
         && Enum.TryParse<FollowPhase>(name, out var phase)
         && long.TryParse(bytes, CultureInfo.InvariantCulture, out var offset)
         && int.TryParse(number, CultureInfo.InvariantCulture, out var database)
-            ? new(phase, id, offset, database)
+        && Enum.TryParse<InexactTypes>(rest.FirstOrDefault("0"), out var inexact)
+            ? new(phase, id, offset, database) { Inexact = inexact }
             : throw new FailedException($"the target's key {Key} was not written by kv import --follow");
 
-    public override string ToString() => $"{Phase} {ReplicationId} {Offset} {Database}";
+    public override string ToString() =>
+        $"{Phase} {ReplicationId} {Offset} {Database}{(Inexact == InexactTypes.None ? "" : $" {Inexact:D}")}";
 }

@@ -2,13 +2,14 @@ using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Redis;
+using KvStore.Cli.Import.Writing;
 using KvStore.Cli.Printing;
 
 namespace KvStore.Cli.Import.Follow;
 
 /// <summary>
-/// Runs <c>kv import --finish</c>: checks that the source is quiet and the target has all of it, stops the follower,
-/// and releases the deadlines. A failed check changes nothing.
+/// Runs <c>kv import --finish</c>: checks that the source is quiet and the target has the same contents, corrects the
+/// results of <see cref="InexactWrites"/>, stops the follower, and releases the deadlines.
 /// </summary>
 internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoint source, Progress progress)
 {
@@ -24,29 +25,29 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
         var stored = await ReadAsync(target);
         if (line.Data!.Flags.Contains("--force") || stored.Phase == FollowPhase.Finishing)
         {
-            await WaitAsync(target, current => TryStopAsync(target, current));
+            await WaitAsync(target, now => target.TryMoveAsync(now, now with { Phase = FollowPhase.Finishing }));
             // A pipeline may still be in flight, with deadlines that the scan would miss.
             await new FollowerFence().EnterAsync(target);
             await ReleaseAsync(target);
             terminal.WriteLine($"finished without checks: writes after offset {stored.Offset} may be missing");
+            WarnOf(stored.Inexact);
             return ExitCode.Ok;
         }
         using var node = await SourceNode.OpenAsync(source, line.Timeout);
-        var quiet = await CheckAsync(node, target);
-        await WaitAsync(target, async now => now.Phase == FollowPhase.Following && await TryStopAsync(target, now));
+        var quiet = new QuietSource(node, await SourceInfo.AskAsync(node));
+        var inexact = await CheckAsync(quiet, target);
+        await WaitAsync(target, async now => now.Phase == FollowPhase.Following
+            && await target.TryMoveAsync(now, now with { Phase = FollowPhase.Finishing, Inexact = inexact }));
         await ReleaseAsync(target);
-        terminal.WriteLine((await SourceInfo.AskAsync(node)).TookWritesSince(quiet) switch
-        {
-            false => $"safe to switch: the target has every write of the source, up to offset {quiet.Offset}",
-            null => $"finished at offset {quiet.Offset}, but a save of the source hides any later write; "
-                + "switch only if it refused writes meanwhile",
-            true => throw new FailedException("not safe to switch: the source took writes after the follower stopped"),
-        });
+        if (await quiet.TookWritesAsync())
+            throw new FailedException("not safe to switch: the source took writes after the follower stopped");
+        terminal.WriteLine(quiet.IsCertain
+            ? $"safe to switch: the target has every write of the source, up to offset {quiet.First.Offset}"
+            : $"finished at offset {quiet.First.Offset}, but a save of the source hides any later write; "
+                + "switch only if it refused writes meanwhile");
+        WarnOf(inexact);
         return ExitCode.Ok;
     }
-
-    private static Task<bool> TryStopAsync(FollowTarget target, Checkpoint current) =>
-        target.TryMoveAsync(current, current with { Phase = FollowPhase.Finishing });
 
     private static async Task<Checkpoint> ReadAsync(FollowTarget target) => await target.ReadCheckpointAsync() switch
     {
@@ -55,17 +56,8 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
         var stored => stored,
     };
 
-    private async Task<SourceInfo> CheckAsync(SourceNode node, FollowTarget target)
+    private static void CompareCounts(SourceInfo before, long[] counts, SourceInfo after)
     {
-        var before = await SourceInfo.AskAsync(node);
-        if (before.ReplicationId != (await ReadAsync(target)).ReplicationId)
-            throw new FailedException($"not safe to switch: the target does not follow {source}, or it restarted");
-        await terminal.Pause(QuietTime);
-        await WaitAsync(target, current => Task.FromResult(current.Offset >= before.Offset));
-        var counts = await target.CountKeysAsync();
-        var after = await SourceInfo.AskAsync(node);
-        if (after.TookWritesSince(before) is not false)
-            throw new FailedException("not safe to switch: the source still takes writes, or just saved; try again");
         for (var database = 0; database < counts.Length; database++)
         {
             // Keys go on expiring at the source. The checkpoint is not one of its keys.
@@ -76,7 +68,68 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
                     + $"at the source and {keys} at the target, which has evicted keys or has another writer");
             }
         }
-        return before;
+    }
+
+    // Returns the types that may still differ.
+    private async Task<InexactTypes> CheckAsync(QuietSource quiet, FollowTarget target)
+    {
+        if (quiet.First.ReplicationId != (await ReadAsync(target)).ReplicationId)
+            throw new FailedException($"not safe to switch: the target does not follow {source}, or it restarted");
+        await terminal.Pause(QuietTime);
+        await WaitAsync(target, current => Task.FromResult(current.Offset >= quiet.First.Offset));
+        var counts = await target.CountKeysAsync();
+        if (await quiet.TookWritesAsync() || !quiet.IsCertain)
+            throw new FailedException("not safe to switch: the source still takes writes, or just saved; try again");
+        var inexact = (await ReadAsync(target)).Inexact;
+        if (await Comparison.MayReadAsync(quiet.Node))
+        {
+            var used = Enumerable.Range(0, counts.Length).Where(i => counts[i] + quiet.First.KeysIn(i) > 0);
+            await CompareAsync(quiet, target, used, inexact);
+            return InexactTypes.None;
+        }
+        // The other inexact writes still give a result that their command allows.
+        if (inexact.HasFlag(InexactTypes.Documents))
+            throw new FailedException($"not safe to switch: JSON documents may differ, and {Comparison.Forbidden}");
+        terminal.WriteError($"kv: {Comparison.Forbidden}");
+        CompareCounts(quiet.First, counts, quiet.Latest);
+        return inexact;
+    }
+
+    private async Task CompareAsync(
+        QuietSource quiet, FollowTarget target, IEnumerable<int> databases, InexactTypes inexact)
+    {
+        var copy = SourceNode.OfTarget(target.Connection, line);
+        var comparison = new Comparison(
+            quiet, copy, target.Limits.MaxValueBytes, keys => progress.Show($"comparing: {keys} keys"));
+        if (await comparison.FindLibraryAsync() is { } library)
+            throw new FailedException($"not safe to switch: the function library '{library}' differs at the target");
+        using var corrections = new Corrections();
+        foreach (var database in databases)
+        {
+            await foreach (var page in comparison.FindKeysAsync(database))
+            {
+                // Only the operator knows whether another client's write may be discarded.
+                if (!line.Data!.Flags.Contains("--replace")
+                    && page.Find(key => !key.MayBeEvicted && (key.Types & inexact) == InexactTypes.None) is { } other)
+                {
+                    throw new FailedException($"not safe to switch: the key {ImportReport.Show(other.Name)} of "
+                        + $"database {database} differs at the target, which has evicted keys or has another writer; "
+                        + "add --replace to make all keys equal to the source's");
+                }
+                corrections.Add(database, page);
+            }
+        }
+        await copy.SelectAsync(0);
+        await corrections.ApplyAsync(quiet, target);
+        progress.Clear();
+        if (corrections.Count is > 0 and var count)
+            terminal.WriteLine($"{count} {(count == 1 ? "key" : "keys")} corrected (first: {corrections.First})");
+    }
+
+    private void WarnOf(InexactTypes inexact)
+    {
+        if (inexact != InexactTypes.None)
+            terminal.WriteError($"kv: {InexactWrites.Describe(inexact)} may differ from the source's");
     }
 
     // Waits for as long as the follower advances.

@@ -81,7 +81,11 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
         if (stored is null)
             await RequireEmptyAsync(target);
         using (var node = await SourceNode.OpenAsync(source, line.Timeout))
+        {
             await SourceInfo.AskAsync(node);
+            if (!_hasStarted && !await Comparison.MayReadAsync(node))
+                Warn(Comparison.Forbidden);
+        }
         using var link = await ReplicaLink.OpenAsync(source, line.Timeout);
         var start = await link.SyncAsync(source.Access, stored);
         _hasStarted = true;
@@ -135,33 +139,28 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
     private async Task LoadAsync(Stream file, FollowTarget target)
     {
         using var snapshot = new RdbFileSource(file, HeldDeadlines.Hold);
-        using var writer = new KeyWriter(
-            new CommandPipeline(target.Connection, line.Timeout),
-            await ImportTarget.AskAsync(target.Connection),
-            new WriteOptions(Replaces: true, IsDryRun: false, Database: null, NowMs: 0),
-            () => progress.Show($"importing: {100 * snapshot.Position / snapshot.Total} %"));
-        await snapshot.ReadAsync(writer);
-        writer.Finish();
-        Say(writer.Report.ToText(isDryRun: false));
-        if (writer.Report.HasLosses)
+        var report = await target.WriteAsync(
+            snapshot.ReadAsync, () => progress.Show($"importing: {100 * snapshot.Position / snapshot.Total} %"));
+        Say(report.ToText(isDryRun: false));
+        if (report.HasLosses)
             throw new FailedException("the copy is incomplete; remove those keys from the source, or raise the limit");
-        await target.AskAsync("SELECT", 0);
     }
 
     // Returns when another connection has changed the checkpoint.
     private async Task FollowAsync(ReplicaLink link, FollowTarget target, Checkpoint applied)
     {
         using var node = await SourceNode.OpenAsync(source, line.Timeout);
-        var (stream, lag) = (new WriteStream(applied), new LagReport(node, terminal, progress));
+        var (stream, lag) = (new WriteStream(applied, Warn), new LagReport(node, terminal, progress));
         while (true)
         {
-            link.OnApplied(applied.Offset);
             if (await lag.UpdateAsync(applied.Offset))
                 _copies = 0;
             if (stream.Take() is { } batch)
             {
                 if (!await target.TryApplyAsync(applied, batch))
                     return;
+                if ((batch.Next.Inexact & ~applied.Inexact) is not InexactTypes.None and var types)
+                    Say($"{InexactWrites.Describe(types)} may differ from the source's until --finish");
                 (applied, _attempts) = (batch.Next, 0);
             }
             else if (await link.ReceiveAsync() is { IsEmpty: false } bytes)
@@ -173,6 +172,12 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
                 return;
             }
         }
+    }
+
+    private void Warn(string text)
+    {
+        progress.Clear();
+        terminal.WriteError($"kv: {text}");
     }
 
     private void Say(string text)

@@ -1,13 +1,15 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Import.Records;
 using KvStore.Cli.Import.Redis;
+using KvStore.Cli.Import.Writing;
 using KvStore.Client;
 
 namespace KvStore.Cli.Import.Follow;
 
 /// <summary>The cluster that follows, with its checkpoint. Between operations, database 0 is selected.</summary>
-internal sealed class FollowTarget(NodeConnection connection, TimeSpan timeout)
+internal sealed class FollowTarget(NodeConnection connection, ImportTarget limits, TimeSpan timeout)
 {
     public const int Databases = 16;
 
@@ -17,14 +19,18 @@ internal sealed class FollowTarget(NodeConnection connection, TimeSpan timeout)
 
     // ARGV has the checkpoints before, during and after the batch, then each command's length and words. Unlike
     // MULTI, a script stops at an error, so the checkpoint shows a failure even if the reply is lost.
+    // A negative length marks a command that may fail, unless it meets a limit that a copy would meet too.
     private const string Script = """
         if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
         redis.call('SET', KEYS[1], ARGV[2])
         local at, done = 4, 0
         while ARGV[at] do
-          local last = at + tonumber(ARGV[at])
+          local length = tonumber(ARGV[at])
+          local last = at + math.abs(length)
           local reply = redis.pcall(unpack(ARGV, at + 1, last))
-          if type(reply) == 'table' and reply.err then return {done, reply.err} end
+          if type(reply) == 'table' and reply.err and (length > 0 or reply.err:find('kv.limits', 1, true)) then
+            return {done, reply.err}
+          end
           at, done = last + 1, done + 1
         end
         redis.call('SET', KEYS[1], ARGV[3])
@@ -35,10 +41,12 @@ internal sealed class FollowTarget(NodeConnection connection, TimeSpan timeout)
 
     public NodeConnection Connection => connection;
 
+    public ImportTarget Limits => limits;
+
     /// <summary>Sets up a new connection.</summary>
     public static async Task<FollowTarget> PrepareAsync(NodeConnection connection, CommandLine line)
     {
-        var target = new FollowTarget(connection, line.Timeout);
+        var target = new FollowTarget(connection, await ImportTarget.AskAsync(connection), line.Timeout);
         await target.AskAsync("KVCLUSTER", "FORWARD");
         // At a lower level, a failover could lose a batch, and bring it back after it was repeated.
         if (line.Consistency is null)
@@ -53,14 +61,32 @@ internal sealed class FollowTarget(NodeConnection connection, TimeSpan timeout)
 
     public async Task<Reply> AskAsync(params KvValue[] words) => (await AskAllAsync([words]))[0];
 
-    /// <summary>Pipelines commands that must all succeed.</summary>
+    /// <summary>Pipelines commands that must all succeed, unless inexact writes explain their failure.</summary>
     /// <exception cref="NoConnectionException">The connection broke, or the cluster is unavailable for now.</exception>
-    public async Task<Reply[]> AskAllAsync(IEnumerable<KvValue[]> commands)
+    public async Task<Reply[]> AskAllAsync(IEnumerable<KvValue[]> commands, InexactTypes inexact = InexactTypes.None)
     {
         KvValue[][] all = [.. commands];
         var replies = await new ReadBatch(all) { Server = "the target" }.SendAsync(connection, timeout);
-        var failed = Array.FindIndex(replies, static reply => reply.IsError);
-        return failed < 0 ? replies : throw Refusal(all[failed], replies[failed].ToString());
+        foreach (var (command, reply) in all.Zip(replies))
+        {
+            if (reply.IsError && !(InexactWrites.MayFail(command, inexact) && IsAboutData($"{reply}")))
+                throw Refusal(command, $"{reply}");
+        }
+        return replies;
+    }
+
+    /// <summary>Overwrites whole keys. Their deadlines must be held already.</summary>
+    public async Task<ImportReport> WriteAsync(Func<IRecordSink, Task> read, Action? onProgress = null)
+    {
+        using var writer = new KeyWriter(
+            new CommandPipeline(connection, timeout),
+            limits,
+            new WriteOptions(Replaces: true, IsDryRun: false, Database: null, NowMs: 0),
+            onProgress ?? (static () => { }));
+        await read(writer);
+        writer.Finish();
+        await AskAsync("SELECT", 0);
+        return writer.Report;
     }
 
     public async Task<Checkpoint?> ReadCheckpointAsync() =>
@@ -90,7 +116,7 @@ internal sealed class FollowTarget(NodeConnection connection, TimeSpan timeout)
         List<KvValue> call = ["EVAL", Script, 1, Checkpoint.Key, $"{from}", $"{during}", $"{batch.Next}"];
         foreach (var command in commands)
         {
-            call.Add(command.Length);
+            call.Add(InexactWrites.MayFail(command, during.Inexact) ? -command.Length : command.Length);
             call.AddRange(command);
         }
         var reply = await AskAsync([.. call]);
@@ -101,7 +127,12 @@ internal sealed class FollowTarget(NodeConnection connection, TimeSpan timeout)
 
     private static bool CoversDatabase(KvValue[] words) => words[0].ToString() is "FLUSHALL" or "FLUSHDB" or "SWAPDB";
 
-    private static bool FitsScript(KvValue[] words) => words.Length <= MaxScriptCommandWords
+    private static bool IsAboutData(string error) => !IsTemporary(error)
+        && error.Split(' ')[0] is not ("CROSSSLOT" or "OOM" or "NOPERM")
+        && !error.Contains("kv.limits", StringComparison.Ordinal);
+
+    private bool FitsScript(KvValue[] words) => words.Length <= MaxScriptCommandWords
+        && !LongWrites.IsLong(words, limits)
         && words[0].ToString() is not ("FUNCTION" or "SCRIPT") && !CoversDatabase(words);
 
     private static Exception Refusal(KvValue[] words, string error)
@@ -121,14 +152,35 @@ internal sealed class FollowTarget(NodeConnection connection, TimeSpan timeout)
         foreach (var command in commands)
         {
             select = command[0].ToString() == "SELECT" ? command : select;
+            if (command[0].ToString() is "RESTORE" or "RESTORE-ASKING" && LongWrites.IsLong(command, limits))
+            {
+                await AskAllAsync([.. pipeline, ["DEL", command[1]], ["SELECT", 0]], during.Inexact);
+                await RestoreAsync((int)ReplicatedCommand.NumberAt(select, 1), command);
+                pipeline = [select];
+                continue;
+            }
             // The checkpoint must be neither flushed nor swapped into another database.
             if (CoversDatabase(command))
                 pipeline.AddRange((KvValue[][])[["SELECT", 0], ["DEL", Checkpoint.Key], select]);
-            pipeline.Add(command);
+            pipeline.AddRange(LongWrites.Split(command, limits));
             if (CoversDatabase(command))
                 pipeline.AddRange((KvValue[][])[["SELECT", 0], ["SET", Checkpoint.Key, $"{during}"], select]);
         }
-        await AskAllAsync(pipeline);
+        await AskAllAsync(pipeline, during.Inexact);
         return await TryMoveAsync(during, next);
+    }
+
+    private async Task RestoreAsync(int database, KvValue[] words)
+    {
+        var report = await WriteAsync(sink =>
+        {
+            var deadlineMs = ReplicatedCommand.NumberAt(words, 2);
+            var key = new RecordKey(database, words[1].AsMemory().Span, deadlineMs == 0 ? null : deadlineMs);
+            if (!new RdbValueReader(sink).TryReadPayload(key, words[3].AsMemory().Span))
+                sink.Skip(key, SkipReason.UnsupportedType);
+            return Task.CompletedTask;
+        });
+        if (report.HasLosses)
+            throw Refusal(words, report.ToText(isDryRun: false));
     }
 }

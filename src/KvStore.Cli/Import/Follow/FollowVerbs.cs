@@ -21,11 +21,13 @@ internal static class FollowVerbs
         var verb = finishes ? "--finish" : "--follow";
         if (!finishes && data.Flags.Contains("--force"))
             throw new UsageException("--force is an option of --finish");
-        var other = data.Flags.Except(Flags, StringComparer.Ordinal).FirstOrDefault()
+        var compares = finishes && !data.Flags.Contains("--force");
+        var allowed = compares ? [.. Flags, "--replace"] : Flags;
+        var other = data.Flags.Except(allowed, StringComparer.Ordinal).FirstOrDefault()
             ?? data.Options.FirstOrDefault()?.Key
             ?? (line.Json ? "--json" : line.Consistency == KvConsistency.One ? "--consistency one" : null);
         if (other is not null)
-            throw new UsageException($"{verb} does not take {other}");
+            throw new UsageException($"{verb}{(finishes && !compares ? " --force" : "")} does not take {other}");
         var url = SourceUrl.Parse(data.Words[0], Environment.GetEnvironmentVariable(SourceUrl.PasswordVariable));
         if (url.Database is not null)
             throw new UsageException($"{verb} covers all databases; remove /{url.Database} from the URL");

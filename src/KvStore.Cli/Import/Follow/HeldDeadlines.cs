@@ -1,5 +1,6 @@
 using KvStore.Cli.Errors;
 using KvStore.Client;
+using KvStore.Commands.Families.Hashes;
 
 namespace KvStore.Cli.Import.Follow;
 
@@ -19,7 +20,7 @@ internal static class HeldDeadlines
 
     /// <summary>The deadline to store for one of the source.</summary>
     public static long Hold(long unixMs) =>
-        unixMs < ShiftMs ? Math.Max(unixMs, 1) + ShiftMs
+        unixMs < ShiftMs ? Math.Min(Math.Max(unixMs, 1) + ShiftMs, FieldArguments.MaxDeadlineMs - 1)
         : !IsHeld(unixMs) ? unixMs
         : throw new FailedException(
             $"the source has the expiry time {unixMs}; --follow reserves the years 3084 to 4199, so change it there");
@@ -44,7 +45,8 @@ internal static class HeldDeadlines
         await target.AskAsync("SELECT", 0);
     }
 
-    private static bool IsHeld(long unixMs) => unixMs is >= ShiftMs and < 2 * ShiftMs;
+    // A field's later deadline is reduced to the maximum, which therefore stands for itself.
+    private static bool IsHeld(long unixMs) => unixMs is >= ShiftMs and < FieldArguments.MaxDeadlineMs;
 
     private static async Task ReleaseKeysAsync(FollowTarget target, KvValue[] keys)
     {

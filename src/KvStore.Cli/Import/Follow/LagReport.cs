@@ -1,3 +1,4 @@
+using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Redis;
 using KvStore.Cli.Printing;
 
@@ -19,7 +20,11 @@ internal sealed class LagReport(SourceNode source, Terminal terminal, Progress p
     {
         if (Environment.TickCount64 < _nextMs)
             return _wasCaughtUp;
-        var offset = (await SourceInfo.AskAsync(source)).Offset;
+        var info = await SourceInfo.AskAsync(source);
+        var offset = info.Offset;
+        // It would wait for this replica's acknowledgement, and might be killed before it has saved.
+        if (info.IsShuttingDown && applied >= offset)
+            throw new NoConnectionException("the source is shutting down");
         var isCaughtUp = applied >= (_lastOffset ?? offset);
         var text = $"lag {offset - applied} bytes; "
             + (isCaughtUp ? "caught up: to switch, stop the writers and run --finish" : "catching up");

@@ -20,6 +20,12 @@ internal sealed class ReplicaLink(Stream stream) : IDisposable
     private const int MaxLineBytes = 1024;
     private const int BufferBytes = 256 * 1024;
 
+    /// <summary>
+    /// FAILOVER promotes any replica that has acknowledged exactly the source's offset, and WAIT counts it. No stream
+    /// ends after one byte, whereas 0 is the offset of a source that has not sent anything yet.
+    /// </summary>
+    private const int AcknowledgedOffset = 1;
+
     /// <summary>Redis's default <c>repl-timeout</c>. An idle source sends PING every 10 s.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
@@ -27,9 +33,6 @@ internal sealed class ReplicaLink(Stream stream) : IDisposable
     private readonly byte[] _buffer = new byte[BufferBytes];
     private readonly PeriodicTimer _acknowledgements = new(Tick);
     private Task<int>? _reading;
-
-    // The follower writes it, and the loop of acknowledgements reads it.
-    private long _applied;
 
     public static async Task<ReplicaLink> OpenAsync(Endpoint source, TimeSpan timeout)
     {
@@ -82,10 +85,8 @@ internal sealed class ReplicaLink(Stream stream) : IDisposable
         file.SetLength(file.Position - (mark?.Length ?? 0));
     }
 
-    /// <summary>Reports the applied offset every second from now on, or the source would drop the link.</summary>
+    /// <summary>Sends a sign of life every second from now on, or the source would drop the link.</summary>
     public void StartAcknowledging() => _ = AcknowledgeAsync();
-
-    public void OnApplied(long offset) => Volatile.Write(ref _applied, offset);
 
     /// <summary>The next bytes of the stream, valid until the next call; none if a second passes without any.</summary>
     public async Task<ReadOnlyMemory<byte>> ReceiveAsync()
@@ -122,7 +123,7 @@ internal sealed class ReplicaLink(Stream stream) : IDisposable
         {
             do
             {
-                await SendAsync("REPLCONF", "ACK", Volatile.Read(ref _applied));
+                await SendAsync("REPLCONF", "ACK", AcknowledgedOffset);
             }
             while (await _acknowledgements.WaitForNextTickAsync());
         }

@@ -21,17 +21,25 @@ internal static class ReplicatedCommand
     /// <exception cref="FailedException">Its effect depends on when it runs.</exception>
     public static KvValue[]? Translate(KvValue[] words) => words[0].ToString() switch
     {
-        "PING" or "REPLCONF" or "PUBLISH" or "SPUBLISH" or "PFCOUNT" => null,
+        "PING" or "REPLCONF" or "PUBLISH" or "SPUBLISH" or "PFCOUNT" or "XCFGSET" or "XIDMPRECORD" => null,
         "PEXPIREAT" or "HPEXPIREAT" => HoldAt(words, 2),
         "SET" => HoldOptions(words, 3),
         "HSETEX" or "GETEX" or "INCREX" => HoldOptions(words, 2),
         "MSETEX" => HoldOptions(words, 2 + (2 * NumberAt(words, 1))),
         "RESTORE" or "RESTORE-ASKING" when words.Length > 3 => HoldRestored(words),
-        "XADD" or "XTRIM" => WithoutLimit(words),
+        "XADD" or "XTRIM" => WithoutForeignOptions(words),
         // Since 7.0, a source sends the effects of these instead.
         "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "SETEX" or "PSETEX" or "HEXPIRE" or "HPEXPIRE" or "HEXPIREAT"
             or "HGETEX" or "SPOP" or "EVAL" or "EVALSHA" or "FCALL" => throw Inexact(words),
         _ => words,
+    };
+
+    /// <summary>Whether it uses the idempotent producers of streams, which are left out.</summary>
+    public static bool UsesProducers(KvValue[] words) => words[0].ToString() switch
+    {
+        "XCFGSET" or "XIDMPRECORD" => true,
+        "XADD" => StreamOptions(words).Any(static option => option.Name is "IDMP" or "IDMPAUTO"),
+        _ => false,
     };
 
     public static long NumberAt(KvValue[] words, long at) =>
@@ -45,7 +53,9 @@ internal static class ReplicatedCommand
 
     private static KvValue[] HoldAt(KvValue[] words, long at)
     {
-        var held = HeldDeadlines.Hold(NumberAt(words, at));
+        // Valkey allows later deadlines of fields.
+        var maxMs = words[0].ToString() is "HPEXPIREAT" or "HSETEX" ? FieldArguments.MaxDeadlineMs : long.MaxValue;
+        var held = HeldDeadlines.Hold(Math.Min(NumberAt(words, at), maxMs));
         words[at] = held;
         return words;
     }
@@ -90,12 +100,32 @@ internal static class ReplicatedCommand
     }
 
     // The source makes an approximate trim exact, but leaves its LIMIT in, which only a replica may ignore.
-    private static KvValue[] WithoutLimit(KvValue[] words)
+    private static KvValue[]? WithoutForeignOptions(KvValue[] words)
     {
-        var at = 2;
-        while (OptionAt(words, at) is var option
-            and ("MAXLEN" or "MINID" or "NOMKSTREAM" or "KEEPREF" or "DELREF" or "ACKED"))
-            at += option is not ("MAXLEN" or "MINID") ? 1 : OptionAt(words, at + 1) == "=" ? 3 : 2;
-        return OptionAt(words, at) == "LIMIT" ? [.. words[..at], .. words.Skip(at + 2)] : words;
+        var (kept, end) = (words.Take(2).ToList(), 2);
+        foreach (var (name, length) in StreamOptions(words))
+        {
+            if (name is not ("LIMIT" or "IDMP" or "IDMPAUTO"))
+                kept.AddRange(words.Skip(end).Take(length));
+            end += length;
+        }
+        // The source also sends a duplicate that it has rejected. Only that has no ID.
+        return OptionAt(words, end) == "*" && UsesProducers(words) ? null : [.. kept, .. words.Skip(end)];
+    }
+
+    // The options of XADD and XTRIM, with their number of words.
+    private static IEnumerable<(string Name, int Length)> StreamOptions(KvValue[] words)
+    {
+        for (var at = 2; LengthAt(at) is > 0 and var length; at += length)
+            yield return (OptionAt(words, at), length);
+
+        int LengthAt(int at) => OptionAt(words, at) switch
+        {
+            "NOMKSTREAM" or "KEEPREF" or "DELREF" or "ACKED" => 1,
+            "LIMIT" or "IDMPAUTO" => 2,
+            "MAXLEN" or "MINID" => OptionAt(words, at + 1) is "=" or "~" ? 3 : 2,
+            "IDMP" => 3,
+            _ => 0,
+        };
     }
 }

@@ -14,6 +14,13 @@ internal sealed class SourceInfo(ILookup<string, string> fields)
 
     public long Offset => NumberOf(Text("master_repl_offset"));
 
+    public long NowMs => NumberOf(Text("server_time_usec")) / 1000;
+
+    public long EvictedKeys => fields["evicted_keys"].Sum(NumberOf);
+
+    /// <summary>Whether it has paused its writers, and waits for its replicas.</summary>
+    public bool IsShuttingDown => fields.Contains("shutdown_in_milliseconds");
+
     /// <summary>Clients' writes since <see cref="SavedAt"/>. Unlike the offset, it ignores expiry and pings.</summary>
     private long Changes => NumberOf(Text("rdb_changes_since_last_save"));
 
@@ -31,7 +38,8 @@ internal sealed class SourceInfo(ILookup<string, string> fields)
         var refusal = source.IsPartial ? "is a node of Redis Cluster; import without --follow"
             : NumberOf(info.Text("redis_version").Split('.')[0]) < OldestVersion
                 ? "is older than Redis 7.0; import without --follow"
-            : info.Text("role") != "master" ? "is a replica; name its primary"
+            : info.Text("role") != "master"
+                ? $"is a replica; name its primary, {info.Text("master_host")}:{info.Text("master_port")}"
             : null;
         return refusal is null ? info : throw new FailedException($"the source {source.Endpoint} {refusal}");
     }

@@ -9,7 +9,7 @@ namespace KvStore.Cli.Import.Follow;
 internal sealed record WriteBatch(IReadOnlyList<KvValue[]> Commands, Checkpoint Next);
 
 /// <summary>Cuts a replication stream into batches, never inside a transaction, and counts its offset.</summary>
-internal sealed class WriteStream(Checkpoint start)
+internal sealed class WriteStream(Checkpoint start, Action<string> onWarning)
 {
     // A batch is one turn of the target, in which its other clients wait.
     private const int BatchCommands = 2000;
@@ -23,7 +23,9 @@ internal sealed class WriteStream(Checkpoint start)
     private Checkpoint _taken = start;
     private long _offset = start.Offset;
     private int _database = start.Database;
+    private InexactTypes _inexact = start.Inexact;
     private bool _isInTransaction;
+    private bool _hasWarned;
 
     public void Append(ReadOnlySpan<byte> bytes) => _reader.Append(bytes);
 
@@ -45,7 +47,7 @@ internal sealed class WriteStream(Checkpoint start)
         }
         if (offset == _taken.Offset)
             return null;
-        _taken = _taken with { Offset = offset, Database = database };
+        _taken = _taken with { Offset = offset, Database = database, Inexact = _inexact };
         return new(commands, _taken);
     }
 
@@ -65,6 +67,13 @@ internal sealed class WriteStream(Checkpoint start)
             _database = ReplicatedCommand.NumberAt(words, 1) is < FollowTarget.Databases and var number
                 ? (int)number
                 : throw new FailedException($"the source uses database {words[1]}, which the target does not have");
+        }
+        _inexact |= InexactWrites.TypeOf(name);
+        if (!_hasWarned && ReplicatedCommand.UsesProducers(words))
+        {
+            _hasWarned = true;
+            onWarning($"{ReplicatedCommand.Describe(words)} uses idempotent producers (IDMP), which the target lacks; "
+                + "the entries are copied, but the application must do without IDMP after the switch");
         }
         if (name is "MULTI" or "EXEC")
             _isInTransaction = name == "MULTI";

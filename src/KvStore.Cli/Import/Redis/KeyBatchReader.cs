@@ -1,7 +1,5 @@
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
-using KvStore.Commands.Families.Json;
-using KvStore.Commands.Values.Rdb;
 
 namespace KvStore.Cli.Import.Redis;
 
@@ -9,7 +7,8 @@ namespace KvStore.Cli.Import.Redis;
 /// Reads keys of one database of a server. Small values come from pipelined DUMPs, each of which is atomic. A large
 /// one would block the server and fill this process, so a <see cref="PagedKeyReader"/> reads it.
 /// </summary>
-internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink sink)
+internal sealed class KeyBatchReader(
+    SourceNode node, int database, IRecordSink sink, Func<long, long>? mapDeadline = null)
 {
     /// <summary>Redis dumps a value of this size in a few milliseconds.</summary>
     private const long MaxDumpBytes = 1024 * 1024;
@@ -24,8 +23,7 @@ internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink 
     private const long NoExpiry = -1;
     private const long NoKey = -2;
 
-    private readonly RdbValueReader _values = new(sink);
-    private readonly RdbValueReader _checker = new(new CheckingSink(sink.MaxValueBytes, static () => { }));
+    private readonly RdbValueReader _values = new(sink, mapDeadline);
 
     public async Task ReadAsync(byte[][] keys)
     {
@@ -40,16 +38,21 @@ internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink 
             for (var i = 0; i < expiries.Length; i++)
             {
                 var (name, expiresAtMs) = (keys[start + i], expiries[i] > NoExpiry ? expiries[i] : null);
+                if (mapDeadline is not null && expiresAtMs is { } deadlineMs)
+                    expiresAtMs = mapDeadline(deadlineMs);
                 var dump = i < dumps.Length ? dumps[i] : null;
                 if (expiries[i] is null)
                     sink.Skip(new RecordKey(database, name), RedisSkipReason.Forbidden);
                 else if (expiries[i] == NoKey || dump is { Kind: ReplyKind.Null })
                     sink.Skip(new RecordKey(database, name), SkipReason.Deleted);
-                else if (dump is null || !TryPass(new RecordKey(database, name, expiresAtMs), dump.Bytes.Span))
-                    await new PagedKeyReader(node, sink, database, name, expiresAtMs).ReadAsync(sizes[start + i]);
+                else if (dump is null || !_values.TryReadPayload(new(database, name, expiresAtMs), dump.Bytes.Span))
+                    await ReadPagesAsync(name, expiresAtMs, sizes[start + i]);
             }
         }
     }
+
+    private Task ReadPagesAsync(byte[] name, long? expiresAtMs, long estimatedBytes) =>
+        new PagedKeyReader(node, sink, database, name, expiresAtMs, mapDeadline).ReadAsync(estimatedBytes);
 
     private async Task<long[]> EstimateBytesAsync(byte[][] keys)
     {
@@ -84,26 +87,5 @@ internal sealed class KeyBatchReader(SourceNode node, int database, IRecordSink 
             var leftMs = node.Check(reply, "PTTL").Integer;
             return leftMs < 0 ? leftMs : nowMs + Math.Min(leftMs, long.MaxValue - nowMs);
         }
-    }
-
-    // False if the payload's encoding is unknown here, or malformed. The commands of its type can still read the key.
-    private bool TryPass(RecordKey key, ReadOnlySpan<byte> payload)
-    {
-        if (payload.Length <= DumpPayload.FooterBytes || !DumpPayload.IsSound(payload))
-            return false;
-        var format = new DumpFormat(payload[0], DumpPayload.VersionOf(payload));
-        if (!RdbValueReader.CanRead(format))
-            return false;
-        // The sink cannot take back members, so the payload is checked first.
-        var input = new ByteCursor(payload[1..^DumpPayload.FooterBytes]);
-        var trial = input;
-        if (format.Type == JsonDump.ModuleType && !JsonDump.CanRead(RdbText.ReadLength(ref trial)))
-            return false;
-        trial = input;
-        _checker.Read(key, format, ref trial);
-        if (trial.HasFailed)
-            return false;
-        _values.Read(key, format, ref input);
-        return true;
     }
 }

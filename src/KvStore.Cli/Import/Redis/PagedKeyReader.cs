@@ -2,6 +2,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
+using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values;
 
@@ -9,7 +10,7 @@ namespace KvStore.Cli.Import.Redis;
 
 /// <summary>Reads one key of a server with the commands of its type, a page at a time. This is not atomic.</summary>
 internal sealed partial class PagedKeyReader(
-    SourceNode node, IRecordSink sink, int database, byte[] name, long? expiresAtMs)
+    SourceNode node, IRecordSink sink, int database, byte[] name, long? expiresAtMs, Func<long, long>? mapDeadline)
 {
     // A page has about this many bytes, and at most this many members.
     private const long PageBytes = 1024 * 1024;
@@ -161,9 +162,11 @@ internal sealed partial class PagedKeyReader(
         for (var i = 0; i < fields.Count; i++)
         {
             // -1 is no deadline, and -2 a field that has expired or was deleted since the scan.
-            if ((deadlines?[i].Integer ?? -1) is >= -1 and var deadlineMs)
-                sink.Field(fields[i][0].Bytes.Span, fields[i][^1].Bytes.Span, Math.Max(deadlineMs, 0));
+            if (Math.Min(deadlines?[i].Integer ?? -1, FieldArguments.MaxDeadlineMs) is >= -1 and var deadlineMs)
+                sink.Field(fields[i][0].Bytes.Span, fields[i][^1].Bytes.Span, deadlineMs > 0 ? Map(deadlineMs) : 0);
         }
+
+        long Map(long deadlineMs) => mapDeadline?.Invoke(deadlineMs) ?? deadlineMs;
     }
 
     private void Begin(CollectionKind kind)

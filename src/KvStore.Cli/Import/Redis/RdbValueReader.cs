@@ -22,6 +22,7 @@ internal sealed class RdbValueReader(IRecordSink sink, Func<long, long>? mapDead
     private readonly int _maxLength = Math.Min(sink.MaxValueBytes, MaxStringBytes) + PackingBytes;
     private DumpBudget? _budget;
     private DumpBudget? _strings;
+    private RdbValueReader? _checker;
 
     /// <summary>Whether the format is that of a type which this store has, or of any module.</summary>
     public static bool CanRead(DumpFormat format) =>
@@ -56,6 +57,28 @@ internal sealed class RdbValueReader(IRecordSink sink, Func<long, long>? mapDead
             sink.Abandon(SkipReason.ValueTooLong);
         else
             sink.End();
+    }
+
+    /// <summary>Reads a payload of DUMP. Returns false, and passes nothing, if it is unknown or malformed.</summary>
+    public bool TryReadPayload(RecordKey key, ReadOnlySpan<byte> payload)
+    {
+        if (payload.Length <= DumpPayload.FooterBytes || !DumpPayload.IsSound(payload))
+            return false;
+        var format = new DumpFormat(payload[0], DumpPayload.VersionOf(payload));
+        if (!CanRead(format))
+            return false;
+        // The sink cannot take back members, so the payload is checked first.
+        var input = new ByteCursor(payload[1..^DumpPayload.FooterBytes]);
+        var trial = input;
+        if (format.Type == JsonDump.ModuleType && !JsonDump.CanRead(RdbText.ReadLength(ref trial)))
+            return false;
+        trial = input;
+        _checker ??= new(new CheckingSink(sink.MaxValueBytes, static () => { }));
+        _checker.Read(key, format, ref trial);
+        if (trial.HasFailed)
+            return false;
+        Read(key, format, ref input);
+        return true;
     }
 
     void IStreamVisitor.Entry(StreamId id, List<byte[]> parts) => sink.Entry(IdOf(id), parts);

@@ -11,9 +11,6 @@ namespace KvStore.Cli.Import.Redis;
 /// </summary>
 internal sealed class ServerSource(SourceUrl url, Endpoint? target, TimeSpan timeout) : IImportSource
 {
-    /// <summary>Keys per SCAN: enough to hide the round trips, and about a millisecond of work.</summary>
-    private const int ScanCount = 1000;
-
     private readonly List<SourceNode> _nodes = [];
 
     public bool CanReadTwice => false;
@@ -62,20 +59,12 @@ internal sealed class ServerSource(SourceUrl url, Endpoint? target, TimeSpan tim
 
     private async Task ScanAsync(SourceNode node, int database, IRecordSink sink)
     {
-        await node.SelectAsync(database);
         var reader = new KeyBatchReader(node, database, sink);
-        var recent = new RecentKeys();
-        var cursor = "0";
-        do
+        await foreach (var keys in node.ScanAsync(database))
         {
-            if ((await node.AskAsync("SCAN", cursor, "COUNT", ScanCount)).Items is not [var next, var page])
-                throw new FailedException($"the source {node.Endpoint} sent an invalid reply to SCAN");
-            cursor = next.ToString();
-            byte[][] keys = [.. page.Items.Select(static key => key.Bytes.ToArray()).Where(recent.TryAdd)];
             await reader.ReadAsync(keys);
             Position += keys.Length;
             Total = Total == 0 ? 0 : Math.Max(Total, Position);
         }
-        while (cursor != "0");
     }
 }

@@ -12,9 +12,13 @@ internal sealed class SourceNode : IDisposable
     /// <summary>Ends the search for databases on a proxy that accepts any SELECT.</summary>
     private const int MaxDatabases = 16 * 1024;
 
+    /// <summary>Keys per SCAN: enough to hide the round trips, and about a millisecond of work.</summary>
+    private const int ScanCount = 1000;
+
     private readonly NodeConnection _connection;
     private readonly TimeSpan _timeout;
     private readonly HashSet<string> _unavailable = [];
+    private string _role = "the source";
     private int _selected;
 
     private SourceNode(NodeConnection connection, Endpoint endpoint, TimeSpan timeout) =>
@@ -53,6 +57,10 @@ internal sealed class SourceNode : IDisposable
         }
     }
 
+    /// <summary>Reads the target in the same way, on a connection that has database 0 selected.</summary>
+    public static SourceNode OfTarget(NodeConnection connection, CommandLine line) =>
+        new(connection, line.Endpoint!, line.Timeout) { _role = "the target" };
+
     /// <summary>The first word of an error; null for another reply.</summary>
     public static string? CodeOf(Reply reply) => reply.IsError ? reply.ToString().Split(' ')[0] : null;
 
@@ -61,7 +69,7 @@ internal sealed class SourceNode : IDisposable
 
     /// <summary>Pipelines commands. Errors are returned like any reply.</summary>
     public Task<Reply[]> SendAllAsync(IEnumerable<KvValue[]> commands) =>
-        new ReadBatch([.. commands]).SendAsync(_connection, _timeout);
+        new ReadBatch([.. commands]) { Server = _role }.SendAsync(_connection, _timeout);
 
     /// <summary>Sends a command without which the import cannot go on.</summary>
     /// <exception cref="FailedException">The server refused it.</exception>
@@ -96,7 +104,7 @@ internal sealed class SourceNode : IDisposable
         null => reply,
         "MOVED" or "ASK" => throw new FailedException(
             $"the source {Endpoint} is moving slots or has failed over; import again when its cluster is stable"),
-        _ => throw new FailedException($"the source {Endpoint} refused {command}: {reply}"),
+        _ => throw new FailedException($"{_role} {Endpoint} refused {command}: {reply}"),
     };
 
     public async Task SelectAsync(int database)
@@ -104,6 +112,22 @@ internal sealed class SourceNode : IDisposable
         if (database != _selected)
             await AskAsync("SELECT", database);
         _selected = database;
+    }
+
+    /// <summary>The keys of a database, a page at a time.</summary>
+    public async IAsyncEnumerable<byte[][]> ScanAsync(int database)
+    {
+        await SelectAsync(database);
+        var recent = new RecentKeys();
+        var cursor = "0";
+        do
+        {
+            if ((await AskAsync("SCAN", cursor, "COUNT", ScanCount)).Items is not [var next, var page])
+                throw new FailedException($"{_role} {Endpoint} sent an invalid reply to SCAN");
+            cursor = next.ToString();
+            yield return [.. page.Items.Select(static key => key.Bytes.ToArray()).Where(recent.TryAdd)];
+        }
+        while (cursor != "0");
     }
 
     /// <summary>The databases that may have keys, with their number if the server tells it.</summary>

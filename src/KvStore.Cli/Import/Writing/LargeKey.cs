@@ -33,7 +33,8 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
     private Reply? _error;
 
     /// <summary>Null, or the reason why the node does not accept the key.</summary>
-    public string? Refusal => _hasExpired ? SkipReason.Expired : _error is null ? null : ImportTarget.SkipReasonOf(_error);
+    public string? Refusal =>
+        _hasExpired ? SkipReason.Expired : _error is null ? null : ImportTarget.SkipReasonOf(_error);
 
     /// <summary>Counts the fields that may have expired since they were written.</summary>
     public required Func<long> ShortLived { get; init; }

@@ -20,7 +20,7 @@ public sealed class FollowSafetyTests
         };
         var line = CommandLine.Parse(["import", "-", "--at", $"127.0.0.1:{server.Port}"]);
         using var connection = await NodeConnection.OpenAsync(line);
-        var (target, fence) = (new FollowTarget(connection, line.Timeout), new FollowerFence());
+        var (target, fence) = (new FollowTarget(connection, new(1, 1, 1), line.Timeout), new FollowerFence());
 
         await fence.EnterAsync(target);
         await Should.ThrowAsync<FailedException>(() => fence.EnterAsync(target));

@@ -32,6 +32,8 @@ internal sealed class RealServer : IDisposable
 
     public int Port { get; }
 
+    public bool HasExited => _process.HasExited;
+
     public string Snapshot => Path.Combine(_folder.FullName, "dump.rdb");
 
     public async Task<KvConnection> ConnectAsync()
