@@ -137,6 +137,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The cluster of {{ $labels.instance }} has two databases, and an operator has to choose one."
+      - alert: KvStoreHistoriesDiverged
+        expr: kvstore_diverged_history_nodes > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has found committed writes that the database has lost."
       - alert: KvStoreInternalErrors
         expr: increase(kvstore_internal_errors_total[15m]) > 0
         labels: {severity: warning}

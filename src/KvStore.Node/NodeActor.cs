@@ -40,6 +40,9 @@ internal sealed class NodeActor(
     protected override void PreStart()
     {
         SubscribeToCluster();
+        var seeds = ClusterAdministration.Seeds(Context.System);
+        if (VotersWarning.Find(settings, seeds, _cluster.SelfAddress) is { } warning)
+            _log.Warning("{0}", warning);
         var clients = new ClientRegistry
         {
             IdBase = ClientRegistry.IdBaseOf(identity.Incarnation),

@@ -67,6 +67,6 @@ internal sealed class DiskCounters
     /// <summary>Bits that were flipped.</summary>
     public long RottenBits { get; set; }
 
-    /// <summary>How often the files were replaced by an older copy.</summary>
+    /// <summary>How often the files were replaced by an older copy, or shortened.</summary>
     public long Restores { get; set; }
 }

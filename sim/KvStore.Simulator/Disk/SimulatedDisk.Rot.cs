@@ -14,6 +14,25 @@ internal sealed partial class SimulatedDisk
     /// </summary>
     public IEnumerable<DiskRot> Damage => _folder.Names.SelectMany(name => _folder.Find(name)!.Rots);
 
+    /// <summary>Cuts a file within its data, to less than <paramref name="belowBytes"/>.</summary>
+    public void Truncate(string name, long belowBytes, Random random)
+    {
+        if (_folder.Find(name) is not { } content || content.DrawSynced(random, inReserve: false) is not { } offset)
+            return;
+        content.Cut(offset % belowBytes);
+        content.Sync();
+        Counters.Restores++;
+    }
+
+    /// <summary>Deletes files for good. The identity stays.</summary>
+    public void Delete(Func<string, bool> isDeleted)
+    {
+        foreach (var name in _folder.Names.Where(isDeleted))
+            _folder.Remove(name);
+        _folder.Sync();
+        Counters.Restores++;
+    }
+
     /// <summary>
     /// Flips a random bit of a random file, at a place that was synced and not written since. A process that reads it
     /// from here on sees it.

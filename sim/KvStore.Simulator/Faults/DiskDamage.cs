@@ -1,3 +1,4 @@
+using KvStore.Core.Log;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Disk;
 using KvStore.Simulator.Cluster;
@@ -17,6 +18,40 @@ internal sealed class DiskDamage(SimulatedCluster cluster, FaultModel model, Cov
         machine.IsDamaged = machine.MayRefuseStart = true;
         machine.RottenBits++;
         model.OnDamaged(machine);
+        return true;
+    }
+
+    public bool MayShorten(Machine machine) =>
+        machine is { IsRunning: true, Disk: not null, AcceptsDamage: false, Process.Replica.Ready: true }
+        && model.MayAcceptDamage(machine);
+
+    /// <summary>Kills a node and takes the end of its log, or all of it; false beyond the fault model.</summary>
+    public bool Shorten(Machine machine, Random random)
+    {
+        if (!MayShorten(machine))
+            return false;
+        cluster.Kill(machine);
+        var disk = machine.Disk!;
+        var current = disk.Files.Select(SegmentMarker.Parse).LastOrDefault(static m => m is not null) ?? default;
+        var segment = LogFormat.SegmentName(current.Segment);
+        switch (random.Next(3))
+        {
+            case 0:
+                disk.Truncate(segment, current.SizeBytes, random);
+                break;
+            case 1:
+                disk.Delete(name => LogFormat.TrySegment(name, out var number) && number >= current.Segment);
+                break;
+            default:
+                var keepsMarker = random.Next(2) == 0;
+                disk.Delete(name => IsLogFile(name) || (!keepsMarker && SegmentMarker.Parse(name) is not null));
+                break;
+        }
+        // Such a node starts empty, and only its vote is in question.
+        if (!disk.Files.Any(IsLogFile))
+            machine.ReportedSynced = machine.ReportedEarlier = VersionVector.Empty;
+        machine.IsDamaged = machine.MayRefuseStart = true;
+        model.OnShortened(machine);
         return true;
     }
 
@@ -61,6 +96,9 @@ internal sealed class DiskDamage(SimulatedCluster cluster, FaultModel model, Cov
         else
             Accept(machine);
     }
+
+    private static bool IsLogFile(string name) =>
+        LogFormat.TrySegment(name, out _) || LogFormat.TrySnapshot(name, out _);
 
     private bool Restore(Machine machine, SimulatedDisk copy)
     {

@@ -7,6 +7,9 @@ namespace KvStore.Simulator.Faults;
 /// <content>Faults of several steps, which single faults would rarely line up for.</content>
 internal sealed partial class FaultInjector
 {
+    /// <summary>Long enough for the others to elect a leader and commit.</summary>
+    private static readonly TimeSpan Lag = TimeSpan.FromSeconds(3);
+
     private bool ReplaceAndStartFirst(Fault fault, Machine replaced)
     {
         if (!replaced.IsWanted || replaced.IsSpare)
@@ -54,6 +57,33 @@ internal sealed partial class FaultInjector
             Model.Look();
             if (!_isOver && restore())
                 RestartLater(fault with { Duration = TimeSpan.FromMilliseconds(fault.Value % 3_000) }, machine);
+        });
+        return true;
+    }
+
+    private bool ShortenLog(Fault fault, Machine machine)
+    {
+        if (!Damage.Shorten(machine, new Random(fault.Value)))
+            return false;
+        RestartLater(fault, machine);
+        return true;
+    }
+
+    private bool ShortenLogBesideLaggard(Fault fault, Machine machine)
+    {
+        var laggard = cluster.Machines[0];
+        if (machine == laggard || machine.Group != laggard.Group || !Damage.MayShorten(machine))
+            return false;
+        cluster.Kill(laggard);
+        queue.After(Lag, () =>
+        {
+            Model.Look();
+            if (!_isOver && ShortenLog(fault with { Duration = TimeSpan.Zero }, machine))
+            {
+                foreach (var other in cluster.Running.ToList())
+                    EndProcess(fault with { Kind = FaultKind.Kill }, other);
+            }
+            Restart(laggard);
         });
         return true;
     }

@@ -114,6 +114,8 @@ internal sealed partial class FaultInjector(
         FaultKind.PowerCutOfAll => CutAll(fault),
         FaultKind.AcceptDamage => machine.IsRunning && EndProcess(fault, machine),
         FaultKind.RestoreCopy => RestoreCopy(fault, machine),
+        FaultKind.ShortenLog => ShortenLog(fault, machine),
+        FaultKind.ShortenLogBesideLaggard => ShortenLogBesideLaggard(fault, machine),
         FaultKind.Pause => Pause(fault, machine),
         FaultKind.Suspend => Pause(fault, machine) && Divide(fault with { Kind = FaultKind.Deafen }, machine, other),
         FaultKind.PauseLeader => InjectAtLeader(fault, fault.Value % 2 == 0 ? FaultKind.Pause : FaultKind.Suspend),

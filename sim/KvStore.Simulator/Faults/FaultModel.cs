@@ -69,6 +69,13 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
             _damaged = machine;
     }
 
+    /// <summary>A machine has lost part of its log, and keeps its identity.</summary>
+    public void OnShortened(Machine machine)
+    {
+        _intact.Remove(machine);
+        _damaged = machine;
+    }
+
     /// <summary>A machine's data is gone for good.</summary>
     public void OnDestroyed(Machine machine)
     {

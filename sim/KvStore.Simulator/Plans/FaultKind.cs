@@ -158,6 +158,15 @@ internal enum FaultKind
 
     /// <summary>As <see cref="ClockJump"/>, on all machines at once.</summary>
     ClockJumpOfAll,
+
+    /// <summary>A node is killed, loses the end of its log or all of it, and starts without accepting damage.</summary>
+    ShortenLog,
+
+    /// <summary>
+    /// The first seed is killed, and falls behind. Then all are, and one suffers <see cref="ShortenLog"/>. It starts
+    /// with the first seed, and the others start after the duration.
+    /// </summary>
+    ShortenLogBesideLaggard,
 }
 
 /// <summary>One fault of a schedule.</summary>

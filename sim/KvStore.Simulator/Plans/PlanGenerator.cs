@@ -20,7 +20,7 @@ internal sealed class PlanGenerator(long seed)
 
     /// <summary>The plan of a seed.</summary>
     public static RunPlan Draw(long seed) =>
-        ClockPlan.Of(HazardPlan.Of(WithMishaps(new PlanGenerator(seed).Draw())));
+        ShortenedLogPlan.Of(ClockPlan.Of(HazardPlan.Of(WithMishaps(new PlanGenerator(seed).Draw()))));
 
     /// <summary>Adds chunked strings, and has a batch yield after each of their writes.</summary>
     public static RunPlan WithChunks(RunPlan plan) => plan with

@@ -56,6 +56,9 @@ internal sealed class Streams(long seed)
     /// <summary>The jumps of wall clocks.</summary>
     public Random Clocks { get; } = Of(seed, 24);
 
+    /// <summary>Which logs are shortened, and when.</summary>
+    public Random ShortenedLogs { get; } = Of(seed, 41);
+
     /// <summary>When nodes are upgraded, and which go back.</summary>
     public Random Upgrades { get; } = Of(seed, 30);
 

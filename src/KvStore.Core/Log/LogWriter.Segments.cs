@@ -192,6 +192,7 @@ public sealed partial class LogWriter
         Counters.SegmentsBegun++;
         Written = Synced = new LogPosition(_created, LogHeader.Size);
         _size = _spareSize;
+        _marker.Write(new SegmentMarker(_created, _size));
         _nextSize = Math.Min(_size * 2, _settings.SegmentBytes);
         CreateSegment(_created + 1, new LogPosition(_created, 0));
     }

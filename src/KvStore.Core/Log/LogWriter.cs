@@ -18,6 +18,7 @@ public sealed partial class LogWriter : IDisposable
     private readonly IDisk _disk;
     private readonly LogSettings _settings;
     private readonly LogTail _tail;
+    private readonly MarkerWriter _marker;
     private IDiskFile? _current;
     private SyncFile? _sync;
     private LogPosition _syncing;
@@ -42,6 +43,7 @@ public sealed partial class LogWriter : IDisposable
         ArgumentNullException.ThrowIfNull(tail);
         _disk = disk;
         _tail = tail;
+        _marker = new MarkerWriter(disk, tail.Markers, Delete);
         _settings = settings ?? new LogSettings();
         _nextSize = Math.Min(_settings.FirstSegmentBytes, _settings.SegmentBytes);
         _segments.AddRange(tail.Segments);
@@ -188,7 +190,7 @@ public sealed partial class LogWriter : IDisposable
         else if (ReferenceEquals(done.Request, _trim))
             _tail.File!.Dispose();
         else
-            return OnDeleted(done);
+            return _marker.OnDone(done) || OnDeleted(done);
         return true;
     }
 
@@ -203,6 +205,7 @@ public sealed partial class LogWriter : IDisposable
 
     private void Sync(IDiskFile file, LogPosition upTo, bool mayBlock = false)
     {
+        _marker.WriteIfMissing();
         _syncing = upTo;
         _syncingItems = ItemsWritten;
         _syncingClaim = _claimItems;

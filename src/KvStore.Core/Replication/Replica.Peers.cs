@@ -10,7 +10,7 @@ public sealed partial class Replica
     /// <exception cref="OutdatedBuildException">The cluster uses a protocol that this build lacks.</exception>
     public void Receive(PeerMessage message)
     {
-        if (!Upgrades.Admit(message))
+        if (!Upgrades.Admit(message) || !_forks.Admit(message))
             return;
         switch (message)
         {
@@ -50,6 +50,9 @@ public sealed partial class Replica
                 break;
             case GenerationClaim claim:
                 _generations.OnClaim(claim);
+                break;
+            case ForkNotice notice:
+                _forks.OnNotice(notice);
                 break;
             case UsersUpdate update:
                 _users.OnUpdate(update);
@@ -126,6 +129,9 @@ public sealed partial class Replica
 
     private void OnRegistryUpdate(RegistryUpdate update)
     {
+        // Logged before the registry, after which a restart could not tell any more.
+        if (Quorum.Electorate.IsLossShownBy(update.Registry))
+            Persistence.ForgetVote();
         if (!_registrar.OnUpdate(update))
             return;
         Upgrades.FollowPeers();

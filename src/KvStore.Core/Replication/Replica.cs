@@ -61,6 +61,7 @@ public sealed partial class Replica : IDisposable
     private readonly StatusBoard _status;
     private readonly Registrar _registrar;
     private readonly Generations _generations;
+    private readonly CommitForks _forks;
     private readonly StatusIntake _statuses;
     private readonly Bootstrap _bootstrap;
     private readonly AbsentReplicas _absent;
@@ -123,9 +124,8 @@ public sealed partial class Replica : IDisposable
             _context, _lifecycle, _clock, registrations, _peers, directory, _status, _receiver,
             _rebuild, new(_context, registrations, _peers));
         _generations = new(_context, _lifecycle, registrations, _users, _peers, _origins, _rebuild, _registrar);
-        _statuses = new(
-            _context, _lifecycle, registrations, _registrar, _generations, _users, _peers, _guard, _origins, _stream,
-            _closer, _collector);
+        _forks = new(_context, _lifecycle, registrations, _peers, _origins, _registrar);
+        _statuses = CreateStatusIntake(registrations);
         _bootstrap = new(
             _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents,
             _origins, _backfills, _guard, _status, _receiver, _registrar, _rebuild.Unreplicated);
@@ -148,7 +148,8 @@ public sealed partial class Replica : IDisposable
                 _context, _lifecycle, _clock, registrations, _users, watermark, _contents, _origins, voters, _tail,
                 maps),
             recovery);
-        Administration = new(_context, _lifecycle, _users, _status, _registrar, _generations, _bootstrap, _scheduler);
+        Administration = new(
+            _context, _lifecycle, _users, _status, _registrar, _generations, _forks, _bootstrap, _scheduler);
         Status = CreateStatus(registrations, directory, watermark, conflicts);
     }
 
@@ -239,6 +240,7 @@ public sealed partial class Replica : IDisposable
         _status.SendIfDue();
         _receiver.Check();
         Upgrades.FollowPeers();
+        _forks.Tick();
         if (Ready)
             _registrar.EnsureRegistered();
         else
@@ -298,6 +300,10 @@ public sealed partial class Replica : IDisposable
 
     private (Groups, Upgrades) CreateClusterFacets(Registrations registrations, MoveParts parts) => (
         new(_lifecycle, registrations, _peers, _users, _status, parts), new(_lifecycle, registrations, _peers, parts));
+
+    private StatusIntake CreateStatusIntake(Registrations registrations) => new(
+        _context, _lifecycle, registrations, _registrar, _generations, _forks, _users, _peers, _guard, _origins,
+        _stream, _closer, _collector);
 
     private Status CreateStatus(
         Registrations registrations, ReplicaDirectory directory, Watermark watermark, ConflictDetector conflicts) =>

@@ -172,6 +172,7 @@ internal sealed class NodeInstruments : IDisposable
         Gauge("protocol.newest", "The newest protocol version of this build.", static s => s.Protocol.Newest);
         Gauge("clusters.outside", "Other clusters left by a network split.", static s => s.ClustersOutside);
         Gauge("other.database.nodes", "Members that serve another database.", static s => s.Rival?.Nodes.Count ?? 0);
+        Gauge("diverged.history.nodes", "Nodes found with lost commits in the last hour.", static s => s.Forks.Count);
     }
 
     private void OfGroups()

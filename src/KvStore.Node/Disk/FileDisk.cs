@@ -42,6 +42,7 @@ public sealed class FileDisk : IDisk
         Folder = Path.GetFullPath(folder);
         Try("created", () => FileSync.CreateFolder(Folder));
         _lock = OpenLock();
+        WasUsed = File.Exists(PathOf(FolderIdentity.Name));
         try
         {
             _folderHandle = FileSync.OpenFolder(Folder);
@@ -57,6 +58,9 @@ public sealed class FileDisk : IDisk
 
     /// <summary>The folder's full path.</summary>
     public string Folder { get; }
+
+    /// <summary>Whether the folder had an identity before this process took it.</summary>
+    internal bool WasUsed { get; }
 
     /// <inheritdoc/>
     public ulong Boot { get; } = SystemCalls.Boot();

@@ -24,7 +24,7 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
     /// <summary>Of the folder's layout. A folder of a later one is refused.</summary>
     public const int Version = 2;
 
-    private const string Name = "identity";
+    internal const string Name = "identity";
     private const string Title = "kvstore data folder";
 
     /// <summary>What is behind the last line feed is a line too.</summary>

@@ -62,7 +62,7 @@ internal sealed class StartupRecovery(
         Report = reader.Report;
         Duration = time.GetElapsedTime(_startedAt);
         HighestVersion = replica.Status.ClockReading;
-        operatorLog.Recovered(Report, Duration, settings.Folder);
+        operatorLog.Recovered(Report, Duration, settings.Folder, wasUsed: disk is FileDisk { WasUsed: true });
         // An operator who accepts damage may have restored an older copy of the folder, which shows none.
         if (settings.AcceptDamage)
             replica.Persistence.ForgetVote();

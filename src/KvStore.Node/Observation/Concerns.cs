@@ -53,6 +53,8 @@ public static class Concerns
                 "run kv verify, and report it", "repair");
         if (replication.DigestMismatches > 0)
             yield return new("data", "memory corruption detected", "check this machine's memory", "leave", status.Name);
+        foreach (var fork in status.Forks)
+            yield return new("data", fork.Text, fork.Remedy);
         if (status.Rival is { } rival)
             yield return new("split",
                 $"{string.Join(", ", rival.Nodes)} in this cluster serve a separately founded database",

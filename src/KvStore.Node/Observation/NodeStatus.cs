@@ -87,6 +87,9 @@ public sealed record NodeStatus
     /// <summary>A second established database in this cluster; null if there is none.</summary>
     public RivalDatabase? Rival { get; init; }
 
+    /// <summary>The diverged histories that were found in the last hour.</summary>
+    public IReadOnlyList<CommitFork> Forks { get; init; } = [];
+
     /// <summary>Why <c>kv.cluster.wait-for-majority</c> keeps the node from serving; null if it does not.</summary>
     public string? AwaitedMajority { get; init; }
 

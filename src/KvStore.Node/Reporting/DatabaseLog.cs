@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Membership;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Node.Reporting;
@@ -13,6 +14,7 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
 
     private long? _waitingWarningAtMs;
     private long? _rivalErrorAtMs;
+    private IReadOnlyList<CommitFork> _forks = [];
     private long _forgotten;
     private VersionStamp _flush;
 
@@ -21,6 +23,7 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
     {
         ObserveWaiting();
         ObserveRival();
+        ObserveForks();
         ObserveForgotten();
         ObserveFlush();
     }
@@ -59,6 +62,16 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
             ? "if every copy is lost, restart this group's nodes on empty folders with kv.discovery.founders above 0"
             : "if they are lost, restart this one with kv.cluster.wait-for-majority = off";
         log.Warning("this node is not serving yet: {0}. Start the others; {1}", reason, remedy);
+    }
+
+    private void ObserveForks()
+    {
+        var forks = replica.Administration.Forks;
+        if (ReferenceEquals(forks, _forks))
+            return;
+        foreach (var fork in forks.Except(_forks))
+            log.Error("{0}; {1}", $"{fork.Text} (commit {fork.Number} was decided twice)", fork.Remedy);
+        _forks = forks;
     }
 
     private void ObserveRival()

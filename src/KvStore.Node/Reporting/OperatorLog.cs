@@ -113,7 +113,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         log.Info("recovering: {0} % of {1} MB", bytesDone * 100 / Math.Max(bytesTotal, 1), bytesTotal >> 20);
     }
 
-    public void Recovered(RecoveryReport report, TimeSpan took, string folder)
+    public void Recovered(RecoveryReport report, TimeSpan took, string folder, bool wasUsed = false)
     {
         foreach (var cut in report.Cuts)
             log.Warning("log truncated: {0}", cut);
@@ -123,7 +123,12 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
                 replica.Status.Counters.ImpossibleClocks);
         if (report.WasEmpty)
         {
-            log.Info("recovered: nothing, {0} is new", folder);
+            if (wasUsed)
+                log.Warning(
+                    "recovered: nothing, {0} has an identity but no log; if this node has served, its data is lost",
+                    folder);
+            else
+                log.Info("recovered: nothing, {0} is new", folder);
             return;
         }
         // More arguments than Akka.NET's overloads of their own have go in an array.

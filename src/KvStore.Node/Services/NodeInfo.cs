@@ -139,6 +139,9 @@ internal sealed class NodeInfo(
             case "cluster":
                 cluster.AppendInfo(info);
                 info.Field("other_database_nodes", string.Join(',', replica.Administration.Rival?.Nodes ?? []));
+                info.Field(
+                    "diverged_history_nodes",
+                    string.Join(',', replica.Administration.Forks.Select(static fork => fork.Node)));
                 info.Field("waiting_for_majority", replica.Administration.AwaitedMajority is null ? 0 : 1);
                 var map = replica.Groups.Map;
                 info.Field(

@@ -58,6 +58,7 @@ internal sealed class StatusReporter(
             MembersDowned = events.Downed,
             ClustersOutside = healing.ClustersOutside,
             Rival = replica.Administration.Rival,
+            Forks = replica.Administration.Forks,
             AwaitedMajority = replica.Administration.AwaitedMajority,
             IsSpare = replica.Administration.Settings.Group.IsSpare,
         };

@@ -25,6 +25,11 @@ internal static class StatusFormats
         new ByteFormat<PeerMessage, KeysRead>(
             (byte)'r', Write, ReadKeys, static m => m.Keys.Sum(static key => sizeof(int) + key.Length) + sizeof(int)),
         new ByteFormat<PeerMessage, GenerationClaim>((byte)'g', Write, ReadClaim, static _ => FixedBytes),
+        new ByteFormat<PeerMessage, ForkNotice>(
+            (byte)'Y',
+            Write,
+            static (ref from) => new(new(from.UInt64()), new(from.UInt64()), from.Number()),
+            static _ => FixedBytes),
     ];
 
     private static int SizeOf(ReplicaStatus status) =>
@@ -159,6 +164,13 @@ internal static class StatusFormats
                 throw from.Malformed("a registration at a time more than a century ahead of this node's clock");
         }
         return message;
+    }
+
+    private static void Write(ByteWriter to, ForkNotice notice)
+    {
+        to.UInt64(notice.Replica.Value);
+        to.UInt64(notice.Abandoned.Value);
+        to.Int64(notice.Number);
     }
 
     private static void Write(ByteWriter to, GenerationClaim claim)

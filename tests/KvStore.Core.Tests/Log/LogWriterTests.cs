@@ -16,7 +16,7 @@ public sealed class LogWriterTests
         var second = TestLog.Open(_disk.Killed());
         second.Items.ShouldBe(log.Items);
         second.Writer.Written.Segment.ShouldBe(3);
-        second.Disk.Files.ShouldBe([LogFormat.SegmentName(1), LogFormat.SegmentName(3), LogFormat.SegmentName(4)]);
+        second.Disk.DataFiles.ShouldBe([LogFormat.SegmentName(1), LogFormat.SegmentName(3), LogFormat.SegmentName(4)]);
         second.Disk.Read(LogFormat.SegmentName(1)).Length.ShouldBe((int)log.Writer.Written.Offset);
         second.Write(TestLog.Mutation(3));
 
@@ -242,11 +242,11 @@ public sealed class LogWriterTests
         _disk.Run();
         log.Writer.Segments.ShouldBe(1);
         log.Writer.Counters.SegmentsDeleted.ShouldBe(segments - 1);
-        _disk.Files.Count.ShouldBe(2);
+        _disk.DataFiles.Count.ShouldBe(2);
         log.Writer.IsFull.ShouldBeFalse();
         log.Append(TestLog.Mutation(101, valueBytes: 100));
         log.Writer.IsFull.ShouldBeTrue();
     }
 
-    private List<int> Reserved() => [.. _disk.Files.Select(name => _disk.Read(name).Length)];
+    private List<int> Reserved() => [.. _disk.DataFiles.Select(name => _disk.Read(name).Length)];
 }

@@ -20,6 +20,10 @@ internal sealed class MemoryDisk : IDisk
 
     public IReadOnlyList<string> Files => [.. _files.Keys];
 
+    /// <summary>The files without the marker, of which at most one may be left.</summary>
+    public IReadOnlyList<string> DataFiles =>
+        [.. Files.Where(name => name != Files.SingleOrDefault(static file => SegmentMarker.Parse(file) is not null))];
+
     /// <summary>Bytes that all files together may have.</summary>
     public long Capacity { get; set; } = long.MaxValue;
 

@@ -65,7 +65,7 @@ public sealed class RecoveryTests
         second.Write(TestLog.Mutation(100));
         var third = TestLog.Open(second.Disk.Killed());
         third.Write(TestLog.Mutation(101));
-        foreach (var name in third.Disk.Files.SkipLast(2))
+        foreach (var name in third.Disk.DataFiles.SkipLast(2))
         {
             var disk = third.Disk.Killed();
             disk.Remove(name);
@@ -201,7 +201,7 @@ public sealed class RecoveryTests
         accepted.Items.ShouldBe(log.Items[..accepted.Items.Count]);
         accepted.Items.Count.ShouldBeGreaterThan(8);
         accepted.Write(TestLog.Mutation(1000));
-        _disk.Files.Count.ShouldBe(4);
+        _disk.DataFiles.Count.ShouldBe(4);
         TestLog.Recover(_disk).Items.ShouldBe(accepted.Items);
 
         _disk.Remove(LogFormat.SegmentName(1));

@@ -18,7 +18,7 @@ public sealed class SnapshotTests
         TakeSnapshot(log, from, items: 30);
         log.Write(TestLog.Mutation(501));
 
-        _disk.Files.ShouldBe([LogFormat.SegmentName(4), LogFormat.SegmentName(5), LogFormat.SnapshotName(1)]);
+        _disk.DataFiles.ShouldBe([LogFormat.SegmentName(4), LogFormat.SegmentName(5), LogFormat.SnapshotName(1)]);
         var recovered = TestLog.Recover(_disk.Killed());
         recovered.Report.Snapshot.ShouldBe(LogFormat.SnapshotName(1));
         recovered.Items.ShouldBe([.. SnapshotItems(30), .. log.Items[^2..]]);
@@ -37,7 +37,7 @@ public sealed class SnapshotTests
         var second = TestLog.Open(_disk.Killed());
         second.Items.ShouldBe(SnapshotItems(4));
         TakeSnapshot(second, second.Writer.Written, items: 5);
-        second.Disk.Files.ShouldBe([LogFormat.SegmentName(3), LogFormat.SegmentName(4), LogFormat.SnapshotName(3)]);
+        second.Disk.DataFiles.ShouldBe([LogFormat.SegmentName(3), LogFormat.SegmentName(4), LogFormat.SnapshotName(3)]);
         TestLog.Recover(second.Disk.Killed()).Items.ShouldBe(SnapshotItems(5));
     }
 
@@ -208,7 +208,7 @@ public sealed class SnapshotTests
         log.Snapshots.Error.ShouldBeOfType<IOException>();
         log.Snapshots.IsActive.ShouldBeFalse();
         log.Writer.Counters.SnapshotsFailed.ShouldBe(1);
-        _disk.Files.ShouldBe([LogFormat.SegmentName(1), LogFormat.SegmentName(2)]);
+        _disk.DataFiles.ShouldBe([LogFormat.SegmentName(1), LogFormat.SegmentName(2)]);
         TakeSnapshot(log, log.Writer.Written, items: 2);
         log.Snapshots.Error.ShouldBeNull();
         TestLog.Recover(_disk.Killed()).Items.ShouldBe(SnapshotItems(2));
@@ -273,7 +273,7 @@ public sealed class SnapshotTests
         _disk.Run();
         log.Snapshots.IsActive.ShouldBeFalse();
         log.Snapshots.Error.ShouldBeNull();
-        _disk.Files.ShouldBe([LogFormat.SegmentName(1), LogFormat.SegmentName(2)]);
+        _disk.DataFiles.ShouldBe([LogFormat.SegmentName(1), LogFormat.SegmentName(2)]);
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class TornTailTests
             zeros.Put(name, [.. bytes[..torn], .. new byte[bytes.Length - torn]]);
             Check(zeros, torn);
 
-            var cut = disk.Killed();
+            var cut = Outgrown(disk);
             cut.Put(name, bytes[..torn]);
             Check(cut, torn);
 
@@ -68,7 +68,7 @@ public sealed class TornTailTests
         var bytes = disk.Read(name);
         for (var torn = (int)begin.Offset; torn <= second.Offset; torn++)
         {
-            var folder = disk.Killed();
+            var folder = Outgrown(disk);
             folder.Put(name, bytes[..torn]);
             using var again = new Replica(new ReplicaSettings(), new(9), hashSeed: 7, member: "again");
             again.Advance(cluster.NowMs);
@@ -247,6 +247,14 @@ public sealed class TornTailTests
         var recovered = TestLog.Recover(disk, out _, step: 100_000);
         recovered.Items.Count.ShouldBe(1);
         recovered.Report.Cuts.Count.ShouldBe(1);
+    }
+
+    // A crash leaves a file that ends within a record only where the records have outgrown its allocated size.
+    private static MemoryDisk Outgrown(MemoryDisk running)
+    {
+        var disk = running.Killed();
+        disk.Rename(new SegmentMarker(1, TestLog.Small.SegmentBytes).Name, new SegmentMarker(1, LogHeader.Size).Name);
+        return disk;
     }
 
     private sealed class Restoring(Replica replica) : LogItemSink

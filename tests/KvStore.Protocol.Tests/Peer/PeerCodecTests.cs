@@ -117,6 +117,7 @@ public sealed class PeerCodecTests
         new StillBusy(new(1)),
         new LongScript(new(1), 2, HasEnded: true, 3, [[4], [5, 6]]),
         new KillScript(new(1), 2),
+        new ForkNotice(new(1), new(2), Number: 3),
         new KeysRead([[1, 2], []]),
         new ForgetVote(new(1), Registry: 2, [new(3), new(4)]),
         new RegistryUpdate(

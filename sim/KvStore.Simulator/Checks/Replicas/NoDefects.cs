@@ -20,6 +20,8 @@ internal sealed class NoDefects(RunView view) : Invariant(view)
         Checked();
         if (Judge(machine.Process!.Replica!.Status.Counters, View.Ledger.Origins.Count()) is { } objection)
             Fail($"{machine} {objection}");
+        if (!View.Plan.HasDisasters && machine.Process.Replica.Administration.Forks is [var fork, ..])
+            Fail($"{machine} reports that {fork.Node} has another commit {fork.Number}");
     }
 
     /// <summary>What is wrong with what a replica has counted; null when nothing is.</summary>

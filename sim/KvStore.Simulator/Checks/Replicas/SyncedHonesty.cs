@@ -33,7 +33,7 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
             return;
         if (!machine.IsDamaged)
             Look(machine.ToString(), machine, machine.Process!.Replica!);
-        else if (machine.RottenBits == 1 && !Covers(machine.Process!.Replica!.Status.Vector(), Known(machine)))
+        else if (machine.RottenBits <= 1 && !Covers(machine.Process!.Replica!.Status.Vector(), Known(machine)))
             Fail(
                 $"{machine} has started from a damaged disk without what it is known to have synced, {Known(machine)}: it holds {machine.Process.Replica.Status.Vector()}");
         machine.MayRefuseStart = machine.IsDamaged;

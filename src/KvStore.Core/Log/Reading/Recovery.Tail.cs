@@ -38,6 +38,7 @@ public sealed partial class Recovery
                 _end.Offset,
                 $"no valid record, but the log was synced up to offset {_claim.Offset} "
                     + $"of {LogFormat.SegmentName(_claim.Segment)}");
+        CheckLength(isTorn: dirty > 0);
         if (_search.ValidAt is { } hidden)
         {
             Report.CutHole = true;
@@ -77,6 +78,7 @@ public sealed partial class Recovery
     {
         if (!_unfinished.TryPeek(out var segment))
         {
+            CheckLastSegment();
             Complete();
             return;
         }
@@ -93,6 +95,30 @@ public sealed partial class Recovery
             throw new CorruptLogException(
                 segment.Name, 0, "the header is damaged, but the file contains records", Advice);
         _search = null;
+    }
+
+    // No crash shortens a segment: it was allocated and synced before it was marked.
+    private void CheckLength(bool isTorn)
+    {
+        var length = _file!.Length;
+        if (_end.Segment != _marker.Segment || length >= _marker.SizeBytes)
+            return;
+        // A record length of zero shows that only unused space is gone.
+        if (Report.StoppedCleanly || (!isTorn && length - _end.Offset >= sizeof(int)))
+            return;
+        throw Damage(_end.Offset, $"the file was truncated from at least {_marker.SizeBytes} bytes to {length}");
+    }
+
+    private void CheckLastSegment()
+    {
+        if (_end.Segment >= _marker.Segment || Report.AcceptedDamage)
+            return;
+        var name = LogFormat.SegmentName(_marker.Segment);
+        // Without any data the node loads as a new one does, and a refusal would preserve nothing.
+        if (!Report.WasEmpty)
+            throw new CorruptLogException(
+                name, 0, $"the end of the log is missing: {_marker.Name} shows that it had reached this file", Advice);
+        Report.Cut($"{name} and all other log files are missing: this node has lost its data.");
     }
 
     private void Claim(LogPosition position)

@@ -22,6 +22,8 @@ public sealed partial class Recovery : IDisposable
     private readonly bool _acceptDamage;
     private readonly List<string> _snapshots = [];
     private readonly List<string> _leftovers = [];
+    private readonly List<string> _markers = [];
+    private SegmentMarker _marker;
     private Phase _phase;
     private SegmentChain _files = null!;
     private List<Segment> _chain = [];
@@ -149,6 +151,12 @@ public sealed partial class Recovery : IDisposable
                 unfinished = Math.Max(unfinished, number);
                 _leftovers.Add(name);
             }
+            else if (SegmentMarker.Parse(name) is { } marker)
+            {
+                // The names are in order, so the newest comes last.
+                _marker = marker;
+                _markers.Add(name);
+            }
         }
         _files = new SegmentChain(_disk, _replica);
         Report.WasEmpty = newest == 0 && _files.Files.Count == 0;
@@ -211,10 +219,11 @@ public sealed partial class Recovery : IDisposable
         var kept = _chain.Select(static s => s.Number).Where(n => n <= _end.Segment).ToList();
         _leftovers.AddRange(_files.Files.Where(s => !kept.Contains(s.Number)).Select(static s => s.Name));
         Report.Segments = kept.Count;
-        Tail = new LogTail(
-            _replica, _end, _files.LastNumber + 1, _file, UnsyncedSeal(), kept, _nextSnapshot, _snapshots, _leftovers)
+        var next = Math.Max(_files.LastNumber, _marker.Segment) + 1;
+        Tail = new LogTail(_replica, _end, next, _file, UnsyncedSeal(), kept, _nextSnapshot, _snapshots, _leftovers)
         {
             Claimed = _claim,
+            Markers = _markers,
         };
         _phase = Phase.Done;
     }

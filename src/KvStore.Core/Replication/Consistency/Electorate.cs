@@ -122,6 +122,15 @@ internal sealed class Electorate(
     /// <summary>Whether this replica may answer one that knows a registry.</summary>
     public bool MayVote(ulong registry) => registry != 0 && registry == Registry && IsVoting;
 
+    /// <summary>
+    /// Whether a peer's registry shows that this replica has lost its log. A replica syncs its registration before it
+    /// loads, so one that has loaded and does not know of that has kept only its identity.
+    /// </summary>
+    public bool IsLossShownBy(ReplicaRegistry theirs) =>
+        !IsDamaged
+        && registrations.Registry.Find(context.Identity.ReplicaId) is null
+        && theirs.Find(context.Identity.ReplicaId) is { Complete: true, Forgotten: false };
+
     /// <summary>Whether a running voter has installed the current epoch.</summary>
     public bool HasInstalled(RegisteredReplica voter) => StateOf(voter)?.Epoch == Epoch;
 

@@ -14,6 +14,7 @@ internal sealed class StatusIntake(
     Registrations registrations,
     Registrar registrar,
     Generations generations,
+    CommitForks forks,
     ReplicatedUsers users,
     Peers peers,
     ClockGuard guard,
@@ -40,6 +41,12 @@ internal sealed class StatusIntake(
         peer.Note(status);
         guard.Note(peer, status);
         peer.HeardMs = context.ElapsedMs;
+        if (forks.Rejects(peer))
+        {
+            // It believes only a replica that it knows.
+            registrar.Answer(status);
+            return false;
+        }
         if (peers.HasDivergentHistory(peer))
         {
             generations.OnStatus(peer);

@@ -17,6 +17,7 @@ public sealed class Administration
     private readonly StatusBoard _board;
     private readonly Registrar _registrar;
     private readonly Generations _generations;
+    private readonly CommitForks _forks;
     private readonly Bootstrap _bootstrap;
     private readonly SyncScheduler _scheduler;
 
@@ -27,6 +28,7 @@ public sealed class Administration
         StatusBoard board,
         Registrar registrar,
         Generations generations,
+        CommitForks forks,
         Bootstrap bootstrap,
         SyncScheduler scheduler)
     {
@@ -36,6 +38,7 @@ public sealed class Administration
         _board = board;
         _registrar = registrar;
         _generations = generations;
+        _forks = forks;
         _bootstrap = bootstrap;
         _scheduler = scheduler;
     }
@@ -84,6 +87,9 @@ public sealed class Administration
 
     /// <summary>A second established database in this cluster; null if there is none.</summary>
     public RivalDatabase? Rival => _generations.Rival;
+
+    /// <summary>The diverged histories that this replica found, or was told of, in the last hour.</summary>
+    public IReadOnlyList<CommitFork> Forks => _forks.Recent;
 
     /// <summary>Why this replica waits for a majority, or for a node with data; null if it does not.</summary>
     public string? AwaitedMajority => _lifecycle.IsServing ? null : _bootstrap.AwaitedMajority;

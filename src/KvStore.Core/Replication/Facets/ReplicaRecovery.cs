@@ -93,6 +93,8 @@ internal sealed class ReplicaRecovery(
         else if (item is BeyondItem beyond && origins.Of(beyond.Origin).CanAdd(beyond.First, beyond.Last))
         {
             origins.Of(beyond.Origin).Add(beyond.First, beyond.Last, beyond.Clock);
+            if (beyond.Origin == registrations.CommitOrigin && beyond.First == beyond.Last)
+                origins.Of(beyond.Origin).Terms.Add(beyond.First, beyond.Clock);
         }
     }
 

@@ -69,6 +69,9 @@ internal sealed class ReplicaSnapshot(
         claims.AddRange(tail.Items);
         foreach (var (origin, progress) in origins.Others)
             claims.AddRange(progress.Beyond.Select(r => new BeyondItem(origin, r.First, r.Last, r.Clock)));
+        // As ranges of one mutation, which earlier releases read and find covered.
+        foreach (var (number, startClock) in origins.Find(registrations.CommitOrigin)?.Terms.All ?? [])
+            claims.Add(new BeyondItem(registrations.CommitOrigin, number, number, startClock));
         if (lifecycle.IsComplete)
             claims.Add(new ReadyItem());
         else if (lifecycle.Source is { } source)

@@ -84,6 +84,9 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// <summary>Its last claim as a replica of another generation; null if it has made none.</summary>
     public GenerationStanding? Standing { get; set; }
 
+    /// <summary>Set while it has commits that were decided again, and must set its data aside.</summary>
+    public ForkNotice? Fork { get; set; }
+
     /// <summary>Its process's start by its own clock; by this the earlier of two is found.</summary>
     public long StartedMs { get; set; }
 
@@ -119,6 +122,9 @@ internal sealed class Peer(IncarnationId replica, string member)
         if (DueSync < reason)
             DueSync = reason;
     }
+
+    /// <summary>Drops its claims to mutations, so that nothing is fetched from it or waited for.</summary>
+    public void ForgetProgress() => (Vector, Synced, Vote) = (VersionVector.Empty, VersionVector.Empty, default);
 
     public void Note(ReplicaStatus status)
     {

@@ -37,8 +37,9 @@ internal sealed class Peers(ReplicaContext context, Registrations registrations)
     public bool IsWitness(Peer peer) =>
         IsReachable(peer) && context.ElapsedMs - peer.HeardMs < WitnessIntervals * context.Settings.StatusIntervalMs;
 
-    /// <summary>Whether a peer is of another generation: nothing of it is taken, and it is given nothing.</summary>
-    public bool HasDivergentHistory(Peer peer) => registrations.Registry.DivergesFrom(peer.Generation);
+    /// <summary>Whether a peer is of another generation, or of an abandoned fork: no data is exchanged.</summary>
+    public bool HasDivergentHistory(Peer peer) =>
+        peer.Fork is not null || registrations.Registry.DivergesFrom(peer.Generation);
 
     /// <summary>A forgotten peer may stay a member, for example if only its store hangs.</summary>
     public bool IsForgotten(Peer peer) => registrations.Registry.Find(peer.ReplicaId) is { Forgotten: true };

@@ -46,6 +46,7 @@ internal sealed partial class MutationStream
             progress.Add(message.First, message.Last, clock);
             _backlog.Add(message);
             log.Persist(new MutationsItem(message));
+            NoteTerm(message, progress);
             _acknowledge.Add(message.Origin);
             _forwardedWaits.OnApplied();
         }
@@ -123,6 +124,7 @@ internal sealed partial class MutationStream
         // A peer would refuse what was left out.
         if (!isWhole)
             return;
+        NoteTerm(message, progress);
         _backlog.Add(message);
     }
 
@@ -192,6 +194,12 @@ internal sealed partial class MutationStream
         // A late registration costs nothing: what was refused shows as a gap, and is asked for again.
         return registrations.Registry.IsCurrent(message.Origin)
             || registrations.IsHeldByRegistered(message.Origin, message.Last);
+    }
+
+    private void NoteTerm(Mutations message, OriginProgress progress)
+    {
+        if (message.Origin == registrations.CommitOrigin)
+            progress.Terms.Note(message);
     }
 
     private static ulong ClockOfFirst(Mutations message)

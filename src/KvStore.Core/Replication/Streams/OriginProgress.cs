@@ -54,6 +54,12 @@ public sealed class OriginProgress
     /// <summary>The ranges beyond the first gap, and the clock of the last of each.</summary>
     public IReadOnlyList<(long First, long Last, ulong Clock)> Beyond => _beyond;
 
+    /// <summary>Used only for the commit origin.</summary>
+    internal TermStarts Terms => field ??= new();
+
+    /// <summary>Forgets the numbers that were only announced. Statuses announce them again if they exist.</summary>
+    internal void ForgetAnnounced() => Known = _beyond.Count > 0 ? _beyond[^1].Last : Applied;
+
     /// <summary>Takes note of an entry of the origin that came without its number.</summary>
     public void Saw(ulong clock)
     {

@@ -84,7 +84,11 @@ internal sealed class Origins(
         // An origin that has written nothing yet has a clock all the same, which tombstones wait for.
         Of(status.Replica);
         foreach (var (origin, mark) in status.Applied)
-            Find(origin)?.ObserveMark(mark);
+        {
+            // That clock is the last commit's. Another replica's could only hide a fork.
+            if (origin != registrations.CommitOrigin)
+                Find(origin)?.ObserveMark(mark);
+        }
     }
 
     /// <summary>What is held no longer counts.</summary>

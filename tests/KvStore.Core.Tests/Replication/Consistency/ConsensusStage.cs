@@ -89,8 +89,12 @@ internal sealed class ConsensusStage : IDisposable
         }
 
         Cluster.Kill(replica);
-        _nodes[number - 1] = Cluster.Join(Cluster.StartAgain(replica.Incarnation, syncedOnly: true));
+        StartAgain(number);
     }
+
+    /// <summary>Starts a node that was killed, with what it had synced.</summary>
+    public void StartAgain(int number) =>
+        _nodes[number - 1] = Cluster.Join(Cluster.StartAgain(this[number].Incarnation, syncedOnly: true));
 
     public void ChangeVoters(Replica at, string? added, string? removed, long runMs = 5_000)
     {
