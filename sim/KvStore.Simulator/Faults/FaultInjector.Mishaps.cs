@@ -71,10 +71,13 @@ internal sealed partial class FaultInjector
 
     private bool ShortenLogBesideLaggard(Fault fault, Machine machine)
     {
-        var laggard = cluster.Machines[0];
-        if (machine == laggard || machine.Group != laggard.Group || !Damage.MayShorten(machine))
+        if (machine.Group != cluster.Machines[0].Group || !Damage.MayShorten(machine))
             return false;
-        cluster.Kill(laggard);
+        // Together they include the first seed, which founds the cluster again.
+        var others = GroupOf(machine).Where(other => other != machine).ToList();
+        var laggards = others[..(others.Count / 2)];
+        foreach (var laggard in laggards)
+            cluster.Kill(laggard);
         queue.After(Lag, () =>
         {
             Model.Look();
@@ -83,7 +86,7 @@ internal sealed partial class FaultInjector
                 foreach (var other in cluster.Running.ToList())
                     EndProcess(fault with { Kind = FaultKind.Kill }, other);
             }
-            Restart(laggard);
+            laggards.ForEach(Restart);
         });
         return true;
     }

@@ -32,7 +32,8 @@ internal static class ConsensusPlan
         };
         return LeaderPlan.HasFailoversOnly(plan)
             ? plan with { Replica = plan.Replica with { BacklogBytes = AmpleBacklogBytes } }
-            : plan with { Schedule = [.. plan.Schedule.Concat(ChangesOfVoters(plan)).OrderBy(static f => f.At)] };
+            : ShortenedLogPlan.WithOpening(
+                plan with { Schedule = [.. plan.Schedule.Concat(ChangesOfVoters(plan)).OrderBy(static f => f.At)] });
     }
 
     // For a third of the seeds, since most changes take the quorum away for a moment.

@@ -163,8 +163,8 @@ internal enum FaultKind
     ShortenLog,
 
     /// <summary>
-    /// The first seed is killed, and falls behind. Then all are, and one suffers <see cref="ShortenLog"/>. It starts
-    /// with the first seed, and the others start after the duration.
+    /// A minority is killed, and falls behind. Then all are, and one suffers <see cref="ShortenLog"/>. It starts
+    /// with that minority, and the others start after the duration.
     /// </summary>
     ShortenLogBesideLaggard,
 }

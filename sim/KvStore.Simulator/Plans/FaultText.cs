@@ -65,7 +65,7 @@ internal static class FaultText
             FaultKind.AcceptDamage => $"kill {a} and flip a bit on its disk, start it accepting damage after {time}",
             FaultKind.ShortenLog => $"kill {a} and shorten its log, start it after {time}",
             FaultKind.ShortenLogBesideLaggard =>
-                $"let the first seed lag, kill all, shorten the log of {a}, start these two, and the rest after {time}",
+                $"let a minority lag, kill all, shorten the log of {a}, start these, and the rest after {time}",
             FaultKind.RestoreCopy => $"copy the folder of {a}, and restart it from the copy after {time}",
             _ => $"{fault.Kind} {a} {b} for {time}, {fault.Value}",
         };

@@ -5,6 +5,11 @@ namespace KvStore.Simulator.Plans;
 /// <summary>Adds losses that leave a valid log, and that no operator declares.</summary>
 internal static class ShortenedLogPlan
 {
+    private static readonly TimeSpan Formed = TimeSpan.FromSeconds(5);
+
+    /// <summary>The laggards have fallen behind by then, restarted and had time to commit.</summary>
+    private static readonly TimeSpan OpeningEnd = TimeSpan.FromSeconds(14);
+
     /// <summary>A quarter of the seeds with disks get them.</summary>
     public static RunPlan Of(RunPlan plan)
     {
@@ -21,5 +26,19 @@ internal static class ShortenedLogPlan
             schedule.Add(new Fault(time, kind, random.Next(64), Other: 0, duration, random.Next()));
         }
         return plan with { Schedule = [.. schedule.OrderBy(static fault => fault.At)] };
+    }
+
+    /// <summary>
+    /// Above level leader, another quarter opens with such a loss and no other fault. Other faults nearly always keep
+    /// the wrong majority from committing.
+    /// </summary>
+    public static RunPlan WithOpening(RunPlan plan)
+    {
+        var random = new Streams(plan.Seed).ShortenedLogs;
+        if (plan is not { Durability: not null, Groups: 1, IsCalm: false } || random.Next(4) != 1)
+            return plan;
+        var loss = new Fault(
+            Formed, FaultKind.ShortenLogBesideLaggard, random.Next(64), Other: 0, OpeningEnd - Formed, random.Next());
+        return plan with { Schedule = [loss, .. plan.Schedule.Where(static fault => fault.At >= OpeningEnd)] };
     }
 }
