@@ -35,7 +35,7 @@ internal static class ShortenedLogPlan
     public static RunPlan WithOpening(RunPlan plan)
     {
         var random = new Streams(plan.Seed).ShortenedLogs;
-        if (plan is not { Durability: not null, Groups: 1, IsCalm: false } || random.Next(4) != 1)
+        if (plan is not { Durability: not null, Groups: 1 } || random.Next(4) != 1)
             return plan;
         var loss = new Fault(
             Formed, FaultKind.ShortenLogBesideLaggard, random.Next(64), Other: 0, OpeningEnd - Formed, random.Next());
