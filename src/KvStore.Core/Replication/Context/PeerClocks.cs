@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.Context;
 internal sealed class PeerClocks(long silenceMs)
 {
     /// <summary>Keeps differences of readings far from an overflow.</summary>
-    private const long MaxReadingMs = (long)(HybridClock.Limit >> HybridClock.CounterBits);
+    public const long MaxReadingMs = (long)(HybridClock.Limit >> HybridClock.CounterBits);
 
     private readonly Dictionary<string, PeerClock> _clocks = new(StringComparer.Ordinal);
 

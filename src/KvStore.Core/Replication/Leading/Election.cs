@@ -29,6 +29,7 @@ internal sealed class Election(
 
     // What each peer had applied when it first followed the current claim.
     private readonly Dictionary<IncarnationId, VersionVector> _targets = [];
+    private readonly MedianTime _median = new(context, peers);
     private long _lastTickMs;
     private long _resumedAtMs;
     private long _claims;
@@ -63,7 +64,8 @@ internal sealed class Election(
     private bool HasPaused => context.ElapsedMs - _lastTickMs > TimeoutMs / 2 && peers.HasMembers;
 
     private bool IsEligible =>
-        lifecycle.IsServing && !Declines && guard.Refusal is null && scheduler.ClockFault is null;
+        lifecycle.IsServing && !Declines && guard.Refusal is null && scheduler.ClockFault is null
+        && !_median.IsOwnOff;
 
     private IEnumerable<Peer> Live => peers.All.Where(IsAlive);
 
@@ -88,6 +90,7 @@ internal sealed class Election(
     {
         if (peers.Find(status.Replica) is not { } peer)
             return;
+        _median.Hear(peer, RunningMs);
         if (!status.Unheard.Contains(Self))
             peer.AliveAtMs = RunningMs;
         if (status.Leader.Sequence >= peer.Leader.Sequence)
@@ -113,6 +116,7 @@ internal sealed class Election(
     /// <summary>Applies the rules to what is known now.</summary>
     public void Update()
     {
+        _median.Update(Live);
         if (!lifecycle.IsServing)
             Follow(IncarnationId.None, term: 0);
         else if (!IsClaiming)
@@ -215,11 +219,13 @@ internal sealed class Election(
 
     private bool IsCandidate(Peer? peer) => IsAlive(peer) && peer!.Leader.IsEligible;
 
-    // If nobody is eligible, the oldest leads anyway, so that commands get an answer.
+    // If nobody is eligible, the oldest with the right time leads anyway, so that commands get an answer.
     private IncarnationId Oldest() => Live
-        .Select(static peer => (Declines: !peer.Leader.IsEligible, peer.StartedMs, Id: peer.Replica))
-        .Append((Declines: !IsEligible, context.StartedMs, Id: Self))
+        .Select(peer => (Unfitness(peer.Leader.IsEligible, _median.IsOff(peer)), peer.StartedMs, Id: peer.Replica))
+        .Append((Unfitness(IsEligible, _median.IsOwnOff), context.StartedMs, Id: Self))
         .Min().Id;
+
+    private static int Unfitness(bool isEligible, bool isTimeOff) => isEligible ? 0 : isTimeOff ? 2 : 1;
 
     private Peer? BestClaimant() => Live.Where(Claims).MaxBy(RankOf);
 

@@ -78,7 +78,7 @@ internal sealed class ConsensusStage : IDisposable
     }
 
     /// <summary>Cuts a node's power and starts it again, optionally from a snapshot alone.</summary>
-    public void Restart(int number, bool fromSnapshot = false)
+    public void Restart(int number, bool fromSnapshot = false, long aheadMs = 0)
     {
         var replica = this[number];
         if (fromSnapshot)
@@ -89,12 +89,16 @@ internal sealed class ConsensusStage : IDisposable
         }
 
         Cluster.Kill(replica);
-        StartAgain(number);
+        StartAgain(number, aheadMs);
     }
 
     /// <summary>Starts a node that was killed, with what it had synced.</summary>
-    public void StartAgain(int number) =>
-        _nodes[number - 1] = Cluster.Join(Cluster.StartAgain(this[number].Incarnation, syncedOnly: true));
+    public void StartAgain(int number, long aheadMs = 0)
+    {
+        var again = Cluster.StartAgain(this[number].Incarnation, syncedOnly: true);
+        Cluster.AheadMs[again] = aheadMs;
+        _nodes[number - 1] = Cluster.Join(again);
+    }
 
     public void ChangeVoters(Replica at, string? added, string? removed, long runMs = 5_000)
     {
