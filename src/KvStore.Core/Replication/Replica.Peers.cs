@@ -60,6 +60,7 @@ public sealed partial class Replica
             case KeysRead read:
                 _reads.Receive(read);
                 break;
+            case ValuesRequest or ValuesReply:
             case QuorumMessage or LeaderMove or StillBusy or GroupMessage or LinkMessage:
                 break;
             default:

@@ -98,7 +98,7 @@ public sealed partial class Replica : IDisposable
         _reads = new(_context, _peers, _contents.Keyspace);
         _origins = new(_context, _lifecycle, durability, registrations);
         var conflicts = new ConflictDetector(_context, _lifecycle, _contents.Keyspace, _contents.Displaced);
-        _tail = new(_context, log, registrations, _origins);
+        _tail = new(_context, log, registrations, _origins, _contents.Renewals);
         var draft = new Draft(_context, _contents);
         _backfills = new(_context, _lifecycle, registrations, _peers, _origins);
         _stream = new(

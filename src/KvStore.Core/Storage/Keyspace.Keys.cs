@@ -276,6 +276,13 @@ public sealed unsafe partial class Keyspace
         }
     }
 
+    /// <inheritdoc cref="Expirer.ListRenewable"/>
+    internal void ListRenewable(ReadOnlySpan<byte> name, ulong fromClock, List<byte[]> names)
+    {
+        var place = Find(name, out var partition);
+        partition.Expirer.ListRenewable(place, fromClock, _nowMs, names);
+    }
+
     private static ulong PinsIn(KeyRegion? region, int range) => region?.PinsIn(range) ?? ulong.MaxValue;
 
     private RangeSet RangesWhere(Func<Partition, bool> holds)

@@ -73,6 +73,8 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// <summary>No entry has had a later version.</summary>
     internal VersionStamp Newest => _newest;
 
+    internal KeptValues Kept { get; } = new();
+
     internal Arena Arena => _arena;
 
     internal IncarnationIds Incarnations => _codec.Incarnations;
@@ -195,6 +197,7 @@ public sealed unsafe partial class Keyspace : IDisposable
         {
             _partitions[i] = new Partition(_arena, _codec, _seed);
             _partitions[i].UsePins(Pins);
+            _partitions[i].Expirer.Kept = Kept;
         }
     }
 

@@ -19,6 +19,7 @@ public static class PeerCodec
         new([
             .. MutationFormats.All, .. StatusFormats.All, .. SyncSessionFormats.All, .. QuorumFormats.All,
             .. LeaderFormats.All, .. ServiceFormats.All, .. GroupFormats.All, .. LinkFormats.All,
+            .. RenewalFormats.All,
         ]);
 
     private static readonly string[] Manifests =

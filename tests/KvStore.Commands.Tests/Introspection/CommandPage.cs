@@ -144,7 +144,7 @@ internal static class CommandPage
             + "concurrently, the later version wins everywhere.",
             "At `leader`, their default, they run on the elected leader, as do transactions and scripts that write. "
             + "They are then atomic across a healthy cluster. At `linearizable` they are atomic despite failures.",
-            "Above `leader`, EXPIRE and PERSIST write a string again. Otherwise they write only the expiry.");
+            "EXPIRE and PERSIST write only the expiry, at every level.");
     }
 
     private static string Status(string name) =>

@@ -89,6 +89,8 @@ public sealed class PeerCodecTests
         new TailRequest(new(1), 2, new(3, new(4)), 5),
         new TailPart(new(1), 2, new(3, new(4)), new MutationsPart(5, 9, new Mutations(new(7), 6, 2, Records(2)))),
         new Outbid(new(1), 2, new(3, new(4))),
+        new ValuesRequest(new(1), 2, 3, ["a"u8.ToArray(), "bc"u8.ToArray()]),
+        new ValuesReply(new(1), 2, 3, 2, Records(2)),
         new Mutations(new(7), 100, 2, Records(2)) { Sender = new(8) },
         new RegistryUpdate(
             new(1),

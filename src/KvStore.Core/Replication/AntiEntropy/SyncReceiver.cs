@@ -56,6 +56,7 @@ internal sealed partial class SyncReceiver(
         {
             DonorVote = donor.Vote,
             DonorBeyond = donor.WantedBeyond,
+            OwnCommit = origins.AppliedOf(registrations.CommitOrigin),
         };
         context.Counters.SyncSessionsStarted++;
         if (!isWhole)
@@ -167,6 +168,7 @@ internal sealed partial class SyncReceiver(
         if (peers.Find(session.Donor) is not { } donor)
             return;
         donor.LastSyncSession = session.Id;
+        donor.ComparedAtCommit = Math.Min(session.OwnCommit, session.Vector![registrations.CommitOrigin].Number);
         if (session.IsPartial)
             donor.RetryMs = context.ElapsedMs + SuspectRepair.RetryMs;
         else

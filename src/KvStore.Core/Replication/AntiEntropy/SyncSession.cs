@@ -51,6 +51,9 @@ internal sealed class SyncSession(IncarnationId donor, ulong id, SyncSessionReas
     /// <summary>The donor's <see cref="Peer.WantedBeyond"/> before the session began.</summary>
     public VersionVector DonorBeyond { get; init; } = VersionVector.Empty;
 
+    /// <summary>This replica's commit index before the session began.</summary>
+    public long OwnCommit { get; init; }
+
     /// <summary>No replica waits for it: it may take its time, and leaves the time to clients.</summary>
     public bool IsBackground => Reason < SyncSessionReason.Gap && !DelaysGap;
 

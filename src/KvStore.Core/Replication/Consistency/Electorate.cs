@@ -29,12 +29,16 @@ internal sealed class Electorate(
     LogQueue log,
     Tail tail,
     Registrations registrations,
-    Peers peers)
+    Peers peers,
+    RenewedValues renewed)
 {
     private const ulong HashSeed = 0x2545f4914f6cdd1d;
 
     // The replicas with which a session was completed in the current epoch, and what each had said before it.
     private readonly Dictionary<ReplicaId, VoteState> _gathered = [];
+
+    // The last entry that each of them had applied or stored at its first session.
+    private readonly Dictionary<ReplicaId, long> _lastEntries = [];
     private RegisteredReplica[] _voters = [];
     private RegisteredReplica[] _everVoted = [];
     private ulong _registry;
@@ -164,7 +168,7 @@ internal sealed class Electorate(
                 continue;
             if (_gathered.TryGetValue(other.ReplicaId, out var donor) && !tail.Includes(donor.Undecided))
                 context.Outbox.SendAtOnce(peer.Replica, new Prepare(context.Identity.Incarnation, Registry, default));
-            else if (!_gathered.ContainsKey(other.ReplicaId) || (peer.Vote.Epoch == _epoch && !IsDamaged))
+            else if (Gathered(other.ReplicaId) is null || (peer.Vote.Epoch == _epoch && !IsDamaged))
                 peer.ScheduleSync(SyncSessionReason.Returned);
         }
     }
@@ -177,6 +181,9 @@ internal sealed class Electorate(
             || session.Registry != registrations.Registry.Hash
             || registrations.Registry.FindCurrent(session.Donor) is not { } donor)
             return;
+        var committed = session.Vector![registrations.CommitOrigin].Number;
+        if (!_gathered.ContainsKey(donor.ReplicaId))
+            _lastEntries[donor.ReplicaId] = Math.Max(committed, session.DonorVote.Undecided.Number);
         _gathered[donor.ReplicaId] = session.DonorVote;
         Check();
     }
@@ -185,7 +192,7 @@ internal sealed class Electorate(
     public void OnTail(Promise answer)
     {
         if (VotesUnder != Epoch && answer.Registry == Registry && answer.Tail?.Entry.First == tail.Committed + 1
-            && tail.Accept(answer.Tail))
+            && renewed.TryGather(answer.Replica, answer.Tail.Entry) && tail.Accept(answer.Tail))
             Check();
     }
 
@@ -237,7 +244,11 @@ internal sealed class Electorate(
 
     // A session carries only what is applied. The donor's tail may be committed too.
     private VoteState? Gathered(ReplicaId id) =>
-        _gathered.TryGetValue(id, out var donor) && tail.Includes(donor.Undecided) ? donor : null;
+        _gathered.TryGetValue(id, out var donor) && tail.Includes(donor.Undecided) && HasValuesOf(id) ? donor : null;
+
+    // The session that brings a renewal may not bring its values.
+    private bool HasValuesOf(ReplicaId id) => renewed.HasCommitted(
+        registrations.Registry.Find(id)?.Incarnation ?? IncarnationId.None, Math.Min(_lastEntries[id], tail.Committed));
 
     // Null for a replica that has not been heard lately.
     private VoteState? StateOf(RegisteredReplica replica) =>

@@ -26,6 +26,7 @@ internal sealed class Proposer(
     Tail tail,
     LargeEntries large,
     OutOfOrderWrites outOfOrder,
+    RenewedValues renewed,
     Voter voter,
     MutationStream stream)
 {
@@ -140,6 +141,7 @@ internal sealed class Proposer(
             {
                 leadership.Causality.Fetch(promise.Position);
                 outOfOrder.Fetch(promise.Replica, promise.Beyond);
+                renewed.FetchCommitted(promise.Replica, tail.Committed);
             }
 
             if (context.ElapsedMs >= term.RepeatAtMs || term.Registry != electorate.Registry)
@@ -190,7 +192,9 @@ internal sealed class Proposer(
     }
 
     private bool IsReached(Promise promise) =>
-        leadership.Causality.Covers(promise.Position) && outOfOrder.Covers(promise.Replica, promise.Beyond);
+        leadership.Causality.Covers(promise.Position) && outOfOrder.Covers(promise.Replica, promise.Beyond)
+        && renewed.HasCommitted(promise.Replica, tail.Committed)
+        && renewed.TryGather(promise.Replica, promise.Tail?.Entry);
 
     private Mutations EmptyEntry()
     {

@@ -16,7 +16,8 @@ internal sealed class Voter(
     LargeEntries large,
     Origins origins,
     Causality causality,
-    OutOfOrderWrites outOfOrder)
+    OutOfOrderWrites outOfOrder,
+    RenewedValues renewed)
 {
     /// <summary>Answers that wait for the disk. Beyond this the leader must ask again.</summary>
     private const int MaxUnsynced = 1024;
@@ -121,7 +122,8 @@ internal sealed class Voter(
     }
 
     private bool HasAllOf(Accept question) =>
-        causality.Covers(question.Position) && outOfOrder.Covers(question.Replica, question.Beyond);
+        causality.Covers(question.Position) && outOfOrder.Covers(question.Replica, question.Beyond)
+        && renewed.TryGather(question.Replica, question.Entry);
 
     private Promise PromiseFor(Prepare question) =>
         new(Self, question.Registry, question.Term, causality.Position(), tail.Proposal)

@@ -32,6 +32,7 @@ internal sealed partial class Contents : IDisposable
         _watermark = watermark;
         Keyspace = new Keyspace(context.HashSeed);
         Expiry = new Expiry(context, log, Keyspace);
+        Renewals = new UndecidedRenewals(log, this);
         Unsent = new UnsentEntries(context);
         TombstoneBudget = new TombstoneBudget(context, this);
         Copies = new OpenCopies(context, Keyspace);
@@ -42,6 +43,8 @@ internal sealed partial class Contents : IDisposable
     public TombstoneBudget TombstoneBudget { get; }
 
     public Expiry Expiry { get; }
+
+    public UndecidedRenewals Renewals { get; }
 
     public UnsentEntries Unsent { get; }
 
@@ -312,6 +315,7 @@ internal sealed partial class Contents : IDisposable
     {
         Keyspace.Clear();
         Expiry.Clear();
+        Renewals.Clear();
         Copies.CloseAll();
         IsSnapshotVoid = true;
     }

@@ -19,6 +19,7 @@ public sealed class Quorum
     private readonly Origins _origins;
     private readonly ClientSessions _sessions;
     private readonly LargeEntries _large;
+    private readonly RenewedValues _renewed;
     private readonly Voter _voter;
     private readonly Proposer _proposer;
 
@@ -40,12 +41,14 @@ public sealed class Quorum
     {
         (_context, _registrations, _peers, _stream, _origins) = (context, registrations, peers, stream, origins);
         _sessions = new(context, registrations, watermark, contents, origins);
-        Electorate = new(context, lifecycle, log, tail, registrations, peers);
+        _renewed = new(context, peers, contents, tail);
+        Electorate = new(context, lifecycle, log, tail, registrations, peers, _renewed);
         _large = new(context, peers, tail);
         var outOfOrder = new OutOfOrderWrites(context, registrations, peers, watermark, origins);
-        _voter = new(context, Electorate, tail, _large, origins, leadership.Causality, outOfOrder);
+        _voter = new(context, Electorate, tail, _large, origins, leadership.Causality, outOfOrder, _renewed);
         _proposer = new(
-            context, clock, registrations, peers, Electorate, leadership, tail, _large, outOfOrder, _voter, stream);
+            context, clock, registrations, peers, Electorate, leadership, tail, _large, outOfOrder, _renewed, _voter,
+            stream);
         Sequencer = new(context, registrations, Electorate, leadership, _proposer, tail, draft, writes, stream);
     }
 
@@ -129,6 +132,7 @@ public sealed class Quorum
     {
         Electorate.Check();
         _large.Tick();
+        _renewed.Tick();
         _voter.Tick();
         _proposer.Tick();
         Settle();
@@ -137,6 +141,7 @@ public sealed class Quorum
     /// <summary>Takes in any peer message, after the rest of the replica has.</summary>
     internal void Receive(PeerMessage message)
     {
+        _renewed.Receive(message);
         switch (message is QuorumMessage sent ? _large.Receive(sent) : null)
         {
             case Prepare question:

@@ -40,6 +40,8 @@ internal sealed class ReplicaSnapshot(
 
     private byte[] _chunk = [];
 
+    private KeptValues Kept => contents.Keyspace.Kept;
+
     /// <inheritdoc cref="Persistence.BeginSnapshot"/>
     public IReadOnlyList<LogItem> Begin()
     {
@@ -107,9 +109,9 @@ internal sealed class ReplicaSnapshot(
         {
             if (snapshot.IsStray(key))
                 return;
-            var record = EntryRecord.Of(key, entry);
+            var record = EntryRecord.Of(key, snapshot.Kept.Unexpired(key, entry));
             Length += record.Write(
-                snapshot.Room(Length, EntryRecord.MaxSize(key.Length, entry.Value.Length)), IncarnationId.None);
+                snapshot.Room(Length, EntryRecord.MaxSize(key.Length, record.Value.Length)), IncarnationId.None);
             Count++;
         }
     }

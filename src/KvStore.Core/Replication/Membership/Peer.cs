@@ -60,6 +60,9 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// <summary>Those that were wanted when the last completed session with it began.</summary>
     public VersionVector GatheredBeyond { get; set; } = VersionVector.Empty;
 
+    /// <summary>The commit index that it and this replica had both reached before their last session.</summary>
+    public long ComparedAtCommit { get; set; }
+
     /// <summary>Not before: a session with it has just failed.</summary>
     public long RetryMs { get; set; }
 

@@ -71,10 +71,9 @@ internal sealed partial class ClientWrites
         return true;
     }
 
-    // As for a key: every replica may drop the value before the commit, or has if this clock was set back.
+    // As for a key: replicas may drop the value before the commit, or have if this clock was set back.
     private bool MayBeDropped(ExpiryBound expiry) => expiry.TimeMs != 0
-        && ((draft.IsOpen && context.NowMs + CommitMarginMs > expiry.TimeMs)
-            || contents.Expiry.HasReported(expiry.TimeMs, expiry.Clock));
+        && (MayVotersDropValues || contents.Expiry.HasReported(expiry.TimeMs, expiry.Clock));
 
     // The entry of a deleted field governs nothing, but would take memory until its deadline.
     private void DropFieldDeadline(ReadOnlySpan<byte> name)

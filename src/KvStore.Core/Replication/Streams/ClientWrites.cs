@@ -22,8 +22,8 @@ internal sealed partial class ClientWrites(
     MutationStream stream,
     Draft draft)
 {
-    /// <summary>The time that an entry may take from its draft to its commit, if it renews a collection.</summary>
-    private const long CommitMarginMs = 5_000;
+    /// <summary>Writing a larger collection again for older voters would make its round time out.</summary>
+    private const long MaxRewrittenBytes = 4 * 1024 * 1024;
 
     // Names in memory at a time while a database is flushed.
     private const int KeysPerWalk = 1_000;
@@ -39,6 +39,9 @@ internal sealed partial class ClientWrites(
     public long WrittenBytes { get; private set; }
 
     public bool MayStamp => clock.MayStamp;
+
+    // A voter of an older build lets values expire under an undecided renewal, so the entry must carry them.
+    private bool MayVotersDropValues => draft.IsOpen && context.ActiveProtocol < ProtocolVersion.LastingFaults;
 
     public bool MayStampOrExtend() => clock.MayStampOrExtend();
 
@@ -119,11 +122,11 @@ internal sealed partial class ClientWrites(
         if (type == KeyType.None)
             return false;
         var currentMs = isString ? entry.ExpiresAtMs : contents.Keyspace.ExpiryOfCollection(key);
-        // Every replica may let the value expire before the entry is committed.
-        var isAtRisk = draft.IsOpen && currentMs != 0 && currentMs - context.NowMs < CommitMarginMs;
+        var isAtRisk = currentMs != 0 && MayVotersDropValues
+            && (isString || (contents.TryMeasure(key, out var usage) && usage.Bytes <= MaxRewrittenBytes));
         // An eviction that is in flight would take the value from under the entry.
         isAtRisk |= currentMs != 0 && expiresAtMs == 0 && MayBeEvictedByPeer;
-        var mustRewrite = isAtRisk || (draft.IsOpen && isString) || _planner.MayBeCollected(key, currentMs);
+        var mustRewrite = isAtRisk || _planner.MayBeCollected(key, currentMs);
         if (isString && mustRewrite)
         {
             Set(key, entry.Value, expiresAtMs);

@@ -49,6 +49,7 @@ internal sealed partial class MutationStream
             NoteTerm(message, progress);
             _acknowledge.Add(message.Origin);
             _forwardedWaits.OnApplied();
+            contents.Renewals.OnApplied(message.Origin, progress.Applied);
         }
         else
         {
@@ -121,6 +122,7 @@ internal sealed partial class MutationStream
             return;
         }
         progress.Add(message.First, message.Last, clock);
+        contents.Renewals.OnApplied(message.Origin, progress.Applied);
         // A peer would refuse what was left out.
         if (!isWhole)
             return;
@@ -144,6 +146,7 @@ internal sealed partial class MutationStream
             }
             advanced |= mark.IsClosed && !progress.IsClosed;
             progress.CoverUpTo(mark);
+            contents.Renewals.OnApplied(origin, progress.Applied);
         }
         if (advanced)
             log.Persist(new CoveredItem(vector));

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
@@ -10,7 +11,8 @@ namespace KvStore.Core.Replication.Streams;
 /// The durable state of consensus on one replica: the highest term that it has promised, and the one entry that it has
 /// proposed or accepted and does not know to be decided. That entry is not in the keyspace.
 /// </summary>
-internal sealed class Tail(ReplicaContext context, LogQueue log, Registrations registrations, Origins origins)
+internal sealed class Tail(
+    ReplicaContext context, LogQueue log, Registrations registrations, Origins origins, UndecidedRenewals renewals)
 {
     private Proposal? _proposal;
     private ulong _lowestClock;
@@ -92,6 +94,7 @@ internal sealed class Tail(ReplicaContext context, LogQueue log, Registrations r
         // An entry that this one replaces may still be committed, from another voter's tail.
         _lowestClock = isSameNumber ? Math.Min(_lowestClock, clock) : clock;
         _proposal = proposal;
+        renewals.Keep(entry);
         Restore(proposal.Term);
     }
 

@@ -14,6 +14,9 @@ internal sealed unsafe class Expirer(Partition partition)
     /// <summary>As <see cref="Keyspace.Observer"/>.</summary>
     public IKeyspaceObserver? Observer { get; set; }
 
+    /// <summary>Is offered each value before it is dropped.</summary>
+    public KeptValues? Kept { get; set; }
+
     /// <summary>How many tombstones were ever marked as missing.</summary>
     public long Missed { get; private set; }
 
@@ -107,6 +110,7 @@ internal sealed unsafe class Expirer(Partition partition)
         key = key.Own;
         if (key.Exists && key.Key->IsLapsed)
             ReviewLapsed(ref key, nowMs);
+        ReviewRetired(key, nowMs);
         if (key.Key->HasHead && Record.Head(key.Key)->LapsedAreFinal)
             return;
         var (fromClock, areFinal) = (RuleOf(key).FromClock, true);
@@ -171,6 +175,26 @@ internal sealed unsafe class Expirer(Partition partition)
         return (clock, hasMissing);
     }
 
+    /// <summary>Adds the names of the expired values that a renewal of a key or field may bring back.</summary>
+    public void ListRenewable(EntryPlace place, ulong fromClock, long nowMs, List<byte[]> names)
+    {
+        if (place.Exists && KindOf(place) >= EntryKind.Expired && place.Version(partition.Codec).Clock >= fromClock)
+            names.Add(partition.NameOf(place).ToArray());
+        if (place.Key == null || place.IsMember || (place.Key->HasHead && Record.Head(place.Key)->LapsedAreFinal))
+            return;
+        for (var set = partition.MembersOf(place.Key).First; set.Exists; set = set.Next)
+        {
+            if (set.Lapsed == 0 || set.Sums.NewestValueClock < fromClock)
+                continue;
+            for (var walk = new PlaceWalk(place, set.Large, isOfTombstones: true); walk.MoveNext();)
+            {
+                if (walk.Place.Header is { Kind: >= EntryKind.Expired } lapsed && lapsed.Clock >= fromClock
+                    && !partition.Fields.HasPassed(walk.Place, nowMs))
+                    names.Add(partition.NameOf(walk.Place).ToArray());
+            }
+        }
+    }
+
     /// <summary>Replaces a value with its hash, and tells nobody.</summary>
     public void Lapse(ref EntryPlace place)
     {
@@ -178,6 +202,8 @@ internal sealed unsafe class Expirer(Partition partition)
         var entry = place.Read(partition.Codec);
         Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(valueHash, ContentHash.OfValue(entry.Value));
+        if (Kept is { IsWatching: true })
+            Kept.Offer(partition.NameOf(place), entry);
         partition.Codec.Scratch.Release(mark);
         Rewrite(ref place, new(entry.Version, EntryKind.Expired, entry.ExpiresAtMs, valueHash));
     }
@@ -196,6 +222,22 @@ internal sealed unsafe class Expirer(Partition partition)
         }
         Missed++;
         Observer?.OnMissing(partition.NameOf(place));
+    }
+
+    // The values of a retired set that was renewed would not count as missing until the sweep has reached them.
+    private void ReviewRetired(EntryPlace key, long nowMs)
+    {
+        for (var set = partition.MembersOf(key.Key).First; set.Exists; set = set.Next)
+        {
+            if (!set.IsRetired || set.Live == 0 || RuleOf(key) is not { Exists: true } rule
+                || rule.HasPassed(nowMs) || set.Sums.HasExpiredWhole(rule, nowMs))
+                continue;
+            for (var members = new PlaceWalk(key, set.Large); members.MoveNext();)
+            {
+                if (members.Place.Header.Kind == EntryKind.Value)
+                    Expire(ref members.Place, nowMs);
+            }
+        }
     }
 
     private void Rewrite(ref EntryPlace place, scoped in EntryView entry) =>

@@ -131,25 +131,28 @@ public sealed class DraftTests : IDisposable
         _stage.Client.Execute(_stage.N2, Count).ShouldBe("1");
     }
 
-    [Fact]
-    public void A_renewal_that_is_committed_after_the_old_deadline_keeps_the_base_of_a_chunked_string()
+    [Theory]
+    [InlineData(ProtocolVersion.AutomaticForgetting)]
+    [InlineData(ProtocolVersion.LastingFaults)]
+    public void A_renewal_that_is_committed_after_the_old_deadline_keeps_the_base_of_a_chunked_string(byte protocol)
     {
+        using var stage = ConsensusStage.WithTerm(settings: new() { NewestProtocol = protocol });
         static string Read(Replica r) => Encoding.ASCII.GetString(r.Data.ChunkedString("k"u8).Value).Replace('\0', '.');
-        _stage.Client.Execute(_stage.N1, static r =>
+        stage.Client.Execute(stage.N1, static r =>
         {
             r.Data.Set("k"u8, Encoding.ASCII.GetBytes(new string('b', 3_000)), r.NowMs + 1_000);
             r.Data.Set(new StorageKey(0, "k"u8, KeyType.Chunks, [0, 0, 0, 1]).ToArray(), "c"u8, r.NowMs + 1_000);
             return "OK";
         });
-        var before = _stage.Client.Execute(_stage.N1, Read);
-        _stage.Cluster.Loses = static (_, _, message) => message is Accept;
-        _stage.Client.Propose(_stage.N1, static r => r.Data.SetExpiry("k"u8, r.NowMs + 60_000).ShouldBeTrue());
-        _stage.Cluster.Run(2_000);
-        _stage.Cluster.Replicas.Select(TypeOf).ShouldAllBe(static type => type == "None");
+        var before = stage.Client.Execute(stage.N1, Read);
+        stage.Cluster.Loses = static (_, _, message) => message is Accept;
+        stage.Client.Propose(stage.N1, static r => r.Data.SetExpiry("k"u8, r.NowMs + 60_000).ShouldBeTrue());
+        stage.Cluster.Run(2_000);
+        stage.Cluster.Replicas.Select(TypeOf).ShouldAllBe(static type => type == "None");
 
-        _stage.Heal(1_000);
+        stage.Heal(1_000);
 
-        _stage.Cluster.Replicas.Select(Read).Distinct(StringComparer.Ordinal).ShouldHaveSingleItem().ShouldBe(before);
+        stage.Cluster.Replicas.Select(Read).Distinct(StringComparer.Ordinal).ShouldHaveSingleItem().ShouldBe(before);
     }
 
     private static byte[] Field(string name) =>
