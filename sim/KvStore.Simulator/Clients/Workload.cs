@@ -17,6 +17,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
 
     private LockCommands Locks => field ??= new(_ingredients);
 
+    private RenewalCommands Renewals => field ??= new(_ingredients);
+
     private MultiKeyCommands MultiKey => field ??= new(_ingredients);
 
     /// <summary>The next round of a client at level leader or above.</summary>
@@ -25,6 +27,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
         (_ingredients.Client, _ingredients.NowMs) = (client, nowMs);
         if (own.TakesLocks)
             return Locks.DrawRound();
+        if (own.Renews)
+            return Renewals.DrawRound();
         if (plan.HasWeakClients && random.Next(own.IsWeak ? 2 : 8) == 0)
             return _ingredients.InOneSlot(Collections.DrawOnMixed);
         if (own.IsWeak)

@@ -142,6 +142,7 @@ internal sealed partial class FaultInjector(
         FaultKind.RollingRestart => RestartCleanly(fault, machine),
         FaultKind.Rebalance or FaultKind.Drain or FaultKind.CancelRebalance or FaultKind.Pin =>
             Rebalances.Request(fault, machine, other),
+        FaultKind.DelayRenewal => new RenewalDelays(plan, cluster, queue, Inject).Await(fault),
         FaultKind.FailInMove => Rebalances.Await(fault),
         _ => Divide(fault, machine, other),
     };

@@ -24,6 +24,13 @@ internal static class Covering
     /// <summary>The name of the expiry entry that may apply to an entry.</summary>
     public static string ExpiryOf(string name) => Name(StorageKey.Parse(Encoding.Latin1.GetBytes(name)).Expiry);
 
+    /// <summary>Whether an entry is the deadline of a field.</summary>
+    public static bool IsFieldDeadline(string name) => StorageKey.Parse(Encoding.Latin1.GetBytes(name)).IsFieldDeadline;
+
+    /// <summary>The name of the field that has this deadline entry.</summary>
+    public static string FieldOf(string name) =>
+        Name(StorageKey.Parse(Encoding.Latin1.GetBytes(name)).As(KeyType.Hash));
+
     /// <summary>The name of a field of a hash in the first database.</summary>
     public static string NameOfField(string key, string field) =>
         Name(new StorageKey(0, Encoding.Latin1.GetBytes(key), KeyType.Hash, Encoding.Latin1.GetBytes(field)));

@@ -23,6 +23,8 @@ internal sealed class KeyHistories
         Of(written.Key).Add(written);
         if (written.Rule.Exists)
             Of(written.Key).Rules.Add(written.Rule);
+        if (Covering.IsFieldDeadline(written.Key))
+            Of(Covering.FieldOf(written.Key)).FieldRules.Add(new(written.Version, written.ExpiresAtMs, 0, 0));
     }
 
     /// <summary>What carries a version; null when it was never seen to be accepted.</summary>

@@ -25,6 +25,9 @@ internal sealed class KeyHistory(int index, string text, byte[] bytes)
     /// <summary>The expiry entries that were written for its key; one list for the key and all its members.</summary>
     public List<Core.Versioning.ExpiryRule> Rules { get; init; } = [];
 
+    /// <summary>The deadline entries of a field, which govern it as an expiry entry governs a string.</summary>
+    public List<Core.Versioning.ExpiryRule> FieldRules { get; } = [];
+
     /// <summary>Everything written to it.</summary>
     public IReadOnlyList<Written> Writes => _writes;
 
@@ -51,11 +54,12 @@ internal sealed class KeyHistory(int index, string text, byte[] bytes)
     }
 
     /// <summary>Every deadline that a replica may give one of its values; 0 for never.</summary>
-    public IEnumerable<long> DeadlinesOf(Written written) =>
-        Rules.Select(rule => rule.DeadlineOf(written.Version, written.ExpiresAtMs)).Prepend(written.ExpiresAtMs);
+    public IEnumerable<long> DeadlinesOf(Written written) => Rules.Concat(FieldRules)
+        .Select(rule => rule.DeadlineOf(written.Version, written.ExpiresAtMs)).Prepend(written.ExpiresAtMs);
 
     /// <summary>Whether a renewal may bring back the value of this version after it has expired.</summary>
-    public bool MayBeRenewed(Core.Versioning.VersionStamp version) => Rules.Exists(rule => rule.Governs(version));
+    public bool MayBeRenewed(Core.Versioning.VersionStamp version) =>
+        Rules.Concat(FieldRules).Any(rule => rule.Governs(version));
 
     private bool IsOver(Written written, long latestMs) =>
         written.Kind == RecordKind.Deleted

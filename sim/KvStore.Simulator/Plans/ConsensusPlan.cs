@@ -4,7 +4,7 @@ using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Plans;
 
-/// <summary>Raises a <see cref="LeaderPlan"/> above level leader, and adds changes of the voters.</summary>
+/// <summary>Raises a <see cref="LeaderPlan"/> above level leader, and adds faults of consensus.</summary>
 internal static class ConsensusPlan
 {
     /// <summary>Has the receipts of every request that a failover can leave in doubt.</summary>
@@ -23,6 +23,7 @@ internal static class ConsensusPlan
             HasWeakClients = random.Next(2) == 0,
             Level = random.Next(5) == 0 && level == ConsistencyLevel.Quorum ? ConsistencyLevel.All : level,
             HasDefaultLevels = false,
+            HasRenewingClients = true,
         };
         var timeoutMs = Math.Min((long)workload.Patience.TotalMilliseconds / 2, new ReplicaSettings().QuorumTimeoutMs);
         plan = plan with
@@ -30,10 +31,22 @@ internal static class ConsensusPlan
             Replica = plan.Replica with { LeastVoters = plan.GroupSize, QuorumTimeoutMs = timeoutMs },
             Workload = workload,
         };
+        var added = ChangesOfVoters(plan).Concat(DelaysOfRenewals(plan, random));
         return LeaderPlan.HasFailoversOnly(plan)
             ? plan with { Replica = plan.Replica with { BacklogBytes = AmpleBacklogBytes } }
             : ShortenedLogPlan.WithOpening(
-                plan with { Schedule = [.. plan.Schedule.Concat(ChangesOfVoters(plan)).OrderBy(static f => f.At)] });
+                plan with { Schedule = [.. plan.Schedule.Concat(added).OrderBy(static f => f.At)] });
+    }
+
+    private static IEnumerable<Fault> DelaysOfRenewals(RunPlan plan, Random random)
+    {
+        var endMs = plan.RenewingClients is null ? 0 : plan.Faulty.TotalMilliseconds;
+        for (var at = random.Next(5_000, 15_000); at < endMs; at += random.Next(10_000, 30_000))
+        {
+            var time = TimeSpan.FromMilliseconds(at);
+            var duration = TimeSpan.FromMilliseconds(random.GetItems<int>([200, 2_000, 8_000], 1)[0]);
+            yield return new Fault(time, FaultKind.DelayRenewal, Machine: 0, random.Next(64), duration, random.Next());
+        }
     }
 
     // For a third of the seeds, since most changes take the quorum away for a moment.

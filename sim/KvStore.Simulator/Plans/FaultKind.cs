@@ -102,6 +102,9 @@ internal enum FaultKind
     /// <summary>If all nodes serve, the leader or another node stops cleanly and starts again.</summary>
     RollingRestart,
 
+    /// <summary>The followers' messages are delayed during a renewal. Afterwards the leader may be killed.</summary>
+    DelayRenewal,
+
     /// <summary>An operator spreads the slots over all groups. This and the following occur with groups.</summary>
     Rebalance,
 

@@ -47,6 +47,7 @@ internal static class FaultText
             FaultKind.WrongMembership => $"misinform {a} about {b} for {time}",
             FaultKind.FailOver => $"{(fault.Value % 2 == 0 ? "kill" : "isolate")} the leader for {time}",
             FaultKind.RollingRestart => $"restart {(fault.Value % 2 == 0 ? "the leader" : a)} cleanly",
+            FaultKind.DelayRenewal => $"delay the votes for the next renewal with up to {time} left",
             FaultKind.Rebalance => $"have {a} start a rebalance",
             FaultKind.Drain => $"have {a} drain the group of {b}",
             FaultKind.CancelRebalance => $"have {a} cancel the rebalance",

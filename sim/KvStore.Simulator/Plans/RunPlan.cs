@@ -101,11 +101,18 @@ internal sealed record RunPlan
             }
             : null;
 
+    /// <summary>More clients, which renew hashes and fields above level leader. A flush would delete those.</summary>
+    [JsonIgnore]
+    public WorkloadPlan? RenewingClients => Workload is { HasRenewingClients: true, IsStrong: true, FlushRarity: 0 }
+        ? Workload with { Clients = 2, Think = TimeSpan.FromMilliseconds(60), Renews = true }
+        : null;
+
     /// <summary>Every client, by its number. The weak ones are at the default levels and at level leader.</summary>
     [JsonIgnore]
     public IEnumerable<WorkloadPlan> Clients => Enumerable.Repeat(Workload, Workload.Clients)
         .Concat(LockClients is { } locking ? Enumerable.Repeat(locking, locking.Clients) : [])
-        .Concat(Workload.HasWeakClients ? [Weak with { HasDefaultLevels = true }, Weak] : []);
+        .Concat(Workload.HasWeakClients ? [Weak with { HasDefaultLevels = true }, Weak] : [])
+        .Concat(RenewingClients is { } renewing ? Enumerable.Repeat(renewing, renewing.Clients) : []);
 
     private WorkloadPlan Weak => Workload with { Level = ConsistencyLevel.Leader, IsWeak = true };
 }
@@ -150,6 +157,13 @@ internal sealed record WorkloadPlan
     /// <summary>True for <see cref="RunPlan.LockClients"/>.</summary>
     [JsonIgnore]
     public bool TakesLocks { get; init; }
+
+    /// <summary>True if the run has <see cref="RunPlan.RenewingClients"/>.</summary>
+    public bool HasRenewingClients { get; init; }
+
+    /// <summary>True for those.</summary>
+    [JsonIgnore]
+    public bool Renews { get; init; }
 
     /// <summary>True if two more clients read the same keys at the lower levels, and write some of them.</summary>
     public bool HasWeakClients { get; init; }

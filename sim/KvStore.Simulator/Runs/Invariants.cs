@@ -128,6 +128,7 @@ internal sealed class Invariants
         new QuorumIsLinearizable(view),
         new TransactionsAreSerializable(view),
         new BankKeepsItsTotal(view),
+        new RenewalsKeepTheirValues(view),
         new OnlyCommittedIsSeen(view),
         new LeaderIsLinearizable(view),
         new WatchedKeysAreUnchanged(view),

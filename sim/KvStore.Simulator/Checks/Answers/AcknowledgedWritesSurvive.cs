@@ -184,6 +184,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
         written.Rule.Exists
         || View.Keys.Of(written.Key).Rules.Exists(
             rule => rule.DeadlineMs != 0 || rule.FromClock > written.Version.Clock)
+        || (View.Keys.Of(written.Key).FieldRules is [.., { DeadlineMs: not 0 } last] && last.Governs(written.Version))
         || _taken.GetValueOrDefault(written.Key) >= written.Version
         || Covering.NamesFor(written.Key).Any(covering => _taken.GetValueOrDefault(covering) >= written.Version);
 

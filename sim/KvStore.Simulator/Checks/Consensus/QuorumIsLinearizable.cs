@@ -50,9 +50,10 @@ internal sealed class QuorumIsLinearizable(RunView view) : StrongInvariant(view)
                 .ToList()));
     }
 
-    // Transfers of unknown outcome would make the search too expensive.
+    // Transfers of unknown outcome would make the search too expensive. The model has no deadlines of hashes.
     private static bool IsModelled(string key) =>
-        ElementCalls.IsFollowed(key) && !key.StartsWith(MultiKeyCommands.Account, StringComparison.Ordinal);
+        ElementCalls.IsFollowed(key) && !key.StartsWith(MultiKeyCommands.Account, StringComparison.Ordinal)
+        && !RenewalCommands.Uses(key);
 
     private static bool IsOnHash(string[] command) =>
         command is [_, var key, ..] && key.StartsWith("hash:", StringComparison.Ordinal);

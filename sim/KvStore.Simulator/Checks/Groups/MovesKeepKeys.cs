@@ -104,17 +104,20 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
     }
 
     // Null also for a value that has expired by any clock.
-    private (VersionStamp Version, (ulong Hash, long DeadlineMs) Contents)? Shown(Replica replica, KeyHistory key)
+    private (VersionStamp Version, (ulong Hash, long DeadlineMs, long FieldMs) Contents)? Shown(
+        Replica replica, KeyHistory key)
     {
         var keyspace = NodeInspection.KeyspaceOf(replica);
         var name = StorageKey.Parse(key.Bytes);
+        var fieldMs = replica.Data.FieldDeadlineOf(key.Bytes);
         if (name.IsExpiry
+            || (fieldMs != 0 && fieldMs <= View.LatestClockMs)
             || !keyspace.TryRead(key.Bytes, out var entry, out _)
             || !entry.IsLive(View.LatestClockMs)
             || (name.IsMember
                 && keyspace.TypeOfCollection(name.Owner.ToArray(), View.LatestClockMs) != name.Collection))
             return null;
-        return (entry.Version, (ContentHash.OfValue(entry.Value), entry.ExpiresAtMs));
+        return (entry.Version, (ContentHash.OfValue(entry.Value), entry.ExpiresAtMs, fieldMs));
     }
 
     private void CheckReceiver(RunView receiver, Replica importer, SlotMove move, SlotMap map)

@@ -20,7 +20,8 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
 
     public override void OnCalled(ClientOperation operation)
     {
-        if (operation.Arguments is ["EXPIRE" or "PEXPIRE" or "EXPIREAT" or "PEXPIREAT" or "PERSIST", _, ..])
+        if (operation.Arguments is ["EXPIRE" or "PEXPIRE" or "EXPIREAT" or "PEXPIREAT" or "PERSIST", _, ..]
+            or ["HPEXPIRE" or "HPERSIST", _, ..])
             _renewals.Add(operation);
     }
 
