@@ -16,4 +16,8 @@ EXPOSE 6100 4053 8080
 # `docker compose exec n1 /app/kv --password-file /run/secrets/clients cluster show` shows the cluster.
 # A node that listens to others refuses to start without a password for its clients (KV__CLIENTS__PASSWORD_FILE) and a
 # secret for the other nodes (KV__CLUSTER__SECRET_FILE): docker-compose.yml has both.
-ENTRYPOINT ["/app/KvStore.Host", "node", "--set", "kv.data-folder=/data", "--set", "kv.gateway.host=0.0.0.0", "--set", "kv.web.host=0.0.0.0", "--set", "akka.remote.dot-netty.tcp.hostname=0.0.0.0"]
+# On an IPv6 network, set these three to "::".
+ENV KV__GATEWAY__HOST=0.0.0.0
+ENV KV__WEB__HOST=0.0.0.0
+ENV AKKA__REMOTE__DOT_NETTY__TCP__HOSTNAME=0.0.0.0
+ENTRYPOINT ["/app/KvStore.Host", "node", "--set", "kv.data-folder=/data"]

@@ -75,6 +75,7 @@ spec:
             - name: KV__NODE__NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            # An IPv6 address needs three more variables (docs/operations/discovery.md).
             - name: AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}

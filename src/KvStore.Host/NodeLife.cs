@@ -66,7 +66,7 @@ internal sealed class NodeLife(string settings, NodeArguments arguments, ReloadS
             var runtime = await ActorEngine.StartAsync(
                 NodeArguments.SystemName, NodeGroup.WithRole(config, group), logsJson);
             system = runtime.System;
-            foreach (var warning in ActorEngine.Warnings(config))
+            foreach (var warning in ActorEngine.Warnings(config).Concat(PeerPort.Warnings(config)))
                 system.Log.Warning("{0}", warning);
             var node = recovery is null
                 ? new StoreNode(runtime, nodeSettings, identity, TimeProvider.System)

@@ -22,7 +22,7 @@ internal static class SettingsReport
             foreach (var line in Lines(arguments, environment))
                 await Console.Out.WriteLineAsync(line);
             var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, environment));
-            foreach (var warning in ActorEngine.Warnings(config))
+            foreach (var warning in ActorEngine.Warnings(config).Concat(PeerPort.Warnings(config)))
                 await Console.Error.WriteLineAsync("warning: " + warning);
             return ExitCodes.Ok;
         }

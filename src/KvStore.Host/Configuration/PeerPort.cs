@@ -60,6 +60,19 @@ internal static class PeerPort
         return $"{setting} = {JsonSerializer.Serialize(secret)}\n";
     }
 
+    /// <summary>Warns of a public address of another family than the bound one, which only a proxy can serve.</summary>
+    public static IEnumerable<string> Warnings(Config config)
+    {
+        if (IPAddress.TryParse(config.GetString(Hostname, ""), out var bound)
+            && IPAddress.TryParse(config.GetString($"{Tcp}.public-hostname", ""), out var advertised)
+            && bound.AddressFamily != advertised.AddressFamily)
+        {
+            var any = advertised.AddressFamily == IPAddress.Any.AddressFamily ? IPAddress.Any : IPAddress.IPv6Any;
+            yield return $"this node advertises {advertised} but listens on {bound}, so other nodes cannot reach it "
+                + $"directly: set {Hostname} to \"{any}\"";
+        }
+    }
+
     private static (string? Secret, SourcePosition? Position) Read(HoconObject chosen)
     {
         if (Text(chosen, Secret) is { } secret)

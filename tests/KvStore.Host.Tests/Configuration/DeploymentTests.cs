@@ -43,8 +43,7 @@ public sealed partial class DeploymentTests
             .Where(static pair => pair[0].StartsWith("KV__WEB__", StringComparison.Ordinal))
             .ToDictionary(static pair => pair[0], static pair => pair[1]);
         environment["KV__CLUSTER__SECRET"] = environment["KV__CLIENTS__PASSWORD"] = Secret;
-        var web = WebSettings.From(
-            ConfigurationFactory.ParseString(HostConfiguration.Load(ImageArguments(), environment)))!;
+        var web = WebSettings.From(InImage(environment))!;
         var targets = File.ReadLines(Path.Combine(Repository.Root, "ops", "prometheus.yml"))
             .Single(static line => line.Contains("- targets: ", StringComparison.Ordinal));
         JsonSerializer.Deserialize<string[]>(targets.Split(": ")[1])!
@@ -54,9 +53,25 @@ public sealed partial class DeploymentTests
     [Fact]
     public void A_container_without_secrets_is_told_what_it_lacks()
     {
-        var refusal = Should.Throw<Exception>(() => NodeSettings.From(ConfigurationFactory.ParseString(
-            HostConfiguration.Load(ImageArguments(), new Dictionary<string, string>()))));
+        var refusal = Should.Throw<Exception>(() => NodeSettings.From(InImage([])));
         refusal.Message.ShouldContain("set kv.cl");
+    }
+
+    [Fact]
+    public void A_container_with_an_IPv6_address_is_warned_until_its_environment_binds_that_family()
+    {
+        var environment = new Dictionary<string, string>();
+        environment["KV__CLUSTER__SECRET"] = environment["KV__CLIENTS__PASSWORD"] = Secret;
+        environment["AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME"] = "fd00::3";
+        PeerPort.Warnings(InImage(environment)).ShouldHaveSingleItem().ShouldEndWith("tcp.hostname to \"::\"");
+
+        environment["AKKA__REMOTE__DOT_NETTY__TCP__HOSTNAME"] = "::";
+        environment["KV__GATEWAY__HOST"] = environment["KV__WEB__HOST"] = "::";
+
+        var config = InImage(environment);
+        PeerPort.Warnings(config).ShouldBeEmpty();
+        NodeSettings.From(config).Gateway!.Host.ShouldBe("::");
+        $"{WebSettings.From(config)!.EndPoint}".ShouldBe("[::]:8080");
     }
 
     private static Config PodConfiguration(params string[] patches)
@@ -78,6 +93,16 @@ public sealed partial class DeploymentTests
         environment["KV__ZONE"] = "eu-west-1a";
         environment.ShouldContainKey("KV__CLUSTER__SECRET");
 
+        return InImage(environment);
+    }
+
+    private static Config InImage(Dictionary<string, string> environment)
+    {
+        foreach (var line in File.ReadLines(Path.Combine(Repository.Root, "Dockerfile")))
+        {
+            if (line.Split(' ', '=') is ["ENV", var name, var value])
+                environment.TryAdd(name, value);
+        }
         return ConfigurationFactory.ParseString(HostConfiguration.Load(ImageArguments(), environment));
     }
 
