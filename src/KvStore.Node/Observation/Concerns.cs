@@ -105,6 +105,8 @@ public static class Concerns
         if (status.SnapshotFailure is { } failure)
             yield return new("disk", $"the last snapshot failed, and the log grows until one succeeds: {failure}",
                 "resolve that, and run BGSAVE", "snapshot");
+        if (MachineMemory.Check(data.LimitBytes, status.Upkeep.MachineMemoryBytes) is { } excess)
+            yield return excess;
         if (data.LimitBytes == 0)
             yield return new("memory", "no memory limit is set, so the data can outgrow the machine",
                 "set kv.limits.memory to at most half of the RAM") { IsAdvice = true };

@@ -12,6 +12,9 @@ public sealed record UpkeepFigures
     /// <summary>True if the eviction policy may remove keys that have no expiry.</summary>
     public bool EvictsAnyKey { get; init; }
 
+    /// <summary>The memory of the machine or container.</summary>
+    public long? MachineMemoryBytes { get; init; }
+
     /// <summary>The free space of the data folder's disk.</summary>
     public long? FreeDiskBytes { get; init; }
 

@@ -2,6 +2,7 @@ using KvStore.Core;
 using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
+using KvStore.Node.Observation;
 
 namespace KvStore.Node.Reporting;
 
@@ -40,6 +41,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private bool _wasTransferring;
     private long _diverged;
     private long _mismatches;
+    private long _memoryLimitBytes;
     private long _repaired;
     private long _shared;
     private bool _isShared;
@@ -210,11 +212,20 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         }
         SuspectSlots(replica);
         AwayForLong();
+        CheckMemoryLimit();
         _database.Observe();
         _protocol.Observe();
         _clock.Observe();
         _leader.Observe();
         _rebalance.Observe();
+    }
+
+    private void CheckMemoryLimit()
+    {
+        var limitBytes = replica.Status.MemoryLimit.Bytes;
+        if (limitBytes != _memoryLimitBytes && MachineMemory.Check(limitBytes, MachineMemory.Bytes) is { } excess)
+            log.Warning("{0}", excess.Text);
+        _memoryLimitBytes = limitBytes;
     }
 
     // A client chooses it, and must not write lines of its own into the log.

@@ -23,6 +23,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         return _files with
         {
             Voters = replica.Ready ? Voters() : null,
+            MachineMemoryBytes = MachineMemory.Bytes,
             ClockFault = replica.Status.ClockFault,
             EvictsAnyKey = Eviction.StartsWith("allkeys", StringComparison.Ordinal),
         };

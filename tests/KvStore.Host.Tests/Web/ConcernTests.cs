@@ -58,6 +58,16 @@ public sealed class ConcernTests
             Replication = Well.Replication with { Away = [new("n3", 1)] },
         }).ShouldHaveSingleItem().ShouldContain(remedy);
 
+    [Theory]
+    [InlineData(2000, null)]
+    [InlineData(1999, true)]
+    [InlineData(999, false)]
+    public void A_memory_limit_must_fit_the_machine_twice(long machineMb, bool? isAdvice) => (Concerns.All(Well with
+    {
+        Data = Well.Data with { LimitBytes = 1000 << 20 },
+        Upkeep = new() { MachineMemoryBytes = machineMb << 20 },
+    }).SingleOrDefault()?.IsAdvice).ShouldBe(isAdvice);
+
     [Fact]
     public void A_distrusted_clock_is_a_problem() =>
         Found(new() { ClockFault = "jumped" }).ShouldMatch("^problem.*NTP");

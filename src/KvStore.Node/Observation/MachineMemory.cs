@@ -1,0 +1,25 @@
+using KvStore.Commands.Views.Health;
+
+namespace KvStore.Node.Observation;
+
+/// <summary>The memory of the machine or container, and whether <c>kv.limits.memory</c> fits into it.</summary>
+internal static class MachineMemory
+{
+    /// <summary>The memory that this process may use, as of its start.</summary>
+    public static long Bytes { get; } = Measure(GC.GetGCMemoryInfo());
+
+    /// <summary>A problem if the limit can never be reached, and advice if it leaves too little room.</summary>
+    public static Concern? Check(long limitBytes, long? machineBytes) => limitBytes > machineBytes / 2
+        ? new("memory",
+            $"kv.limits.memory is {limitBytes >> 20} MiB and the machine or container has {machineBytes >> 20} MiB, "
+                + "so the node may be killed before it reaches its limit",
+            "set kv.limits.memory to at most half of the RAM") { IsAdvice = limitBytes <= machineBytes }
+        : null;
+
+    // In a container .NET reports the limit of its heap, 75 % of the memory, but the data is outside the heap.
+    // Only the threshold of high load, which is 90 to 97 % of the memory, tells that case from the others.
+    private static long Measure(GCMemoryInfo info) =>
+        (double)info.TotalAvailableMemoryBytes / info.HighMemoryLoadThresholdBytes is > 0.77 and < 0.84
+            ? info.TotalAvailableMemoryBytes * 4 / 3
+            : info.TotalAvailableMemoryBytes;
+}
