@@ -1,6 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Backup;
@@ -44,6 +45,9 @@ public sealed class BackupReader : IDisposable
 
     /// <summary>The deletions that this pass has read.</summary>
     public IReadOnlyList<(byte[] Name, VersionStamp Version)> Deletions => _decoder?.Deletions ?? [];
+
+    /// <summary>The pins that this pass has read.</summary>
+    public PinTable Pins => _decoder?.Pins ?? PinTable.None;
 
     /// <summary>When the backup was started, in Unix milliseconds; 0 before the first pass.</summary>
     public long CreatedAtMs => _decoder?.CreatedAtMs ?? 0;

@@ -22,6 +22,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
 
     private readonly ArrayBufferWriter<byte> _encoded = new();
     private readonly KeyCounter _keys = new();
+    private readonly SourceCheck _sources = new(cluster);
     private ExactCopy? _exact;
     private Spool? _fuzzy;
 
@@ -40,6 +41,9 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     /// <summary>Why the backup is not exact; null if it is.</summary>
     public string? Inexactness { get; private set; }
 
+    /// <summary>Why the backup may lack writes that were acknowledged before it began; null otherwise.</summary>
+    public string? Staleness => _sources.Staleness;
+
     /// <summary>The error because of which the backup has no function libraries; null if there was none.</summary>
     public Reply? LibraryRefusal { get; private set; }
 
@@ -49,10 +53,12 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     /// <summary>The bytes written so far.</summary>
     public long Length => Encoder.Length;
 
-    private BackupEncoder Encoder => field ??= new(
-        _encoded,
-        createdAtMs,
-        IncludesUsers || IncludesSettings ? BackupFormat.ConfigurationVersion : BackupFormat.Version);
+    // The oldest format that can hold the contents, so that earlier releases read as many files as possible.
+    private uint Format => !_sources.Pins.IsEmpty ? BackupFormat.PinsVersion
+        : IncludesUsers || IncludesSettings ? BackupFormat.ConfigurationVersion
+        : BackupFormat.Version;
+
+    private BackupEncoder Encoder => field ??= new(_encoded, createdAtMs, Format);
 
     /// <summary>Reads the cluster.</summary>
     /// <param name="folder">
@@ -64,14 +70,18 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     public async Task ReadAsync(string? folder)
     {
         // First, so that a missing permission shows at once.
-        await AddConfigurationAsync();
-        if (folder is not null)
-            (_exact, _fuzzy) = (new(cluster, folder, ReportBytes), new(folder));
+        var users = IncludesUsers ? (await cluster.AskAsync(null, "ACL", "LIST")).Items : [];
+        var settings = IncludesSettings ? (await cluster.AskAsync(null, "KVDATA", "SETTINGS")).Items : [];
+        if (folder is null)
+            await cluster.RetryAsync(CheckSourcesAsync);
+        else
+            (_exact, _fuzzy) = (new(cluster, _sources, folder, ReportBytes), new(folder));
         Inexactness = _exact is null ? "there is no folder for temporary files" : await _exact.ReadAsync();
         if (Inexactness is not null && MustBeExact)
             throw new BackupException($"no exact backup can be made now: {Inexactness}");
         if (Inexactness is not null && _fuzzy is not null)
             await new FuzzyCopy(cluster, _fuzzy.Discard, SpoolAsync).ReadAsync();
+        AddConfiguration(users, settings);
         await AddLibrariesAsync();
     }
 
@@ -160,12 +170,17 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
         _keys.Add(record.Key);
     }
 
-    private async Task AddConfigurationAsync()
+    private async Task CheckSourcesAsync() => await _sources.RunAsync(
+        (await cluster.ListPartsAsync()).Select(static part => part.Group).Distinct(StringComparer.Ordinal));
+
+    private void AddConfiguration(IReadOnlyList<Reply> users, IReadOnlyList<Reply> settings)
     {
-        foreach (var user in IncludesUsers ? (await cluster.AskAsync(null, "ACL", "LIST")).Items : [])
+        foreach (var user in users)
             Encoder.AddUser(user.Bytes.Span["user ".Length..]);
-        foreach (var setting in IncludesSettings ? (await cluster.AskAsync(null, "KVDATA", "SETTINGS")).Items : [])
+        foreach (var setting in settings)
             Encoder.AddSetting(setting.Bytes.Span);
+        if (!_sources.Pins.IsEmpty)
+            Encoder.AddPins(_sources.Pins.Span);
     }
 
     private async Task AddLibrariesAsync()

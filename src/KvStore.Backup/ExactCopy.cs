@@ -6,7 +6,8 @@ namespace KvStore.Backup;
 /// Copies all groups side by side, until each has a cut and these cuts give every key one owner. Slots may move
 /// meanwhile, because a copy also has the keys that its group is receiving.
 /// </summary>
-internal sealed class ExactCopy(BackupCluster cluster, string folder, Action<long> report) : IDisposable
+internal sealed class ExactCopy(BackupCluster cluster, SourceCheck sources, string folder, Action<long> report)
+    : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -102,7 +103,8 @@ internal sealed class ExactCopy(BackupCluster cluster, string folder, Action<lon
             drained.Dispose();
             Groups.Remove(drained);
         }
-        var added = owners.Except(Groups.ConvertAll(static group => group.Group), StringComparer.Ordinal);
+        var added = owners.Except(Groups.ConvertAll(static group => group.Group), StringComparer.Ordinal).ToList();
+        await sources.RunAsync(added);
         Groups.AddRange(added.Select(name => new GroupCopy(cluster, name, folder)));
     }
 }

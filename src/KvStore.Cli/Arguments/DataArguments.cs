@@ -19,7 +19,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["backup"] = new(1, 1, "DIR", ["--check"], ["--exact"], ["--users"], ["--settings"]),
         ["restore"] = new(
             1, 1, "DIR|FILE.kvb", ["--replace", "--merge", "--newer"], ["--plain-keys", "--encoded-keys"], ["--users"],
-            ["--settings"]),
+            ["--settings"], ["--without-pins"]),
         ["import"] = new(
             1,
             1,

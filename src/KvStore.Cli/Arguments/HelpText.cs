@@ -53,6 +53,7 @@ internal static class HelpText
             --merge                        overwrite keys that are in the backup, and keep the others
             --newer                        like --merge, but skip keys that the database wrote or deleted later
             --users, --settings            also restore the backup's users, or its settings
+            --without-pins                 leave out the backup's pins
             --plain-keys, --encoded-keys   the key format of an old backup; use only if restore asks for it
           import FILE|URL                  add the keys of an RDB, JSON Lines or two-column CSV file (- for standard
                                            input), or of a server at redis://HOST:PORT; existing keys are kept;

@@ -51,9 +51,12 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             terminal.WriteError($"kv: warning: the backup has no function libraries: {refusal}");
         if (run.Inexactness is { } reason)
             terminal.WriteError($"kv: warning: the backup is not exact, and may have half a transaction: {reason}");
+        if (run.Staleness is { } doubt)
+            terminal.WriteError($"kv: warning: the backup may be stale, and lack acknowledged writes: {doubt}");
+        var stale = run.Staleness is null ? "" : ",\"stale\":true";
         var exact = run.Inexactness is null ? "" : ",\"exact\":false";
         return line.Json
-            ? $$"""{"keys":{{run.Keys}},"bytes":{{run.Length}}{{exact}}}"""
+            ? $$"""{"keys":{{run.Keys}},"bytes":{{run.Length}}{{exact}}{{stale}}}"""
             : $"{run.Keys} {(run.Keys == 1 ? "key" : "keys")}, {run.Length} bytes: {path}";
     }
 
@@ -64,16 +67,18 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
         using var file = new BackupReader(_data.Words[0]);
         var keys = RestorePlan.Verify(file, hasPlainKeys: null, count => progress.Show($"{count} keys")).Keys;
         var (libraries, users, settings) = (file.Libraries.Count, file.Users.Count, file.Settings.Count);
-        var deletions = file.Deletions.Count;
+        var (deletions, pins) = (file.Deletions.Count, file.Pins.All.Count);
         if (line.Json)
         {
             return $$"""{"created_ms":{{file.CreatedAtMs}},"keys":{{keys}},"libraries":{{libraries}},"""
-                + $"\"users\":{users},\"settings\":{settings},\"deletions\":{deletions}}}";
+                + $"\"users\":{users},\"settings\":{settings},\"deletions\":{deletions}"
+                + (pins > 0 ? $",\"pins\":{pins}}}" : "}");
         }
         var createdAtMs = Math.Clamp(file.CreatedAtMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
         return $"{file.FileName} is intact. Taken {DateTimeOffset.FromUnixTimeMilliseconds(createdAtMs):u}; "
             + $"keys: {keys}, function libraries: {libraries}, users: {users}, settings: {settings}"
-            + (deletions > 0 ? $", deletions: {deletions}" : "");
+            + (deletions > 0 ? $", deletions: {deletions}" : "")
+            + (pins > 0 ? $", pins: {pins}" : "");
     }
 }
 

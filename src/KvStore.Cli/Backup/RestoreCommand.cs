@@ -6,6 +6,7 @@ using KvStore.Cli.Errors;
 using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 
 namespace KvStore.Cli.Backup;
 
@@ -35,7 +36,12 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         configuration.Check();
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var nowMs = await NodeClock.AskAsync(connection);
-        await CheckClusterAsync(connection, plan, nowMs);
+        var layout = await ClusterLayout.AskIfSeveralAsync(connection, line.Endpoint!);
+        var pins = new PinRestore(line.Data.Flags.Contains("--without-pins") ? PinTable.None : file.Pins, layout);
+        if (layout is null)
+            await CheckNodeAsync(connection, plan, nowMs);
+        else
+            await CheckGroupsAsync(connection, layout, pins.Result, plan, nowMs);
         var restorer = new Restorer(plan, nowMs, _onlyNewer);
         try
         {
@@ -45,14 +51,20 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
                 await connection.SendAsync("KVCLUSTER", "FORWARD");
                 await connection.AskAsync("FLUSHALL");
             }
+            // Pins come first, so that no restored key has to move. But a move gives new versions to the present
+            // keys, which --newer would then prefer.
+            if (!_onlyNewer)
+                await pins.RunAsync(connection, line, terminal);
             await WriteAsync(connection, restorer, plan.Keys);
+            _progress.Clear();
+            if (_onlyNewer)
+                await pins.RunAsync(connection, line, terminal);
         }
         catch (NoConnectionException error)
         {
             throw new NoConnectionException(
                 $"{error.Message}; {restorer.Restored} of {plan.Keys} keys were restored: {HowToResume}");
         }
-        _progress.Clear();
         terminal.WriteLine(Summary(restorer, plan.Deletions.Count));
         var exitCode = await LoadLibrariesAsync(connection, file.Libraries);
         return await configuration.RunAsync(connection) ? exitCode : ExitCode.ErrorReply;
@@ -80,13 +92,9 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
     }
 
     // Each group has its own keys, limits and disks. The writes then go through the node that was asked.
-    private async Task CheckClusterAsync(NodeConnection asked, RestorePlan plan, long nowMs)
+    private async Task CheckGroupsAsync(
+        NodeConnection asked, ClusterLayout layout, PinTable pins, RestorePlan plan, long nowMs)
     {
-        if (await ClusterLayout.AskIfSeveralAsync(asked, line.Endpoint!) is not { } layout)
-        {
-            await CheckNodeAsync(asked, plan, nowMs);
-            return;
-        }
         if (_replaces && layout.IsRebalancing)
         {
             throw new FailedException(
@@ -104,7 +112,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             plan.CheckFormat(targets[^1].Node);
         }
         CheckMode(keys);
-        Warn(plan.Warning, plan.CheckLimits(targets, nowMs, writesAll: !_onlyNewer, gateway, layout.Pins));
+        Warn(plan.Warning, plan.CheckLimits(targets, nowMs, writesAll: !_onlyNewer, gateway, pins));
     }
 
     private void CheckMode(long keys)

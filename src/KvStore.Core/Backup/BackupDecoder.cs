@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Backup;
@@ -45,10 +47,10 @@ public sealed class BackupDecoder
         if (_checksum != BackupFormat.HeaderChecksum(header[..20]))
             throw Damaged(0, "the checksum is wrong");
         Version = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
-        if (Version is < BackupFormat.OldestVersion or > BackupFormat.ConfigurationVersion)
+        if (Version is < BackupFormat.OldestVersion or > BackupFormat.PinsVersion)
             throw new FormatException(
                 $"is a backup of format {Version}; this release reads formats "
-                + $"{BackupFormat.OldestVersion} to {BackupFormat.ConfigurationVersion}");
+                + $"{BackupFormat.OldestVersion} to {BackupFormat.PinsVersion}");
         CreatedAtMs = BinaryPrimitives.ReadInt64LittleEndian(header[12..]);
     }
 
@@ -73,6 +75,9 @@ public sealed class BackupDecoder
     /// <summary>The deletions read so far. They were all in one node's memory, which bounds them.</summary>
     public IReadOnlyList<(byte[] Name, VersionStamp Version)> Deletions => _deletions;
 
+    /// <summary>The pins, once their block is read.</summary>
+    public PinTable Pins { get; private set; } = PinTable.None;
+
     /// <summary>Reads the next block of records; false at the verified end of the file.</summary>
     /// <param name="records">Valid <see cref="EntryRecord"/>s without origin, usable until the next call.</param>
     /// <param name="count">The number of records.</param>
@@ -81,7 +86,7 @@ public sealed class BackupDecoder
     {
         while (TryReadBlock(out records, out count))
         {
-            if (AreDeletions(count))
+            if (AreDeletions(count) || ArePins(count))
                 continue;
             if (ListFor(count) is not { } list)
                 return true;
@@ -92,6 +97,8 @@ public sealed class BackupDecoder
 
     private bool AreDeletions(int count) =>
         count == BackupFormat.DeletionsCount && Version >= BackupFormat.ConfigurationVersion;
+
+    private bool ArePins(int count) => count == BackupFormat.PinsCount && Version >= BackupFormat.PinsVersion;
 
     private List<byte[]>? ListFor(int count) => (count, Version) switch
     {
@@ -129,6 +136,8 @@ public sealed class BackupDecoder
         }
         if (AreDeletions(count))
             ReadDeletions(body.Span, at);
+        else if (ArePins(count))
+            ReadPins(body, at);
         else if (ListFor(count) is null)
             CheckRecords(body.Span, count, at);
         records = body;
@@ -136,6 +145,20 @@ public sealed class BackupDecoder
     }
 
     private static FormatException Damaged(long at, string what) => new($"is damaged at byte {at}: {what}");
+
+    private void ReadPins(ReadOnlyMemory<byte> table, long at)
+    {
+        try
+        {
+            var from = new ByteReader(table, "pins");
+            Pins = from.Pins();
+            from.End();
+        }
+        catch (FormatException error)
+        {
+            throw Damaged(at, error.Message);
+        }
+    }
 
     private void ReadDeletions(ReadOnlySpan<byte> records, long at)
     {

@@ -78,6 +78,9 @@ public sealed class BackupEncoder
     /// <summary>Adds a setting: its name, a space, and its value. This needs format 5.</summary>
     public void AddSetting(ReadOnlySpan<byte> line) => EmitBlock(line.Length, BackupFormat.SettingCount, line);
 
+    /// <summary>Adds the pins, as <see cref="PinFormat"/> writes them. This needs format 6.</summary>
+    public void AddPins(ReadOnlySpan<byte> table) => EmitBlock(table.Length, BackupFormat.PinsCount, table);
+
     /// <summary>Adds the deletion of a key or member. This needs format 5.</summary>
     public void AddDeletion(ReadOnlySpan<byte> name, VersionStamp version)
     {

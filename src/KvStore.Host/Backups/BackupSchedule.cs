@@ -115,6 +115,8 @@ internal sealed class BackupSchedule : IAsyncDisposable
         };
         await BackupFile.WriteAsync(path, run, cancellation);
         _log.Info("backed up {0} keys to {1}", run.Keys, path);
+        if (run.Staleness is { } doubt)
+            _log.Warning("that backup may be stale: {0}", doubt);
     }
 
     private sealed record Outcome(DateTimeOffset? TakenAt, string Error);

@@ -155,7 +155,8 @@ public sealed class PinTests : IDisposable
         (await SucceedAsync($"backup {_folder}")).ShouldStartWith("100 keys");
 
         using var single = new FakeNode("single", new(99));
-        (await _kv.RunAsync("restore", $"{_folder}", "--at", single.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
+        (await _kv.RunAsync("restore", $"{_folder}", "--without-pins", "--at", single.Port))
+            .ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Output.ShouldBe("100 keys restored\n");
         single.Replica.Data.Count.ShouldBe(100);
 

@@ -247,7 +247,7 @@ public sealed class KvDataTests
         foreach (var word in (string[])["EXPORT 0", "REPAIR"])
             _store.Send($"KVDATA {word}\n").ShouldStartWith("ERR LOADING");
         var help = _store.Send("KVDATA HELP\n");
-        foreach (var word in (string[])["DIGEST [PARTITIONS | SLOTS partition | KEYS slot [cursor]]\n", "NODES\n", "REPAIR [STATUS]\n", "FORGET name\n", "EXPORT cursor [FORMAT number [RANGE range [DIVISION division]] | EXACT number | END]\n"])
+        foreach (var word in (string[])["DIGEST [PARTITIONS | SLOTS partition | KEYS slot [cursor]]\n", "NODES\n", "REPAIR [STATUS]\n", "FORGET name\n", "EXPORT cursor [FORMAT number [RANGE range [DIVISION division]] | EXACT number | END | SOURCE]\n"])
             help.ShouldContain(word);
     }
 

@@ -80,7 +80,7 @@ internal static class AdministrationTable
         },
         new(Group, "kvdata|export", -3, OnData | ReadOnly, NoKey, KvExportCommand.Export)
         {
-            Syntax = "cursor [FORMAT number [RANGE range [DIVISION division]] | EXACT number | END]",
+            Syntax = "cursor [FORMAT number [RANGE range [DIVISION division]] | EXACT number | END | SOURCE]",
             Summary = "Return a page of live entries with value and expiry, of all slots or a range of 256",
             Since = "0.1.0",
             Complexity = "O(1) for every call. O(N) for a complete iteration.",

@@ -46,6 +46,8 @@ internal static class KvExportCommand
             KvCopyCommand.Read(ref context);
         else if (context.Count == 4 && context.Is(3, "END"u8))
             KvCopyCommand.End(ref context);
+        else if (context.Count == 4 && context.Is(3, "SOURCE"u8))
+            KvSourceCommand.Describe(ref context);
         else
             ExportLive(ref context);
     }

@@ -95,6 +95,8 @@ internal sealed class BackupDownload(
         headers["KvStore-Keys"] = $"{Owners.Sum(static group => group.Keys)}";
         headers["KvStore-Estimated-Bytes"] = $"{EstimateBytes()}";
         headers["KvStore-Exact"] = run.Inexactness is null ? "true" : "false";
+        if (run.Staleness is not null)
+            headers["KvStore-Stale"] = "true";
         if (run.LibraryRefusal is not null)
             headers["KvStore-Libraries"] = "omitted";
         await run.WriteAsync(http.Response.Body, http.RequestAborted);

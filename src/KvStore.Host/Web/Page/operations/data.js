@@ -76,7 +76,8 @@ export const backup = () => ({
     });
     save(file, "kvstore-backup.kvb");
     const caveat = response.headers.get("KvStore-Exact") === "false" ? " It may have half a transaction." : "";
-    return `Saved kvstore-backup.kvb, ${size(file.size)}.${caveat}`;
+    const stale = response.headers.has("KvStore-Stale") ? " It may be stale: a node hears no majority." : "";
+    return `Saved kvstore-backup.kvb, ${size(file.size)}.${caveat}${stale}`;
   },
 });
 

@@ -1,0 +1,46 @@
+using KvStore.Commands.Execution;
+using KvStore.Core.Binary;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+
+namespace KvStore.Commands.Families.Administration;
+
+/// <summary>
+/// Describes the node to a backup. It is a form of KVDATA EXPORT so that it needs no other permission.
+/// <code>
+/// EXPORT 0 SOURCE = map: node, uptime-ms, majority-silent-ms (-1 without a majority), pins (PinFormat, or "")
+/// </code>
+/// </summary>
+internal static class KvSourceCommand
+{
+    public static void Describe(ref CommandContext context)
+    {
+        var (replica, reply) = (context.Replica, context.Reply);
+        var pins = new ByteWriter();
+        // A pin without a group is being removed.
+        var kept = new PinTable(replica.Groups.Map.Pins.All.Where(static pin => pin.Group.Length > 0));
+        if (!kept.IsEmpty)
+            pins.Pins(kept);
+        reply.Map(4);
+        reply.Field("node", replica.Status.NameOf(replica.Incarnation));
+        reply.Field("uptime-ms", replica.ElapsedMs);
+        reply.Field("majority-silent-ms", MajoritySilentMs(replica) ?? -1);
+        reply.Bulk("pins");
+        reply.Bulk(pins.Bytes);
+    }
+
+    // The shortest past span in which a majority of the voters has sent a status; 0 only if that is this node.
+    private static long? MajoritySilentMs(Replica replica)
+    {
+        var voters = replica.Status.Replicas.Where(static view => view.Votes).ToList();
+        var silences = replica.Status.Peers
+            .ToDictionary(static peer => peer.Replica, static peer => Math.Max(peer.SilentMs, 1));
+        // A new database has no voter yet.
+        return voters.Count == 0 ? 0 : voters.Where(static voter => voter.State == ReplicaState.Live)
+            .Select(voter => (long?)silences.GetValueOrDefault(voter.Incarnation))
+            .Order()
+            .ElementAtOrDefault(voters.Count / 2);
+    }
+}
