@@ -128,6 +128,7 @@ internal sealed partial class ScriptStage
             ["as", var name] => _cluster.Start(name),
             ["with", "memory", var bytes, var eviction] =>
                 StartLimited(long.Parse(bytes), Enum.Parse<EvictionPolicy>(eviction)),
+            ["with", "forget-after", var ms] => StartWith(s => s with { ForgetAfterMs = long.Parse(ms) }),
             ["in", var group] => StartWith(s => s with { Group = s.Group with { Name = group } }),
             _ => throw new InvalidOperationException($"no such start: {string.Join(' ', how)}"),
         });

@@ -69,6 +69,9 @@ internal sealed partial class ScriptStage : IDisposable
             case ["trace", "until", var goal]:
                 Trace(goal, output);
                 break;
+            case ["next", "vote"]:
+                DeliverNextVote(output);
+                break;
             case ["slots"]:
                 ShowSlots(output);
                 break;
@@ -133,6 +136,23 @@ internal sealed partial class ScriptStage : IDisposable
         foreach (var command in commands)
             Client(replica, command.Split(' '), output);
         replica.Data.EndTransaction();
+    }
+
+    private void DeliverNextVote(StringBuilder output)
+    {
+        for (var end = _cluster.NowMs + MaxTraceMs; _cluster.NowMs < end; _cluster.Tick())
+        {
+            while (_cluster.UnderWay is [var (from, to, message), ..])
+            {
+                _cluster.Deliver(0);
+                if (message is not ForgetVote vote)
+                    continue;
+                var absent = _named.Single(r => vote.Absent.Contains(r.Status.ReplicaId));
+                output.Append($"{Name(from)} -> {Name(to)}  votes to forget {Name(absent.Incarnation)}\n");
+                return;
+            }
+        }
+        output.Append("no vote\n");
     }
 
     private void Lose(string[] what)
