@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Storage;
@@ -33,6 +34,9 @@ internal static class NodeInspection
     /// <summary>The log of a store; null in memory.</summary>
     public static StoreDisk? DiskOf(StoreActor store) => ShardOf(store).Log as StoreDisk;
 
+    /// <summary>The blocked commands that wait on a store.</summary>
+    public static WaitQueues WaitersOf(StoreActor store) => ServicesOf(store).Commands.Waiters;
+
     /// <summary>The membership events that a store has seen.</summary>
     public static ClusterEventLog EventsOf(StoreActor store) => ClusterOf(store).Events;
 
@@ -59,6 +63,9 @@ internal static class NodeInspection
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_cluster")]
     private static extern ref ClusterServices ClusterOf(StoreActor store);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_services")]
+    private static extern ref NodeServices ServicesOf(StoreActor store);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_actor")]
     private static extern ref ActorBase? ActorOf(ActorCell cell);

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using KvStore.Actors.Remoting;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
@@ -87,6 +88,9 @@ internal sealed class NodeProcess
 
     /// <summary>The membership events that the store has seen; null before it has been made.</summary>
     public ClusterEventLog? MembershipEvents => _store is { } store ? NodeInspection.EventsOf(store) : null;
+
+    /// <summary>The blocked commands that wait on the store; null before it has been made.</summary>
+    public WaitQueues? Waiters => _store is { } store ? NodeInspection.WaitersOf(store) : null;
 
     /// <summary>What its remoting counts.</summary>
     public RemotingCounters Remoting => RemotingCounters.Of(_system);

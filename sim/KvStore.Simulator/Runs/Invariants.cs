@@ -140,6 +140,7 @@ internal sealed class Invariants
         new FailoverIsQuick(view),
         new ElementsAreDeliveredOnce(view),
         new WaitersAreServed(view),
+        new DeadWaitersTakeNothing(view),
         .. view.Groups.Select(static group => new DigestsTellTheTruth(group)),
         new NoDefects(view),
         .. view.Groups.Select(static group => new Progress(group)),

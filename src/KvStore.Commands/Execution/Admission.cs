@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
@@ -19,6 +20,7 @@ internal sealed class Admission(
     RequestLimits limits,
     ClientPause pause,
     RemovalQueue removals,
+    WaitQueues waiters,
     Placement placement,
     CommandCounters counters,
     RunningTransaction running,
@@ -67,6 +69,8 @@ internal sealed class Admission(
         if (session.Remote is { IsInRounds: true })
             return DecideInRound(spec, in context, level);
         if (removals.Count > 0 && level <= ConsistencyLevel.Leader && WaitsForRemoval(spec, ref context))
+            return Verdict.Wait;
+        if (waiters.HasOffers && level <= ConsistencyLevel.Leader && WaitsForOffer(spec, ref context))
             return Verdict.Wait;
         if (level == ConsistencyLevel.One)
             return Verdict.Run;
@@ -169,6 +173,18 @@ internal sealed class Admission(
             ? ((remote.IsFull || budget.IsSpent) && session.Waiting is null) || (spec.MayWrite && !remote.HasLease)
             : placement.NeedsOthers(spec, arguments, session));
 
+    // Only once, so that a busy key cannot starve the command.
+    private bool WaitsForOffer(CommandSpec spec, ref CommandContext context)
+    {
+        var wait = context.Session.Waiting;
+        if (wait is null && waiters.OfferBefore(spec, context.Arguments, context.Session.Database) is { } offer)
+            wait = new OfferWait(offer, _groups);
+        if (wait is not OfferWait { IsOver: false })
+            return false;
+        context.Suspend(wait);
+        return true;
+    }
+
     private bool WaitsForRemoval(CommandSpec spec, ref CommandContext context)
     {
         // A read that is itself running in slices keeps its state in the suspension.
@@ -196,6 +212,10 @@ internal sealed class Admission(
     {
         if (_sequencer.IsFull || (removals.Count > 0 && RemovalLocking(spec, in context) is not null))
             return new Verdict(VerdictKind.ToGroups);
+        // The first command of a request has already waited for offers, before the round.
+        if (context.Session.Remote!.IsPastFirstCommand
+            && waiters.OfferBefore(spec, context.Arguments, context.Session.Database) is not null)
+            return new Verdict(VerdictKind.ToGroups);
         counters.Linearizable += level == ConsistencyLevel.Linearizable ? 1 : 0;
         counters.AtQuorum += level is ConsistencyLevel.Quorum or ConsistencyLevel.All ? 1 : 0;
         return Verdict.Run;
@@ -206,7 +226,7 @@ internal sealed class Admission(
     {
         var isRecovering = _sequencer.IsRecovering();
         if (!(isRecovering || (spec.MayWrite && _sequencer.Undecided is not null))
-            || context.Session.Waiting is not (null or RoundWait or KeyLockWait))
+            || context.Session.Waiting is not (null or RoundWait or KeyLockWait or OfferWait))
             return false;
         var waits = isRecovering || spec.ExecutesOthers || !spec.HasKeys;
         foreach (var i in spec.KeysIn(context.Arguments))

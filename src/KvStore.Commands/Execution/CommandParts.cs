@@ -38,7 +38,7 @@ public sealed class CommandParts
         Pause = new(views.Time);
         Placement = new(table, views.Replica, views.Server);
         Budget = new(views.Replica);
-        Admission = new(views, limits, Pause, Removals, Placement, Statistics.Counters, Running, Budget);
+        Admission = new(views, limits, Pause, Removals, Waiters, Placement, Statistics.Counters, Running, Budget);
         LongScripts = new(views.Replica);
         Settings = new(
         [

@@ -19,9 +19,22 @@ internal interface IRoutes
     void Close();
 }
 
+/// <summary>A node whose clients' commands run on this one.</summary>
+internal interface ICaller
+{
+    /// <summary>Asks it for a sign of life. Returns the number for <see cref="HasAnswered"/>.</summary>
+    long Probe();
+
+    /// <summary>Whether it is known to have been alive after that probe was sent.</summary>
+    bool HasAnswered(long probe);
+}
+
 /// <summary>The link of a session that runs commands for a connection of another node, the caller.</summary>
 internal interface IRemoteSession
 {
+    /// <summary>The same instance for all sessions of a link.</summary>
+    ICaller Caller { get; }
+
     /// <summary>True if the caller is this node.</summary>
     bool IsLocal { get; }
 
@@ -39,6 +52,9 @@ internal interface IRemoteSession
 
     /// <summary>True once its replies are so large that it must begin no further command.</summary>
     bool IsFull { get; }
+
+    /// <summary>True if a command of its request has run before the current one.</summary>
+    bool IsPastFirstCommand { get; }
 
     /// <summary>True after <see cref="Stop"/>.</summary>
     bool HasStopped { get; }

@@ -5,8 +5,11 @@ internal sealed class ReadyQueues
 {
     private readonly List<KeyQueue> _inOrder = [];
     private readonly HashSet<KeyQueue> _members = [];
+    private readonly Dictionary<KeyQueue, Offer> _offers = [];
 
     public int Count => _inOrder.Count;
+
+    public bool HasOffers => _offers.Count > 0;
 
     public KeyQueue this[int index] => _inOrder[index];
 
@@ -14,6 +17,24 @@ internal sealed class ReadyQueues
     {
         if (_members.Add(queue))
             _inOrder.Add(queue);
+    }
+
+    public Offer? FindOffer(KeyQueue queue) => _offers.GetValueOrDefault(queue);
+
+    /// <summary>The open offer of a queue, or else a new one.</summary>
+    public Offer OfferOf(KeyQueue queue) => FindOffer(queue) ?? (_offers[queue] = new());
+
+    public void EndOffer(KeyQueue queue)
+    {
+        if (_offers.Remove(queue, out var offer))
+            offer.HasEnded = true;
+    }
+
+    /// <summary>Adds the queues that have an open offer.</summary>
+    public void RetryOffers()
+    {
+        foreach (var queue in _offers.Keys)
+            Add(queue);
     }
 
     /// <summary>Lets a queue that has been served be added again. It keeps its place until it is removed.</summary>

@@ -5,6 +5,7 @@ using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Blocking;
 
@@ -33,6 +34,32 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
 
     /// <summary>Grows with each write to a key that has waiters.</summary>
     public long Changes { get; private set; }
+
+    public bool HasOffers => Ready.HasOffers || ReadyForRound.HasOffers;
+
+    /// <summary>All waiters; one with several keys comes once for each.</summary>
+    public IEnumerable<Waiter> All => _queues.Values.SelectMany(static queue => queue.Waiters);
+
+    /// <summary>Has the keys with an open offer tried again, after an answer or a tick.</summary>
+    public void RetryOffers()
+    {
+        Ready.RetryOffers();
+        ReadyForRound.RetryOffers();
+    }
+
+    /// <summary>The open offer whose waiters must be served before a command runs; null if none.</summary>
+    public Offer? OfferBefore(CommandSpec spec, RequestArguments arguments, int database)
+    {
+        if (!HasOffers || !FollowsWaiters(spec) || !spec.Accepts(arguments.Count))
+            return null;
+        foreach (var i in spec.KeysIn(arguments))
+        {
+            if (_queues.TryGetValue(new StorageKey(database, arguments[i]).ToArray(), out var queue)
+                && (Ready.FindOffer(queue) ?? ReadyForRound.FindOffer(queue)) is { } offer)
+                return offer;
+        }
+        return null;
+    }
 
     public bool HasRoomFor(Waiter waiter) => _bytes + waiter.Bytes <= MaxBytes;
 
@@ -74,6 +101,10 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
             queue.Waiters.Remove(node);
             queue.NeedingKey -= waiter.NeedsKey ? 1 : 0;
             queue.InRounds -= waiter.IsInRounds ? 1 : 0;
+            if (queue.InRounds == 0)
+                ReadyForRound.EndOffer(queue);
+            if (queue.InRounds == queue.Waiters.Count)
+                Ready.EndOffer(queue);
             if (queue.Waiters.Count == 0)
                 _queues.Remove(queue.Name);
         }
@@ -107,6 +138,13 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
         foreach (var queue in _queues.Values)
             MarkReady(queue);
     }
+
+    // Not pushes, XACK, scripts or transactions: a busy queue would get one of them through for each round trip.
+    private static bool FollowsWaiters(CommandSpec spec) =>
+        (spec.Writes && spec.Has(CommandFlags.Blocking))
+        || spec.Name is "lmove" or "rpoplpush"
+        || (spec.Has(CommandFlags.Write | CommandFlags.ReadOnly) && !spec.Has(CommandFlags.DenyOom)
+            && spec.Group != "stream");
 
     private KeyQueue? QueueOf(ReadOnlySpan<byte> key)
     {

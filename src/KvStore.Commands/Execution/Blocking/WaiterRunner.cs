@@ -31,6 +31,11 @@ internal sealed class WaiterRunner(
 
     private ReplyWriter Reply => field ??= new ReplyWriter(_output);
 
+    /// <summary>Whether the first command of a batch would overtake the waiters of an offer.</summary>
+    public bool WouldBeOvertakenBy(CommandBatch batch, int database) =>
+        queues.HasOffers && batch[0].Command is CommandSpec spec
+        && queues.OfferBefore(spec, batch.ArgumentsOf(in batch[0]), database) is not null;
+
     /// <summary>Returns false if there is nothing to do, or this node cannot run the waiters yet.</summary>
     public bool Serve()
     {
@@ -62,7 +67,7 @@ internal sealed class WaiterRunner(
             var type = views.Databases[name.Database].TypeOf(name.Key);
             // So that one push costs O(1), however many wait.
             if (!type.IsCollection() && queue.NeedingKey == 0)
-                return true;
+                break;
             if (_replica.Quorum.Sequencer.IsFull)
                 return false;
             var waiter = next.Value;
@@ -72,20 +77,34 @@ internal sealed class WaiterRunner(
             // The loop may have read the push before a close that came earlier.
             if (type == waiter.Type && type != KeyType.Stream && waiter.Session.IsSocketClosed?.Invoke() == true)
                 waiter.Session.IsGone = true;
+            if (type == waiter.Type && AwaitsCaller(waiter, queue))
+                return true;
             if (waiter.Session.IsGone || waiter.Session.Closing)
                 blocked.Check(waiter.Session);
             else if (type == waiter.Type || waiter.NeedsKey)
                 Try(waiter, name.Key, type);
         }
+        Ready.EndOffer(queue);
         return true;
+    }
+
+    // The waiter of a caller that does not answer is withdrawn. If the caller is alive, it sends the command again.
+    private bool AwaitsCaller(Waiter waiter, KeyQueue queue)
+    {
+        if (!waiter.Command.MayWrite || waiter.Session is not { IsGone: false, Remote: { IsLocal: false } remote })
+            return false;
+        var isAccepted = remote.HasLease
+            ? Ready.OfferOf(queue).IsAcceptedBy(remote.Caller, _replica.Groups.RunningMs)
+            : false;
+        waiter.Session.IsGone = isAccepted == false;
+        return isAccepted is null;
     }
 
     private void Try(Waiter waiter, ReadOnlySpan<byte> key, KeyType type)
     {
         var spec = (CommandSpec)waiter.Command;
-        // The destination of a BLMOVE may have moved away without the key that it waits on, or its caller may be dead.
-        if (!placement.RunsHere(spec, waiter.Arguments, waiter.Session)
-            || (spec.MayWrite && waiter.Session.Remote is { HasLease: false }))
+        // The destination of a BLMOVE may have moved away without the key that it waits on.
+        if (!placement.RunsHere(spec, waiter.Arguments, waiter.Session))
         {
             waiter.Evict();
             return;

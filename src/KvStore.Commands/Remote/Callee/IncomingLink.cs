@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -18,6 +19,7 @@ namespace KvStore.Commands.Remote.Callee;
 /// <param name="replica">This node's replica.</param>
 /// <param name="transport">Sends frames.</param>
 internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Replica replica, LinkTransport transport)
+    : ICaller
 {
     /// <summary>Far above a node's default limit of clients. A caller that exceeds it loses its link.</summary>
     private const int MaxSessions = 256 * 1024;
@@ -29,6 +31,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     private readonly PositionQueue<(RemoteSession Session, long Number)> _forLeader = new(replica, isStrict: isPeer);
     private readonly PositionQueue<(RemoteSession Session, long Number)> _forReplica = new(replica, isStrict: false);
     private int _blocked;
+    private long _lastProbe;
     private bool _hasSaidLeaving;
     private bool _isOverrun;
     private bool _hasEnded;
@@ -50,6 +53,23 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
 
     /// <summary>True while <see cref="StartRequests"/> has requests to look at.</summary>
     public bool HasWaiting => !_hasEnded && (_forLeader.HasWaiting || _forReplica.HasWaiting);
+
+    /// <summary>True while a probe is unanswered.</summary>
+    public bool IsProbing => !HasAnswered(_lastProbe);
+
+    // Any segment will do as a probe, so an older caller answers too.
+    public long Probe()
+    {
+        if (_lastProbe == link.NextSegment)
+            return _lastProbe;
+        _lastProbe = link.NextSegment;
+        transport.AppendPosition(link);
+        if (replica.Upgrades.Active >= ProtocolVersion.LastingFaults)
+            Send(FrameKind.Probe, session: 0);
+        return _lastProbe;
+    }
+
+    public bool HasAnswered(long probe) => link.Acknowledged >= probe;
 
     /// <summary>Takes in a frame of the caller.</summary>
     /// <exception cref="FormatException">The frame is malformed.</exception>

@@ -54,11 +54,18 @@ internal sealed class IncomingLinks(
         }
 
         if (_links.GetValueOrDefault(caller) is not { } link || link.Link.Address != address)
+        {
             transport.Reject(message);
-        else if (!transport.TryDeliver(message, link.Link, link.OnFrame))
+            return;
+        }
+
+        var (wasProbing, acknowledged) = (link.IsProbing, link.Link.Acknowledged);
+        if (!transport.TryDeliver(message, link.Link, link.OnFrame))
             End(link);
         else if (link.HasWaiting && !_waiting.Contains(link))
             _waiting.Add(link);
+        if (wasProbing && link.Link.Acknowledged > acknowledged)
+            waiters.RetryOffers();
     }
 
     /// <summary>Starts the requests whose wait is over. Call it after every input.</summary>
@@ -88,6 +95,7 @@ internal sealed class IncomingLinks(
                 link.SayLeaving();
         }
 
+        waiters.RetryOffers();
         if (Written != _confirmed.Number && replica.ElapsedMs - _confirmed.AtMs >= ConfirmAfterMs)
             ConfirmBlocked();
     }

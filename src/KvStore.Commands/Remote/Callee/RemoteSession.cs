@@ -59,6 +59,8 @@ public sealed class RemoteSession : IRemoteSession
 
     bool IRemoteSession.IsInRounds => IsInRounds;
 
+    ICaller IRemoteSession.Caller => _link;
+
     bool IRemoteSession.IsLocal => _link.IsLocal;
 
     bool IRemoteSession.IsPeer => _link.IsPeer;
@@ -68,6 +70,8 @@ public sealed class RemoteSession : IRemoteSession
     bool IRemoteSession.HasLease => _link.HasLease;
 
     bool IRemoteSession.IsFull => _replyBytes >= _maxReplyBytes;
+
+    bool IRemoteSession.IsPastFirstCommand => Commands.Next > 1;
 
     bool IRemoteSession.HasStopped => _stoppedAs is not null;
 

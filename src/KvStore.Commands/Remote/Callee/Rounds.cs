@@ -98,7 +98,7 @@ internal sealed class Rounds
         for (var i = 0; i < count; i++)
         {
             var session = _waiting[i].Session;
-            if (culprit is not null || _draft.IsFull || (!hearsAll && NeedsAll(session)))
+            if (culprit is not null || _draft.IsFull || !MayRun(_waiting[i], hearsAll))
             {
                 _waiting[kept++] = _waiting[i];
                 continue;
@@ -159,7 +159,17 @@ internal sealed class Rounds
     private bool MayBegin() => _sequencer.TryPrepare()
         && (!MayWrite() || _sequencer.TryReserve())
         && (_waiters.HasReadyForRound || _asksAll
-            || _waiting.Exists(static w => !NeedsAll(w.Session)) || _sequencer.HearsVoters(ConsistencyLevel.All));
+            || _waiting.Exists(w => MayRun(w, NeedsAll(w.Session) && _sequencer.HearsVoters(ConsistencyLevel.All))));
+
+    // A request lets earlier waiters go first, but leaves half of its time to the voters.
+    private bool MayRun((RemoteSession Session, long SinceMs) request, bool hearsAll)
+    {
+        var (remote, timeoutMs) = (request.Session, _replica.Administration.Settings.QuorumTimeoutMs);
+        return (hearsAll || !NeedsAll(remote))
+            && (remote.Session.Waiting is not null
+                || NowMs - request.SinceMs > Math.Min(Offer.PatienceMs, timeoutMs / 2)
+                || !_waiters.WouldBeOvertakenBy(remote.Commands, remote.Session.Database));
+    }
 
     // Returns the last one if the draft is too large now.
     private RemoteSession? RunServed()

@@ -88,6 +88,9 @@ internal sealed class OutgoingLink(
             case FrameKind.Position:
                 OnPosition(Position.Read(ref from, replica, Node, IsPeer));
                 break;
+            case FrameKind.Probe:
+                link.AcknowledgeAtOnce();
+                break;
             case FrameKind.Leaving:
                 IsLeaving = true;
                 nodes.AvoidLeaving(Node);

@@ -40,6 +40,9 @@ internal enum FrameKind : byte
     /// To the callee: the connection's address and user, before its first request and after a change.
     /// </summary>
     Client,
+
+    /// <summary>To the caller, from protocol 16 on: acknowledge this segment now, and not with the next tick.</summary>
+    Probe,
 }
 
 /// <summary>How a request ended. Unless it was <see cref="Lost"/>, the commands without a reply have not run.</summary>

@@ -56,6 +56,12 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     /// <summary>The bytes that wait for room in the window.</summary>
     public long BacklogBytes { get; private set; }
 
+    /// <summary>The number of the first segment that is not complete yet, and so has not been sent.</summary>
+    public long NextSegment => _acknowledged + _inFlight.Count + _unsent.Count + 1;
+
+    /// <summary>The other end has received the segments up to this one.</summary>
+    public long Acknowledged => _acknowledged;
+
     /// <summary>True if a <see cref="FrameKind.Position"/> must follow the frames of this round.</summary>
     public bool OwesPosition { get; set; }
 
@@ -64,6 +70,9 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
 
     // Otherwise the acknowledgement travels with the next frame, or with the next tick.
     private bool OwesSegment => _bytesToAcknowledge >= maxSegmentBytes || (Lease.IsRenewalDue && !IsLocal);
+
+    /// <summary>Has the next <see cref="Flush"/> acknowledge what has arrived.</summary>
+    public void AcknowledgeAtOnce() => _bytesToAcknowledge = maxSegmentBytes;
 
     /// <summary>Queues a frame for the next <see cref="Flush"/>.</summary>
     public void Write(ReadOnlySpan<byte> frame)

@@ -1,0 +1,39 @@
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Facets;
+
+namespace KvStore.Commands.Execution.Blocking;
+
+/// <summary>
+/// A ready key whose next waiter is a client of another node. That node must first answer a probe that was sent after
+/// the key became ready, so a node that died earlier takes nothing. It ends once all waiters have had their turn.
+/// </summary>
+internal sealed class Offer
+{
+    /// <summary>
+    /// A node that takes longer gets its waiters back, so that it delays no others. They only lose their places.
+    /// </summary>
+    public const long PatienceMs = 500;
+
+    // One for each link that has a waiter in the queue.
+    private readonly Dictionary<ICaller, (long Number, long SentAtMs)> _probes = [];
+
+    public bool HasEnded { get; set; }
+
+    /// <summary>Whether a caller has answered; null while it still may. The first call sends the probe.</summary>
+    public bool? IsAcceptedBy(ICaller caller, long nowMs)
+    {
+        if (!_probes.TryGetValue(caller, out var probe))
+            _probes.Add(caller, probe = (caller.Probe(), nowMs));
+        return caller.HasAnswered(probe.Number) ? true : nowMs - probe.SentAtMs >= PatienceMs ? false : null;
+    }
+}
+
+/// <summary>Keeps a command from overtaking the waiters of an offer.</summary>
+internal sealed class OfferWait(Offer offer, Groups groups) : ISuspension
+{
+    private readonly long _untilMs = groups.RunningMs + Offer.PatienceMs;
+
+    public bool IsOver => offer.HasEnded || groups.RunningMs > _untilMs;
+
+    public bool IsBlocked => false;
+}
