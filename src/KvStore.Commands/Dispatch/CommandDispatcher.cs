@@ -97,7 +97,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             }
             catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))
             {
-                session.Waiting = null;
+                (session.Waiting, session.DefinesAt) = (null, null);
                 context.IsSuspended = false;
                 _executor.Recover(ref context, error);
                 if (session.Replies != ReplyMode.Sent)
@@ -133,6 +133,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
                 RejectUnknown(ref context, request.Error?.Message ?? Errors.UnknownCommand(in context), request.Error);
             else
                 Dispatch(batch, (CommandSpec)request.Command, ref context, ref state);
+            if (session.DefinesAt is { } level && !context.IsSuspended)
+                DefinitionChanges.Confirm(level, batch, ref context);
             if (context.IsSuspended)
                 return Suspend(batch, ref context);
             if (_waiters.HasReady && !IsInScript)
@@ -176,12 +178,15 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             ? relayed
             : waiting is Removal removal ? RemovalRunner.Resume(removal, ref context)
             : waiting is BlockedClient client ? _blocked.Resume(client, batch, ref context)
+            : waiting is DefinitionWait definition ? DefinitionChanges.Resume(definition, ref context)
             : null;
         var verdict = resumed ?? (_blocking is null
             ? _admission.Decide(spec, ref context, in state)
             : DecideWhileBusy(spec, ref context, in state));
         if (spec.Has(CommandFlags.Blocking))
             verdict = WorkerDrain.Admit(verdict, ref context);
+        if (context.Session.Levels.Write > ConsistencyLevel.Leader)
+            verdict = DefinitionChanges.Admit(verdict, ref context);
         if (verdict.Kind != VerdictKind.Run)
             verdict = InvolveOtherNodes(verdict, batch, ref context);
         if (spec.Has(CommandFlags.Blocking))

@@ -230,6 +230,9 @@ public sealed class ClientSession
     /// <summary>The other nodes' replies to the command that is about to run here.</summary>
     internal IReadOnlyList<ReadOnlyMemory<byte>> Gathered { get; set; } = [];
 
+    /// <summary>The level at which the current command may change definitions; null for other commands.</summary>
+    internal ConsistencyLevel? DefinesAt { get; set; }
+
     /// <summary>The read barriers that the current batch has repeated.</summary>
     internal int ExtraBarriers { get; set; }
 

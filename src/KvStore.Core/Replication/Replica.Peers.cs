@@ -62,6 +62,7 @@ public sealed partial class Replica
                 break;
             case ValuesRequest or ValuesReply:
             case QuorumMessage or LeaderMove or StillBusy or GroupMessage or LinkMessage:
+            case DefinitionsQuestion or DefinitionsStored:
                 break;
             default:
                 OnSyncMessage(message);

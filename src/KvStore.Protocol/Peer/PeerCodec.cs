@@ -20,6 +20,7 @@ public static class PeerCodec
             .. MutationFormats.All, .. StatusFormats.All, .. SyncSessionFormats.All, .. QuorumFormats.All,
             .. LeaderFormats.All, .. ServiceFormats.All, .. GroupFormats.All, .. LinkFormats.All,
             .. RenewalFormats.All,
+            .. DefinitionFormats.All,
         ]);
 
     private static readonly string[] Manifests =

@@ -25,6 +25,14 @@ public sealed partial class ReplyWriter
         }
     }
 
+    /// <summary>Writes one complete reply that this writer has encoded before, in whatever format.</summary>
+    public void Replay(ReadOnlySpan<byte> reply)
+    {
+        var outer = _buffer.BeginUnlimited();
+        _buffer.Write(reply);
+        _buffer.EndNested(outer);
+    }
+
     private void WriteRelayed(ReadOnlySpan<byte> reply)
     {
         if (Format != ReplyFormat.Text)

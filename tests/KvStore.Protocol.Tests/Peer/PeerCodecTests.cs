@@ -121,6 +121,8 @@ public sealed class PeerCodecTests
         new KillScript(new(1), 2),
         new ForkNotice(new(1), new(2), Number: 3),
         new KeysRead([[1, 2], []]),
+        new DefinitionsQuestion(new(1), Registry: 2, Number: 3, Definitions: 4),
+        new DefinitionsStored(new(1), Registry: 2, Number: 3),
         new ForgetVote(new(1), Registry: 2, [new(3), new(4)]),
         new RegistryUpdate(
             new(1),

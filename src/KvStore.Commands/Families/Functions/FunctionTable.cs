@@ -13,8 +13,8 @@ internal static class FunctionTable
     private const string DependsOnFunction = "Depends on the function that is executed.";
     private const string AllCode = "O(N) where N is the size of all libraries";
 
-    // Libraries replicate as users do, so no consistency level applies.
-    private const CommandFlags Changes = Write | NoScript | OwnReplica;
+    // Libraries replicate as users do, so no level sends a change to the leader.
+    private const CommandFlags Changes = Write | NoScript | OwnReplica | Defines;
 
     public static CommandSpec[] Commands { get; } =
     [

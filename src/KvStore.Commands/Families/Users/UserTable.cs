@@ -24,7 +24,7 @@ internal static class UserTable
 
     private static CommandSpec[] OfUsers() =>
     [
-        new(Group, "acl|deluser", -3, ForOperators, NoKey, AclChangeCommands.DeleteUsers)
+        new(Group, "acl|deluser", -3, ForOperators | Defines, NoKey, AclChangeCommands.DeleteUsers)
         {
             Syntax = "username [username ...]",
             Summary = "Remove the specified ACL users and the associated rules",
@@ -41,7 +41,7 @@ internal static class UserTable
             Summary = "List the current ACL rules in ACL config file format",
             Since = "6.0.0",
         },
-        new(Group, "acl|load", 2, ForOperators | NoMulti, NoKey, AclFileCommands.Load)
+        new(Group, "acl|load", 2, ForOperators | Defines | NoMulti, NoKey, AclFileCommands.Load)
         {
             Summary = "Reload the ACLs from the configured ACL file",
             Difference = "Applies to all nodes. Keeps configured users, and 'default' if the file omits it.",
@@ -53,7 +53,7 @@ internal static class UserTable
             Difference = "Omits users set in the configuration. Users persist even without an ACL file.",
             Since = "6.0.0",
         },
-        new(Group, "acl|setuser", -3, ForOperators, NoKey, AclChangeCommands.SetUser)
+        new(Group, "acl|setuser", -3, ForOperators | Defines, NoKey, AclChangeCommands.SetUser)
         {
             Syntax = "username [rule [rule ...]]",
             Summary = "Modify or create the rules for a specific ACL user",

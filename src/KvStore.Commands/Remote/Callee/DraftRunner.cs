@@ -2,6 +2,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Facets;
 using KvStore.Protocol.Resp;
 
@@ -11,13 +12,14 @@ namespace KvStore.Commands.Remote.Callee;
 internal delegate BatchStatus BatchExecutor(CommandBatch batch, ClientSession session);
 
 /// <summary>Runs the requests of a round in its draft, each at most once in all rounds of all leaders.</summary>
-internal sealed class DraftRunner(Sequencer sequencer, Receipts receipts, BatchExecutor execute, BatchBudget budget)
+internal sealed class DraftRunner(
+    Replica replica, Sequencer sequencer, Receipts receipts, BatchExecutor execute, BatchBudget budget)
 {
     /// <summary>The requests in the draft. One without an outcome is blocked.</summary>
     public List<(RemoteSession Session, RunOutcome? Outcome)> Ran { get; private set; } = [];
 
     /// <summary>True if the draft needs an entry even without a write.</summary>
-    public bool HasRepeats { get; private set; }
+    public bool NeedsEntry { get; private set; }
 
     /// <summary>True once no further request should begin.</summary>
     public bool IsFull => sequencer.IsFull || budget.IsSpent || receipts.Drafted.Length >= sequencer.RoomBytes / 2;
@@ -30,7 +32,7 @@ internal sealed class DraftRunner(Sequencer sequencer, Receipts receipts, BatchE
         receipts.Begin();
         budget.Renew();
         sequencer.BeginDraft(mayWrite);
-        (Ran, HasRepeats) = ([], false);
+        (Ran, NeedsEntry) = ([], false);
     }
 
     /// <summary>Runs a request, or goes on with one that was blocked.</summary>
@@ -43,14 +45,18 @@ internal sealed class DraftRunner(Sequencer sequencer, Receipts receipts, BatchE
             return;
         }
 
+        var definitions = replica.Administration.Registry;
         var outcome = session.Run(execute);
         Ran.Add((session, outcome));
         if (outcome is null || !request.MayWrite)
             return;
 
         // The first attempt may still arrive, and must not write where this one has found nothing to do.
-        HasRepeats |= request.IsRepeat;
+        NeedsEntry |= request.IsRepeat;
         var roomBytes = outcome == RunOutcome.Failed ? -1 : (sequencer.RoomBytes - receipts.Drafted.Length) / 2;
+        // The next leader may lack the libraries, so it must not replay their acknowledgement.
+        if (replica.Administration.Registry != definitions)
+            (session.Definitions, NeedsEntry, roomBytes) = (replica.Quorum.ConfirmDefinitions(request.Level), true, -1);
         receipts.Add(request.Client, request.Number, session.Replies(), roomBytes - Receipts.HeadBytes);
     }
 

@@ -54,6 +54,9 @@ public sealed class RemoteSession : IRemoteSession
     /// <summary>True once the store has been given that request.</summary>
     internal bool HasStarted { get; set; }
 
+    /// <summary>Set if that request has changed libraries in a round, whose entry does not contain them.</summary>
+    internal Confirmation? Definitions { get; set; }
+
     /// <inheritdoc cref="IRemoteSession.IsInRounds"/>
     internal bool IsInRounds => Request?.Level > ConsistencyLevel.Leader;
 
@@ -113,7 +116,7 @@ public sealed class RemoteSession : IRemoteSession
     /// <summary>Accepts a request that has been read into the session and the batch.</summary>
     internal void Begin(Request request)
     {
-        (Request, Session.IsGone) = (request, false);
+        (Request, Session.IsGone, Definitions) = (request, false, null);
 
         // A watch that began in another session, or has ended here, has missed changes. The keys that this session
         // has may be those of an earlier watch, and must not count as slots of the transaction.

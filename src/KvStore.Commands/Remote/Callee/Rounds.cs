@@ -28,6 +28,7 @@ internal sealed class Rounds
     private readonly List<(RemoteSession Session, long SinceMs)> _waiting = [];
     private readonly Queue<RemoteSession> _served = new();
     private readonly List<(RemoteSession Session, RunOutcome Outcome, Round Round, long SinceMs)> _awaitingAll = [];
+    private readonly List<(RemoteSession Session, RunOutcome Outcome)> _awaitingDefinitions = [];
     private (Round Round, List<(RemoteSession Session, RunOutcome? Outcome)> Ran, long SinceMs)? _open;
     private bool _asksAll;
     private bool _hasAnswered;
@@ -39,7 +40,7 @@ internal sealed class Rounds
         (_replica, _transport, _effects, _waiters) = (replica, transport, effects, waiters);
         _sequencer = replica.Quorum.Sequencer;
         _receipts = new(_sequencer);
-        _draft = new(_sequencer, _receipts, execute, budget);
+        _draft = new(replica, _sequencer, _receipts, execute, budget);
     }
 
     /// <summary>True if the last round had several requests, whose clients may be about to send their next.</summary>
@@ -73,6 +74,8 @@ internal sealed class Rounds
 
         if (_awaitingAll.Count > 0)
             AnswerWhereEverywhere();
+        if (_awaitingDefinitions.Count > 0)
+            AnswerWhereConfirmed();
         if (!HasWork)
             return;
         if (!_replica.Leadership.IsClaiming)
@@ -183,7 +186,7 @@ internal sealed class Rounds
 
     private void Propose()
     {
-        var hasEntry = _sequencer.HasWritten || _draft.HasRepeats || _effects.Messages.Count > 0;
+        var hasEntry = _sequencer.HasWritten || _draft.NeedsEntry || _effects.Messages.Count > 0;
         if (hasEntry || _draft.Ran.Count > 0 || _asksAll)
         {
             var receipts = hasEntry ? (ReadOnlyMemory<byte>?)_receipts.Drafted.ToArray() : null;
@@ -236,14 +239,30 @@ internal sealed class Rounds
         }
         else if (outcome is { } last)
         {
-            session.Finish(last);
+            Finish(session, last);
         }
     }
 
     private void AnswerWhereEverywhere()
     {
         foreach (var held in Take(_awaitingAll, held => _sequencer.IsEverywhere(held.Round)))
-            held.Session.Finish(held.Outcome);
+            Finish(held.Session, held.Outcome);
+    }
+
+    private void AnswerWhereConfirmed()
+    {
+        foreach (var (session, outcome) in Take(_awaitingDefinitions, static held => held.Session.Definitions!.IsOver))
+            Finish(session, outcome);
+    }
+
+    private void Finish(RemoteSession session, RunOutcome outcome)
+    {
+        if (session.Definitions is { IsOver: false })
+            _awaitingDefinitions.Add((session, outcome));
+        else if (session.Definitions?.Shortfall is { } voters)
+            session.Abandon(Errors.Unacknowledged(voters));
+        else
+            session.Finish(outcome);
     }
 
     // This node has lost the leadership, so its callers repeat their requests at the next leader.

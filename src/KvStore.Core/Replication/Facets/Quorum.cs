@@ -18,6 +18,7 @@ public sealed class Quorum
     private readonly MutationStream _stream;
     private readonly Origins _origins;
     private readonly ClientSessions _sessions;
+    private readonly DefinitionQuorum _definitions;
     private readonly LargeEntries _large;
     private readonly RenewedValues _renewed;
     private readonly Voter _voter;
@@ -43,6 +44,7 @@ public sealed class Quorum
         _sessions = new(context, registrations, watermark, contents, origins);
         _renewed = new(context, peers, contents, tail);
         Electorate = new(context, lifecycle, log, tail, registrations, peers, _renewed);
+        _definitions = new(context, peers, Electorate);
         _large = new(context, peers, tail);
         var outOfOrder = new OutOfOrderWrites(context, registrations, peers, watermark, origins);
         _voter = new(context, Electorate, tail, _large, origins, leadership.Causality, outOfOrder, _renewed);
@@ -62,13 +64,16 @@ public sealed class Quorum
     public string? PendingVoters => Electorate.Pending;
 
     /// <summary>True while this voter's answer waits for a sync, whatever the fsync policy is.</summary>
-    public bool AwaitsSync => _voter.AwaitsSync;
+    public bool AwaitsSync => _voter.AwaitsSync || _definitions.AwaitsSync;
 
     /// <summary>Whether an operator removed this replica from the voters.</summary>
     internal bool HasLostVote =>
         _registrations.Registry.Find(_context.Identity.ReplicaId) is { VoteChanges: > 0, Votes: false };
 
     internal Electorate Electorate { get; }
+
+    /// <summary>Asks the voters of a level above leader to confirm the current users and libraries.</summary>
+    public Confirmation ConfirmDefinitions(ConsistencyLevel level) => _definitions.Begin(level);
 
     /// <summary>Asks peers to acknowledge with the next flush, instead of at most ten times a second.</summary>
     /// <param name="forwarded">Writes on a leader that the peers are asked about too.</param>
@@ -135,6 +140,7 @@ public sealed class Quorum
         _renewed.Tick();
         _voter.Tick();
         _proposer.Tick();
+        _definitions.Tick();
         Settle();
     }
 
@@ -142,6 +148,7 @@ public sealed class Quorum
     internal void Receive(PeerMessage message)
     {
         _renewed.Receive(message);
+        _definitions.Receive(message);
         switch (message is QuorumMessage sent ? _large.Receive(sent) : null)
         {
             case Prepare question:
@@ -162,13 +169,22 @@ public sealed class Quorum
         Settle();
     }
 
-    internal void SyncStarting() => _voter.SyncStarting();
+    internal void SyncStarting()
+    {
+        _voter.SyncStarting();
+        _definitions.SyncStarting();
+    }
 
-    internal void SyncDone() => _voter.SyncDone();
+    internal void SyncDone()
+    {
+        _voter.SyncDone();
+        _definitions.SyncDone();
+    }
 
     internal void SyncClaimed()
     {
         _voter.SyncClaimed();
+        _definitions.SyncClaimed();
         Settle();
     }
 
