@@ -69,6 +69,7 @@ spec:
           image: kvstore:latest
           ports:
             - {name: clients, containerPort: 6100}
+            - {name: sentinel, containerPort: 26100}
             - {name: nodes, containerPort: 4053}
             - {name: web, containerPort: 8080}
           env:
@@ -90,6 +91,9 @@ spec:
             - name: KV__CLIENTS__PASSWORD
               valueFrom:
                 secretKeyRef: {name: kvstore, key: clients}
+            # Set this to "20000" for Sentinel clients (docs/guide/clients.md).
+            - name: KV__GATEWAY__SENTINEL_OFFSET
+              value: "0"
             - name: KV__CONSISTENCY__VOTERS
               value: "3"
             # The container's 3Gi: 1g of data, 1g of tombstones while a replica is away, 128m of incomplete requests,

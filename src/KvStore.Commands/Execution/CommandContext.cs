@@ -99,6 +99,8 @@ public ref struct CommandContext
     internal readonly TopologyNode? MasterForClient =>
         IsClusterClient ? ClusterTopology.OwnMaster(Replica.Groups) : null;
 
+    internal readonly SentinelView Sentinel => _parts.Sentinel;
+
     internal readonly CommandExecutor Executor => _parts.Executor;
 
     internal readonly CallStatistics Statistics => _parts.Statistics;

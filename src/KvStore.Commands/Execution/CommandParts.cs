@@ -39,6 +39,7 @@ public sealed class CommandParts
         Placement = new(table, views.Replica, views.Server);
         Budget = new(views.Replica);
         Admission = new(views, limits, Pause, Removals, Waiters, Placement, Statistics.Counters, Running, Budget);
+        Sentinel = new(views.Replica);
         LongScripts = new(views.Replica);
         Settings = new(
         [
@@ -72,6 +73,9 @@ public sealed class CommandParts
 
     /// <summary>The version that INFO and HELLO report. Clients choose their commands by it.</summary>
     public string RedisVersion { get; set; } = StoreCommands.RedisVersion;
+
+    /// <summary>The group as Sentinel clients see it.</summary>
+    public SentinelView Sentinel { get; }
 
     /// <summary>The scripts for which clients get BUSY.</summary>
     public LongScripts LongScripts { get; }

@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Values;
 using KvStore.Commands.Views;
@@ -22,6 +23,9 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     private const int EntryBytes = 128;
 
     private readonly SubscriptionIndex[] _kinds = [new(), new(), new()];
+
+    // Subscriptions to Sentinel's events on its port. They get no message of an application, and peers are not told.
+    private readonly SubscriptionIndex[] _ofSentinel = [new(), new(), new()];
     private readonly Dictionary<ClientSession, long> _nameBytes = [];
     private readonly PushEncoder _encoder = new();
     private readonly List<ClientSession> _overrun = [];
@@ -95,7 +99,7 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         var taken = _nameBytes.GetValueOrDefault(session);
         if (taken + name.Length + EntryBytes > MaxNameBytes)
             return false;
-        if (Of(kind).Add(session, name))
+        if (IndexFor(session, kind, name).Add(session, name))
         {
             _nameBytes[session] = taken + name.Length + EntryBytes;
             CountChanged?.Invoke(kind, name);
@@ -108,7 +112,7 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     public void Unsubscribe(ClientSession session, SubscriptionKind kind, ReadOnlySpan<byte> name)
     {
         ArgumentNullException.ThrowIfNull(session);
-        if (!Of(kind).Remove(session, name))
+        if (!Of(kind).Remove(session, name) && !_ofSentinel[(int)kind].Remove(session, name))
             return;
         _nameBytes[session] -= name.Length + EntryBytes;
         CountChanged?.Invoke(kind, name);
@@ -136,6 +140,25 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         CloseOverrun();
     }
 
+    /// <summary>Sends an event of Sentinel, whose text depends on the port to which a subscriber has come.</summary>
+    internal void DeliverEvent(byte[] channel, Func<ClientSession, string> describe)
+    {
+        foreach (var session in _ofSentinel[(int)SubscriptionKind.Channel].Of(channel))
+            Push(session, _encoder.Message(session.PushFormat, SubscriptionKind.Channel, channel, Begin(session)));
+        foreach (var (pattern, subscribers) in _ofSentinel[(int)SubscriptionKind.Pattern].All)
+        {
+            foreach (var session in GlobPattern.IsMatch(pattern, channel) ? subscribers : [])
+                Push(session, _encoder.PatternMessage(session.PushFormat, pattern, channel, Begin(session)));
+        }
+        CloseOverrun();
+
+        byte[] Begin(ClientSession session)
+        {
+            _encoder.Begin();
+            return Encoding.UTF8.GetBytes(describe(session));
+        }
+    }
+
     /// <summary>Sends a line to the monitors.</summary>
     internal void TellMonitors(ReadOnlySpan<byte> line)
     {
@@ -161,6 +184,7 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
         {
             var names = NamesOf(session, kind);
             Of(kind).Remove(session);
+            _ofSentinel[(int)kind].Remove(session);
             foreach (var name in names)
                 CountChanged?.Invoke(kind, name);
         }
@@ -169,7 +193,9 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
 
     /// <inheritdoc/>
     public IReadOnlyCollection<byte[]> NamesOf(ClientSession session, SubscriptionKind kind) =>
-        Of(kind).NamesOf(session);
+        _ofSentinel[(int)kind].NamesOf(session) is { Count: > 0 } events
+            ? [.. events, .. Of(kind).NamesOf(session)]
+            : Of(kind).NamesOf(session);
 
     /// <inheritdoc/>
     public IReadOnlyCollection<byte[]> Names(SubscriptionKind kind) => Of(kind).Names;
@@ -186,6 +212,12 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     public int CountLocalSubscribers(SubscriptionKind kind, ReadOnlySpan<byte> name) => Of(kind).Of(name).Count;
 
     private SubscriptionIndex Of(SubscriptionKind kind) => _kinds[(int)kind];
+
+    private SubscriptionIndex IndexFor(ClientSession session, SubscriptionKind kind, ReadOnlySpan<byte> name) =>
+        session.SentinelOffset > 0 && SentinelEvents.Matches(kind, name) ? _ofSentinel[(int)kind] : Of(kind);
+
+    private int CountOf(ClientSession session, SubscriptionKind kind) =>
+        Of(kind).NamesOf(session).Count + _ofSentinel[(int)kind].NamesOf(session).Count;
 
     private int DeliverByPattern(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message, bool skipsClusterClients)
     {
@@ -234,7 +266,7 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     }
 
     private void Count(ClientSession session) => session.Subscribed(new SubscriptionCounts(
-        NamesOf(session, SubscriptionKind.Channel).Count,
-        NamesOf(session, SubscriptionKind.Pattern).Count,
-        NamesOf(session, SubscriptionKind.ShardChannel).Count));
+        CountOf(session, SubscriptionKind.Channel),
+        CountOf(session, SubscriptionKind.Pattern),
+        CountOf(session, SubscriptionKind.ShardChannel)));
 }

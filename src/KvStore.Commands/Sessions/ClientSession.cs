@@ -218,6 +218,9 @@ public sealed class ClientSession
     /// <summary>For a client of the Sentinel port, how far that is above the gateway's; otherwise 0.</summary>
     public int SentinelOffset { get; set; }
 
+    /// <summary>For a client of a separate TLS port, how far such ports are above those that nodes advertise.</summary>
+    public int PortShift { get; set; }
+
     /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
     internal bool IsCaughtUp { get; set; }
 

@@ -14,6 +14,8 @@ namespace KvStore.Commands.Views;
 /// <param name="IsAlive">False if it has not been heard recently.</param>
 internal sealed record TopologyNode(string Id, string Host, int Port, NodeHeartbeat Heartbeat, bool IsAlive)
 {
+    public (string Host, int Port) Address => (Host, Port);
+
     public bool IsOnline => IsAlive && Heartbeat.Is(NodeTraits.Serving);
 }
 
@@ -25,9 +27,6 @@ internal sealed record TopologyShard(RangeSet Ranges, IReadOnlyList<TopologyNode
 /// <summary>Presents groups as Redis Cluster's shards, in which the leader is the master.</summary>
 internal static class ClusterTopology
 {
-    /// <summary>The name by which Sentinel clients ask for a group's master. Most use it by default.</summary>
-    public const string MasterName = "mymaster";
-
     /// <summary>The groups that have a node with a gateway. A dead group that owns slots keeps its last node.</summary>
     public static List<TopologyShard> Shards(Groups groups) =>
     [
@@ -64,7 +63,7 @@ internal static class ClusterTopology
         .. nodes.OrderByDescending(static node => (node.IsOnline, node.IsAlive, node.Heartbeat.Is(NodeTraits.Eligible)))
             .ThenByDescending(static node => node.Heartbeat.Is(NodeTraits.Leader))
             .DistinctBy(static node => node.Id, StringComparer.Ordinal)
-            .DistinctBy(static node => (node.Host, node.Port)),
+            .DistinctBy(static node => node.Address),
     ];
 
     private static TopologyNode NodeOf(NodeHeartbeat heartbeat, Groups groups)

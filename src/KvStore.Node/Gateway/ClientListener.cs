@@ -28,6 +28,11 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
     private volatile bool _isDisposed;
     private int? _sentinelPort;
 
+    // Set if TLS has ports of its own.
+    private int? _tlsPort;
+    private int? _tlsSentinelPort;
+    private int _tlsShift;
+
     /// <summary>Binds the ports, and begins to accept.</summary>
     /// <exception cref="IOException">A port is taken, or the interface is not there.</exception>
     public GatewayBound Bind()
@@ -38,13 +43,15 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
         var main = Listen(_settings.Port);
         var encrypted = tls?.Port is { } port ? Listen(port) : null;
         _sentinelPort = _settings.SentinelOffset > 0
-            ? ((IPEndPoint)main.LocalEndPoint!).Port + _settings.SentinelOffset
+            ? PortOf(main) + _settings.SentinelOffset
             : null;
         if (_sentinelPort > IPEndPoint.MaxPort)
             throw new IOException($"kv.gateway.sentinel-offset gives the port {_sentinelPort}, which is too high.");
         if (_sentinelPort is { } sentinel)
             Listen(sentinel);
-        _ = ListenAsync(encrypted, HoldLoops(), _unbound.Token);
+        if (encrypted is not null)
+            BindBesideTls(PortOf(encrypted), PortOf(main));
+        _ = ListenAsync(HoldLoops(), _unbound.Token);
         return new GatewayBound((IPEndPoint)main.LocalEndPoint!, (IPEndPoint?)encrypted?.LocalEndPoint);
     }
 
@@ -66,10 +73,12 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
             var name = shown is not null && _settings.Tls is { NamesUsers: true }
                 ? GatewayEncryption.CommonName(shown)
                 : null;
+            var port = (local as IPEndPoint)?.Port ?? -1;
             gateway.Tell(
                 new ClientConnected(id, transport, remote, local, name, IsInProcess: network is null)
                 {
-                    IsToSentinel = local is IPEndPoint { Port: var port } && port == _sentinelPort,
+                    IsToSentinel = port == _sentinelPort || port == _tlsSentinelPort,
+                    PortShift = IsSeparateTls(port) ? _tlsShift : 0,
                     IsScheduledBackup = isBackup,
                 },
                 ActorRefs.NoSender);
@@ -101,6 +110,27 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
         : throw new ArgumentException(
             $"kv.gateway.host is '{settings.Host}'; it must be an IP address (0.0.0.0 for all) or localhost.",
             nameof(settings));
+
+    private static int PortOf(Socket socket) => ((IPEndPoint)socket.LocalEndPoint!).Port;
+
+    private bool IsSeparateTls(int port) => port == _tlsPort || port == _tlsSentinelPort;
+
+    private void BindBesideTls(int tlsPort, int mainPort)
+    {
+        (_tlsPort, _tlsShift) = (tlsPort, _settings.AdvertisedPort == tlsPort ? 0 : tlsPort - mainPort);
+        if (_sentinelPort is null)
+            return;
+        var port = tlsPort + _settings.SentinelOffset;
+        try
+        {
+            _tlsSentinelPort = PortOf(Listen(port));
+        }
+        catch (Exception error) when (error is IOException or ArgumentOutOfRangeException)
+        {
+            // A configuration of an earlier release need not have room for this port.
+            log.Warning("Sentinel has no TLS: port {0} is taken or too high; change kv.gateway.sentinel-offset", port);
+        }
+    }
 
     // Connections inherit the socket's options.
     private Socket Listen(int port)
@@ -150,10 +180,10 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
         return loops;
     }
 
-    private async Task ListenAsync(Socket? encrypted, PollLoop[] loops, CancellationToken unbound)
+    private async Task ListenAsync(PollLoop[] loops, CancellationToken unbound)
     {
-        await Task.WhenAll(_sockets.Select(socket => AcceptAsync(
-            socket, encrypted is null || socket == encrypted ? _settings.Tls : null, loops, unbound)));
+        await Task.WhenAll(_sockets.Where(static socket => socket.IsBound).Select(socket => AcceptAsync(
+            socket, _tlsPort is null || IsSeparateTls(PortOf(socket)) ? _settings.Tls : null, loops, unbound)));
         Array.ForEach(loops, static loop => loop.Release());
     }
 

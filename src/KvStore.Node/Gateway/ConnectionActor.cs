@@ -49,6 +49,7 @@ internal sealed class ConnectionActor : ActorBase
             DefaultLevels = gateway.Settings.Levels,
             WantsForwarding = client.IsInProcess,
             SentinelOffset = client.IsToSentinel ? gateway.Settings.SentinelOffset : 0,
+            PortShift = client.PortShift,
             IsSocketClosed = _transport.IsClosedByClient,
         };
         _batch = new ConnectionBatch(session, Self, gateway);

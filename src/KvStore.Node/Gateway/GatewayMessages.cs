@@ -27,6 +27,9 @@ internal sealed record ClientConnected(
     /// <summary>True if it came to the port on which the node answers as Redis Sentinel.</summary>
     public bool IsToSentinel { get; init; }
 
+    /// <inheritdoc cref="Commands.Sessions.ClientSession.PortShift"/>
+    public int PortShift { get; init; }
+
     /// <summary>True for the node's own scheduled backup.</summary>
     public bool IsScheduledBackup { get; init; }
 }

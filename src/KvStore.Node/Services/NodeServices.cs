@@ -30,7 +30,7 @@ internal sealed class NodeServices : IDisposable
     private readonly KeyspaceNotifier _notifier;
     private readonly SharedSettings _settings;
     private readonly StatusReporter _reporter;
-    private readonly MasterSwitch _switch;
+    private readonly SentinelEvents _sentinel;
     private long? _tickedAtMs;
 
     public NodeServices(NodeEnvironment node, Shard shard, ClusterServices cluster, OperatorLog log, IActorRef store)
@@ -58,7 +58,9 @@ internal sealed class NodeServices : IDisposable
         _notifier.OtherGroups = Messages.OtherGroups;
         _settings = Commands.ShareSettings();
         _settings.Overridden = setting => log.Overridden(setting.Name, setting.Value);
-        _switch = new(_replica, Messages.Subscriptions);
+        if (settings.Gateway is { SentinelOffset: > 0 } gateway)
+            (Commands.Sentinel.IsEnabled, Commands.Sentinel.MasterName) = (true, gateway.SentinelMaster);
+        _sentinel = new(Commands.Sentinel, Messages.Subscriptions);
         _ = new MonitorFeed(Commands.Executor, Messages.Subscriptions);
         _reporter = new(
             settings, node.Endpoints, Commands.Statistics, views, _replica, node.Clients, new(node, _replica, _info),
@@ -106,7 +108,7 @@ internal sealed class NodeServices : IDisposable
         _tickedAtMs = _replica.ElapsedMs;
         _notifier.Tick();
         Messages.Tick();
-        _switch.Tick();
+        _sentinel.Tick();
         _links.Refresh();
         Commands.Statistics.SampleRate(_cluster.ElapsedMs);
         _info.ObserveMemory();

@@ -43,6 +43,9 @@ public sealed record GatewaySettings
     /// <summary>How far above the gateway's port Sentinel clients are served; 0 for not at all.</summary>
     public int SentinelOffset { get; init; }
 
+    /// <summary>The name by which Sentinel clients ask for the master.</summary>
+    public string SentinelMaster { get; init; } = "mymaster";
+
     /// <summary>TLS for clients; null without.</summary>
     public GatewayTls? Tls { get; init; }
 

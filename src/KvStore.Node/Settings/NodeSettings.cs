@@ -192,6 +192,11 @@ public sealed record NodeSettings
         AdvertisedPort = Number(config, "kv.gateway.advertised-port", 0, 65535),
         IsClusterMode = config.ReadSwitch("kv.gateway.cluster-mode"),
         SentinelOffset = Number(config, "kv.gateway.sentinel-offset", 0, ushort.MaxValue),
+        SentinelMaster = config.GetString("kv.gateway.sentinel-master") is var name
+            && name is [_, ..] && !name.AsSpan().ContainsAnyExceptInRange('!', '~')
+                ? name
+                : throw new NodeSettingsException(
+                    $"kv.gateway.sentinel-master is '{name}'; it must be printable ASCII without spaces."),
         Tls = GatewayTls.Read(config),
         MaxClients = Number(config, "kv.gateway.max-clients", 1, MostClients),
         IdleTimeout = config.ReadDuration("kv.gateway.idle-timeout"),

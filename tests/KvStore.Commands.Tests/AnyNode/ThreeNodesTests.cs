@@ -35,24 +35,4 @@ public sealed class ThreeNodesTests() : AnyNodeSpec(TestGroups.OfDefaultGroup("n
 
         found.Count.ShouldBe(1_000);
     }
-
-    [Fact]
-    public void Sentinel_names_the_leader_and_after_its_death_the_next()
-    {
-        foreach (var (i, host) in Nodes.Hosts.Index())
-            host.Replica.Administration.Gateway = $"10.0.0.{i + 1}:6100";
-        Nodes.Run(1_000);
-        Clients[2].Lines("SENTINEL masters").ShouldContain("kv.gateway.sentinel-offset");
-        Clients[2].Session.SentinelOffset = 20_000;
-        Clients[2].Lines("SENTINEL get-master-addr-by-name mymaster").ShouldBe("10.0.0.1 6100");
-        Clients[2].Lines("SENTINEL sentinels mymaster").AsSpan().Count("port 26100").ShouldBe(2);
-
-        Nodes.Net.Crash(Nodes["n1"].Replica);
-        Nodes.Run(2_000);
-
-        Clients[2].Lines("SENTINEL masters").ShouldContain("name mymaster ip 10.0.0.2 port 6100");
-        Clients[2].Lines("SENTINEL replicas mymaster").AsSpan().Count("s_down").ShouldBe(1);
-        Clients[2].Lines("SENTINEL get-master-addr-by-name other").ShouldBe("(nil)");
-        Clients[2].Lines("SENTINEL master other").ShouldEndWith("No such master with that name");
-    }
 }

@@ -1,54 +1,51 @@
+using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
-using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Sentinel;
 
-/// <summary>
-/// SENTINEL: every node is a sentinel of its group, and the leader is the master. Any node can serve a client, so
-/// during an election another live node is named.
-/// </summary>
+/// <summary>SENTINEL: every node is a sentinel of its group, and a leader with a majority is the master.</summary>
 internal static class SentinelCommands
 {
-    private const string Name = ClusterTopology.MasterName;
-
     public static void MasterAddress(ref CommandContext context)
     {
-        if (context.Text(2) != Name || ClusterTopology.OwnShard(context.Replica.Groups)?.Nodes is not [var master, ..])
+        if (context.Text(2) != context.Sentinel.MasterName)
         {
             context.Reply.NullArray();
-            return;
         }
-        context.Reply.Array(2);
-        context.Reply.Bulk(master.Host);
-        context.Reply.Bulk($"{master.Port}");
+        else if (FindMaster(in context) is { Master: { } master })
+        {
+            context.Reply.Array(2);
+            context.Reply.Bulk(master.Host);
+            context.Reply.Bulk(PortOf(master, in context));
+        }
     }
 
     public static void Masters(ref CommandContext context)
     {
-        var nodes = ClusterTopology.OwnShard(context.Replica.Groups)?.Nodes;
-        context.Reply.Array(nodes is null ? 0 : 1);
-        if (nodes is not null)
-            WriteMaster(context.Reply, nodes);
+        var group = context.Sentinel.Observe();
+        context.Reply.Array(group.Master is null ? 0 : 1);
+        if (group.Master is not null)
+            WriteMaster(in context, group);
     }
 
     public static void Master(ref CommandContext context)
     {
-        if (NodesOf(ref context) is { } nodes)
-            WriteMaster(context.Reply, nodes);
+        if (FindMaster(in context) is { Master: not null } group)
+            WriteMaster(in context, group);
     }
 
     public static void Replicas(ref CommandContext context)
     {
-        if (NodesOf(ref context) is not [var master, ..] nodes)
+        if (FindMaster(in context) is not { Master: { } master } group)
             return;
-        context.Reply.Array(nodes.Count - 1);
-        foreach (var node in nodes.Skip(1))
+        context.Reply.Array(group.Replicas.Count);
+        foreach (var node in group.Replicas)
         {
-            Write(context.Reply, $"{node.Host}:{node.Port}", node, "slave",
+            Write(in context, $"{node.Host}:{PortOf(node, in context)}", node, "slave",
             [
                 ("master-link-status", node.IsOnline ? "ok" : "err"), ("master-host", master.Host),
-                ("master-port", $"{master.Port}"), ("slave-priority", "100"),
+                ("master-port", PortOf(master, in context)), ("slave-priority", "100"),
             ]);
         }
     }
@@ -56,36 +53,66 @@ internal static class SentinelCommands
     public static void Sentinels(ref CommandContext context)
     {
         var (self, offset) = (context.Replica.Incarnation, context.Session.SentinelOffset);
-        if (NodesOf(ref context)?.Where(node => node.Heartbeat.Replica != self).ToList() is not { } others)
+        if (FindGroup(in context)?.Nodes.Where(node => node.Heartbeat.Replica != self).ToList() is not { } others)
             return;
         context.Reply.Array(others.Count);
         foreach (var node in others)
-            Write(context.Reply, node.Id, node with { Port = node.Port + offset }, "sentinel", []);
+            Write(in context, node.Id, node with { Port = node.Port + offset }, "sentinel", []);
     }
+
+    public static void CheckQuorum(ref CommandContext context)
+    {
+        if (FindGroup(in context)?.Votes is not { } votes)
+            return;
+        var usable = $"{votes.Heard} usable Sentinels.";
+        if (votes.Heard >= votes.Majority)
+            context.Reply.Simple(
+                Encoding.ASCII.GetBytes($"OK {usable} Quorum and failover authorization can be reached"));
+        else
+            context.Reply.Error($"NOQUORUM {usable} A failover needs {votes.Majority} of {votes.Voters} voters");
+    }
+
+    public static void MyId(ref CommandContext context) =>
+        context.Reply.Bulk(ClusterTopology.IdOf(context.Replica.Groups.Self.ReplicaId));
 
     // Null after replying with an error.
-    private static IReadOnlyList<TopologyNode>? NodesOf(ref CommandContext context)
+    private static SentinelGroup? FindGroup(ref readonly CommandContext context)
     {
-        var nodes = context.Text(2) == Name ? ClusterTopology.OwnShard(context.Replica.Groups)?.Nodes : null;
-        if (nodes is null)
-            context.Reply.Error("ERR No such master with that name"u8);
-        return nodes;
+        if (context.Text(2) == context.Sentinel.MasterName)
+            return context.Sentinel.Observe();
+        context.Reply.Error("ERR No such master with that name"u8);
+        return null;
     }
 
-    private static void WriteMaster(ReplyWriter reply, IReadOnlyList<TopologyNode> nodes) => Write(
-        reply, Name, nodes[0], "master",
-        [("num-slaves", $"{nodes.Count - 1}"), ("num-other-sentinels", $"{nodes.Count - 1}"), ("quorum", "1")]);
+    // Also replies with an error if there is no master. Predis asks the next sentinel only after this code.
+    private static SentinelGroup? FindMaster(ref readonly CommandContext context)
+    {
+        var group = FindGroup(in context);
+        if (group is { Master: null })
+            context.Reply.Error("IDONTKNOW this node knows no leader with a majority; ask another sentinel"u8);
+        return group;
+    }
+
+    private static string PortOf(TopologyNode node, ref readonly CommandContext context) =>
+        $"{node.Port + context.Session.PortShift}";
+
+    private static void WriteMaster(ref readonly CommandContext context, SentinelGroup group) => Write(
+        in context, context.Sentinel.MasterName, group.Master!, "master",
+        [
+            ("num-slaves", $"{group.Replicas.Count}"), ("num-other-sentinels", $"{group.Nodes.Count - 1}"),
+            ("quorum", $"{group.Votes.Majority}"),
+        ]);
 
     private static void Write(
-        ReplyWriter reply, string name, TopologyNode node, string role, (string Name, string Value)[] more)
+        ref readonly CommandContext context, string name, TopologyNode node, string role, (string, string)[] more)
     {
         (string Name, string Value)[] fields =
         [
-            ("name", name), ("ip", node.Host), ("port", $"{node.Port}"), ("runid", node.Id),
+            ("name", name), ("ip", node.Host), ("port", PortOf(node, in context)), ("runid", node.Id),
             ("flags", node.IsOnline ? role : $"s_down,{role},disconnected"), .. more,
         ];
-        reply.Map(fields.Length);
+        context.Reply.Map(fields.Length);
         foreach (var (field, value) in fields)
-            reply.Field(field, value);
+            context.Reply.Field(field, value);
     }
 }

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Messages;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
 
@@ -29,6 +30,19 @@ internal static class SentinelTable
                 Named("replicas", SentinelCommands.Replicas, "Describe the other nodes of the group"),
                 Named("slaves", SentinelCommands.Replicas, "The same as SENTINEL REPLICAS"),
                 Named("sentinels", SentinelCommands.Sentinels, "Describe the nodes of the group except this one"),
+                new(Group, "sentinel|ckquorum", 3, Flags, NoKey, OnItsPort(SentinelCommands.CheckQuorum))
+                {
+                    Syntax = "master-name",
+                    Summary = "Check that this node hears a majority of the voters",
+                    Since = "0.4.0",
+                    SinceProtocol = ProtocolVersion.LastingFaults,
+                },
+                new(Group, "sentinel|myid", 2, Flags, NoKey, OnItsPort(SentinelCommands.MyId))
+                {
+                    Summary = "Return the id by which the other sentinels list this one",
+                    Since = "0.4.0",
+                    SinceProtocol = ProtocolVersion.LastingFaults,
+                },
                 ContainerCommands.HelpOf(Group, "sentinel", Since, Always | Extension),
             ],
         },

@@ -22,6 +22,7 @@ internal static class InfoCommand
         new("Latencystats", StatisticsSections.Latencies) { IsDetail = true },
         new("Cluster", ServerSections.Cluster),
         new("Keyspace", ServerSections.Keyspace),
+        new(SentinelSection.Title, SentinelSection.Write),
         new("Doctor", InfoSection.OfTheNode) { IsByNameOnly = true },
     ];
 
@@ -46,6 +47,8 @@ internal static class InfoCommand
 
     private static bool IsWanted(ref readonly CommandContext context, InfoSection section)
     {
+        if (section.Title == SentinelSection.Title && context.Session.SentinelOffset == 0)
+            return false;
         if (context.Count == 1)
             return !section.IsDetail && !section.IsByNameOnly;
         Span<byte> name = stackalloc byte[section.Title.Length];

@@ -15,7 +15,7 @@ internal static class ServerCommands
         context.Reply.Bulk($"{micros}");
     }
 
-    // Every node takes writes, so only cluster clients are told of replicas.
+    // Every node takes writes, but cluster and Sentinel clients check the roles that they were told.
     public static void Role(ref CommandContext context)
     {
         if (context.Session.SentinelOffset > 0)
@@ -23,10 +23,10 @@ internal static class ServerCommands
             context.Reply.Array(2);
             context.Reply.Bulk("sentinel"u8);
             context.Reply.Array(1);
-            context.Reply.Bulk(ClusterTopology.MasterName);
+            context.Reply.Bulk(context.Sentinel.MasterName);
             return;
         }
-        if (context.MasterForClient is { } master)
+        if ((context.MasterForClient ?? OtherSentinelMaster(in context)) is { } master)
         {
             context.Reply.Array(5);
             context.Reply.Bulk("slave"u8);
@@ -64,4 +64,10 @@ internal static class ServerCommands
     }
 
     public static void Modules(ref CommandContext context) => context.Reply.Array(0);
+
+    private static TopologyNode? OtherSentinelMaster(ref readonly CommandContext context) =>
+        context.Sentinel.IsEnabled && !context.IsClusterClient
+        && context.Sentinel.Observe().Master is { } master && master.Heartbeat.Replica != context.Replica.Incarnation
+            ? master with { Port = master.Port + context.Session.PortShift }
+            : null;
 }

@@ -134,6 +134,9 @@ public sealed class Leadership
         return null;
     }
 
+    internal MajorityView Among(IReadOnlyList<RegisteredReplica> voters, int size) =>
+        MajorityView.Of(_context, _peers, _election, voters, size);
+
     internal void Tick()
     {
         _election.Tick();

@@ -1,6 +1,7 @@
 using KvStore.Core.Memory;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Leading;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Streams;
@@ -74,6 +75,9 @@ public sealed class Sequencer
 
     /// <summary>True once the draft has written.</summary>
     public bool HasWritten => _draft.SizeBytes > 0;
+
+    /// <summary>Counts the voters that are alive, and finds the leader that a majority follows.</summary>
+    public MajorityView CountVoters() => _leadership.Among(_electorate.Voters, _electorate.Size);
 
     /// <summary>Whether enough voters for a level are alive, so that a round is worth starting.</summary>
     public bool HearsVoters(ConsistencyLevel level) => _electorate.Voters.Count(IsAlive) >= Needed(level);

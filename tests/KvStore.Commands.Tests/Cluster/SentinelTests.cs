@@ -1,0 +1,133 @@
+using KvStore.Commands.Messaging;
+using KvStore.Commands.Tests.Consensus;
+using KvStore.Commands.Tests.Routing;
+
+namespace KvStore.Commands.Tests.Cluster;
+
+public sealed class SentinelTests : RoundSpec
+{
+    private const string Address = "SENTINEL get-master-addr-by-name shop";
+
+    private readonly Dictionary<TestHost, SentinelEvents> _events = [];
+
+    public SentinelTests()
+    {
+        foreach (var (i, host) in Nodes.Hosts.Index())
+        {
+            var view = host.Store.Parts.Sentinel;
+            (view.IsEnabled, view.MasterName) = (true, "shop");
+            host.Replica.Administration.Gateway = $"n{i + 1}:6100";
+            _events[host] = new(view, host.Store.Channels.Subscriptions);
+        }
+        Pass(1_000);
+    }
+
+    [Fact]
+    public void Sentinel_names_the_leader_and_after_its_death_the_next()
+    {
+        var sentinel = Sentinel("n3");
+        Client.Lines("SENTINEL masters").ShouldContain("kv.gateway.sentinel-offset");
+        sentinel.Lines(Address).ShouldBe("n1 6100");
+        sentinel.Lines("SENTINEL sentinels shop").AsSpan().Count("port 26100").ShouldBe(2);
+
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Pass(2_000);
+
+        sentinel.Lines("SENTINEL masters").ShouldContain("name shop ip n2 port 6100");
+        sentinel.Lines("SENTINEL replicas shop").AsSpan().Count("s_down").ShouldBe(1);
+        sentinel.Lines("SENTINEL get-master-addr-by-name other").ShouldBe("(nil)");
+        sentinel.Lines("SENTINEL master other").ShouldEndWith("No such master with that name");
+    }
+
+    [Fact]
+    public void A_follower_that_is_cut_off_leads_itself_but_announces_no_switch()
+    {
+        var listener = Listen("n3", "SUBSCRIBE +switch-master");
+        Isolate("n3");
+        Pass(5_000);
+
+        Nodes["n3"].Replica.Leadership.IsLeading.ShouldBeTrue();
+        Sentinel("n3").Lines(Address).ShouldBe("n1 6100");
+        Sentinel("n3").Lines("SENTINEL ckquorum shop").ShouldContain("NOQUORUM 1 usable");
+        Heal();
+        Pass(2_000);
+        listener.TakePushes().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_leader_that_is_cut_off_names_no_master_until_it_hears_its_successor()
+    {
+        var listener = Listen("n1", "SUBSCRIBE +switch-master");
+        Isolate("n1");
+        Pass(3_000);
+
+        Sentinel("n1").Lines(Address).ShouldContain("IDONTKNOW");
+        Sentinel("n1").Resp("SENTINEL masters").ShouldBe("*0");
+        Heal();
+        Pass(2_000);
+        listener.TakePushes().ShouldBe("*3 $7 message $14 +switch-master $20 shop n1 6100 n2 6100");
+    }
+
+    [Fact]
+    public void A_subscriber_to_all_channels_gets_the_events_of_a_failover_and_no_application_message()
+    {
+        var (all, named) = (Listen("n3", "PSUBSCRIBE *"), Listen("n3", "SUBSCRIBE orders"));
+        Client.Lines("PUBLISH orders hello", "PUBLISH +switch-master hello").ShouldBe("1 0");
+
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Pass(2_000);
+
+        named.TakePushes().ShouldEndWith("hello");
+        var events = all.TakePushes();
+        events.ShouldNotContain("hello");
+        events.ShouldContain("+sdown $19 master shop n1 6100");
+        events.ShouldContain("+switch-master $20 shop n1 6100 n2 6100");
+        events.ShouldContain("+slave $36 slave n3:6100 n3 6100 @ shop n2 6100");
+        all.Resp("PUNSUBSCRIBE").ShouldEndWith("* :0");
+    }
+
+    [Fact]
+    public void A_listed_replica_has_the_role_that_clients_check()
+    {
+        Connect("n1").Lines("ROLE").ShouldStartWith("master");
+        Client.Lines("ROLE").ShouldStartWith("slave n1 6100 connected");
+    }
+
+    [Fact]
+    public void The_port_answers_probes_and_ordinary_commands()
+    {
+        var sentinel = Sentinel("n3");
+
+        sentinel.Lines("SENTINEL ckquorum shop").ShouldStartWith("OK 3 usable Sentinels");
+        Sentinel("n2").Lines("SENTINEL sentinels shop").ShouldContain($"runid {sentinel.Lines("SENTINEL myid")} ");
+        sentinel.Lines("INFO sentinel").ShouldEndWith("name=shop,status=ok,address=n1:6100,slaves=2,sentinels=3");
+        Client.Lines("INFO all").ShouldNotContain("sentinel_masters");
+        sentinel.Lines("SET k v").ShouldBe("OK");
+    }
+
+    private TestClient Sentinel(string node)
+    {
+        var client = Nodes.Connect(node);
+        client.Session.SentinelOffset = 20_000;
+        return client;
+    }
+
+    private TestClient Listen(string node, string subscription)
+    {
+        var client = Sentinel(node);
+        client.Resp(subscription).ShouldEndWith(":1");
+        return client;
+    }
+
+    // Looks for events after every message, so that a passing state would be announced.
+    private void Pass(long ms)
+    {
+        var endMs = Nodes.Net.NowMs + ms;
+        Nodes.RunUntil(() =>
+        {
+            foreach (var host in Nodes.Hosts)
+                _events[host].Tick();
+            return Nodes.Net.NowMs >= endMs;
+        });
+    }
+}
