@@ -62,6 +62,9 @@ public sealed record UserRules
     /// <summary>Whether it may execute every command.</summary>
     public bool HasAllCommands { get; init; }
 
+    /// <summary>The stored text, if it has a restriction that this build does not know. Nothing is allowed.</summary>
+    internal string? Unreadable { get; init; }
+
     /// <summary>Whether it may use every key.</summary>
     public bool HasAllKeys => Keys is [{ Reads: true, Writes: true, Pattern: [(byte)'*'] }];
 
@@ -93,6 +96,8 @@ public sealed record UserRules
     /// <summary>The rules.</summary>
     public override string ToString()
     {
+        if (Unreadable is not null)
+            return Unreadable;
         var text = new StringBuilder(IsOn ? "on" : "off");
         if (TakesAnyPassword)
             text.Append(" nopass");

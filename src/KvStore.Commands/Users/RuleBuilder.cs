@@ -27,20 +27,23 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
     /// <summary>The rules so far.</summary>
     public UserRules Rules { get; private set; } = rules;
 
-    /// <summary>Rules that were written by a node, whatever it may know that this one does not.</summary>
+    /// <summary>True for rules that a node has written, which may name commands of a newer build.</summary>
+    private bool KeepsUnknownCommands { get; init; }
+
+    /// <summary>Reads rules that a node has written. Those that this build does not know never widen rights.</summary>
     /// <param name="table">The commands.</param>
     /// <param name="text">The rules.</param>
     /// <param name="present">The passwords that the user had: what is known of them stays known.</param>
     public static UserRules Read(CommandTable table, string text, IReadOnlyList<Credential> present)
     {
-        var builder = new RuleBuilder(table, UserRules.None);
+        var builder = new RuleBuilder(table, UserRules.None) { KeepsUnknownCommands = true };
         var none = new Passwords([], []);
         foreach (var modifier in Join(text.Split(' ', StringSplitOptions.RemoveEmptyEntries), out _))
         {
             if (present.FirstOrDefault(c => modifier == "#" + c.Text) is { } known)
                 builder.Add(known);
-            else
-                builder.Apply(modifier, none);
+            else if (builder.Apply(modifier, none) is not null && !OnlyGrants(modifier))
+                return new RuleBuilder(table, UserRules.None).Build() with { Unreadable = text };
         }
         return builder.Build();
     }
@@ -80,7 +83,13 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
             }
         }
         var count = allowed.Sum(static word => BitOperations.PopCount(word));
-        return Rules with { Allowed = allowed, HasAllCommands = count == table.WithSubcommands.Length };
+        // The rules of a user who may do everything are not forwarded, and the callee may have that command.
+        var deniesUnknown = Rules.Commands.Any(rule => rule[0] == '-' && !IsKnown(rule[1..]));
+        return Rules with
+        {
+            Allowed = allowed,
+            HasAllCommands = count == table.WithSubcommands.Length && !deniesUnknown,
+        };
     }
 
     /// <summary>Applies a modifier; answers why it can't be, or null.</summary>
@@ -164,7 +173,7 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
 
     private string? ApplySelector(string text)
     {
-        var selector = new RuleBuilder(table, UserRules.None);
+        var selector = new RuleBuilder(table, UserRules.None) { KeepsUnknownCommands = KeepsUnknownCommands };
         var none = new Passwords([], []);
         foreach (var modifier in text.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
@@ -249,9 +258,7 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
             Rules = Rules with { Commands = [rule] };
             return null;
         }
-        // Redis has categories of which no command is here.
-        var isCategory = name is ['@', ..] && AclCategories.All.Contains(name[1..], StringComparer.Ordinal);
-        if (!isCategory && !CommandsOf(name).Any() && !AbsentCommands.Contains(name))
+        if (!IsKnown(name) && !(KeepsUnknownCommands && (rule[0] == '+' || !MayCoverKnownCommands(name))))
             return Unknown;
         // What is said of a command replaces what was said of it and of its subcommands before.
         var others = Rules.Commands.Where(
@@ -259,6 +266,19 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
         Rules = Rules with { Commands = [.. others, rule] };
         return null;
     }
+
+    // A password, a pattern or a selector.
+    private static bool OnlyGrants(string modifier) => modifier[0] is '#' or '~' or '%' or '&' or '(';
+
+    // Redis has categories of which no command is here.
+    private bool IsKnown(string name) =>
+        (name is ['@', ..] && AclCategories.All.Contains(name[1..], StringComparer.Ordinal))
+        || CommandsOf(name).Any()
+        || AbsentCommands.Contains(name);
+
+    // An unknown category, or an argument of a known command, as in select|1.
+    private bool MayCoverKnownCommands(string name) => name is ['@', ..]
+        || (name.LastIndexOf('|') is > 0 and var bar && CommandsOf(name[..bar]).ToList() is [_]);
 
     private IEnumerable<CommandSpec> CommandsOf(string name)
     {

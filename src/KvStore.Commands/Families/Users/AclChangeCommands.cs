@@ -50,7 +50,9 @@ internal static class AclChangeCommands
             context.Reply.Error($"ERR Error in ACL SETUSER modifier '{modifier}': {why}");
             return;
         }
-        Answer(ref context, context.Users.Put(name, builder.Build()));
+        var rules = builder.Build();
+        var refusal = RuleCompatibility.RefusalOf(rules, context.Table, context.Replica.Upgrades.Active);
+        Answer(ref context, refusal ?? context.Users.Put(name, rules));
     }
 
     /// <summary><c>ACL DELUSER name [name …]</c>: answers how many there were.</summary>

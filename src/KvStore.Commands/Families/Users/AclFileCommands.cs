@@ -34,7 +34,17 @@ internal static class AclFileCommands
         if (context.Session.Waiting is not Loading { IsOver: true } loading)
             context.Suspend(new Loading(context.Table, file));
         else
-            Answer(ref context, loading.Error ?? context.Users.Replace(loading.Users, context.Session));
+            Answer(ref context, loading.Error ?? Replace(loading.Users, in context));
+    }
+
+    private static string? Replace(IReadOnlyDictionary<string, UserRules> users, ref readonly CommandContext context)
+    {
+        foreach (var rules in users.Values)
+        {
+            if (RuleCompatibility.RefusalOf(rules, context.Table, context.Replica.Upgrades.Active) is { } refusal)
+                return refusal;
+        }
+        return context.Users.Replace(users, context.Session);
     }
 
     private static IUsersFile? FindFile(ref CommandContext context)
