@@ -6,10 +6,12 @@ const require = createRequire(process.env.CLIENT_MODULES ? process.env.CLIENT_MO
 const [library, ...ports] = process.argv.slice(2);
 const sentinels = ports.map(port => ({ host: "127.0.0.1", port: Number(port) }));
 
+// Otherwise node-redis waits for a dead master that a sentinel has named before noticing its death.
+const nodeClientOptions = { socket: { reconnectStrategy: false } };
 const client =
   library === "ioredis"
     ? new (require("ioredis"))({ sentinels, name: "mymaster" })
-    : require("redis").createSentinel({ sentinelRootNodes: sentinels, name: "mymaster" });
+    : require("redis").createSentinel({ sentinelRootNodes: sentinels, name: "mymaster", nodeClientOptions });
 client.on("error", () => {});
 if (library !== "ioredis") await client.connect();
 

@@ -92,10 +92,13 @@ public sealed class EndOfWaitTests : IDisposable
     public void An_element_that_the_leader_pops_before_it_hears_of_the_timeout_is_delivered()
     {
         var waiter = _cluster.Send(1, "BLPOP q 0.05");
-        _cluster.Nodes.Cluster.Tick();
-        _cluster.Nodes.Cluster.Turn(_cluster[1].Replica, _ => _cluster[1].Parts.Blocked.Tick());
+        _cluster.Nodes.Cluster.Loses = (_, _, _) => _cluster[0].Replica.Status.LastNumber > 1;
+        _cluster.Ask(0, "RPUSH q a", "LLEN q").ShouldBe("1 0");
+        _cluster.Pass(100);
+        waiter.Replies.ShouldBeEmpty();
 
-        _cluster.Send(0, "RPUSH q a");
+        _cluster.Nodes.Cluster.Loses = static (_, _, _) => false;
+        _cluster.Pass(1_000);
 
         waiter.Replies.ShouldBe("q a");
     }

@@ -109,7 +109,8 @@ public sealed class LeaderChangeTests : IDisposable
     public void A_waiter_that_a_crashed_leader_has_served_unseen_gets_an_error(int node, string pop)
     {
         var (served, other) = (_cluster.Send(node, pop), _cluster.Send(node, "BLPOP idle 0"));
-        PushAndCrash(IsReply);
+        PushAndCrash(message => HasPopped && IsReply(message));
+        _cluster.Ask(1, "LLEN q").ShouldBe("0");
         served.Replies.ShouldContain(LeaderLost);
         _cluster.Send(1, "RPUSH idle b");
         other.Replies.ShouldBe("idle b");
@@ -128,7 +129,7 @@ public sealed class LeaderChangeTests : IDisposable
     public void A_waiter_on_a_node_that_is_cut_off_gets_an_error_because_the_leader_may_serve_it()
     {
         var (waiter, node) = (_cluster.Send(2, "BLPOP q 0"), _cluster[2].Replica.Incarnation);
-        Network.Loses = (from, to, _) => from == node || to == node;
+        Network.Loses = (from, to, _) => HasPopped && (from == node || to == node);
         _cluster.Ask(0, "RPUSH q a", "LLEN q").ShouldBe("1 0");
         _cluster.Pass(5_000);
         waiter.Replies.ShouldContain(LeaderLost);
@@ -185,6 +186,9 @@ public sealed class LeaderChangeTests : IDisposable
 
         waiter.Replies.ShouldBe("q a");
     }
+
+    // The leader's first mutation is the push.
+    private bool HasPopped => _cluster[0].Replica.Status.LastNumber > 1;
 
     private static bool IsReply(PeerMessage message) => message is LinkSegment { Address.IsFromCaller: false };
 

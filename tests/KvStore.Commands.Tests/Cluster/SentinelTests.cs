@@ -87,6 +87,15 @@ public sealed class SentinelTests : RoundSpec
     }
 
     [Fact]
+    public void A_node_that_loads_answers_as_a_sentinel()
+    {
+        var sentinel = Sentinel("n3");
+        Nodes["n3"].Store.ServerInfo.Loading = true;
+
+        sentinel.Lines(Address).ShouldBe("n1 6100");
+    }
+
+    [Fact]
     public void A_listed_replica_has_the_role_that_clients_check()
     {
         Connect("n1").Lines("ROLE").ShouldStartWith("master");

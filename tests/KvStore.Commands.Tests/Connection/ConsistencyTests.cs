@@ -47,6 +47,7 @@ public sealed class ConsistencyTests
     public void A_connection_has_the_level_of_its_user_until_it_chooses_one()
     {
         using var store = new TestStore();
+        store.Serve();
         store.Send("ACL SETUSER bank on nopass ~* +@all consistency=quorum\n").ShouldBe("OK\n");
         store.Send("ACL LIST\n").ShouldContain("user bank on nopass consistency=quorum ~* ");
         store.Send("AUTH bank any\nCONSISTENCY\n").ShouldBe("OK\n" + Shown("quorum", "quorum"));

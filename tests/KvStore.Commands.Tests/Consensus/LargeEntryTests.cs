@@ -75,7 +75,7 @@ public sealed class LargeEntryTests : RoundSpec
     [Fact]
     public void A_waiter_keeps_nothing_of_a_round_that_was_too_large()
     {
-        var waiter = Connect("n2").Begin("BLPOP q 0");
+        var waiter = Connect("n1").Begin("BLPOP q 0");
         Nodes.Run(100);
 
         Client.Lines("RPUSH q undone", $"SET b {new string('v', 60_000)}").ShouldContain("ERR the writes exceed");

@@ -21,6 +21,8 @@ public sealed partial class ErrorPageTests
             "Not in general; see [below](#errors-after-a-write)"),
         ("EXECABORT", "EXEC discarded the transaction, because one of its commands or EXEC itself was refused. None "
             + "of its writes was applied. The message gives any reason that arose at EXEC.", "Yes, from MULTI on"),
+        ("IDONTKNOW", "As a [sentinel](../guide/clients.md#failing-over), this node knows no leader with a majority.",
+            NotApplied + ", on another sentinel"),
         ("INVALIDOBJ", "The string is a corrupt HyperLogLog.", Permanent),
         ("LOADING", "The node is loading its data, waiting for its cluster, or stopping.",
             NotApplied + ", later or on another node"),

@@ -10,7 +10,9 @@ internal static class SentinelTable
 {
     private const string Group = "cluster";
     private const string Since = "0.2.0";
-    private const CommandFlags Flags = NoScript | Stale | Extension;
+
+    // Also while loading, because Predis does not ask another sentinel after LOADING.
+    private const CommandFlags Flags = NoScript | Always | Extension;
 
     public static CommandSpec[] Commands { get; } =
     [
