@@ -1,3 +1,4 @@
+using KvStore.Commands.Remote.Callee;
 using KvStore.Engine.Seam;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Plans;
@@ -7,6 +8,8 @@ namespace KvStore.Simulator.Faults;
 /// <content>Faults at the leader, and wrong membership events.</content>
 internal sealed partial class FaultInjector
 {
+    private static readonly TimeSpan WaiterInterval = TimeSpan.FromMilliseconds(20);
+
     // What an operator checks before stopping the next node.
     private bool IsHealthy => cluster.Machines.All(
         m => m is { IsRunning: true, Process: { IsStopping: false, Replica: { Ready: true } replica } }
@@ -29,6 +32,20 @@ internal sealed partial class FaultInjector
         if (fault.Kind == FaultKind.FailOver)
             leader.FailedUntil = queue.Now + fault.Duration;
         return Inject(fault with { Kind = kind }, leader, leader);
+    }
+
+    // Pops are blocked so briefly that a kill at a random time hardly ever meets one.
+    private bool KillWaiter(Fault fault)
+    {
+        var callers = cluster.Running.SelectMany(static m => m.Process!.Waiters?.All ?? [])
+            .Where(static waiter => waiter is { Command.MayWrite: true, Session.Remote.IsLocal: false })
+            .Select(static waiter => ((IncomingLink)waiter.Session.Remote!.Caller).Link.Address.To)
+            .ToList();
+        if (cluster.Running.FirstOrDefault(m => callers.Exists(id => id == m.Process!.Replica?.Incarnation)) is { } one)
+            Inject(fault with { Kind = FaultKind.Kill, Machine = one.Index });
+        else if (!_isOver)
+            queue.After(WaiterInterval, () => KillWaiter(fault));
+        return true;
     }
 
     private bool FailOver(Fault fault) =>

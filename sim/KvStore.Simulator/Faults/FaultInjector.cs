@@ -136,6 +136,7 @@ internal sealed partial class FaultInjector(
         FaultKind.JoinTheForgotten => JoinTheForgotten(fault, machine),
         FaultKind.MoveLeader => MoveLeader(machine, other),
         FaultKind.KillLeader => InjectAtLeader(fault, FaultKind.Kill),
+        FaultKind.KillWaiter => KillWaiter(fault),
         FaultKind.IsolateLeader => InjectAtLeader(fault, FaultKind.Isolate),
         FaultKind.WrongMembership => Misinform(fault, machine, other),
         FaultKind.FailOver => FailOver(fault),

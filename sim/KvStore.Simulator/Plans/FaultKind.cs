@@ -93,6 +93,9 @@ internal enum FaultKind
     /// <summary>As <see cref="Isolate"/>, of the current leader.</summary>
     IsolateLeader,
 
+    /// <summary>As <see cref="Kill"/>, of the next node that has a pop blocked on another.</summary>
+    KillWaiter,
+
     /// <summary>A store gets a false or outdated event about a member, and the truth after the duration.</summary>
     WrongMembership,
 

@@ -43,6 +43,7 @@ internal static class FaultText
                 $"isolate and restart {a} for {time}; a new machine joins it, and the others forget it",
             FaultKind.MoveLeader => $"have {a} move the leadership to {b}",
             FaultKind.KillLeader => $"kill the leader, start it after {time}",
+            FaultKind.KillWaiter => $"kill the next node with a pop blocked on another, start it after {time}",
             FaultKind.IsolateLeader => $"isolate the leader for {time}",
             FaultKind.WrongMembership => $"misinform {a} about {b} for {time}",
             FaultKind.FailOver => $"{(fault.Value % 2 == 0 ? "kill" : "isolate")} the leader for {time}",

@@ -56,10 +56,15 @@ internal static class LeaderPlan
         };
     }
 
-    /// <summary>The same faults, with clients that use collections. It takes three to compete for a push.</summary>
+    /// <summary>A plan whose clients use collections. It takes three to compete for a push.</summary>
     public static RunPlan WithCollections(RunPlan plan)
     {
         plan = Of(plan with { Workload = plan.Workload with { Clients = Math.Max(plan.Workload.Clients, 3) } });
+        if (plan.Seed % 2 != 0 && !HasFailoversOnly(plan))
+        {
+            var kill = Draw(FormedMs, FaultKind.KillWaiter, durationMs: 2_000, new Streams(plan.Seed).Leader);
+            plan = plan with { Schedule = [.. plan.Schedule.Append(kill).OrderBy(static fault => fault.At)] };
+        }
         return plan with { Workload = plan.Workload with { Collections = true, FlushRarity = 0 } };
     }
 

@@ -58,6 +58,7 @@ public sealed class SeedTests
         var drawn = Enumerable.Range(1, 200)
             .SelectMany(static seed => ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Quorum).Schedule
                 .Concat(CalmPlan.Of(WithLeader(seed)).Schedule)
+                .Concat(LeaderPlan.WithCollections(PlanGenerator.Draw(seed)).Schedule)
                 .Concat(WithGroups(seed, static plan => plan).Schedule)
                 .Concat(GroupPlan.WithPins(WithGroups(seed, static plan => plan)).Schedule))
             .Select(static fault => fault.Kind)

@@ -27,7 +27,7 @@ internal sealed class DeadWaitersTakeNothing(RunView view) : Invariant(view)
         }
     }
 
-    public override void AfterEvent()
+    public override void AtCheckpoint(Machine machine)
     {
         foreach (var (client, diedAt) in _orphans)
         {
