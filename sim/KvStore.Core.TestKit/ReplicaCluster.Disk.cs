@@ -29,7 +29,7 @@ internal sealed partial class ReplicaCluster
         _latestClockMs = Math.Max(_latestClockMs, replica.NowMs);
         if ((replica.Persistence.IsDurable || replica.Administration.Settings.HasSetAsideFolder)
             && _disks.TryGetValue(replica.Incarnation, out var disk))
-            disk.Shelf.AfterTurn(replica, () => SetsAside(replica), _latestClockMs, _replicas.Values);
+            disk.Shelf.AfterTurn(replica, () => SetsAside(replica), _latestClockMs);
     }
 
     /// <summary>What a process has written, how much of it a power cut leaves, and what it has said of that.</summary>

@@ -1,4 +1,7 @@
+using System.Text;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Returning;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -28,18 +31,15 @@ internal sealed class SetAsideShelf
     /// <param name="replica">The replica.</param>
     /// <param name="mayWrite">Whether a backup that is due is written in this turn.</param>
     /// <param name="latestClockMs">The latest time that any clock has shown.</param>
-    /// <param name="all">The running replicas.</param>
-    public void AfterTurn(Replica replica, Func<bool> mayWrite, long latestClockMs, IEnumerable<Replica> all)
+    public void AfterTurn(Replica replica, Func<bool> mayWrite, long latestClockMs)
     {
         if (_wasComplete && !replica.Status.IsComplete)
-        {
-            _discarded = new DiscardedEntries(replica);
-            if (replica.Persistence.KnowsUnreplicated)
-                _discarded.Replicated(version => all.Any(peer => peer.Ready && peer.Status.HasApplied(version)));
-        }
+            _discarded = replica.Persistence.KnowsUnreplicated ? null : new DiscardedEntries(replica);
         _wasComplete = replica.Status.IsComplete;
         if (replica.Persistence.MustSetAside && mayWrite())
             Write(replica);
+        if (replica.Persistence.UnsavedReturn is { } held && mayWrite())
+            Write(replica, held);
         if (!replica.Status.IsComplete || _discarded is null)
             return;
         var lost = _discarded.FindLost(latestClockMs);
@@ -50,24 +50,22 @@ internal sealed class SetAsideShelf
     private void Write(Replica replica)
     {
         var backup = new Dictionary<string, VersionStamp>(StringComparer.Ordinal);
-        DiscardedEntries.Visit(replica, (key, version, _) =>
-        {
-            if (replica.Persistence.SetsAside(System.Text.Encoding.Latin1.GetBytes(key), version))
-                backup[key] = version;
-        });
+        DiscardedEntries.Visit(replica, (key, version, _) => backup[key] = version);
         foreach (var (key, version) in backup)
             _discarded?.Saved(key, version);
-        var cursor = 0UL;
-        do
-            cursor = replica.Persistence.ScanDeletions(cursor, budget: 1_024, new Deletions(backup));
-        while (cursor != 0);
         Backups.Add(backup);
         replica.Persistence.CompleteSetAside();
     }
 
-    private sealed class Deletions(Dictionary<string, VersionStamp> backup) : IEntryVisitor
+    private void Write(Replica replica, HeldReturn held)
     {
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
-            backup["-" + System.Text.Encoding.Latin1.GetString(key)] = entry.Version;
+        if (held.Item.Obstacle != MergeObstacle.None)
+        {
+            Backups.Add(held.Writes.Where(static write => write.Kind != EntryKind.Expired).ToDictionary(
+                static write => (write.Kind == EntryKind.Value ? "" : "-") + Encoding.Latin1.GetString(write.Name.Span),
+                static write => write.Version,
+                StringComparer.Ordinal));
+        }
+        replica.Persistence.Release(held);
     }
 }

@@ -1,10 +1,8 @@
 using System.Buffers;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Facets;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Backup;
 
@@ -29,9 +27,6 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     // A cursor is a position, and above it the ticket of the parts that are left, or 0.
     private const int PositionBits = 80;
 
-    /// <summary>The default of <c>kv.limits.value</c>, so that a node with the defaults can restore any part.</summary>
-    private const int MaxPartBytes = 8 * 1024 * 1024;
-
     private readonly List<byte[]> _chunked = [];
     private readonly ArrayBufferWriter<byte> _part = new();
     private Queue<CopiedEntry> _parts = [];
@@ -42,7 +37,7 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     private bool _hasFoundKey;
 
     /// <summary>A further bound on the size of a part, which must fit in a reply and in a request.</summary>
-    public int PartBytes { get; init; } = MaxPartBytes;
+    public int PartBytes { get; init; } = StringPart.MaxBytes;
 
     /// <summary>True after the last step.</summary>
     public bool IsOver => !HasParts && IsPastLastRange;
@@ -131,21 +126,17 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
         var owner = StorageKey.Parse(key);
         var name = new StorageKey(owner.Database, owner.Key, KeyType.Chunks, new byte[Chunks.NameBytes]).ToArray();
         var number = name.AsSpan(^Chunks.NameBytes);
-        var (chunk, recordBytes) = (new byte[Chunks.Bytes], EntryRecord.MaxSize(Chunks.NameBytes, Chunks.Bytes));
-        var fullAtBytes = Math.Min(Math.Min(data.LongestPlainBytes, MaxPartBytes), PartBytes)
-            - Chunks.NameBytes - recordBytes;
+        var (chunk, limitBytes) = (new byte[Chunks.Bytes], Math.Min(data.LongestPlainBytes, PartBytes));
         for (var (at, index) = (value.NextChunk(0), 0); at != int.MaxValue; index++)
         {
             StringPart.Begin(_part, version);
             do
             {
                 Chunks.NameOf(at, number);
-                var bytes = value.ReadChunk(at, chunk);
-                var record = new EntryRecord(RecordKind.Value, version, VersionStamp.None, 0, number, bytes);
-                _part.Advance(record.Write(_part.GetSpan(recordBytes), IncarnationId.None));
+                StringPart.Add(_part, version, number, value.ReadChunk(at, chunk));
                 at = value.NextChunk(at + 1);
             }
-            while (at != int.MaxValue && _part.WrittenCount <= fullAtBytes);
+            while (at != int.MaxValue && StringPart.HasRoom(_part, limitBytes));
             Chunks.NameOf(index, number);
             _parts.Enqueue(new([.. name], version, value.ExpiresAtMs, StringPart.Complete(_part, at == int.MaxValue)));
         }

@@ -18,6 +18,9 @@ namespace KvStore.Core.Backup;
 /// <param name="value">The value of the entry.</param>
 public readonly ref struct StringPart(ReadOnlySpan<byte> value)
 {
+    /// <summary>The default of <c>kv.limits.value</c>, so that a node with the defaults can restore any part.</summary>
+    internal const int MaxBytes = 8 * 1024 * 1024;
+
     private const int VersionAt = 1;
     private const int HeadBytes = VersionAt + (2 * sizeof(ulong));
 
@@ -62,6 +65,18 @@ public readonly ref struct StringPart(ReadOnlySpan<byte> value)
         BinaryPrimitives.WriteUInt64LittleEndian(head[(VersionAt + sizeof(ulong))..], version.Incarnation.Value);
         part.Advance(HeadBytes);
     }
+
+    /// <summary>Adds a chunk to a part.</summary>
+    internal static void Add(
+        ArrayBufferWriter<byte> part, VersionStamp version, ReadOnlySpan<byte> number, ReadOnlySpan<byte> chunk)
+    {
+        var record = new EntryRecord(RecordKind.Value, version, VersionStamp.None, 0, number, chunk);
+        part.Advance(record.Write(part.GetSpan(EntryRecord.MaxSize(number.Length, chunk.Length)), IncarnationId.None));
+    }
+
+    /// <summary>Whether a part, with its name and another chunk, stays within a limit.</summary>
+    internal static bool HasRoom(ArrayBufferWriter<byte> part, int limitBytes) => part.WrittenCount
+        <= Math.Min(limitBytes, MaxBytes) - Chunks.NameBytes - EntryRecord.MaxSize(Chunks.NameBytes, Chunks.Bytes);
 
     /// <summary>The value of a part whose records have been added.</summary>
     internal static byte[] Complete(ArrayBufferWriter<byte> part, bool isLast)

@@ -4,6 +4,8 @@ using KvStore.Core.Replication.Control;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Returning;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Replication.Streams;
 
@@ -36,7 +38,7 @@ namespace KvStore.Core.Replication;
 /// <item>For a snapshot, flush and write, call <see cref="Persistence.BeginSnapshot"/>, take chunks over any number of
 /// turns, and call <see cref="Persistence.EndSnapshot"/>, also after a failure.</item>
 /// <item>While <see cref="Persistence.MustSetAside"/>, save a backup; then call
-/// <see cref="Persistence.CompleteSetAside"/>.</item>
+/// <see cref="Persistence.CompleteSetAside"/>. Likewise for <see cref="Persistence.UnsavedReturn"/>.</item>
 /// </list>
 /// </remarks>
 public sealed partial class Replica : IDisposable
@@ -66,6 +68,7 @@ public sealed partial class Replica : IDisposable
     private readonly Bootstrap _bootstrap;
     private readonly AbsentReplicas _absent;
     private readonly Rebuild _rebuild;
+    private readonly Returns _returns;
 
     /// <summary>Creates an empty replica, which loads until it has found out what its peers hold.</summary>
     /// <param name="settings">Bounds and intervals.</param>
@@ -107,47 +110,40 @@ public sealed partial class Replica : IDisposable
         Data = new(_context, _contents, writes, _stream, draft);
         _closer = new(_context, _lifecycle, log, registrations, _peers, watermark, _origins);
         _collector = new(_context, _lifecycle, log, registrations, watermark, _contents, _origins, _tail, _closer);
+        _users = new(_context, _lifecycle, log, _peers);
+        var (maps, held) = (new MapStore(_context, log, _contents), new HeldReturns(_context, _lifecycle, log));
+        _returns = new(_context, _lifecycle, registrations, _peers, _contents, _origins, _stream, writes, held);
         _rebuild = new(
             _context, _lifecycle, log, durability, registrations, _peers, watermark, _contents, _origins, _tail,
-            _stream, _collector, new(_context, registrations, _peers, watermark, _contents, _origins, writes));
+            _stream, _collector, () => _users.Registry.Libraries.Any());
         _receiver = new(
             _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, _stream,
             new SuspectRepair(_context, _lifecycle, watermark, _contents, _stream), _rebuild);
         _scheduler = new(_context, _lifecycle, registrations, _peers, _contents, _receiver);
         var donor = new SyncDonor(_context, _lifecycle, registrations, _peers, watermark, _contents, _origins, _stream);
         _syncs = new(donor, _receiver, _scheduler);
-        _users = new(_context, _lifecycle, log, _peers);
         _status = new(
             _context, _lifecycle, registrations, _users, _peers, watermark, _contents, _origins, _tail, _closer);
         var directory = new ReplicaDirectory(_context, registrations, _peers, _origins);
         _registrar = new(
             _context, _lifecycle, _clock, registrations, _peers, directory, _status, _receiver,
-            _rebuild, new(_context, registrations, _peers));
+            _rebuild, _returns, new(_context, registrations, _peers));
         _generations = new(_context, _lifecycle, registrations, _users, _peers, _origins, _rebuild, _registrar);
         _forks = new(_context, _lifecycle, registrations, _peers, _origins, _registrar);
         _statuses = CreateStatusIntake(registrations);
         _bootstrap = new(
             _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents,
-            _origins, _backfills, _guard, _status, _receiver, _registrar, _rebuild.Unreplicated);
+            _origins, _backfills, _guard, _status, _receiver, _registrar, _returns, () => maps.Map);
         Leadership = new(
             _context, _lifecycle, registrations, _peers, _guard, watermark, _origins, _tail, _backfills, _stream,
             _scheduler);
         Quorum = new(
             _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents, _origins, _stream, writes,
             _tail, draft, Leadership);
-        var (maps, voters) = (new MapStore(_context, log, _contents), Quorum.Electorate);
+        var voters = Quorum.Electorate;
         (Groups, Upgrades) = CreateClusterFacets(registrations, MovePartsOf(registrations, writes, maps));
-        _absent = new(
-            _context, registrations, _peers, _origins, _contents.TombstoneBudget, voters, _registrar, () => maps.Map);
-        var recovery = new ReplicaRecovery(
-            _context, _lifecycle, registrations, _users, watermark, _contents, _origins, _stream, _rebuild, voters,
-            _tail, maps);
-        Persistence = new(
-            _context, _lifecycle, log, _clock, durability, registrations, _contents, _origins, _rebuild, Quorum, Groups,
-            new(
-                _context, _lifecycle, _clock, registrations, _users, watermark, _contents, _origins, voters, _tail,
-                maps),
-            recovery);
+        _absent = new(_context, registrations, _peers, _origins, _contents.TombstoneBudget, voters, _registrar, Layout);
+        Persistence = CreatePersistence(log, durability, registrations, maps);
         Administration = new(
             _context, _lifecycle, _users, _status, _registrar, _generations, _forks, _bootstrap, _scheduler);
         Status = CreateStatus(registrations, directory, watermark, conflicts);
@@ -248,7 +244,6 @@ public sealed partial class Replica : IDisposable
         _registrar.ForgetPredecessors();
         _registrar.TakeVote();
         _absent.Tick();
-        _rebuild.Tick(Groups.Map);
         _guard.Check();
         _stream.Tick();
         _backfills.RequestAll();
@@ -301,9 +296,23 @@ public sealed partial class Replica : IDisposable
     private (Groups, Upgrades) CreateClusterFacets(Registrations registrations, MoveParts parts) => (
         new(_lifecycle, registrations, _peers, _users, _status, parts), new(_lifecycle, registrations, _peers, parts));
 
+    private Persistence CreatePersistence(
+        LogQueue log, Durability durability, Registrations registrations, MapStore maps) => new(
+        _context, _lifecycle, log, _clock, durability, registrations, _contents, _origins, _rebuild, _returns, Quorum,
+        Groups,
+        new ReplicaSnapshot(
+            _context, _lifecycle, _clock, registrations, _users, _contents.Watermark, _contents, _origins,
+            Quorum.Electorate, _tail, _returns.Held, maps),
+        new ReplicaRecovery(
+            _context, _lifecycle, registrations, _users, _contents.Watermark, _contents, _origins, _stream, _rebuild,
+            Quorum.Electorate, _tail, _returns.Held, maps));
+
     private StatusIntake CreateStatusIntake(Registrations registrations) => new(
         _context, _lifecycle, registrations, _registrar, _generations, _forks, _users, _peers, _guard, _origins,
         _stream, _closer, _collector);
+
+    private (SlotMap Map, bool HasSpare) Layout() =>
+        (Groups.Map, Groups.Nodes.Any(node => node.Group == SlotMap.SpareGroup && Groups.IsAlive(node.Replica)));
 
     private Status CreateStatus(
         Registrations registrations, ReplicaDirectory directory, Watermark watermark, ConflictDetector conflicts) =>

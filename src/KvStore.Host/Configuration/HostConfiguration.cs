@@ -106,7 +106,7 @@ internal static partial class HostConfiguration
             "kv.limits.subscriber-soft-time",
             "kv.log.fsync-interval", "kv.backup.interval",
             "kv.anti-entropy.interval",
-            "kv.anti-entropy.pause", "kv.replication.forget-after",
+            "kv.anti-entropy.pause",
             "kv.clock.max-drift", "kv.clock.step-delay",
             "kv.consistency.timeout", "kv.consistency.leader-timeout",
             "akka.cluster.split-brain-resolver.stable-after",
@@ -124,7 +124,7 @@ internal static partial class HostConfiguration
         string[] switches =
         [
             "kv.cluster.start-alone", "kv.cluster.wait-for-majority", "kv.consistency.votes",
-            "kv.durability", "kv.rebalance.auto",
+            "kv.durability", "kv.rebalance.auto", "kv.replication.merge-on-return",
             "kv.log.accept-damage", "kv.backup.users", "kv.backup.settings",
             "kv.protected-mode",
             "kv.web.enabled",
@@ -140,6 +140,8 @@ internal static partial class HostConfiguration
             chosen.GetDuration(path, TimeSpan.Zero);
         foreach (var path in texts)
             chosen.GetString(path, "");
+        if (chosen.GetString("kv.replication.forget-after", "auto") != "auto")
+            chosen.GetDuration("kv.replication.forget-after", TimeSpan.Zero);
         CheckStrategy(chosen);
         foreach (var seed in chosen.GetStringList("akka.cluster.seed-nodes", []))
         {

@@ -2,6 +2,7 @@ using KvStore.Commands.Views;
 using KvStore.Core.Backup;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Node.Polling;
 using KvStore.Node.Reporting;
 
@@ -15,6 +16,9 @@ namespace KvStore.Node.Log;
 internal sealed class SetAsideBackups(
     IDisk disk, string folder, Replica replica, SetAsideLog log, IActorRef store)
 {
+    /// <summary>A record of the last merge, with the writes that lost. Nothing needs to be done about it.</summary>
+    public const string MergedName = "merged" + BackupFormat.Extension;
+
     private const string Prefix = "set-aside-";
 
     /// <summary>How often a failed backup is retried, and the folder is listed while it has backups.</summary>
@@ -41,11 +45,14 @@ internal sealed class SetAsideBackups(
     {
         if (replica.ElapsedMs >= _listAtMs)
             List();
-        if (!replica.Persistence.MustSetAside || _writer is not null || replica.ElapsedMs < _retryAtMs)
+        if (_writer is not null || replica.ElapsedMs < _retryAtMs)
             return;
         // Every rebuild has a new replica id, and its contents do not change until it loads. So this name is new, or
         // that of a backup of the same contents from before a restart.
-        _writer = new SetAsideWriter(disk, replica, $"{Prefix}{replica.Status.ReplicaId:x16}{BackupFormat.Extension}");
+        if (replica.Persistence.MustSetAside)
+            _writer = new(disk, replica, $"{Prefix}{replica.Status.ReplicaId:x16}{BackupFormat.Extension}", held: null);
+        else if (replica.Persistence.UnsavedReturn is { } held)
+            _writer = new(disk, replica, NameOf(held.Item), held);
     }
 
     /// <summary>Writes the next part of the backup.</summary>
@@ -73,11 +80,22 @@ internal sealed class SetAsideBackups(
         info.Field("set_aside_error", Failure ?? "");
     }
 
+    // The forgotten id itself may name the backup of an earlier rebuild.
+    private static string NameOf(ReturnItem item) => item.Obstacle == MergeObstacle.None
+        ? MergedName
+        : $"{Prefix}{~item.Id.Value:x16}{BackupFormat.Extension}";
+
     private void Continue()
     {
         if (_writer is { CanStep: true })
         {
             _nextStep.TellAtEndOfRound();
+        }
+        else if (_writer is { Name: MergedName } merged && (merged.IsPublished || merged.Error is not null))
+        {
+            _writer = null;
+            replica.Persistence.Release(merged.Held!);
+            log.Merged(Path.Combine(folder, MergedName), merged.Entries, merged.Error?.Message);
         }
         else if (_writer is { Error: { } error })
         {
@@ -88,8 +106,11 @@ internal sealed class SetAsideBackups(
         else if (_writer is { IsPublished: true } written)
         {
             (_writer, Failure) = (null, null);
-            replica.Persistence.CompleteSetAside();
-            log.Written(Path.Combine(folder, written.Name), written.Entries);
+            if (written.Held is { } held)
+                replica.Persistence.Release(held);
+            else
+                replica.Persistence.CompleteSetAside();
+            log.Written(Path.Combine(folder, written.Name), written.Entries, written.Held?.Item.Obstacle);
             List();
         }
     }

@@ -1,15 +1,17 @@
 using System.Buffers;
+using System.Text;
 using KvStore.Core.Backup;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Returning;
 using KvStore.Core.Storage;
 
 namespace KvStore.Node.Log;
 
 /// <summary>
-/// One attempt to write a replica's keyspace as a backup, in steps. The file gets its name only when it is complete
-/// and synced.
+/// One attempt to write a replica's keyspace, or the writes that it has returned with, as a backup, in steps. The file
+/// gets its name only when it is complete and synced.
 /// </summary>
 internal sealed class SetAsideWriter : IEntryVisitor
 {
@@ -23,29 +25,30 @@ internal sealed class SetAsideWriter : IEntryVisitor
     private const int BucketsPerStep = 16 * 1024;
 
     private readonly IDisk _disk;
-    private readonly Replica _replica;
-    private readonly BackupWalk _walk;
+    private readonly IEnumerator<int> _steps;
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly BackupEncoder _backup;
     private DiskRequest? _request;
     private IDiskFile? _file;
     private long _offset;
 
-    // Null after the last deletion.
-    private ulong? _deletionCursor = 0;
-
     /// <summary>Starts by creating the temporary file.</summary>
-    public SetAsideWriter(IDisk disk, Replica replica, string name)
+    public SetAsideWriter(IDisk disk, Replica replica, string name, HeldReturn? held)
     {
-        (_disk, _replica, Name) = (disk, replica, name);
-        _walk = new BackupWalk(replica.Data, this, BackupFormat.Version);
-        var format = replica.Persistence.SetsAsideDeletions ? BackupFormat.ConfigurationVersion : BackupFormat.Version;
-        _backup = new BackupEncoder(_buffer, replica.NowMs, format);
+        (_disk, Name, Held) = (disk, name, held);
+        _backup = new(_buffer, replica.NowMs, held is null ? BackupFormat.Version : BackupFormat.ConfigurationVersion);
+        foreach (var (_, code) in replica.Administration.Registry.Libraries)
+            _backup.AddLibrary(Encoding.Latin1.GetBytes(code));
+        _steps = (held is null ? Walk(replica) : HeldWritesWalk.Steps(held, _backup, replica.Data.LongestPlainBytes))
+            .GetEnumerator();
         Submit(new CreateFile(TemporaryName, ReadOnlyMemory<byte>.Empty, ReserveBytes: 0));
     }
 
     /// <summary>The name of the finished backup.</summary>
     public string Name { get; }
+
+    /// <summary>The writes that it saves; null for the keyspace.</summary>
+    public HeldReturn? Held { get; }
 
     /// <summary>The number of entries written so far.</summary>
     public long Entries => _backup.Entries + _backup.Deletions;
@@ -64,14 +67,9 @@ internal sealed class SetAsideWriter : IEntryVisitor
     {
         if (_file is not { } file || !CanStep)
             return;
-        for (var buckets = 0; !_walk.IsOver && _buffer.WrittenCount < BytesPerStep && buckets < BucketsPerStep;)
-            buckets += _walk.Step();
-        if (_deletionCursor is { } cursor)
-        {
-            cursor = _replica.Persistence.ScanDeletions(cursor, BucketsPerStep, this);
-            _deletionCursor = cursor == 0 ? null : cursor;
-        }
-        var isOver = _walk.IsOver && _deletionCursor is null;
+        var isOver = false;
+        for (var buckets = 0; !isOver && _buffer.WrittenCount < BytesPerStep && buckets < BucketsPerStep;)
+            (isOver, buckets) = (!_steps.MoveNext(), buckets + _steps.Current);
         if (isOver)
             _backup.Complete();
         try
@@ -103,12 +101,12 @@ internal sealed class SetAsideWriter : IEntryVisitor
     }
 
     /// <inheritdoc/>
-    public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
+    public void Visit(ReadOnlySpan<byte> key, in EntryView entry) => _backup.Add(EntryRecord.Of(key, entry));
+
+    private IEnumerable<int> Walk(Replica replica)
     {
-        if (entry.Kind == EntryKind.Deleted)
-            _backup.AddDeletion(key, entry.Version);
-        else if (_replica.Persistence.SetsAside(key, entry.Version))
-            _backup.Add(EntryRecord.Of(key, entry));
+        for (var walk = new BackupWalk(replica.Data, this, BackupFormat.Version); !walk.IsOver;)
+            yield return walk.Step();
     }
 
     private void Submit(DiskRequest request)

@@ -85,8 +85,8 @@ public static class Concerns
         {
             var remedy = status.Protocol.Active < ProtocolVersion.AutomaticForgetting
                 ? $"{Restart}; if it will not come back, run kv forget {name}"
-                : $"{Restart}. A majority of the voters forgets it after kv.replication.forget-after, unless "
-                    + $"that is 0; if it will not come back, you can run kv forget {name}";
+                : $"{Restart}. A majority of the voters forgets it when kv.replication.forget-after allows"
+                    + $"; if it will not come back, you can run kv forget {name}";
             if (seconds >= LongAwaySeconds)
                 yield return new(Concern.AbsentNode,
                     $"{name} has been away for {seconds / 60} minutes, and tombstones are kept for it",

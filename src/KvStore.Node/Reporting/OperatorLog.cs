@@ -234,7 +234,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     private string FateOfData() => (replica.Persistence.KnowsUnreplicated, replica.Persistence.IsDurable) switch
     {
-        (true, _) => "writes that only it has, if any, are set aside in a backup first",
+        (true, _) => "writes that only it has, if any, are kept, and then merged or set aside",
         (false, true) => "its keys, if it has any, are set aside in a backup first",
         (false, false) => "with kv.durability = off nothing is set aside",
     };

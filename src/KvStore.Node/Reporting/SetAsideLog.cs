@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
 
 namespace KvStore.Node.Reporting;
 
@@ -9,15 +10,24 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
 
     private long _remindAtMs;
 
-    public void Written(string path, long entries)
+    public void Written(string path, long entries, MergeObstacle? obstacle)
     {
         _remindAtMs = replica.ElapsedMs + ReminderIntervalMs;
         log.Warning("set aside {0} entries in {1}; {2}", entries, path, Advice(path));
+        if (obstacle is { } known)
+            log.Warning("they were not merged automatically, because {0}", Describe(known));
     }
 
+    public void Merged(string path, long entries, string? error) => log.Warning(
+        "merged the writes that only this node had; {0}",
+        error is null
+            ? $"{path} has a copy of those {entries} entries, including any that lost to later writes"
+            : $"no copy of them was kept: {error.TrimEnd('.')}");
+
     public void Failed(string why) => log.Error(
-        "the local data can't be set aside: {0}; the node keeps it, answers LOADING, and retries until it can",
-        why.TrimEnd('.'));
+        "the local data can't be set aside: {0}; the node keeps it{1} and retries until it can",
+        why.TrimEnd('.'),
+        replica.Persistence.MustSetAside ? ", answers LOADING," : "");
 
     /// <summary>Names the backups at the start, and then once an hour.</summary>
     public void Remind(IReadOnlyList<string> paths)
@@ -29,10 +39,20 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
             log.Warning("set-aside data is waiting in {0}; {1}", path, Advice(path));
     }
 
+    private static string Describe(MergeObstacle obstacle) => obstacle switch
+    {
+        MergeObstacle.Setting => "kv.replication.merge-on-return is off",
+        MergeObstacle.OldProtocol => "the cluster's upgrade to 0.4.0 is not complete",
+        MergeObstacle.Flush => "they follow a FLUSHALL that the majority has not run",
+        MergeObstacle.UnknownCutoff => "the majority may have received and deleted some of them",
+        MergeObstacle.MovedSlots => "slots have moved since",
+        _ => "this node now belongs to a separately founded database",
+    };
+
     private string Advice(string path) =>
         $"to merge it back: kv restore --newer {path}"
         + (replica.Administration.Gateway is { Length: > 0 } gateway ? $" --at {gateway}; " : "; ")
-            + (replica.Persistence.MayHaveMovedKeys
+            + (replica.Groups.IsActive
                 ? "if slots moved while this node was away, their keys have new versions and need --merge instead, "
                     + "which also overwrites later writes; "
                 : "")

@@ -54,7 +54,7 @@ public sealed record NodeSettings
     public BackupSettings Backup { get; init; } = new();
 
     /// <summary>The replica's bounds; <c>kv.node.name</c> and <c>kv.replication</c>.</summary>
-    public ReplicaSettings Replica { get; init; } = new() { ForgetAfterMs = TimeSpan.MillisecondsPerHour };
+    public ReplicaSettings Replica { get; init; } = new() { ForgetAfterMs = ReplicaSettings.WhenNeeded };
 
     /// <summary>True if <c>kv.group</c> or a role names the group. Otherwise the data folder may.</summary>
     public bool NamesGroup { get; init; }
@@ -151,13 +151,18 @@ public sealed record NodeSettings
                 ConflictsKept = Number(config, "kv.conflicts.keep", 1, 1 << 20),
                 MaxDriftMs = Milliseconds(config, "kv.clock.max-drift", 100),
                 StepDelayMs = Milliseconds(config, "kv.clock.step-delay", 0),
-                ForgetAfterMs = Milliseconds(config, "kv.replication.forget-after", 0, int.MaxValue),
+                ForgetAfterMs = ReadForgetAfter(config),
+                MergesOnReturn = config.ReadSwitch("kv.replication.merge-on-return"),
                 BacklogBytes = Bytes(config, "kv.replication.backlog", 1 << 16, int.MaxValue),
                 MessageBytes = message,
                 LongestMessageBytes = longestMessage,
             },
         };
     }
+
+    private static long ReadForgetAfter(Config config) => config.GetString("kv.replication.forget-after") == "auto"
+        ? ReplicaSettings.WhenNeeded
+        : Milliseconds(config, "kv.replication.forget-after", 0, int.MaxValue);
 
     private static ScriptSettings ReadScripts(Config config) => new()
     {

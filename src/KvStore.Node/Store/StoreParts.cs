@@ -1,5 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Node.Log;
+using KvStore.Node.Observation;
 using KvStore.Node.Replication;
 using KvStore.Node.Reporting;
 using KvStore.Node.Services;
@@ -51,6 +52,7 @@ internal sealed record StoreParts(
             LongestBytes = (node.Limits.MaxKeyBytes, node.Limits.MaxValueBytes),
             Group = node.Replica.Group with { Name = group },
             HasSetAsideFolder = node.SetAsideFolder is not null,
+            MachineMemoryBytes = node.Replica.MachineMemoryBytes is > 0 and var bytes ? bytes : MachineMemory.Bytes,
         };
         var replica = new Replica(settings, identity.Incarnation, identity.HashSeed, member: "", identity.ReplicaId);
         Advance(replica, time, time.GetTimestamp());

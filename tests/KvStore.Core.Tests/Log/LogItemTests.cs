@@ -33,6 +33,8 @@ public sealed class LogItemTests
         new PromiseItem(new VersionStamp(8, new(9))),
         new TailItem(new Proposal(new VersionStamp(8, new(9)), ((MutationsItem)TestLog.Mutation(7)).Message)),
         new FinalExpiryItem(new(1_234, 99)),
+        new HeldWritesItem(2, new byte[] { 1, 2, 3 }),
+        new ReturnItem(new(5), 3, Vector, VersionVector.Empty, ReturnPhase.Saving, MergeObstacle.Flush),
     ];
 
     [Theory]
@@ -75,7 +77,7 @@ public sealed class LogItemTests
         {
             var bytes = new byte[random.Next(1, 60)];
             random.NextBytes(bytes);
-            bytes[0] = (byte)random.Next(19);
+            bytes[0] = (byte)random.Next(32);
             try
             {
                 _ = LogItemCodec.ReadAll(bytes).ToList();

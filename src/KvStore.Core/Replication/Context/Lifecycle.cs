@@ -59,6 +59,9 @@ internal sealed class Lifecycle
     /// </summary>
     public bool HasUnsavedContents { get; set; }
 
+    /// <summary>True while a returning replica holds writes that it must merge before it serves.</summary>
+    public bool HasUnmergedWrites { get; set; }
+
     private LifecycleState Behind => State is Recovering recovering ? recovering.Then : State;
 
     public void BeginRecovery()

@@ -139,11 +139,23 @@ public sealed record ReplicaSettings
     /// </summary>
     public long StepDelayMs { get; init; } = 60_000;
 
+    /// <summary>As <see cref="ForgetAfterMs"/>: time alone is no reason to forget a replica.</summary>
+    public const long WhenNeeded = long.MaxValue;
+
     /// <summary>
     /// The silence after which this voter agrees to forget a replica. With 0 it never agrees, for any reason;
     /// <c>kv.replication.forget-after</c>.
     /// </summary>
     public long ForgetAfterMs { get; init; }
+
+    /// <summary>
+    /// Whether a replica that the voters forgot merges its unreplicated writes, or only sets them aside;
+    /// <c>kv.replication.merge-on-return</c>.
+    /// </summary>
+    public bool MergesOnReturn { get; init; } = true;
+
+    /// <summary>The memory of the machine or container, which tombstones must not fill; 0 if unknown.</summary>
+    public long MachineMemoryBytes { get; init; }
 
     /// <summary>Whether the owner can write a set-aside backup even if it keeps no log.</summary>
     public bool HasSetAsideFolder { get; init; }

@@ -20,8 +20,11 @@ internal sealed class AbsentReplicas(
     TombstoneBudget tombstones,
     Electorate electorate,
     Registrar registrar,
-    Func<SlotMap> map)
+    Func<(SlotMap Map, bool HasSpare)> layout)
 {
+    /// <summary>Long enough for a reboot or a repair, after which a copy to another node would be wasted.</summary>
+    private const long ReplaceAfterMs = TimeSpan.MillisecondsPerHour;
+
     // Both are bounded by the registry.
     private readonly Dictionary<ReplicaId, long> _silentMs = [];
     private readonly Dictionary<ReplicaId, (ForgetVote Vote, long UntilMs)> _votes = [];
@@ -29,6 +32,9 @@ internal sealed class AbsentReplicas(
     // This replica's votes that have not taken effect here, and the voters that may have counted them.
     private readonly HashSet<ReplicaId> _proposed = [];
     private readonly HashSet<ReplicaId> _listeners = [];
+
+    // The replicas that took no vote when all were there.
+    private ReplicaId[] _unwilling = [];
     private long _votedMs;
     private long _checkedMs;
 
@@ -51,6 +57,8 @@ internal sealed class AbsentReplicas(
         _checkedMs = context.ElapsedMs;
         var silent = Registry.Current.Where(entry => !IsHeard(entry.ReplicaId)).ToList();
         tombstones.Note(isAnySilent: silent.Count > 0, isAnyLoading: peers.All.Any(static peer => !peer.Ready));
+        if (silent.Count == 0)
+            _unwilling = [.. Learners()];
         // A pause of this node is not the others' silence.
         CountSilence(silent, Math.Min(passedMs, 2 * intervalMs));
         SettleVotes();
@@ -102,15 +110,24 @@ internal sealed class AbsentReplicas(
             return true;
         return !_listeners.Contains(entry.ReplicaId)
             && (silentMs >= settings.ForgetAfterMs
+                || (silentMs >= ReplaceAfterMs && settings.ForgetAfterMs == ReplicaSettings.WhenNeeded && IsAwaited())
                 || (silentMs >= settings.SilenceMs && (tombstones.IsSpent || AreSlotsWaiting())));
     }
 
     private bool HasSuccessor(RegisteredReplica entry) =>
         Registry.Current.Any(other => other.Name == entry.Name && other.Complete && IsHeard(other.ReplicaId));
 
+    // A spare waits for a place in a group, a replica that has joined since for a vote, and an upgrade for all.
+    private bool IsAwaited() =>
+        layout().HasSpare || Learners().Except(_unwilling).Any(IsHeard)
+        || context.Protocol().Offered > context.ActiveProtocol;
+
+    private IEnumerable<ReplicaId> Learners() =>
+        Registry.Current.Where(static e => e is { Complete: true, VoteChanges: 0 }).Select(static e => e.ReplicaId);
+
     private bool AreSlotsWaiting()
     {
-        var (slots, group) = (map(), context.Settings.Group.Name);
+        var (slots, group) = (layout().Map, context.Settings.Group.Name);
         return slots[group].Owned != slots[group].Target || slots.Move?.DroppedBy == group;
     }
 

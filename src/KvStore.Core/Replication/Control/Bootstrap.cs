@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Returning;
 using KvStore.Core.Replication.Streams;
 
 namespace KvStore.Core.Replication.Control;
@@ -28,8 +29,11 @@ internal sealed class Bootstrap(
     StatusBoard status,
     SyncReceiver receiver,
     Registrar registrar,
-    UnreplicatedWrites unreplicated)
+    Returns returns,
+    Func<SlotMap> map)
 {
+    public const string MajorityOutOfReach = "the voters have forgotten it, and it cannot reach them to load again";
+
     private readonly StartQuorum _quorum = new(context, lifecycle, registrations, peers);
     private Peer? _leader;
     private VersionVector _target = VersionVector.Empty;
@@ -45,14 +49,18 @@ internal sealed class Bootstrap(
         AwaitedMajority = null;
         if (context.Settings.Group.IsSpare)
             return;
+        if (!context.Settings.MergesOnReturn && !lifecycle.IsRecovering)
+            returns.Abandon(MergeObstacle.Setting);
         if (!peers.IsSelfUp
             || lifecycle.IsRecovering
-            || unreplicated.IsScanning
+            || returns.Held.BlocksLoading
             || lifecycle.HasUnsavedContents
             || receiver.SyncSession is not null)
             return;
         if (ChooseDonor() is { } donor)
             LoadFrom(donor);
+        else if (returns.AwaitsMajority)
+            AwaitMajority(MajorityOutOfReach);
         else if (_quorum.FindObstacle(contents.Keyspace.Count) is { } obstacle)
             AwaitMajority(obstacle);
         else if (peers.Members.All(m => HasNothingToGive(m.Key, m.Value))
@@ -79,12 +87,15 @@ internal sealed class Bootstrap(
             return;
         if (!context.IsMapCurrent())
             return;
+        if (returns.MergeSlice(map()) is { } receipts)
+            registrar.Announce(receipts);
+        if (lifecycle.HasUnmergedWrites)
+            return;
         contents.Expiry.ExpireRestored();
         lifecycle.Serve();
         _leader = null;
         _target = VersionVector.Empty;
         clock.Extend();
-        unreplicated.End();
         guard.Check();
         status.Send();
         status.Publish();
@@ -190,7 +201,7 @@ internal sealed class Bootstrap(
             .All(
                 p =>
                     (p.Complete, p.Entries, context.Identity.Incarnation)
-                        .CompareTo((lifecycle.IsComplete, contents.Keyspace.Count, p.Replica)) < 0);
+                        .CompareTo((lifecycle.IsComplete, status.Entries, p.Replica)) < 0);
 
     /// <summary>
     /// A complete keyspace may be read though this process is not registered, and writes are refused: its disk may be

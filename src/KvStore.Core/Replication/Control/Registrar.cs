@@ -2,8 +2,10 @@ using KvStore.Core.Binary;
 using KvStore.Core.Replication.AntiEntropy;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Returning;
 using KvStore.Core.Replication.Streams;
 
 namespace KvStore.Core.Replication.Control;
@@ -22,6 +24,7 @@ internal sealed class Registrar(
     StatusBoard status,
     SyncReceiver receiver,
     Rebuild rebuild,
+    Returns returns,
     VoterRoll voters)
 {
     // Not before: one that has just given up takes in first what others have to say of that, and identities do not
@@ -128,7 +131,10 @@ internal sealed class Registrar(
     /// </summary>
     public void HeedForgotten()
     {
-        if (!lifecycle.IsRecovering && registrations.Registry.Find(context.Identity.ReplicaId) is { Forgotten: true })
+        // The log has the held writes before the registry that caused them.
+        var id = context.Identity.ReplicaId;
+        if (!lifecycle.IsRecovering
+            && (registrations.Registry.Find(id) is { Forgotten: true } || returns.Held.Find(id) is not null))
             BeginRebuild("it was forgotten");
     }
 
@@ -140,7 +146,9 @@ internal sealed class Registrar(
         _registersAtMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
         var given = context.Identity.ReplicaId;
         receiver.Abandon();
-        rebuild.Begin(isRestOnPeers: registrations.Registry.Find(given) is { IsForgottenByVote: true });
+        rebuild.Begin(isRestOnPeers: returns.Held.Find(given) is not null
+            || (!lifecycle.IsComplete && registrations.Registry.Find(given) is { IsForgottenByVote: true }));
+        returns.OnRebuild();
         if (registrations.Registry.Find(given) is { Forgotten: false })
             Announce(registrations.Registry.Forget(given));
         status.Send();
@@ -149,6 +157,7 @@ internal sealed class Registrar(
     /// <summary>Begins a generation of its own, where there is nothing to load from.</summary>
     public void BeginGeneration()
     {
+        returns.Abandon(MergeObstacle.OtherDatabase);
         // What is registered in one generation is none of another: its mutations would pass the origin filter of both.
         if (HasTakenPart)
             rebuild.BecomeAnother();
@@ -161,6 +170,7 @@ internal sealed class Registrar(
     public void LeaveGeneration(string why)
     {
         _leftGeneration = registrations.Registry.Generation;
+        returns.Abandon(MergeObstacle.OtherDatabase);
         // A keyspace that is complete, and empty, would else pass for a complete one of the other generation.
         if (HasTakenPart || lifecycle.IsComplete)
             BeginRebuild(why);
@@ -181,7 +191,11 @@ internal sealed class Registrar(
             return false;
         var merged = registrations.Registry.Merge(update.Registry);
         var isOutdated = IsOutdated(merged);
-        Set(WithoutStrangers(merged));
+        merged = WithoutStrangers(merged);
+        // The sender repeats it for as long as the registries differ.
+        if (!returns.Prepare(merged))
+            return false;
+        Set(merged);
         if (isOutdated)
             BeginRebuild($"more than {ReplicaRegistry.MaxEntries} replicas came and were forgotten while it was away");
         // What the sender does not know yet it gets at once, and not with its next status.

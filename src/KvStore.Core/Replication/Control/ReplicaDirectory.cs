@@ -19,6 +19,7 @@ internal sealed class ReplicaDirectory(
     /// </summary>
     public IReadOnlyList<RegisteredView> Replicas =>
         [.. registrations.Registry.Entries
+            .Where(static e => MergeReceipt.Of(e) is null)
             .Where(e => !e.Forgotten || !registrations.Registry.Current.Any(c => c.Name == e.Name))
             .Select(View)
             .OrderBy(static v => v.Name, StringComparer.Ordinal)
@@ -41,7 +42,7 @@ internal sealed class ReplicaDirectory(
     /// </summary>
     public string NameOf(IncarnationId incarnation) => incarnation == context.Identity.Incarnation
         ? context.Identity.Name
-        : registrations.Registry.Entries.FirstOrDefault(e => e.Incarnation == incarnation)?.Name
+        : registrations.Registry.Entries.FirstOrDefault(e => e.Incarnation == incarnation && e.Name != "")?.Name
             ?? $"{incarnation:x16}";
 
     /// <summary>For how long a registered replica has been away, in milliseconds; 0 for one that is live.</summary>

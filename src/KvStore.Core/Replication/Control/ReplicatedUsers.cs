@@ -78,8 +78,12 @@ internal sealed class ReplicatedUsers(ReplicaContext context, Lifecycle lifecycl
         // The sender has no slot map, so its users may be from another cluster.
         if (Announce is not null && lifecycle.IsComplete)
             return;
+        // The set-aside backup needs this replica's own libraries.
+        if (lifecycle.HasUnsavedContents)
+            return;
+        var keepsOwn = lifecycle.IsComplete || lifecycle.HasUnmergedWrites;
         if (peers.Find(update.Replica) is { } peer && !peers.HasDivergentHistory(peer))
-            Set(lifecycle.IsComplete ? Registry.Merge(update.Registry) : update.Registry);
+            Set(keepsOwn ? Registry.Merge(update.Registry) : update.Registry);
     }
 
     /// <summary>Merges the users of another node of this cluster.</summary>

@@ -26,6 +26,9 @@ internal sealed class StatusBoard(
     /// <summary>Where clients reach this node; empty where they do not.</summary>
     public string Gateway { get; set; } = "";
 
+    /// <summary>The replica with most is the first to serve. One with a merge ahead lets the others go first.</summary>
+    public long Entries => lifecycle is { IsComplete: true, HasUnmergedWrites: true } ? 0 : contents.Keyspace.Count;
+
     public void SendIfDue()
     {
         if (context.ElapsedMs >= context.NextStatusMs)
@@ -81,10 +84,9 @@ internal sealed class StatusBoard(
     private ReplicaStatus Current()
     {
         NoteReportedTime();
-        var entries = contents.Keyspace.Count;
         var identity = context.Identity;
         return new(
-            identity.Incarnation, identity.Member, identity.Name, lifecycle.IsServing, entries, origins.Vector())
+            identity.Incarnation, identity.Member, identity.Name, lifecycle.IsServing, Entries, origins.Vector())
         {
             Complete = lifecycle.IsComplete || lifecycle.IsRecovering,
             HasTombstones = contents.Tombstones > 0,
@@ -106,7 +108,8 @@ internal sealed class StatusBoard(
             Limits = context.Settings.Limits,
             Leader = context.Leader,
             Unheard = [.. peers.All.Where(peer => !peers.IsHeard(peer)).Select(static peer => peer.Replica)],
-            MapEpoch = context.MapEpoch,
+            // The barrier of a move must wait for the writes of a merge.
+            MapEpoch = lifecycle.HasUnmergedWrites ? 0 : context.MapEpoch,
             Protocol = context.Protocol(),
         };
     }

@@ -1,28 +1,38 @@
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Entries;
 
 /// <summary>The memory that tombstones may take, beside the limit, while they wait for an absent replica.</summary>
-internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
+internal sealed class TombstoneBudget(ReplicaContext context, Contents contents) : IEntryVisitor
 {
     /// <summary>Even with a small limit, this lasts until the voters may forget the replica.</summary>
     private const long MinAllowanceBytes = 256L * 1024 * 1024;
 
     /// <summary>
-    /// Generous for what the keyspace does not count as a tombstone's: its bucket, a member's name, and the record of
-    /// an emptied collection.
+    /// Generous for what the keyspace does not count as a tombstone's: its bucket, and the record of an emptied
+    /// collection.
     /// </summary>
     private const int OverheadBytes = 128;
 
     /// <summary>The time to collect the tombstones after the replica has returned or was forgotten.</summary>
     private const long CollectionMs = 60_000;
 
+    /// <summary>About two milliseconds, twice a second while a replica is away.</summary>
+    private const int EntriesPerStep = 20_000;
+
     private long _exemptUntilMs;
 
-    /// <summary>True once the tombstones are a reason to forget the replica.</summary>
-    public bool IsSpent => MostBytes > (context.Settings.MemoryLimitBytes is > 0 and var limit
-        ? limit / 2
-        : Math.Max(MinAllowanceBytes, contents.Keyspace.MemoryBytes / 2));
+    // The keyspace does not count the names of deleted members, so a walk sums them: the last one, and this one so far.
+    private (long Last, long Current) _nameBytes;
+    private ulong _cursor;
+
+    /// <summary>
+    /// True once the tombstones are a reason to forget the replica: the measured size of the keyspace presses on the
+    /// limit or the machine. Their estimated size only says whether they can be the cause.
+    /// </summary>
+    public bool IsSpent =>
+        Fills(context.Settings.MemoryLimitBytes) || Fills(context.Settings.MachineMemoryBytes / 4);
 
     /// <summary>The bytes above the limit for which nothing is evicted.</summary>
     public long LeastExemptBytes => IsExempt ? Math.Min(contents.Keyspace.TombstoneBytes, AllowanceBytes) : 0;
@@ -34,12 +44,30 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
 
     private long AllowanceBytes => Math.Max(MinAllowanceBytes, context.Settings.MemoryLimitBytes);
 
-    private long MostBytes => contents.Keyspace.TombstoneBytes + (OverheadBytes * contents.Tombstones);
+    private long MostBytes => contents.Keyspace.TombstoneBytes + (OverheadBytes * contents.Tombstones)
+        + Math.Max(_nameBytes.Last, _nameBytes.Current);
 
     /// <summary>Notes the state of the other registered replicas.</summary>
     public void Note(bool isAnySilent, bool isAnyLoading)
     {
         if (isAnySilent || (isAnyLoading && IsExempt))
             _exemptUntilMs = context.ElapsedMs + CollectionMs;
+        if (!IsExempt || contents.Tombstones == 0)
+        {
+            (_nameBytes, _cursor) = (default, 0);
+            return;
+        }
+        var visitor = this;
+        _cursor = contents.Keyspace.Scan(_cursor, EntriesPerStep, Keyspace.Everything, ref visitor);
+        if (_cursor == 0)
+            _nameBytes = (_nameBytes.Current, 0);
     }
+
+    void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry)
+    {
+        if (entry.Kind != EntryKind.Value && StorageKey.NamesMember(key))
+            _nameBytes.Current += key.Length;
+    }
+
+    private bool Fills(long limit) => limit > 0 && contents.Keyspace.MemoryBytes > limit && MostBytes > limit / 2;
 }

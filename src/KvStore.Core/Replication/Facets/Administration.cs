@@ -97,6 +97,9 @@ public sealed class Administration
     /// <summary>True if it waits because it has no complete data, and may not found a database.</summary>
     public bool AwaitsCompleteCopy => AwaitedMajority is StartQuorum.NoCompleteCopy;
 
+    /// <summary>Whether it waits for the voters that have forgotten it.</summary>
+    public bool AwaitsReturn => AwaitedMajority is Bootstrap.MajorityOutOfReach;
+
     /// <summary>Why this replica last discarded its data; null if it never has.</summary>
     public string? RebuildReason => _registrar.RebuildReason;
 

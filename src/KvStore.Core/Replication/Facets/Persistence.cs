@@ -3,8 +3,8 @@ using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Returning;
 using KvStore.Core.Replication.Streams;
-using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Facets;
@@ -24,6 +24,7 @@ public sealed class Persistence
     private readonly Contents _contents;
     private readonly Origins _origins;
     private readonly Rebuild _rebuild;
+    private readonly Returns _returns;
     private readonly Quorum _quorum;
     private readonly Groups _groups;
     private readonly ReplicaSnapshot _snapshot;
@@ -39,6 +40,7 @@ public sealed class Persistence
         Contents contents,
         Origins origins,
         Rebuild rebuild,
+        Returns returns,
         Quorum quorum,
         Groups groups,
         ReplicaSnapshot snapshot,
@@ -53,6 +55,7 @@ public sealed class Persistence
         _contents = contents;
         _origins = origins;
         _rebuild = rebuild;
+        _returns = returns;
         _quorum = quorum;
         _groups = groups;
         _snapshot = snapshot;
@@ -113,16 +116,19 @@ public sealed class Persistence
     public bool CollectionAwaitsSync => _contents.Tombstones > 0 || _registrations.HasReportedTombstones();
 
     /// <summary>True during a rebuild that keeps only the writes which the peers lack.</summary>
-    public bool KnowsUnreplicated => _rebuild.Unreplicated.AreSelected;
+    public bool KnowsUnreplicated => _rebuild.IsOnPeers;
 
-    /// <summary>True during a rebuild whose backup has deletions too.</summary>
-    public bool SetsAsideDeletions => _rebuild.Unreplicated.IsAfterVote;
-
-    /// <summary>Whether keys may have moved to another group, which gives them new versions.</summary>
-    public bool MayHaveMovedKeys => _rebuild.Unreplicated.MayHaveMoved;
+    /// <summary>Writes that the owner must save in a synced backup, and then pass to <see cref="Release"/>.</summary>
+    public HeldReturn? UnsavedReturn => _returns.Held.Unsaved;
 
     /// <summary>The version of the last FLUSHALL that a rebuild has undone, because the peers may lack it.</summary>
-    public VersionStamp UnreplicatedFlush => _rebuild.Unreplicated.Flush;
+    public VersionStamp UnreplicatedFlush => _returns.Flush;
+
+    /// <summary>The returns that have not been released.</summary>
+    internal IReadOnlyList<HeldReturn> HeldReturns => _returns.Held.All;
+
+    /// <inheritdoc cref="Returning.HeldReturns.Last"/>
+    internal ReturnItem? LastReturn => _returns.Held.Last;
 
     private bool HasPendingItems => _origins.Pending.Length > 0 || _log.HasUnwritten;
 
@@ -191,25 +197,8 @@ public sealed class Persistence
     public void EndSnapshot() => _snapshot.End();
 
     /// <summary>Reports that the backup which <see cref="MustSetAside"/> asked for is on disk.</summary>
-    public void CompleteSetAside() => _rebuild.CompleteSetAside();
+    public void CompleteSetAside() => _lifecycle.HasUnsavedContents = false;
 
-    /// <summary>Whether that backup needs an entry, which it does unless the peers are known to have it.</summary>
-    public bool SetsAside(ReadOnlySpan<byte> name, VersionStamp version) =>
-        _rebuild.Unreplicated.Includes(name, version);
-
-    /// <summary>Visits the deletions that the backup needs, from cursor 0 until it returns 0.</summary>
-    public ulong ScanDeletions(ulong cursor, int budget, IEntryVisitor visitor)
-    {
-        var filter = new DeletionFilter(_rebuild.Unreplicated, visitor);
-        return SetsAsideDeletions ? _contents.Keyspace.Scan(cursor, budget, Keyspace.Everything, ref filter) : 0;
-    }
-
-    private readonly struct DeletionFilter(UnreplicatedWrites unreplicated, IEntryVisitor output) : IEntryVisitor
-    {
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
-        {
-            if (unreplicated.IncludesDeletion(key, entry))
-                output.Visit(key, entry);
-        }
-    }
+    /// <summary>Reports that the backup of an <see cref="UnsavedReturn"/> is on disk.</summary>
+    public void Release(HeldReturn saved) => _returns.Held.Enter(saved, ReturnPhase.Done);
 }

@@ -5,6 +5,7 @@ using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Returning;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Replication.Streams;
 using KvStore.Core.Versioning;
@@ -24,6 +25,7 @@ internal sealed class ReplicaRecovery(
     Rebuild rebuild,
     Electorate electorate,
     Tail tail,
+    HeldReturns returns,
     MapStore maps)
 {
     /// <summary>Takes back one item of the log or of a snapshot, in the order in which they were written.</summary>
@@ -129,6 +131,12 @@ internal sealed class ReplicaRecovery(
                     break;
                 rebuild.ForgetClaims();
                 lifecycle.Rebuild();
+                break;
+            case HeldWritesItem page:
+                returns.Restore(page);
+                break;
+            case ReturnItem state:
+                returns.Restore(state);
                 break;
             case RebuildItem:
                 rebuild.Clear();

@@ -5,6 +5,7 @@ using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Returning;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Replication.Streams;
 using KvStore.Core.Slots;
@@ -27,6 +28,7 @@ internal sealed class ReplicaSnapshot(
     Origins origins,
     Electorate electorate,
     Tail tail,
+    HeldReturns returns,
     MapStore maps)
 {
     private const int LastPartition = Keyspace.Partitions - 1;
@@ -69,6 +71,7 @@ internal sealed class ReplicaSnapshot(
             claims.Insert(0, new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: false));
         claims.AddRange(contents.Expiry.Expired);
         claims.AddRange(tail.Items);
+        claims.AddRange(returns.Items);
         foreach (var (origin, progress) in origins.Others)
             claims.AddRange(progress.Beyond.Select(r => new BeyondItem(origin, r.First, r.Last, r.Clock)));
         // As ranges of one mutation, which earlier releases read and find covered.

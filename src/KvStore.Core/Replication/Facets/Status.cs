@@ -168,11 +168,6 @@ public sealed class Status
     /// <summary>The replica's time when the monotonic clock was 0, for the simulator's invariants.</summary>
     internal long TimeOriginMs => _context.Time.OriginMs;
 
-    /// <summary>For checks: whether the mutation of a version is known to have been applied here.</summary>
-    internal bool HasApplied(VersionStamp version) =>
-        version.Incarnation == _context.Identity.Incarnation
-        || _origins.Find(version.Incarnation)?.Clock >= version.Clock;
-
     /// <summary>The mutations accepted but not yet published, for the simulator's invariants.</summary>
     internal PendingMutations Pending => _origins.Pending;
 

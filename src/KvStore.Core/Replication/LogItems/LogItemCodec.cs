@@ -50,6 +50,8 @@ public static class LogItemCodec
             18, Write, static (ref from) => new(new Proposal(from.Version(), ReadMutations(ref from).Message))),
         new ByteFormat<LogItem, FinalExpiryItem>(
             19, static (to, item) => to.Bound(item.Bound), static (ref from) => new(from.Bound())),
+        new ByteFormat<LogItem, HeldWritesItem>(24, Write, static (ref from) => new(from.Int32(), from.Block())),
+        new ByteFormat<LogItem, ReturnItem>(25, ReturnItem.WriteFields, ReturnItem.ReadFields),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));
 
@@ -96,6 +98,12 @@ public static class LogItemCodec
             throw from.Malformed("mutations without an origin, a number or a record");
         EntryRecord.Validate(records.Span, count);
         return new MutationsItem(new Mutations(origin, first, count, records));
+    }
+
+    private static void Write(ByteWriter to, HeldWritesItem item)
+    {
+        to.Int32(item.Index);
+        to.Block(item.Writes.Span);
     }
 
     private static void Write(ByteWriter to, TailItem item)

@@ -61,7 +61,8 @@ internal sealed class UserExchange(
     {
         if (HasFounded(update.Map))
             return true;
-        if (update.Users is not { } theirs)
+        // The set-aside backup needs this replica's own libraries.
+        if (update.Users is not { } theirs || lifecycle.HasUnsavedContents)
             return false;
         _hasUsersOfServingNode = false;
         users.Replace(theirs);

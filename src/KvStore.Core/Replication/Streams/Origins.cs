@@ -28,7 +28,9 @@ internal sealed class Origins(
     {
         var entries = new List<KeyValuePair<IncarnationId, OriginMark>>(_others.Count + 1);
         // Stamping ticks: what this replica writes next is above all that its clock has shown.
-        entries.Add(new(context.Identity.Incarnation, new OriginMark(Pending.Last, context.Clock.Last)));
+        // Only a merge stamps lower, and recovery may still find one to do.
+        var clock = lifecycle.HasUnmergedWrites || lifecycle.IsRecovering ? 0 : context.Clock.Last;
+        entries.Add(new(context.Identity.Incarnation, new OriginMark(Pending.Last, clock)));
         foreach (var (origin, progress) in _others)
         {
             // What came and went without a write, as every restart may, is not carried along.

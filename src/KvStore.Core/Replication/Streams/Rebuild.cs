@@ -33,12 +33,10 @@ internal sealed class Rebuild(
     Tail tail,
     MutationStream stream,
     TombstoneCollector collector,
-    UnreplicatedWrites unreplicated)
+    Func<bool> hasLibraries)
 {
-    // A backup in progress has only the unreplicated writes, and one of everything must follow it.
-    private bool _mustSaveAgain;
-
-    public UnreplicatedWrites Unreplicated => unreplicated;
+    /// <summary>True if the last rebuild kept only the writes that the majority lacks.</summary>
+    public bool IsOnPeers { get; private set; }
 
     /// <summary>A keyspace may be empty because all was deleted: then there are claims.</summary>
     public bool HasContents =>
@@ -47,18 +45,16 @@ internal sealed class Rebuild(
             || origins.Others.Values.Any(static p => p.Mark.Number > 0);
 
     /// <summary>The first step: it no longer serves, and is another store and another origin from now on.</summary>
-    /// <param name="isRestOnPeers">True if the peers have all but the writes after this replica's cutoff.</param>
+    /// <param name="isRestOnPeers">True if the majority has all but the writes that this replica holds.</param>
     public void Begin(bool isRestOnPeers)
     {
         context.Counters.Rebuilds++;
         var replicated = peers.All.Select(static p => p.Acknowledged).DefaultIfEmpty().Max();
         context.Counters.Lost += Math.Max(0, origins.Pending.Last - replicated);
-        if (isRestOnPeers && lifecycle.IsComplete)
-            unreplicated.Select();
-        else if (unreplicated.AreSelected)
-            SetAllAside();
         // Half a transfer counts too, since its donor may be gone. Any other contents were dealt with before.
-        if (lifecycle.IsComplete || lifecycle.Source is not null)
+        var hasContents = lifecycle.IsComplete || lifecycle.Source is not null || IsOnPeers;
+        IsOnPeers = hasContents && isRestOnPeers;
+        if (hasContents && !isRestOnPeers)
             RequireSetAside();
         lifecycle.Rebuild();
         BecomeAnother();
@@ -71,31 +67,10 @@ internal sealed class Rebuild(
     public void EndRecovery()
     {
         lifecycle.EndRecovery();
-        if (!lifecycle.IsComplete && lifecycle.Source is null)
-        {
-            unreplicated.Resume();
+        IsOnPeers = lifecycle.HasUnmergedWrites;
+        if (!lifecycle.IsComplete && lifecycle.Source is null && !IsOnPeers)
             RequireSetAside();
-        }
     }
-
-    /// <summary>Continues the search for unreplicated writes, or their merge.</summary>
-    public void Tick(SlotMap map)
-    {
-        if (unreplicated.IsScanning)
-        {
-            unreplicated.Scan();
-            RequireSetAside();
-        }
-        // The receiver of a move would miss a write behind the fence.
-        else if (unreplicated.Repeated.HasWork && lifecycle.IsServing && registrations.IsRegistered
-            && map.Fenced.IsEmpty)
-        {
-            unreplicated.Repeated.WriteSlice();
-        }
-    }
-
-    /// <summary>The backup is on disk.</summary>
-    public void CompleteSetAside() => (lifecycle.HasUnsavedContents, _mustSaveAgain) = (_mustSaveAgain, false);
 
     /// <summary>It is another store and another origin, and claims nothing.</summary>
     public void BecomeAnother()
@@ -154,19 +129,6 @@ internal sealed class Rebuild(
         lifecycle.Empty();
     }
 
-    // The peers that had the rest may be gone.
-    private void SetAllAside()
-    {
-        _mustSaveAgain = lifecycle.HasUnsavedContents;
-        unreplicated.Deselect();
-        RequireSetAside();
-    }
-
-    private void RequireSetAside()
-    {
-        var isSaved = context.Settings.Durable || (context.Settings.HasSetAsideFolder && unreplicated.IsAfterVote);
-        lifecycle.HasUnsavedContents = isSaved && (unreplicated.AreSelected
-            ? unreplicated is { IsScanning: false, HasAny: true }
-            : (unreplicated.IsAfterVote ? contents.Keyspace.Count : contents.Keyspace.Live) > 0);
-    }
+    private void RequireSetAside() =>
+        lifecycle.HasUnsavedContents = context.Settings.Durable && (contents.Keyspace.Live > 0 || hasLibraries());
 }

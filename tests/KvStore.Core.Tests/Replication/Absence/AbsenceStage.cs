@@ -1,5 +1,7 @@
+using System.Text;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
 
 namespace KvStore.Core.Tests.Replication.Absence;
@@ -9,16 +11,19 @@ internal sealed class AbsenceStage : IDisposable
 {
     public const long BudgetMs = 30_000;
 
-    public AbsenceStage(int replicas = 3, bool durable = true, long memoryBytes = 0)
+    public AbsenceStage(
+        int replicas = 3, bool durable = true, long memoryBytes = 0,
+        Func<ReplicaSettings, ReplicaSettings>? with = null)
     {
-        Cluster = new ReplicaCluster(replicas, new ReplicaSettings
+        var settings = new ReplicaSettings
         {
             Durable = durable,
             HasSetAsideFolder = true,
             ForgetAfterMs = BudgetMs,
             SilenceMs = 10_000,
             MemoryLimitBytes = memoryBytes,
-        });
+        };
+        Cluster = new ReplicaCluster(replicas, with?.Invoke(settings) ?? settings);
         Cluster.Run(8_000);
         Nodes = Cluster.Replicas;
     }
@@ -29,6 +34,30 @@ internal sealed class AbsenceStage : IDisposable
     public IReadOnlyList<Replica> Nodes { get; }
 
     public static int Voters(Replica replica) => replica.Status.Registry.Current.Count(static e => e.Votes);
+
+    public static byte[] Field(string key, string field) =>
+        new StorageKey(0, Encoding.ASCII.GetBytes(key), KeyType.Hash, Encoding.ASCII.GetBytes(field)).ToArray();
+
+    /// <summary>Replicates the writes so far, and then separates some replicas until they are forgotten.</summary>
+    public void Outvote(params int[] side)
+    {
+        Cluster.Run(1_000);
+        Cut(side);
+        Cluster.Run(BudgetMs + 5_000);
+    }
+
+    /// <summary>Delivers one message at a time, and ticks when none is left.</summary>
+    public void StepUntil(Func<bool> isReached)
+    {
+        for (var step = 0; !isReached(); step++)
+        {
+            step.ShouldBeLessThan(20_000);
+            if (Cluster.UnderWay.Count > 0)
+                Cluster.Deliver(0);
+            else
+                Cluster.Tick();
+        }
+    }
 
     /// <summary>Separates some replicas from the rest.</summary>
     public void Cut(params int[] side) => Cluster.Loses = (from, to, _) =>
@@ -47,7 +76,7 @@ internal sealed class AbsenceStage : IDisposable
         Cluster.Turn(Nodes[node], r =>
         {
             if (value is null)
-                r.Data.Delete(System.Text.Encoding.UTF8.GetBytes(key));
+                r.Data.Delete(Encoding.UTF8.GetBytes(key));
             else
                 ReplicaCluster.Set(r, key, value);
         });

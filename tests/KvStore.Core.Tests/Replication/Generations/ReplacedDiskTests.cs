@@ -49,6 +49,22 @@ public sealed class ReplacedDiskTests
     }
 
     [Fact]
+    public void A_replica_keeps_its_libraries_until_it_has_set_them_aside()
+    {
+        using var cluster = Started(voters: 3);
+        cluster.SetsAside = static _ => false;
+        var newcomer = ReplaceFirstDisks(cluster, replaced: 1);
+        cluster.Turn(newcomer, static r => r.Administration.PutLibraries(("own", "code")));
+        cluster.Run(10_000);
+
+        (newcomer.Persistence.MustSetAside, newcomer.Administration.Registry.Libraries.Count()).ShouldBe((true, 1));
+
+        cluster.SetsAside = static _ => true;
+        cluster.Run(10_000);
+        newcomer.Administration.Registry.Libraries.ShouldBeEmpty();
+    }
+
+    [Fact]
     public void A_replica_that_cannot_set_its_data_aside_keeps_it_untouched_and_does_not_load()
     {
         using var cluster = Started(voters: 3);

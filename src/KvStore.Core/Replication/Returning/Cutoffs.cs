@@ -1,0 +1,106 @@
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Streams;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Returning;
+
+/// <summary>
+/// For each origin of which the majority lacks writes, the clock up to which it has received them all. A write at or
+/// below it that the majority does not store was deleted there.
+/// </summary>
+internal sealed class Cutoffs
+{
+    private readonly Dictionary<IncarnationId, (OriginMark Seen, OriginMark Own, bool IsExact)> _origins = [];
+
+    // The earlier merges of writes that this replica shares.
+    private readonly List<MergeReceipt> _receipts = [];
+
+    /// <summary>Compares a forgotten replica with the majority.</summary>
+    /// <param name="own">The replica's progress for each origin, except those that the majority must have.</param>
+    /// <param name="theirs">The majority's vector.</param>
+    /// <param name="registry">The majority's registry.</param>
+    /// <param name="backlog">Gives the clock of a number, which the mark of a closed origin lacks.</param>
+    /// <param name="watermark">Every registered replica had all writes up to this clock.</param>
+    public Cutoffs(
+        IEnumerable<KeyValuePair<IncarnationId, OriginProgress>> own,
+        VersionVector theirs,
+        ReplicaRegistry registry,
+        Backlog backlog,
+        ulong watermark)
+    {
+        foreach (var (origin, progress) in own)
+        {
+            var mark = theirs[origin];
+            if (progress.Applied <= mark.Number && (progress.IsClosed || !progress.HoldsBeyond))
+                continue;
+            ulong?[] exact =
+            [
+                registry.Entries.FirstOrDefault(e => e.Cutoff.Incarnation == origin && MergeReceipt.Of(e) is null)
+                    ?.Cutoff.Clock,
+                !mark.IsClosed ? mark.Clock : mark.Number == 0 ? 0 : ClockOf(backlog, origin, mark.Number),
+                progress.Applied == mark.Number ? progress.Clock : null,
+            ];
+            var least = progress.Beyond.Where(range => range.Last <= mark.Number).Select(static range => range.Clock)
+                .Append(progress.Applied <= mark.Number ? progress.Clock : 0).Append(watermark).Max();
+            _origins[origin] = (
+                new(mark.Number, Math.Max(least, exact.Max() ?? 0)),
+                new(progress.Applied, progress.Clock),
+                IsExact: exact.Max() is not null);
+        }
+    }
+
+    /// <summary>The cutoffs after the rebuild. Another replica may have delivered the same writes meanwhile.</summary>
+    public Cutoffs(ReturnItem item, ReplicaRegistry registry, Origins loaded)
+    {
+        _receipts.AddRange(MergeReceipt.In(registry).Where(receipt =>
+            item.Own[receipt.Cutoff.Incarnation] != default
+            && loaded.AppliedOf(receipt.Last.Incarnation) >= receipt.Number));
+        foreach (var (origin, seen) in item.Seen)
+        {
+            var own = item.Own[origin];
+            ulong[] clocks =
+            [
+                seen.Clock,
+                .. _receipts.Where(r => r.Cutoff.Incarnation == origin).Select(static r => r.Cutoff.Clock),
+                loaded.Find(origin)?.Clock ?? 0,
+                loaded.AppliedOf(origin) >= own.Number ? own.Clock : 0,
+            ];
+            _origins[origin] = (seen with { Clock = clocks.Max() }, own, IsExact: true);
+        }
+    }
+
+    public bool IsEmpty => _origins.Count == 0;
+
+    /// <inheritdoc cref="ReturnItem.Seen"/>
+    public VersionVector Seen => new(_origins.Select(static o => KeyValuePair.Create(o.Key, o.Value.Seen)));
+
+    /// <inheritdoc cref="ReturnItem.Own"/>
+    public VersionVector Own => new(_origins.Select(static o => KeyValuePair.Create(o.Key, o.Value.Own)));
+
+    /// <summary>An upper bound of the clocks for which <see cref="IsCopy"/> holds; 0 if it never does.</summary>
+    public ulong LastCopyClock => _receipts.Count == 0 ? 0 : _receipts.Max(static receipt => receipt.Last.Clock);
+
+    /// <summary>
+    /// Whether a replica from this one's side of the partition wrote a version in its merge. The writes that it lacked
+    /// came after that value, although their versions may be lower.
+    /// </summary>
+    public bool IsCopy(VersionStamp version) =>
+        _receipts.Exists(receipt => receipt.Last.Incarnation == version.Incarnation && version <= receipt.Last);
+
+    public bool IsUnseen(VersionStamp version) =>
+        _origins.TryGetValue(version.Incarnation, out var origin) && version.Clock > origin.Seen.Clock;
+
+    /// <summary>False if the cutoff of an unseen version is only a lower bound.</summary>
+    public bool IsExact(VersionStamp version) => _origins[version.Incarnation].IsExact;
+
+    private static ulong? ClockOf(Backlog backlog, IncarnationId origin, long number)
+    {
+        if (backlog.From(origin, number).FirstOrDefault() is not { } message)
+            return null;
+        var records = message.Records.Span;
+        for (var skipped = message.First; skipped < number; skipped++)
+            EntryRecord.Read(ref records, origin);
+        return EntryRecord.Read(ref records, origin).WrittenClock;
+    }
+}

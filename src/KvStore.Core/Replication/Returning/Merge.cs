@@ -1,0 +1,212 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Streams;
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Returning;
+
+/// <summary>
+/// Merges held writes into a freshly loaded keyspace: last writer wins, by their original versions. A winner is written
+/// again as this replica's mutation, because peers refuse entries below their watermark. It gets the lowest clock that
+/// they accept, and so loses to the writes that are in flight meanwhile. Repeating a merge changes nothing.
+/// </summary>
+internal sealed class Merge(
+    ReplicaContext context, Contents contents, ClientWrites writes, Cutoffs cutoffs, ulong floorClock)
+{
+    private readonly ExpiryPlanner _planner = new(context, contents);
+
+    // The key of the last value, and whether it was absent before its first value.
+    private byte[]? _key;
+    private bool _wasAbsent;
+
+    // The deadline of that key, if it has not taken the renewal.
+    private long? _keptMs;
+
+    /// <summary>The clock of the last mutation.</summary>
+    public ulong Clock { get; private set; } = Math.Max(floorClock, cutoffs.LastCopyClock);
+
+    private Keyspace Keyspace => contents.Keyspace;
+
+    /// <summary>
+    /// Whether a slice may end before a write. A key that is brought back whole is one transaction, because a repeated
+    /// merge would take the rest of its members for deleted.
+    /// </summary>
+    public bool MayPauseBefore(in HeldWrite write) =>
+        !_wasAbsent || write.Kind != EntryKind.Value || !IsOfLastKey(write)
+        || (write.Cause == write.Version && StorageKey.Parse(write.Name.Span).Collection != KeyType.Chunks);
+
+    public void Apply(in HeldWrite write)
+    {
+        if (!cutoffs.IsUnseen(write.Cause) && !cutoffs.IsUnseen(write.Version)
+            && !cutoffs.IsUnseen(write.Key.Version) && !cutoffs.IsUnseen(write.Field.Version))
+            return;
+        if (write.Kind == EntryKind.Deleted)
+        {
+            Delete(write);
+            return;
+        }
+        if (write.Kind == EntryKind.Value && !IsOfLastKey(write))
+            EnterKey(write);
+        var merged = WithLaterDeadlines(write);
+        if (merged.HasExpired(context.NowMs))
+            Delete(merged);
+        else if (write.Kind == EntryKind.Value)
+            Put(merged);
+    }
+
+    private bool IsOfLastKey(in HeldWrite write) =>
+        _key is not null && StorageKey.Parse(write.Name.Span).Owner.ToArray().AsSpan().SequenceEqual(_key);
+
+    private void EnterKey(in HeldWrite write)
+    {
+        (_key, _keptMs) = (StorageKey.Parse(write.Name.Span).Owner.ToArray(), null);
+        var isString = contents.TryGet(_key, out var entry, out var type);
+        var currentMs = isString ? entry.ExpiresAtMs : Keyspace.ExpiryOfCollection(_key);
+        _wasAbsent = type == KeyType.None || _planner.MayBeCollected(_key, currentMs);
+        // A new string carries its own deadline, unless it was renewed since.
+        var isReplaced = !StorageKey.NamesMember(write.Name.Span) && cutoffs.IsUnseen(write.Version)
+            && (write.Key.Version == write.Version || !IsLater(Keyspace.NewestVersion(_key), write.Version));
+        if (!_wasAbsent && !isReplaced && write.Key.Ms != currentMs && cutoffs.IsUnseen(write.Key.Version))
+            Renew(_key, write.Key, currentMs, isString);
+    }
+
+    private void Renew(byte[] key, Deadline deadline, long currentMs, bool isString)
+    {
+        var (rule, _, oldestClock) = Keyspace.ExpiryStateOf(key);
+        if (deadline.HasPassed(context.NowMs) || IsLater(rule.Version, deadline.Version)
+            || (Keyspace.TryGet(key, out var own) && IsLater(own.Version, deadline.Version)))
+            return;
+        // A collection that is all newer may have replaced the renewed one, so its life is never shortened.
+        var isLonger = currentMs != 0 && (deadline.Ms == 0 || deadline.Ms > currentMs);
+        if (!isString && oldestClock > deadline.Version.Clock && !isLonger)
+        {
+            _keptMs = currentMs;
+            return;
+        }
+        var renewal = isString
+            ? new(VersionStamp.None, deadline.Ms, 0, 0)
+            : _planner.Renewal(key, deadline.Ms, isRewritten: false);
+        var value = renewal.Write(stackalloc byte[ExpiryRule.MaxValueBytes]);
+        var name = StorageKey.Parse(key).Expiry.ToArray();
+        Write(name, new(Stamp(deadline.Version), EntryKind.Value, deadline.Ms, value));
+    }
+
+    private HeldWrite WithLaterDeadlines(in HeldWrite write)
+    {
+        var rule = Keyspace.RuleOf(write.Name.Span);
+        var field = Deadline.OfField(Keyspace, write.Name.Span, write.Version);
+        var isRenewed = IsLater(rule.Version, write.Key.Version)
+            && rule.Version.Incarnation != context.Identity.Incarnation
+            && (rule.Governs(write.Version) || rule.DeadlineMs == 0);
+        return write with
+        {
+            Key = isRenewed ? write.Key with { Ms = rule.DeadlineMs } : write.Key,
+            Field = IsLater(field.Version, write.Field.Version) ? field : write.Field,
+        };
+    }
+
+    private void Put(in HeldWrite write)
+    {
+        var name = write.Name.Span;
+        var isFieldRenewed = cutoffs.IsUnseen(write.Field.Version);
+        var isLive = contents.TryGet(name, out var here);
+        if (IsSuperseded(write) || (isLive && here.Version == write.Version && !_wasAbsent && !isFieldRenewed))
+        {
+            if (isLive && isFieldRenewed && here.Version < write.Field.Version)
+                WriteFieldDeadline(write);
+            // Later members hide the string, but it has still replaced the earlier ones. Later chunks win whole.
+            else if (!isLive && !StorageKey.NamesMember(name) && cutoffs.IsUnseen(write.Version)
+                && contents.TypeOfCollection(name) is not (KeyType.None or KeyType.Chunks))
+                Delete(write);
+            return;
+        }
+        // The majority has seen and removed it. It comes back only if it may have expired in spite of a renewal.
+        if (!cutoffs.IsUnseen(write.Version) && !_wasAbsent && !isFieldRenewed && !Keyspace.HasLapsed(name))
+            return;
+        // The key's expiry entry must not take the value for a part of a collection that has expired.
+        var rule = Keyspace.RuleOf(name);
+        Clock = Math.Max(Clock, Math.Max(rule.FromClock, write.Key.Version.Clock));
+        if (rule.HasPassed(context.NowMs))
+            Clock = Math.Max(Clock, Math.Max(rule.Version.Clock, (ulong)rule.DeadlineMs << HybridClock.CounterBits));
+        var deadlineMs = StorageKey.NamesMember(name) ? _keptMs ?? write.Key.Ms : write.Key.Ms;
+        Write(name, new(Stamp(write.Version), EntryKind.Value, deadlineMs, write.Value.Span));
+        if (write.Field != default)
+            WriteFieldDeadline(write);
+        // The deadline of a collection that the majority has emptied would outlast the renewal.
+        if (_wasAbsent && rule is { IsOfCollection: true, DeadlineMs: not 0 } && !rule.HasPassed(context.NowMs)
+            && rule.DeadlineMs != write.Key.Ms && StorageKey.NamesMember(name))
+            Renew(_key!, write.Key, rule.DeadlineMs, isString: false);
+    }
+
+    private bool IsSuperseded(in HeldWrite write)
+    {
+        var name = write.Name.Span;
+        if (!IsLater(Keyspace.NewestVersion(name), write.Version))
+            return false;
+        if (StorageKey.NamesMember(name) || Keyspace.FlushVersion > write.Version
+            || (Keyspace.TryGet(name, out var own) && IsLater(own.Version, write.Version)))
+            return true;
+        // Later removals from a collection do not undo the string that has replaced it.
+        var version = write.Version;
+        return MembersOf(name, member => IsLater(member, version)).Count > 0;
+    }
+
+    private bool IsLater(VersionStamp here, VersionStamp held) =>
+        here > held && !(cutoffs.IsUnseen(held) && cutoffs.IsCopy(here));
+
+    private List<HeldWrite> MembersOf(ReadOnlySpan<byte> key, Func<VersionStamp, bool> isWanted)
+    {
+        var members = new Members(key.ToArray(), contents.TypeOfCollection(key), isWanted);
+        contents.VisitMembers(key, ref members);
+        return members.Found;
+    }
+
+    private void WriteFieldDeadline(in HeldWrite write) => Write(
+        StorageKey.Parse(write.Name.Span).As(KeyTypes.FieldDeadline).ToArray(),
+        new(Stamp(write.Field.Version), write.Field.Ms == 0 ? EntryKind.Deleted : EntryKind.Value, write.Field.Ms, []));
+
+    // The tombstone keeps its rank, so it spares everything newer. It is written even if the key is absent, because
+    // a replica that is away may have an older value.
+    private void Delete(in HeldWrite write)
+    {
+        var name = write.Name.Span;
+        if (cutoffs.LastCopyClock > 0 && !StorageKey.NamesMember(name))
+            MembersOf(name, cutoffs.IsCopy).ForEach(member => Delete(member));
+        var clock = write.Version.Clock;
+        if (Keyspace.TryGet(name, out var here) && here.Version.Clock >= clock)
+        {
+            if (here.Kind == EntryKind.Deleted || IsLater(here.Version, write.Version))
+                return;
+            clock = here.Version.Clock + 1;
+        }
+        Write(name, EntryView.Backdated(Stamp(write.Version with { Clock = clock }), clock));
+    }
+
+    private VersionStamp Stamp(VersionStamp above)
+    {
+        Clock = Math.Max(Clock, above.Clock) + 1;
+        context.Clock.Observe(Clock);
+        return new(Clock, context.Identity.Incarnation);
+    }
+
+    private void Write(ReadOnlySpan<byte> name, in EntryView entry)
+    {
+        if (contents.Write(name, entry, out var replaced, out var stored) == ApplyOutcome.Applied)
+            writes.Publish(name, stored, replaced);
+    }
+
+    private sealed class Members(byte[] owner, KeyType type, Func<VersionStamp, bool> isWanted) : IEntryVisitor
+    {
+        public List<HeldWrite> Found { get; } = [];
+
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
+        {
+            if (!isWanted(entry.Version))
+                return;
+            var parsed = StorageKey.Parse(owner);
+            var name = new StorageKey(parsed.Database, parsed.Key, type, key).ToArray();
+            Found.Add(new(EntryKind.Value, name, entry.Version, entry.Version));
+        }
+    }
+}
