@@ -45,6 +45,9 @@ internal abstract class Invariant(RunView view)
     {
     }
 
+    /// <summary>A returning replica has written an entry again. To most invariants it is just a mutation.</summary>
+    public virtual void OnMerged(Written written) => OnAccepted(written);
+
     /// <summary>A process has adopted or restored a slot map. It is in the middle of its turn.</summary>
     public virtual void OnMapChanged(Machine machine, SlotMap map)
     {

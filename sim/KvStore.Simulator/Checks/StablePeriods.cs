@@ -23,8 +23,16 @@ internal sealed class StablePeriods(RunView view)
     /// <summary>The period that goes on now; null if there is none.</summary>
     public StablePeriod? Current => _all is [.., var last] && last.Until == TimeSpan.MaxValue ? last : null;
 
-    public void OnAccepted(Written written, string group) =>
+    public void OnAccepted(Written written, string group)
+    {
         _clocks[group] = Math.Max(_clocks.GetValueOrDefault(group), written.Version.Clock);
+        // It is the write of another leader, and wins over a deletion whose tombstone is gone.
+        if (written.IsMerged && !IsOnePeriod(view.Plan))
+        {
+            Current?.Until = view.Now;
+            FindLeaders();
+        }
+    }
 
     /// <summary>Called after every event, since a second leader may last for only a few.</summary>
     public void Look()

@@ -58,6 +58,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             return FieldCommands.Draw(_ingredients);
         if (plan.UsesLeader)
             return plan.IsStrong && random.Next(2) == 0 ? ConditionalCommands.Draw(_ingredients) : Leader.Draw();
+        if (plan is { Compounds: true, OneNode: false } && random.Next(4) == 0)
+            return InOneSlot(() => CompoundCommands.Draw(_ingredients));
         return random.Next(1_000) switch
         {
             < 300 => ["GET", _ingredients.Key()],

@@ -104,6 +104,9 @@ internal sealed class NodeProcess
     /// <summary>The mutations that it has accepted or committed, and that the ledger has not taken yet.</summary>
     public Queue<(Mutations Message, bool IsCommitted)> Unseen { get; } = new();
 
+    /// <summary>The last mutations that it has merged on a return; null for none.</summary>
+    public Mutations? LastMerged { get; private set; }
+
     /// <summary>Receives all mutations that this process publishes, before any peer does.</summary>
     public Action<Mutations>? Published { get; set; }
 
@@ -265,6 +268,9 @@ internal sealed class NodeProcess
     {
         var isCommitted = message.Origin == LastReplica?.Quorum.Sequencer.Origin;
         _hasCommitted |= isCommitted;
+        if (message.Origin == LastReplica?.Incarnation && LastReplica.Persistence.LastReturn is not null
+            && !LastReplica.Ready && LastReplica.Status.IsComplete)
+            LastMerged = message;
         if (isCommitted || message.Origin == LastReplica?.Incarnation)
             Unseen.Enqueue((message, isCommitted));
     }

@@ -71,6 +71,8 @@ internal sealed class PlanOptions
     public RunPlan Draw(ParseResult parsed, long seed)
     {
         var plan = PlanGenerator.Draw(seed) with { HasDisasters = parsed.GetValue(_disasters) };
+        if (parsed.GetValue(_forgets))
+            plan = ReturnPlan.Of(plan);
         if (parsed.GetValue(_groups))
             plan = GroupPlan.WithGroups(plan);
         if (parsed.GetValue(_nodes) is { } nodes)
@@ -91,8 +93,6 @@ internal sealed class PlanOptions
             plan = ConsensusPlan.Of(plan, level);
         if (parsed.GetValue(_calm))
             plan = CalmPlan.Of(plan);
-        if (parsed.GetValue(_forgets))
-            plan = PlanGenerator.WithForgetting(plan);
         if (parsed.GetValue(_chunks))
             plan = PlanGenerator.WithChunks(plan);
         plan = parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;

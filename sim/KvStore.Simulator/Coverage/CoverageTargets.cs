@@ -205,6 +205,8 @@ internal static class CoverageTargets
         new(
             "check promised keys looked for after a recovery",
             "What a machine had acknowledged was looked for when it came back."),
+        new("write merged on a return", "A replica that the voters forgot wrote it again."),
+        new("return set aside", "Versions could not decide, as after a FLUSHALL."),
         new(
             "check promises ended by a rebuild",
             "A replica that gave up what it had was not held to what it had acknowledged."),

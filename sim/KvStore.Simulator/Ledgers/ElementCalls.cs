@@ -8,7 +8,8 @@ namespace KvStore.Simulator.Ledgers;
 internal static class ElementCalls
 {
     /// <summary>Whether the elements of a key are unique.</summary>
-    public static bool IsFollowed(string key) => !key.StartsWith(CollectionCommands.Mixed, StringComparison.Ordinal);
+    public static bool IsFollowed(string key) =>
+        !CompoundCommands.Uses(key) && !key.StartsWith(CollectionCommands.Mixed, StringComparison.Ordinal);
 
     /// <summary>The elements that an operation adds if it runs.</summary>
     public static string[] Pushed(ClientOperation operation) => operation.Arguments switch

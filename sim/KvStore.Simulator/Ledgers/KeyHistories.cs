@@ -10,6 +10,9 @@ internal sealed class KeyHistories
     private readonly List<KeyHistory> _keys = [];
     private readonly Dictionary<string, KeyHistory> _byText = new(StringComparer.Ordinal);
     private readonly Dictionary<VersionStamp, Written> _byVersion = [];
+
+    // A backdated tombstone borrows its clock, so its version is unique only within its key.
+    private readonly Dictionary<(VersionStamp Version, string Key), Written> _backdated = [];
     private readonly Dictionary<string, List<ExpiryRule>> _rules = new(StringComparer.Ordinal);
 
     /// <summary>All keys that were ever written, in the order of their first writes.</summary>
@@ -18,7 +21,10 @@ internal sealed class KeyHistories
     /// <summary>Takes in what was accepted. What has a version that is known already adds nothing.</summary>
     public void Add(Written written)
     {
-        if (!_byVersion.TryAdd(written.Version, written) || written.Kind == RecordKind.Flush)
+        var isNew = written.WrittenClock > written.Version.Clock
+            ? _backdated.TryAdd((written.Version, written.Key), written)
+            : _byVersion.TryAdd(written.Version, written);
+        if (!isNew || written.Kind == RecordKind.Flush)
             return;
         Of(written.Key).Add(written);
         if (written.Rule.Exists)
@@ -28,7 +34,8 @@ internal sealed class KeyHistories
     }
 
     /// <summary>What carries a version; null when it was never seen to be accepted.</summary>
-    public Written? Find(VersionStamp version) => _byVersion.GetValueOrDefault(version);
+    public Written? Find(VersionStamp version, string key) =>
+        _backdated.GetValueOrDefault((version, key)) ?? _byVersion.GetValueOrDefault(version);
 
     /// <summary>The history of a key; null when nothing was ever written to it.</summary>
     public KeyHistory? Find(string key) => _byText.GetValueOrDefault(key);

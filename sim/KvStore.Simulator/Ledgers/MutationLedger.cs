@@ -40,6 +40,9 @@ internal sealed record Written(
     /// <summary>True if it is of a commit origin. The ledger has it from the moment that a leader commits it.</summary>
     public bool IsCommitted { get; init; }
 
+    /// <summary>True if a returning replica wrote it, as the copy of an earlier one.</summary>
+    public bool IsMerged { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"{Origin.Value:x}#{Number} {Kind} {Key} {Version}{(ExpiresAtMs == 0 ? "" : $" until {ExpiresAtMs}")} "
@@ -51,6 +54,9 @@ internal sealed class MutationLedger
 {
     private readonly Dictionary<IncarnationId, List<Written>> _byOrigin = [];
     private readonly HashSet<IncarnationId> _commitOrigins = [];
+
+    // A replica merges before it serves, so those are its first mutations.
+    private readonly Dictionary<IncarnationId, long> _lastMerged = [];
 
     // The commit origins that have used a number twice, with the versions from there on.
     private readonly Dictionary<IncarnationId, HashSet<VersionStamp>> _forked = [];
@@ -78,7 +84,10 @@ internal sealed class MutationLedger
         if (isCommitted)
             _commitOrigins.Add(message.Origin);
         foreach (var entry in Read(message))
-            Add(written, entry with { IsCommitted = _commitOrigins.Contains(message.Origin) });
+        {
+            var isMerged = entry.Number <= _lastMerged.GetValueOrDefault(entry.Origin);
+            Add(written, entry with { IsCommitted = _commitOrigins.Contains(message.Origin), IsMerged = isMerged });
+        }
     }
 
     /// <summary>
@@ -87,6 +96,8 @@ internal sealed class MutationLedger
     /// </summary>
     public void TakeDown(NodeProcess process)
     {
+        if (process.LastMerged is { } merged)
+            _lastMerged[merged.Origin] = merged.Last;
         while (process.Unseen.TryDequeue(out var unseen))
             Add(unseen.Message, unseen.IsCommitted);
         if (process.LastReplica is { } replica && NodeInspection.PendingOf(replica) is (var records, > 0 and var count))

@@ -20,7 +20,8 @@ internal sealed class PlanGenerator(long seed)
 
     /// <summary>The plan of a seed.</summary>
     public static RunPlan Draw(long seed) =>
-        ShortenedLogPlan.Of(ClockPlan.Of(HazardPlan.Of(WithMishaps(new PlanGenerator(seed).Draw()))));
+        ReturnPlan.Sometimes(
+            ShortenedLogPlan.Of(ClockPlan.Of(HazardPlan.Of(WithMishaps(new PlanGenerator(seed).Draw())))));
 
     /// <summary>Adds chunked strings, and has a batch yield after each of their writes.</summary>
     public static RunPlan WithChunks(RunPlan plan) => plan with
@@ -28,10 +29,6 @@ internal sealed class PlanGenerator(long seed)
         Workload = plan.Workload with { Chunks = true },
         Replica = plan.Replica with { BatchBytes = 1_000 },
     };
-
-    /// <summary>Has the voters forget a replica after 4 to 20 s of silence, which many faults outlast.</summary>
-    public static RunPlan WithForgetting(RunPlan plan) =>
-        plan with { Replica = plan.Replica with { ForgetAfterMs = 4_000 * (1 + (Math.Abs(plan.Seed) % 5)) } };
 
     // These faults are sequences of several steps, which single faults would rarely line up for.
     private static RunPlan WithMishaps(RunPlan plan)

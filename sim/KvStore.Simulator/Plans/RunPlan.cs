@@ -141,6 +141,9 @@ internal sealed record WorkloadPlan
     /// <summary>True when all talk to one node alone: then its history has to be linearizable.</summary>
     public bool OneNode { get; init; }
 
+    /// <summary>Whether clients at level one also send commands that both delete and write, such as RENAME.</summary>
+    public bool Compounds { get; init; }
+
     /// <summary>How many voters stand behind each answer: above one, the history of all nodes has to be
     /// linearizable.</summary>
     public ConsistencyLevel Level { get; init; }

@@ -120,6 +120,7 @@ internal sealed class Invariants
         new LeftOnDisk(view, (what, machine, left) => Each(machine, i => i.OnLeft(what, machine, left))),
         .. view.Groups.Select(static group => new AcknowledgedWritesSurvive(group)),
         new DiscardedDataIsSetAside(view),
+        .. view.Groups.Select(static group => new ReturnsAreWhole(group)),
         new TruthfulErrors(view),
         new CalmClustersAnswer(view),
         new NothingOutOfThinAir(view),
@@ -168,12 +169,13 @@ internal sealed class Invariants
         if (group == _view)
         {
             _view.Values.Add(written);
-            Each(i => i.OnAccepted(written));
+            Each(Tell);
             return;
         }
         var (machine, map) = (_view.Origins[written.Origin].Machine, _view.MapOf(written));
-        // A fence waits for the entries that were drafted before it.
-        var served = map[machine.Group].Owned.Without(written.IsCommitted ? KeyRegion.None : map.Fenced);
+        // A fence waits for the entries that were drafted before it, and for a merge.
+        var fenced = written.IsCommitted || written.IsMerged ? KeyRegion.None : map.Fenced;
+        var served = map[machine.Group].Owned.Without(fenced);
         var isMoved = written.Kind != RecordKind.Flush && !served.Contains(Covering.PlaceOf(written.Key, map));
         if (!isMoved)
         {
@@ -185,8 +187,16 @@ internal sealed class Invariants
             if (isMoved && i.View == _view)
                 i.OnMoved(written, map);
             else
-                i.OnAccepted(written);
+                Tell(i);
         });
+
+        void Tell(Invariant invariant)
+        {
+            if (written.IsMerged)
+                invariant.OnMerged(written);
+            else
+                invariant.OnAccepted(written);
+        }
     }
 
     private void TakeDown(Machine machine, IncarnationId incarnation)

@@ -59,6 +59,9 @@ internal sealed class Streams(long seed)
     /// <summary>Which logs are shortened, and when.</summary>
     public Random ShortenedLogs { get; } = Of(seed, 41);
 
+    /// <summary>The partition after which a forgotten minority returns.</summary>
+    public Random Returns { get; } = Of(seed, 57);
+
     /// <summary>When nodes are upgraded, and which go back.</summary>
     public Random Upgrades { get; } = Of(seed, 30);
 

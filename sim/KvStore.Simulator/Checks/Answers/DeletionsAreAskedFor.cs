@@ -51,7 +51,7 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
     public override void OnAccepted(Written written)
     {
         NoteDeadline(written);
-        if (written.Kind != RecordKind.Deleted || IsRepeated(written))
+        if (written.Kind != RecordKind.Deleted)
             return;
         var machine = View.Origins.GetValueOrDefault(written.Origin).Machine?.Index ?? 0;
         if (written.IsCommitted ? ConfirmsExpiry(written) : !_machines.TryGetValue(written.Origin, out machine))
@@ -71,6 +71,17 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
 
     public override void OnMoved(Written written, SlotMap map) => NoteDeadline(written);
 
+    // A merge deletes as of an earlier deletion, or of a value that has expired, is hidden or was a copy.
+    public override void OnMerged(Written written)
+    {
+        NoteDeadline(written);
+        if (written.WrittenClock > written.Version.Clock
+            && View.Of(written).Keys.Of(written.Key) is var key
+            && !key.Writes.Any(w => w.Origin != written.Origin && written.Version.Clock - w.Version.Clock <= 1)
+            && !key.Rules.Exists(rule => written.Version.Clock - rule.Version.Clock <= 1))
+            Fail($"a merge has deleted a key, and no earlier write explains it: {written}");
+    }
+
     private void NoteDeadline(Written written)
     {
         if (written.ExpiresAtMs == 0)
@@ -78,11 +89,6 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
         _expiring.TryAdd(Covering.KeyOf(written.Key), []);
         _expiring[Covering.KeyOf(written.Key)].Add(written);
     }
-
-    // A replica that the voters forgot repeats a deletion under its first clock.
-    private bool IsRepeated(Written deletion) => deletion.WrittenClock > deletion.Version.Clock
-        && View.Of(deletion).Keys.Of(deletion.Key).Writes.Any(
-            first => first.Kind == RecordKind.Deleted && first.WrittenClock == deletion.Version.Clock);
 
     private bool ConfirmsExpiry(Written deletion)
     {

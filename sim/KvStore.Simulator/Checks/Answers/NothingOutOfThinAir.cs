@@ -26,7 +26,7 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
             Look(key, value, operation);
         foreach (var key in Reads.KeysOf(operation))
         {
-            if (!View.Values.IsKey(key))
+            if (!View.Values.IsKey(key) && !CompoundCommands.Uses(key))
                 Fail($"{operation} lists {key}, which no client has written");
         }
     }
@@ -49,6 +49,8 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
 
     private void Look(string key, string value, object where)
     {
+        if (CompoundCommands.Uses(Covering.KeyOf(key)))
+            return;
         // ElementsAreDeliveredOnce checks the other collections, and linearizability the chunked strings.
         if (ChunkCommands.Uses(Covering.KeyOf(key)) || StorageKey.Parse(Encoding.Latin1.GetBytes(key)).Collection
             is KeyType.Set or KeyType.SortedSet or KeyType.List or KeyType.Stream)

@@ -51,6 +51,13 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written) => _clock = Math.Max(_clock, written.Version.Clock);
 
+    // The node had lost this write, and it wins over a deletion whose tombstone is gone.
+    public override void OnMerged(Written written)
+    {
+        OnAccepted(written);
+        End();
+    }
+
     public override void AtCheckpoint(Machine machine)
     {
         if (machine.Index == 0

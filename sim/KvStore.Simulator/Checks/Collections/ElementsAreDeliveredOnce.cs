@@ -25,6 +25,11 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
 
     public override bool Applies => View.Plan.Workload.Collections;
 
+    public override void OnMerged(Written written)
+    {
+        // It copies an earlier mutation, as ReturnsAreWhole checks.
+    }
+
     public override void OnAccepted(Written written)
     {
         if (written.Kind == RecordKind.Value && GroupMember.PendingIdOf(written) is { } id)

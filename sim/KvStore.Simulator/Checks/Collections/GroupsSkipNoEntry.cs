@@ -26,6 +26,11 @@ internal sealed class GroupsSkipNoEntry(RunView view) : Invariant(view)
 
     public override bool NeedsRest => true;
 
+    public override void OnMerged(Written written)
+    {
+        // It copies an earlier mutation, as ReturnsAreWhole checks.
+    }
+
     public override void OnAccepted(Written written)
     {
         if (written.Kind == RecordKind.Value && GroupMember.PendingIdOf(written) is { } id)

@@ -75,7 +75,7 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
             if (NodeInspection.KeyspaceOf(replica).TryGet(key.Bytes, out var entry)
                 && !Dominance.Holds(donor, sender, key.Text, entry.Version))
                 FailUnlessForked(
-                    $"a move left {donor.Keys.Find(entry.Version)} behind on {machine}", machine.Group);
+                    $"a move left {donor.Keys.Find(entry.Version, key.Text)} behind on {machine}", machine.Group);
         }
     }
 

@@ -31,6 +31,11 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
             _renewals.Remove(operation);
     }
 
+    public override void OnMerged(Written written)
+    {
+        // It copies an earlier mutation, as ReturnsAreWhole checks.
+    }
+
     public override void OnAccepted(Written written)
     {
         if (written.Rule.Exists

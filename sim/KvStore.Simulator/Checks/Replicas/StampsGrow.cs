@@ -37,7 +37,8 @@ internal sealed class StampsGrow(RunView view) : Invariant(view)
         var isFirst = !_last.TryGetValue(key, out var before);
         if (!isFirst)
             Checked();
-        if (!isFirst && written.WrittenClock <= before!.WrittenClock)
+        // A merge that is repeated after a crash begins at the watermark again.
+        if (!isFirst && written is not { IsMerged: true, Number: 1 } && written.WrittenClock <= before!.WrittenClock)
             Fail($"{machine} stamps {written} after {before}");
         _last[key] = written;
     }

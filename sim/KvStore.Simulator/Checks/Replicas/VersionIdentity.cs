@@ -25,7 +25,7 @@ internal sealed class VersionIdentity(RunView view) : Invariant(view)
     public override void OnAccepted(Written written)
     {
         Checked();
-        if (View.Keys.Find(written.Version) is { } known && known != written)
+        if (View.Keys.Find(written.Version, written.Key) is { } known && known != written)
             Fail($"{written} has the version of {known}");
     }
 
@@ -80,7 +80,7 @@ internal sealed class VersionIdentity(RunView view) : Invariant(view)
 
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
-            if (view.Keys.Find(entry.Version) is { } written)
+            if (view.Keys.Find(entry.Version, Encoding.Latin1.GetString(key)) is { } written)
                 Objection ??= EntryIdentity.Judge(
                     written, key, entry, _latestMs, view.Keys.Find(written.Key)?.DeadlinesOf(written));
             else

@@ -1,0 +1,202 @@
+using System.Text;
+using KvStore.Core;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+using KvStore.Core.TestKit;
+using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Ledgers;
+
+namespace KvStore.Simulator.Checks.Answers;
+
+/// <summary>
+/// When a replica that the voters forgot serves again, it has every value and deletion that the majority lacked, unless
+/// a later write has replaced it. A file does not count, except where versions cannot decide. The merge removes nothing
+/// that the replica showed, and brings back nothing that the majority had received.
+/// </summary>
+internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
+{
+    private readonly Dictionary<Machine, Return> _returns = [];
+    private readonly Dictionary<Machine, VersionVector> _applied = [];
+    private readonly Dictionary<string, List<Written>> _byKey = [];
+
+    public override string Name => "returns are whole";
+
+    public override bool Applies => View.Plan.Replica.ForgetAfterMs > 0;
+
+    public override void OnAccepted(Written written)
+    {
+        _byKey.TryAdd(Covering.KeyOf(written.Key), []);
+        _byKey[Covering.KeyOf(written.Key)].Add(written);
+    }
+
+    public override void OnRebuildBegun(Machine machine)
+    {
+        var replica = machine.Process!.Replica!;
+        foreach (var peer in View.Recovered)
+            NoteApplied(peer);
+        // It has not served since, so it still owes the same.
+        if (_returns.TryGetValue(machine, out var open) && replica.Persistence.HeldReturns.Any(
+            held => held.Item.Id == open.Id && held.Item.Phase == ReturnPhase.Loading))
+        {
+            open.IsOnly = false;
+            return;
+        }
+        if (!machine.Process.WasComplete)
+            return;
+        _returns.Remove(machine);
+        if (replica.Persistence.KnowsUnreplicated)
+            _returns[machine] = Begin(machine, replica);
+    }
+
+    public override void OnRecovered(Machine machine)
+    {
+        // Otherwise the return has not reached the disk, or a loss of data has taken it from there.
+        if (_returns.TryGetValue(machine, out var open)
+            && (machine.IsDamaged
+                || DiskPast.Of(machine)?.HasKeptAllSince(open.Disk, isAlwaysSynced: true) != true
+                || machine.Process!.Replica!.Status.ReplicaId != open.Successor))
+            _returns.Remove(machine);
+    }
+
+    public override void OnMerged(Written written)
+    {
+        OnAccepted(written);
+        var (machine, process) = View.Origins[written.Origin];
+        if (!_returns.TryGetValue(machine, out var open) || !open.IsOnly || IsDeadline(written))
+            return;
+        Checked();
+        View.Coverage.Hit("write merged on a return");
+        var shown = open.Shown[Covering.KeyOf(written.Key)];
+        if (written.Kind == RecordKind.Deleted)
+        {
+            if (shown.FirstOrDefault(value => Replaces(written, value) && !MayHaveExpired(value)) is { } removed)
+                Fail($"{machine} showed {removed}, and its return removes that: {written}");
+        }
+        else if (TypeOf(written) != KeyType.Chunks)
+        {
+            var original = open.Stored.GetValueOrDefault(written.Key);
+            if (original?.ValueHash != written.ValueHash)
+                Fail($"{machine} has merged {written}, but had {original}");
+            if (process.LastReplica!.Status.Vector()[original.Origin].Number >= original.Number
+                && !WritesOf(written).Exists(IsDeadline))
+                Fail($"{machine} has brought back {original}, which the majority had received");
+        }
+    }
+
+    public override void OnEnding(Machine machine) => NoteApplied(machine);
+
+    public override void AtCheckpoint(Machine machine)
+    {
+        NoteApplied(machine);
+        var replica = machine.Process!.Replica!;
+        if (!replica.Ready || replica.Persistence.UnsavedReturn is not null || !_returns.Remove(machine, out var open))
+            return;
+        Checked();
+        if (FindUnmerged(machine, replica, open) is not { } unmerged)
+            return;
+        var map = replica.Groups.Map;
+        if (!open.IsUndecidable && !map.HasMoved && map.Plan.Number == 0
+            && replica.Status.Registry.Generation == open.Generation)
+            Fail($"{machine} has returned without {unmerged}");
+        View.Coverage.Hit("return set aside");
+        if (DiscardedDataIsSetAside.FindLost(View, machine, open.Values, open.Disk) is { } lost)
+            Fail($"{machine} has not merged {unmerged}, and has discarded {lost}");
+    }
+
+    public override string? WhatIsUnsettled() =>
+        View.Recovered.FirstOrDefault(static m => m.Process!.Replica!.Persistence.HeldReturns.Count > 0) is { } machine
+            ? $"{machine} still holds the writes that it returned with"
+            : null;
+
+    private static KeyType TypeOf(Written written) =>
+        StorageKey.Parse(Encoding.Latin1.GetBytes(written.Key)).Collection;
+
+    private static bool IsDeadline(Written written) => TypeOf(written) is KeyTypes.Expiry or KeyTypes.FieldDeadline;
+
+    // Both are of one key, or the later one is a flush.
+    private static bool Replaces(Written later, Written value) => later.Version > value.Version && !IsDeadline(later)
+        && (later.Key == value.Key || TypeOf(later) == KeyType.None
+            || (TypeOf(value) == KeyType.None && later.Kind == RecordKind.Value));
+
+    private Return Begin(Machine machine, Replica replica)
+    {
+        var (registry, keyspace) = (replica.Status.Registry, NodeInspection.KeyspaceOf(replica));
+        // A node that has been replaced may have received writes before it lost them.
+        var theirs = _applied.Where(peer => peer.Key != machine && !IsStillApart(peer.Key, registry))
+            .Select(static peer => peer.Value).Aggregate(VersionVector.Empty, VersionVector.Max);
+        var stored = new Dictionary<string, Written>(StringComparer.Ordinal);
+        foreach (var key in View.Keys.All)
+        {
+            if (keyspace.TryGet(key.Bytes, out var entry) && View.Keys.Find(entry.Version, key.Text) is { } written)
+                stored[key.Text] = written;
+        }
+        var shown = new List<Written>();
+        DiscardedEntries.Visit(replica, (name, _, _) => shown.Add(stored[name]));
+        var owed = shown.Concat(stored.Values.Where(static w => w is { Kind: RecordKind.Deleted, ExpiresAtMs: 0 }))
+            .Where(w => !w.IsCommitted && !IsDeadline(w) && w.Number > theirs[w.Origin].Number).ToList();
+        var (values, versions) = (new DiscardedEntries(replica), owed.Select(static w => w.Version).ToHashSet());
+        values.Replicated(version => !versions.Contains(version));
+        var held = replica.Persistence.LastReturn!;
+        if (held.Obstacle == MergeObstacle.UnknownCutoff)
+            View.Coverage.Hit("return without a cutoff");
+        return new(
+            held.Id, replica.Status.ReplicaId, registry.Generation, DiskPast.Of(machine), stored,
+            shown.ToLookup(static w => Covering.KeyOf(w.Key), StringComparer.Ordinal), owed, values)
+        {
+            IsOnly = replica.Persistence.HeldReturns.Count == 1,
+            IsUndecidable = held.Obstacle switch
+            {
+                MergeObstacle.Flush => replica.Data.FlushVersion != default,
+                MergeObstacle.OldProtocol => replica.Upgrades.Active < ProtocolVersion.LastingFaults,
+                _ => held.Obstacle == MergeObstacle.UnknownCutoff,
+            },
+        };
+    }
+
+    private static bool IsStillApart(Machine peer, ReplicaRegistry registry) =>
+        !registry.Current.Any(entry => entry.Name == peer.Name)
+        && peer.Process?.Replica is { } replica && registry.Find(replica.Status.ReplicaId) is { Forgotten: true };
+
+    private Written? FindUnmerged(Machine machine, Replica replica, Return open)
+    {
+        var keyspace = NodeInspection.KeyspaceOf(replica);
+        return open.Owed.Find(owed => owed.Kind == RecordKind.Deleted
+            ? WritesOf(owed).Exists(old => Replaces(owed, old) && !IsDeadline(old) && Has(old, isCopy: false))
+            : !Has(owed, isCopy: true) && !MayHaveExpired(owed) && replica.Data.FlushVersion < owed.Version
+                && !WritesOf(owed).Exists(later => Replaces(later, owed) && !IsOwnMerge(later)));
+
+        bool IsOwnMerge(Written written) => written.IsMerged && View.Origins[written.Origin].Machine == machine;
+
+        // A chunk over a base is merged together with that base.
+        bool Has(Written value, bool isCopy) =>
+            keyspace.TryGet(Encoding.Latin1.GetBytes(value.Key), out var entry) && entry.Kind == EntryKind.Value
+            && (entry.Version == value.Version || (isCopy && entry.Version > value.Version
+                && (TypeOf(value) == KeyType.Chunks || Encoding.UTF8.GetString(entry.Value) == value.Value)));
+    }
+
+    private List<Written> WritesOf(Written written) => _byKey[Covering.KeyOf(written.Key)];
+
+    private bool MayHaveExpired(Written value) =>
+        View.Keys.Of(value.Key).DeadlinesOf(value).Any(ms => ms != 0 && ms <= View.LatestClockMs);
+
+    private void NoteApplied(Machine machine) => _applied[machine] = VersionVector.Max(
+        _applied.GetValueOrDefault(machine, VersionVector.Empty), machine.Process!.Replica!.Status.Vector());
+
+    private sealed record Return(
+        ReplicaId Id,
+        ReplicaId Successor,
+        ulong Generation,
+        DiskPast? Disk,
+        Dictionary<string, Written> Stored,
+        ILookup<string, Written> Shown,
+        List<Written> Owed,
+        DiscardedEntries Values)
+    {
+        /// <summary>False if the replica merges the writes of another return too.</summary>
+        public bool IsOnly { get; set; }
+
+        public bool IsUndecidable { get; init; }
+    }
+}
