@@ -164,7 +164,7 @@ internal sealed partial class SyncReceiver(
         if (session.IsWhole)
             context.Counters.TransfersCompleted++;
         AdoptCollected();
-        stream.Cover(session.Vector!);
+        stream.Cover(session.Vector!, session.Donor);
         if (peers.Find(session.Donor) is not { } donor)
             return;
         donor.LastSyncSession = session.Id;

@@ -8,6 +8,9 @@ namespace KvStore.Core.Replication.Streams;
 /// <content>What comes from other replicas: by its numbers, by a session, or out of the log.</content>
 internal sealed partial class MutationStream
 {
+    // The committed entries that a session last brought without their receipts.
+    private (IncarnationId Origin, long First, long Last) _covered;
+
     // What a loading replica has from its donor so far is as of this clock; anything older that matters comes with a
     // chunk.
     private ulong LoadedClock => lifecycle.Source?.Clock ?? watermark.Clock;
@@ -37,6 +40,7 @@ internal sealed partial class MutationStream
         if (progress.Holds(message.First, message.Last) || progress.IsClosed)
         {
             context.Counters.Superseded += message.Count;
+            KeepIfCovered(message);
             return;
         }
         var before = progress.Applied;
@@ -131,8 +135,9 @@ internal sealed partial class MutationStream
     }
 
     /// <summary>A session is complete: this keyspace dominates what the donor held.</summary>
-    public void Cover(VersionVector vector)
+    public void Cover(VersionVector vector, IncarnationId donor)
     {
+        RequestReceipts(vector, donor);
         var advanced = false;
         foreach (var (origin, mark) in vector)
         {
@@ -179,6 +184,27 @@ internal sealed partial class MutationStream
             if (origin != context.Identity.Incarnation && mark.Number > 0)
                 origins.Of(origin).Announce(Math.Min(mark.Number, before[origin].Number));
         }
+    }
+
+    // A session closes a gap without filling the backlog, where this replica looks for receipts if it comes to lead.
+    private void RequestReceipts(VersionVector vector, IncarnationId donor)
+    {
+        var origin = registrations.CommitOrigin;
+        var first = origins.AppliedOf(origin) + 1;
+        if (!lifecycle.IsServing || vector[origin].Number < first)
+            return;
+        _covered = (origin, first, vector[origin].Number);
+        context.Counters.BackfillsRequested++;
+        context.Outbox.SendAtOnce(donor, new BackfillRequest(context.Identity.Incarnation, origin, first));
+    }
+
+    private void KeepIfCovered(Mutations entry)
+    {
+        if (entry.Origin != _covered.Origin || entry.First < _covered.First || entry.Last > _covered.Last)
+            return;
+        _backlog.Add(entry);
+        if (entry.First == _covered.First)
+            _covered.First = entry.Last + 1;
     }
 
     /// <summary>The origin filter, and what a replica that loads must not take.</summary>

@@ -238,6 +238,7 @@ internal sealed partial class MutationStream(
     {
         _acknowledge.Clear();
         backfills.Clear();
+        _covered = default;
         _backlog = new Backlog(context.Settings.BacklogBytes);
     }
 

@@ -139,6 +139,23 @@ public sealed class ProposerTests
     }
 
     [Fact]
+    public void A_successor_has_the_receipts_of_entries_that_a_sync_session_has_covered()
+    {
+        using var stage = WithTerm();
+        stage.Cluster.Loses = (_, to, message) => message is Mutations && to == stage.N2.Incarnation;
+        long[] missed = [stage.Propose(stage.N1, "a").Entry!.First, stage.Propose(stage.N1, "b").Entry!.First];
+        stage.Heal(runMs: 0);
+        ReplicaCluster.Get(stage.N2, "k").ShouldBeNull();
+        stage.Cluster.Turn(stage.N2, static r => r.Administration.Repair());
+        stage.Cluster.DeliverAll();
+        ReplicaCluster.Get(stage.N2, "k").ShouldBe("b");
+        stage.Cluster.Kill(stage.N1);
+
+        stage.Client.Get(stage.N2, "k").ShouldBe("b");
+        missed.ShouldBeSubsetOf(stage.N2.Quorum.Sequencer.RecentEntries().Select(static entry => entry.First));
+    }
+
+    [Fact]
     public void An_entry_is_stamped_above_a_receipt_that_a_sync_session_has_covered()
     {
         using var stage = WithTerm();
