@@ -183,6 +183,32 @@ public sealed class LargeKeyTests : IDisposable
     }
 
     [Theory]
+    [InlineData(1 << 28, 0, "too large to rename")]
+    [InlineData((1 << 28) - 1, 0, null)]
+    [InlineData(100, 1199, "maxmemory leaves no room")]
+    [InlineData(100, 1200, null)]
+    public async Task A_key_is_replaced_in_place_only_if_copies_would_not_fit(int size, int limit, string? reason)
+    {
+        _server.Call("SET", "large", "old");
+        var info = $"used_memory:1000\r\nmaxmemory:{limit}\r\n";
+        _server.Intercept = words => words switch
+        {
+            ["MEMORY", "USAGE", "large"] => $":{size}\r\n",
+            ["INFO", "memory"] => $"${info.Length}\r\n{info}\r\n",
+            ["RENAME", _, "large"] when reason is not null => "-ERR no room\r\n",
+            _ => null,
+        };
+
+        (await _server.ImportAsync(List, "--replace")).ShouldBe(0, _server.Kv.Error);
+
+        _server.Contents().ShouldBe([$"0 large list -1 [{Members}]"]);
+        if (reason is null)
+            _server.Kv.Error.ShouldNotContain("in place");
+        else
+            _server.Kv.Error.ShouldMatch($"replacing 'large' in place.*{reason}");
+    }
+
+    [Theory]
     [InlineData("~*", "-rename")]
     [InlineData("~large", "+rename")]
     public async Task A_user_who_may_not_build_a_replacement_aside_is_warned(string keys, string commands)

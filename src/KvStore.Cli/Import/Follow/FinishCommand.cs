@@ -41,8 +41,12 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
         await ReleaseAsync(target);
         if (await quiet.TookWritesAsync())
             throw new FailedException("not safe to switch: the source took writes after the follower stopped");
+        // Inexact writes of other types still give a result that their command allows.
+        var verdict = inexact.HasFlag(InexactTypes.Documents)
+            ? $"finished at offset {quiet.First.Offset}, but contents were not compared"
+            : $"safe to switch: the target has every write of the source, up to offset {quiet.First.Offset}";
         terminal.WriteLine(quiet.IsCertain
-            ? $"safe to switch: the target has every write of the source, up to offset {quiet.First.Offset}"
+            ? verdict
             : $"finished at offset {quiet.First.Offset}, but a save of the source hides any later write; "
                 + "switch only if it refused writes meanwhile");
         WarnOf(inexact);
@@ -87,9 +91,6 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
             await CompareAsync(quiet, target, used, inexact);
             return InexactTypes.None;
         }
-        // The other inexact writes still give a result that their command allows.
-        if (inexact.HasFlag(InexactTypes.Documents))
-            throw new FailedException($"not safe to switch: JSON documents may differ, and {Comparison.Forbidden}");
         terminal.WriteError($"kv: {Comparison.Forbidden}");
         CompareCounts(quiet.First, counts, quiet.Latest);
         return inexact;

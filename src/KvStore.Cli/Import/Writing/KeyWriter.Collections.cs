@@ -201,8 +201,8 @@ internal sealed partial class KeyWriter
         _large = new LargeKey(_pipeline, Report, _key.Name, _key.Kind)
         {
             ShortLived = () => _shortLived,
-            OnUnstaged = () => OnWarning?.Invoke($"replacing {ImportReport.Show(_key.Name)} in place, so a failure "
-                + "loses its old value; allow the user RENAME, and keys that start with this one"),
+            OnUnstaged = reason => OnWarning?.Invoke($"replacing {ImportReport.Show(_key.Name)} in place, so a failure "
+                + $"loses its old value; {reason}"),
         };
         _large.Create(payload, _options.Replaces, _target.MaxKeyBytes);
     }

@@ -39,8 +39,8 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
     /// <summary>Counts the fields that may have expired since they were written.</summary>
     public required Func<long> ShortLived { get; init; }
 
-    /// <summary>Called before the old value is overwritten, if the user may not build its replacement aside.</summary>
-    public required Action OnUnstaged { get; init; }
+    /// <summary>Called with the reason before the old value is overwritten in place.</summary>
+    public required Action<string> OnUnstaged { get; init; }
 
     private int RenameTimeouts => 1 + (_chunks / ChunksPerTimeout);
 
@@ -158,7 +158,9 @@ internal sealed class LargeKey(CommandPipeline pipeline, ImportReport report, by
     private void Stage(byte[] name)
     {
         if (Rename(name, name).ToString().StartsWith("NOPERM", StringComparison.Ordinal))
-            OnUnstaged();
+            OnUnstaged("allow the user RENAME, and keys that start with this one");
+        else if (StagingRoom.FindObstacle(pipeline, key) is { } obstacle)
+            OnUnstaged(obstacle);
         else
             _stagingName = name;
     }

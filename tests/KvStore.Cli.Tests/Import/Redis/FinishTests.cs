@@ -89,15 +89,16 @@ public sealed class FinishTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false, 0)]
-    [InlineData(true, 1)]
-    public async Task A_user_who_may_not_read_finishes_unless_documents_may_differ(bool hasDocuments, int exitCode)
+    [InlineData(false, "^safe to switch")]
+    [InlineData(true, "^finished at offset [0-9]+, but contents were not compared")]
+    public async Task A_user_who_may_not_read_finishes_with_a_warning(bool hasDocuments, string verdict)
     {
         Prepare("SET k v", "SET k v", hasDocuments ? InexactTypes.Documents : InexactTypes.None);
         _source.Call("ACL", "SETUSER", "default", "resetkeys");
 
-        (await FinishAsync()).ShouldBe(exitCode);
+        (await FinishAsync()).ShouldBe(0, _target.Kv.Error);
 
+        _target.Kv.Output.ShouldMatch(verdict);
         _target.Kv.Error.ShouldContain("cannot compare contents");
     }
 

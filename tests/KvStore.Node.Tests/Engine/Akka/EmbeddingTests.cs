@@ -55,6 +55,31 @@ public sealed class EmbeddingTests : NodeSpec
         await FishForMessageAsync<Warning>(static warning => $"{warning.Message}".Contains("only in memory"));
     }
 
+    [Theory]
+    [InlineData("", "is in use")]
+    [InlineData("LOCK/data", "can't be created")]
+    public async Task A_node_that_cannot_take_its_folder_warns_and_runs_in_memory(string path, string reason)
+    {
+        using var holder = new FileDisk(_folder);
+        var system = CreateSystem();
+        system.EventStream.Subscribe(TestActor, typeof(Warning));
+
+        await using var node = NodeFixture.Of(await StartAsync(system, disk: null, Path.Combine(_folder, path)));
+
+        var warning = await FishForMessageAsync<Warning>(static w => $"{w.Message}".Contains("only in memory"));
+        $"{warning.Message}".ShouldMatch($"{reason}.*pass a FileDisk to require the folder");
+        await AwaitReplyAsync(node, "SET k v\n", "OK\n");
+    }
+
+    [Fact]
+    public async Task A_damaged_folder_fails_the_start()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "identity"), "damaged");
+        using var system = CreateSystem();
+
+        await Should.ThrowAsync<DataFolderException>(() => StartAsync(system, disk: null, _folder));
+    }
+
     [Fact]
     public async Task The_ready_line_counts_a_collection_once()
     {
@@ -91,9 +116,11 @@ public sealed class EmbeddingTests : NodeSpec
     private static ActorSystem CreateSystem() =>
         ActorSystem.Create("kvstore", NodeFixture.Configuration("akka.loglevel = INFO"));
 
-    private static async Task<StoreNode> StartAsync(ActorSystem system, FileDisk? disk)
+    private static async Task<StoreNode> StartAsync(ActorSystem system, FileDisk? disk, string? folder = null)
     {
         var settings = new NodeSettings { Gateway = new() { Port = 0 } };
+        if (folder is not null)
+            settings = settings with { Durability = new() { Folder = folder } };
         var node = new StoreNode(ActorEngine.Use(system), settings, default, TimeProvider.System, disk);
         await node.StartAsync();
         node.Cluster.Join(node.Cluster.SelfAddress);
