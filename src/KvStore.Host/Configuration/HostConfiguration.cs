@@ -73,6 +73,12 @@ internal static partial class HostConfiguration
             .WithNumberedLists();
     }
 
+    private static void CheckForgetAfter(HoconObject chosen)
+    {
+        if (chosen.GetString("kv.replication.forget-after", "auto") != "auto")
+            chosen.GetDuration("kv.replication.forget-after", TimeSpan.Zero);
+    }
+
     private static HoconObject FromArguments(IEnumerable<string> settings) =>
         HoconOverrides.FromArguments(settings, defaults: Reference);
 
@@ -140,8 +146,7 @@ internal static partial class HostConfiguration
             chosen.GetDuration(path, TimeSpan.Zero);
         foreach (var path in texts)
             chosen.GetString(path, "");
-        if (chosen.GetString("kv.replication.forget-after", "auto") != "auto")
-            chosen.GetDuration("kv.replication.forget-after", TimeSpan.Zero);
+        CheckForgetAfter(chosen);
         CheckStrategy(chosen);
         foreach (var seed in chosen.GetStringList("akka.cluster.seed-nodes", []))
         {

@@ -1,5 +1,8 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using KvStore.Core.Backup;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.EndToEnd.Tests.Processes;
 using Entry = KvStore.EndToEnd.Tests.Upgrade.ExpectedContents.Entry;
 
@@ -135,6 +138,27 @@ public sealed class UpgradeTests : IAsyncLifetime
 
         (await _nodes[0].TalkAsync("GET kept\nEXISTS gone\nKVDATA VOTERS\n")).ShouldBe("v\n0\nn1\nn2\n\n");
         (await _nodes[0].InfoAsync())["protocol_active"].ShouldBe("15");
+    }
+
+    [Fact]
+    public async Task A_folder_with_an_unfinished_return_opens_with_its_held_writes()
+    {
+        await StartAsync("n3", Path.Combine(await ExtractAsync("protocol16"), "data"));
+        var node = _nodes[0];
+        await node.WaitUntilWritableAsync();
+        await Eventually.AreTrueAsync(
+            async () => (await node.InfoAsync())["set_aside_backups"] == "1", () => "no backup was written");
+
+        var backup = new BackupDecoder(await File.ReadAllBytesAsync((await node.InfoAsync())["set_aside_backup0"]));
+
+        backup.TryRead(out var records, out var count).ShouldBeTrue();
+        var rest = records.Span;
+        EntryRecord.Read(ref rest, default).Value.ToArray().ShouldBe("text"u8.ToArray());
+        var field = EntryRecord.Read(ref rest, default);
+        ExpiringField.Split(field.Key, out var fieldMs);
+        (count, fieldMs, field.ExpiresAtMs).ShouldBe((2, 4_000_000_000_000, 4_100_000_000_000));
+        backup.TryRead(out _, out _).ShouldBeFalse();
+        backup.Deletions.ShouldHaveSingleItem().Name.ShouldBe("draft"u8.ToArray());
     }
 
     private static string FixtureOf(string release) =>

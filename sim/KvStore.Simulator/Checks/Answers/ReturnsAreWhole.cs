@@ -71,7 +71,9 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         var shown = open.Shown[Covering.KeyOf(written.Key)];
         if (written.Kind == RecordKind.Deleted)
         {
-            if (shown.FirstOrDefault(value => Replaces(written, value) && !MayHaveExpired(value)) is { } removed)
+            var removed = shown.FirstOrDefault(value => Replaces(written, value) && !MayHaveExpired(value)
+                && !WritesOf(value).Exists(later => later.Origin != written.Origin && Replaces(later, value)));
+            if (removed is not null)
                 Fail($"{machine} showed {removed}, and its return removes that: {written}");
         }
         else if (TypeOf(written) != KeyType.Chunks)
