@@ -57,7 +57,7 @@ internal sealed class DiscardedEntries
         while (!records.IsEmpty)
         {
             var record = EntryRecord.Read(ref records, IncarnationId.None);
-            var name = Encoding.Latin1.GetString(record.Key);
+            var name = Encoding.Latin1.GetString(ExpiringField.Split(record.Key, out _));
             if (StorageKey.Parse(record.Key).Collection != KeyType.Chunks)
             {
                 Saved(name, record.Version);
@@ -89,7 +89,9 @@ internal sealed class DiscardedEntries
             var version = StorageKey.Parse(key) is { Collection: KeyType.Chunks } chunk
                 ? replica.Data.NewestVersion(new StorageKey(chunk.Database, chunk.Key).ToArray())
                 : entry.Version;
-            onEntry(Encoding.Latin1.GetString(key), version, entry.ExpiresAtMs);
+            var fieldMs = replica.Data.FieldDeadlineOf(key);
+            var isFieldFirst = fieldMs != 0 && (entry.ExpiresAtMs == 0 || fieldMs < entry.ExpiresAtMs);
+            onEntry(Encoding.Latin1.GetString(key), version, isFieldFirst ? fieldMs : entry.ExpiresAtMs);
         }
     }
 }
