@@ -168,7 +168,8 @@ internal sealed partial class SyncReceiver(
         if (peers.Find(session.Donor) is not { } donor)
             return;
         donor.LastSyncSession = session.Id;
-        donor.ComparedAtCommit = Math.Min(session.OwnCommit, session.Vector![registrations.CommitOrigin].Number);
+        if (!session.IsPartial)
+            donor.ComparedAtCommit = Math.Min(session.OwnCommit, session.Vector![registrations.CommitOrigin].Number);
         if (session.IsPartial)
             donor.RetryMs = context.ElapsedMs + SuspectRepair.RetryMs;
         else

@@ -24,6 +24,9 @@ internal sealed class CommitForks(
     /// <summary>More than a minority of any group.</summary>
     private const int MaxReported = 16;
 
+    // The senders of notices about this replica's present data. It rebuilds before they outnumber the voters.
+    private readonly HashSet<(ReplicaId Sender, ReplicaId Abandoned)> _notices = [];
+
     /// <inheritdoc cref="Facets.Administration.Forks"/>
     public IReadOnlyList<CommitFork> Recent { get; private set; } = [];
 
@@ -70,21 +73,24 @@ internal sealed class CommitForks(
         // Forgotten voters may have gone on committing, and it is they who must load again.
         if (!HasHistory
             || notice.Abandoned != context.Identity.ReplicaId
-            || registrations.Registry.Find(notice.Replica) is not { Forgotten: false } sender)
+            || registrations.Registry.Find(notice.Replica) is { Forgotten: true })
             return;
         Report(notice.Abandoned, context.Identity.Name, notice.Number);
-        registrar.BeginRebuild($"'{sender.Name}' has a later history, in which commit {notice.Number} is another");
+        _notices.RemoveWhere(old => old.Abandoned != notice.Abandoned);
+        _notices.Add((notice.Replica, notice.Abandoned));
+        // One node that has committed alone, from an old copy of its folder, must not overrule a majority.
+        if (2 * _notices.Count >= registrations.Registry.Current.Count(static entry => entry.Votes))
+            registrar.BeginRebuild($"its peers have a later history, in which commit {notice.Number} is another");
     }
 
     // The notice must go first. After the answer a peer takes this history's commits, and one that the voters forgot
-    // sets aside only its own writes. Its next status repeats the exchange.
+    // keeps only its own writes. Its next status repeats the exchange.
     private bool MayAnswer(RegistryUpdate update)
     {
         if (peers.Find(update.Replica) is not { } peer)
             return !update.Registry.Current.Any(
                 entry => registrations.Registry.Find(entry.ReplicaId) is { IsForgottenByVote: true });
-        Rejects(peer);
-        return true;
+        return !Rejects(peer) || registrations.Registry.Find(peer.ReplicaId) is not { IsForgottenByVote: true };
     }
 
     // A verdict lasts until either side has other data, since later commits that reach the peer would hide the fork.

@@ -42,11 +42,7 @@ internal sealed class StatusIntake(
         guard.Note(peer, status);
         peer.HeardMs = context.ElapsedMs;
         if (forks.Rejects(peer))
-        {
-            // It believes only a replica that it knows.
-            registrar.Answer(status);
             return false;
-        }
         if (peers.HasDivergentHistory(peer))
         {
             generations.OnStatus(peer);

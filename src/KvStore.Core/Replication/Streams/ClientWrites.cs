@@ -25,6 +25,9 @@ internal sealed partial class ClientWrites(
     /// <summary>Writing a larger collection again for older voters would make its round time out.</summary>
     private const long MaxRewrittenBytes = 4 * 1024 * 1024;
 
+    /// <summary>A larger one is still written again this close to its deadline, as an older leader does.</summary>
+    private const long NearDeadlineMs = 5_000;
+
     // Names in memory at a time while a database is flushed.
     private const int KeysPerWalk = 1_000;
 
@@ -123,7 +126,8 @@ internal sealed partial class ClientWrites(
             return false;
         var currentMs = isString ? entry.ExpiresAtMs : contents.Keyspace.ExpiryOfCollection(key);
         var isAtRisk = currentMs != 0 && MayVotersDropValues
-            && (isString || (contents.TryMeasure(key, out var usage) && usage.Bytes <= MaxRewrittenBytes));
+            && (isString || currentMs - context.NowMs < NearDeadlineMs
+                || (contents.TryMeasure(key, out var usage) && usage.Bytes <= MaxRewrittenBytes));
         // An eviction that is in flight would take the value from under the entry.
         isAtRisk |= currentMs != 0 && expiresAtMs == 0 && MayBeEvictedByPeer;
         var mustRewrite = isAtRisk || _planner.MayBeCollected(key, currentMs);

@@ -62,8 +62,10 @@ public sealed class LostLogTests
         using var stage = AfterFork(Settings with { ForgetAfterMs = 30_000 }, 4 * LostWrites);
         stage.Cluster.Run(40_000);
         stage.N2.Status.Counters.ForgottenByVote.ShouldBe(1);
+        stage.Cluster.Loses = static (_, _, message) => message is ForkNotice;
 
         Start(stage, 1);
+        stage.Heal(10_000);
 
         ShouldHaveSetAside(stage);
     }
@@ -79,6 +81,18 @@ public sealed class LostLogTests
         stage.Client.Get(stage.N2, $"lost{LostWrites}").ShouldBe("(nil)");
         stage.Heal(10_000);
         ShouldHaveSetAside(stage);
+    }
+
+    [Fact]
+    public void The_notices_of_one_node_discard_nothing()
+    {
+        using var stage = ConsensusStage.WithTerm(settings: Settings);
+        var notice = new ForkNotice(stage.N1.Status.ReplicaId, stage.N2.Status.ReplicaId, 1);
+
+        stage.Cluster.Turn(stage.N2, r => r.Receive(notice));
+        stage.Cluster.Turn(stage.N2, r => r.Receive(notice));
+
+        (stage.N2.Status.Counters.Rebuilds, stage.N2.Administration.Forks.Count).ShouldBe((0, 1));
     }
 
     [Fact]
