@@ -50,7 +50,7 @@ public sealed class ConcernTests
 
     [Theory]
     [InlineData(14, "network; if it will not come back, run kv forget n3")]
-    [InlineData(15, "forgets it after")]
+    [InlineData(15, "forgets it when")]
     public void Automatic_forgetting_is_promised_only_once_its_protocol_is_active(byte active, string remedy) =>
         Concerns.Of(Well with
         {
