@@ -120,6 +120,18 @@ public sealed class InterruptedReturnTests : IDisposable
         return Has($"final{Keys - 1}");
     });
 
+    [Fact]
+    public void Its_mark_stays_below_what_it_has_yet_to_merge()
+    {
+        RunUntil(ReturnPhase.Merging);
+        var claimed = Returning.Status.Vector()[Returning.Incarnation].Clock;
+
+        RunUntil(ReturnPhase.Done);
+
+        var last = Returning.Data.NewestVersion(System.Text.Encoding.ASCII.GetBytes($"final{Keys - 1}"));
+        last.Clock.ShouldBeGreaterThan(claimed);
+    }
+
     public void Dispose() => _stage.Dispose();
 
     private bool Has(string key) => _stage.Nodes[0].Data.TryGet(System.Text.Encoding.ASCII.GetBytes(key), out _);
