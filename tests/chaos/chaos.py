@@ -33,14 +33,14 @@ START_SECONDS = 60
 
 
 class Node:
-    def __init__(self, network, number, nodes, work, more=(), fakes_time=True):
+    def __init__(self, network, number, nodes, work, more=(), fakes_time=True, program=(HOST,), has_seeds=True):
         self.number = number
         self.name = f"n{number}"
-        seeds = [word for i in range(1, nodes + 1) for word in ("--seed", f"{network.address(i)}:4053")]
+        seeds = [word for i in range(1, nodes + 1) if has_seeds for word in ("--seed", f"{network.address(i)}:4053")]
         settings = (f'kv.data-folder="{work}"', f'akka.remote.dot-netty.tcp.hostname="{network.address(number)}"',
                     'kv.gateway.host="0.0.0.0"', "kv.protected-mode=off", "kv.web.enabled=off",
                     f"kv.consistency.voters={nodes}", "akka.cluster.split-brain-resolver.stable-after=8s", *more)
-        self.command = ["ip", "netns", "exec", network.names[number], HOST, "node", "--name", self.name, *seeds,
+        self.command = ["ip", "netns", "exec", network.names[number], *program, "node", "--name", self.name, *seeds,
                         *(word for setting in settings for word in ("--set", setting))]
         self.log = os.path.join(work, self.name + ".log")
         self.clock = os.path.join(work, self.name + ".clock")

@@ -74,15 +74,19 @@ class Client(threading.Thread):
         self.results = []
         self.unknown = 0
         self.is_over = False
+        self.think_seconds = THINK_SECONDS
+        self.level = None
 
     def run(self):
         self.network.enter(0)
         while not self.is_over:
             try:
                 with Connection(self.network.address(self.node)) as connection:
+                    if self.level:
+                        connection.ask(f"CONSISTENCY {self.level}")
                     while not self.is_over and self.call(connection):
-                        time.sleep(THINK_SECONDS)
-            except OSError as error:
+                        time.sleep(self.think_seconds)
+            except (ErrorReply, OSError) as error:
                 self.calls.append(Call(time.monotonic(), time.monotonic(), str(error)))
             time.sleep(0.1)
 

@@ -1,0 +1,112 @@
+"""The faults of ./lasting. Each lasts for a `with` block."""
+
+import contextlib
+import pathlib
+import random
+import signal
+import subprocess
+import threading
+from collections.abc import Iterator
+
+from lasting_cluster import Cluster, wait_until
+
+Fault = contextlib.AbstractContextManager[None]
+
+SYNCS = "fsync,fdatasync"
+WRITES = "pwrite64,pwritev,fallocate"
+HUNG_SECONDS = 3600
+
+
+@contextlib.contextmanager
+def cut(cluster: Cluster, senders: list[int], receivers: list[int], one_way: bool = False) -> Iterator[None]:
+    (cluster.network.cut_one_way if one_way else cluster.network.cut)(senders, receivers)
+    try:
+        yield
+    finally:
+        cluster.network.heal()
+
+
+@contextlib.contextmanager
+def flapping(cluster: Cluster, host: int, seed: float) -> Iterator[None]:
+    """Cuts a host off from none, some or all of its peers, and changes which every few seconds."""
+    rng, peers, over = random.Random(seed), cluster.others(host), threading.Event()
+
+    def flap() -> None:
+        while not over.is_set():
+            with cut(cluster, [host], rng.sample(peers, rng.randint(0, len(peers)))):
+                over.wait(rng.uniform(0.5, 8))
+
+    thread = threading.Thread(target=flap)
+    thread.start()
+    try:
+        yield
+    finally:
+        over.set()
+        thread.join()
+
+
+@contextlib.contextmanager
+def loss(cluster: Cluster, host: int, percent: int) -> Iterator[None]:
+    """Drops packets between a host and its peers. Uses iptables, since small kernels lack netem."""
+    for peer in cluster.others(host):
+        for ends in (f"-i v{host} -o v{peer}", f"-i v{peer} -o v{host}"):
+            cluster.within(cluster.network.router, f"iptables -w -A FORWARD {ends} "
+                           f"-m statistic --mode random --probability {percent / 100} -j DROP")
+    try:
+        yield
+    finally:
+        cluster.within(cluster.network.router, "iptables -w -F FORWARD")
+
+
+@contextlib.contextmanager
+def slow_link(cluster: Cluster, hosts: list[int], kilobits: int) -> Iterator[None]:
+    """Limits what each of the hosts sends and receives in a second."""
+    network = cluster.network
+    ends = [end for host in hosts for end in ((network.names[host], "e0"), (network.router, f"v{host}"))]
+    queue = "burst 128k latency 30ms" if kilobits >= 10_000 else "burst 4k latency 1s"
+    for namespace, device in ends:
+        cluster.within(namespace, f"tc qdisc add dev {device} root tbf rate {kilobits}kbit {queue}")
+    try:
+        yield
+    finally:
+        for namespace, device in ends:
+            cluster.within(namespace, f"tc qdisc del dev {device} root")
+
+
+@contextlib.contextmanager
+def injected(cluster: Cluster, host: int, calls: str, effect: str) -> Iterator[None]:
+    pid = cluster.nodes[host].process.pid
+    with subprocess.Popen(["strace", "-qqf", "-o", cluster.work / "strace.log", "-p", str(pid),
+                           "-e", f"trace={calls}", "-e", f"inject={calls}:{effect}"]) as tracer:
+        try:
+            status = pathlib.Path(f"/proc/{pid}/status")
+            wait_until("strace attaches", lambda: f"TracerPid:\t{tracer.pid}\n" in status.read_text())
+            yield
+        finally:
+            tracer.terminate()
+
+
+def slow_disk(cluster: Cluster, host: int, seconds: float, calls: str = SYNCS) -> Fault:
+    return injected(cluster, host, calls, f"delay_enter={round(seconds * 1000)}ms")
+
+
+def full_disk(cluster: Cluster, host: int) -> Fault:
+    return injected(cluster, host, WRITES, "error=ENOSPC")
+
+
+@contextlib.contextmanager
+def paused(cluster: Cluster, *hosts: int) -> Iterator[None]:
+    for host in hosts:
+        cluster.nodes[host].send(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        for host in hosts:
+            cluster.nodes[host].send(signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def killed(cluster: Cluster, host: int) -> Iterator[None]:
+    cluster.kill(host)
+    yield
+    cluster.start(host)

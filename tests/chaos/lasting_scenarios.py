@@ -1,0 +1,234 @@
+"""The fixed scenarios of ./lasting. Each gets a whole cluster under load, led by n1, and yields its verdicts."""
+
+import dataclasses
+import itertools
+import time
+from collections.abc import Callable, Iterator
+
+import lasting_faults as faults
+from lasting_cluster import Cluster, holds_within, names, wait_until
+from lasting_load import MAX_PAUSE_SECONDS, Load, Verdict
+from workloads import ErrorReply
+
+Steps = Callable[[Cluster, Load], Iterator[Verdict]]
+
+# Longer than the failure detector and the split brain resolver need together.
+DOWNING_SECONDS = 35
+BATCH_KEYS = 500
+MEGABYTE = 1_000_000
+
+
+@dataclasses.dataclass(frozen=True)
+class Scenario:
+    steps: Steps
+    level: str
+    settings: tuple[str, ...] = ()
+    fakes_time: bool = False
+    size: int | None = None
+
+
+SCENARIOS: dict[str, Scenario] = {}
+
+
+def scenario(*settings: str, level: str = "linearizable", fakes_time: bool = False,
+             size: int | None = None) -> Callable[[Steps], Steps]:
+    def register(steps: Steps) -> Steps:
+        SCENARIOS[steps.__name__.replace("_", "-")] = Scenario(steps, level, settings, fakes_time, size)
+        return steps
+    return register
+
+
+def spare_hosts(cluster: Cluster) -> list[int]:
+    """The hosts that may fail in addition to one of the first three: none of three, and one of five."""
+    return cluster.hosts[4:]
+
+
+def readiness(cluster: Cluster, expected: list[int]) -> Verdict:
+    holds_within(MAX_PAUSE_SECONDS, lambda: all(map(cluster.is_ready, expected)))
+    ready = list(filter(cluster.is_ready, cluster.running()))
+    return ready == expected, f"ready: {names(ready)}"
+
+
+def resumes(cluster: Cluster, load: Load, watch_seconds: float = 0) -> Iterator[Verdict]:
+    """From now on, all running nodes must serve."""
+    since = time.monotonic()
+    load.progresses(cluster.running(), DOWNING_SECONDS + 10)
+    time.sleep(max(0, since + watch_seconds - time.monotonic()))
+    yield load.judge_pause(cluster.running(), since)
+    yield readiness(cluster, cluster.running())
+
+
+def doctor_names(cluster: Cluster, host: int, *causes: str) -> Verdict:
+    text = cluster.doctor(cluster.others(host)[0])
+    found = [one for one in text.split(" | ") if f"n{host}" in one and any(cause in one for cause in causes)]
+    return bool(found), f"doctor: {(found or [text])[0][:240]}"
+
+
+@scenario()
+def flapping(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """A minority is cut off from changing peers, and then dies."""
+    sick = [3, *spare_hosts(cluster)]
+    healthy, since = cluster.others(*sick), time.monotonic()
+    for peers, seconds in (([1], 10), (healthy, 7), ([2], 6), (healthy, 7), ([1], 6)):
+        with faults.cut(cluster, sick, peers):
+            time.sleep(seconds)
+    cluster.kill(*sick)
+    time.sleep(DOWNING_SECONDS)
+    yield load.judge_pause(healthy, since)
+    yield readiness(cluster, healthy)
+
+
+@scenario()
+def restart(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """A minority with n1 is dead, and n2 restarts. The pause counts from n2's recovery."""
+    cluster.kill(1, *spare_hosts(cluster))
+    time.sleep(5)
+    cluster.kill(2)
+    cluster.start(2)
+    yield from resumes(cluster, load, DOWNING_SECONDS)
+
+
+@scenario()
+def first_seed(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """All nodes are killed, and a majority without n1 returns. The pause counts from their recovery."""
+    cluster.kill(*cluster.hosts)
+    cluster.start(*cluster.others(1, *spare_hosts(cluster)))
+    yield from resumes(cluster, load)
+
+
+@scenario()
+def one_link(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """The link between the leader and n3 fails. One end must serve; the other serves or is not ready."""
+    ends, since = [1, 3], time.monotonic()
+    sizes, misled_seconds = [], 0
+    with faults.cut(cluster, [1], [3]):
+        while time.monotonic() < since + 2 * DOWNING_SECONDS:
+            time.sleep(1)
+            sizes.append(int(cluster.info(2)["kvstore_members"]))
+            recently = time.monotonic() - MAX_PAUSE_SECONDS - 1
+            misled_seconds += any(not load.judge_pause([end], recently)[0] and cluster.is_ready(end) for end in ends)
+        worse = max(ends, key=lambda end: load.pause([end], since))
+        yield load.judge_pause(cluster.others(worse), since)
+        yield misled_seconds == 0, (f"n{worse} paused {load.pause([worse], since)[0]:.1f} s, "
+                                        f"ready without serving for {misled_seconds} s")
+    removals = sum(max(0, before - after) for before, after in itertools.pairwise(sizes))
+    yield removals <= 1, f"{removals} removals seen by n2"
+
+
+@scenario(level="mixed")
+def slow_disk(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """Each fsync of the leader takes 1 s."""
+    with faults.slow_disk(cluster, 1, seconds=1):
+        since = time.monotonic()
+        time.sleep(20)
+        yield load.judge_pause(cluster.others(1), since)
+        leader = cluster.leader(seen_by=2)
+        yield leader in cluster.others(1), f"leader n{leader}"
+        yield readiness(cluster, cluster.others(1))
+        yield doctor_names(cluster, 1, "disk", "sync")
+
+
+@scenario(level="default", size=1)
+def slow_disk_alone(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """Each fsync of a single node takes 1 s."""
+    with faults.slow_disk(cluster, 1, seconds=1):
+        yield from resumes(cluster, load, watch_seconds=15)
+
+
+def churn(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """Makes more tombstones than fit into the memory limit, while n3 stores none."""
+    since, done = time.monotonic(), 0
+    try:
+        while done < 250_000:
+            keys = [f"{number:040}" for number in range(done, done + BATCH_KEYS)]
+            cluster.ask(1, ["MSET", *(word for key in keys for word in (key, "1"))], ["DEL", *keys])
+            done += BATCH_KEYS
+            time.sleep(0.04)
+        yield True, f"{done} keys set and deleted"
+    except (ErrorReply, TimeoutError) as error:
+        yield False, f"after {done} keys, with {cluster.ask(1, 'DBSIZE')} stored: {str(error)[:60]}"
+    time.sleep(2 * MAX_PAUSE_SECONDS)
+    yield load.judge_pause(cluster.others(3), since)
+    yield readiness(cluster, cluster.others(3))
+    yield doctor_names(cluster, 3, "disk", "sync", "space")
+
+
+@scenario("kv.limits.memory=16m", level="default")
+def full_disk(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """A follower's disk is full while many keys are set and deleted."""
+    with faults.full_disk(cluster, 3):
+        yield from churn(cluster, load)
+
+
+@scenario("kv.limits.memory=16m", level="default")
+def hung_disk(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """A follower's fsync hangs while many keys are set and deleted."""
+    with faults.slow_disk(cluster, 3, faults.HUNG_SECONDS):
+        yield from churn(cluster, load)
+
+
+@scenario("kv.replication.forget-after=10s")
+def forgotten(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """A forgotten voter returns intact while another is down. The pause counts from its recovery."""
+    def stop(host: int) -> None:
+        cluster.nodes[host].process.terminate()
+        wait_until(f"n{host} stops", lambda: host not in cluster.running())
+
+    stop(3)
+    wait_until("n3 is forgotten", lambda: any("forgotten" in one for one in cluster.ask(1, "KVDATA REPLICAS")))
+    time.sleep(3)
+    for host in (2, *spare_hosts(cluster)):
+        stop(host)
+    cluster.start(3)
+    yield from resumes(cluster, load)
+
+
+@scenario()
+def new_disks(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """Each node in turn is killed and gets an empty disk, as soon as the one before is ready."""
+    for first in range(0, 100_000, BATCH_KEYS):
+        cluster.ask(1, ["MSET", *(word for key in range(first, first + BATCH_KEYS) for word in (str(key), "1"))])
+    for host in reversed(cluster.hosts):
+        since = time.monotonic()
+        cluster.kill(host)
+        cluster.wipe(host)
+        cluster.start(host)
+        wait_until(f"n{host} is ready", lambda: cluster.is_ready(host))
+        is_short, pause = load.judge_pause(cluster.others(host), since)
+        yield is_short, f"n{host} ready after {time.monotonic() - since:.0f} s, {pause}"
+    yield from resumes(cluster, load)
+
+
+@scenario()
+def large_write(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """One MSET of 8 MB on links of 50 Mbit/s."""
+    command = ["MSET", *(word for key in range(8) for word in (f"large:{key}", "x" * MEGABYTE))]
+    with faults.slow_link(cluster, cluster.hosts, kilobits=50_000):
+        since, before = time.monotonic(), sum(map(cluster.sent_bytes, cluster.hosts))
+        try:
+            reply = cluster.ask(1, command, seconds=60)
+        except ErrorReply as error:
+            reply = str(error).split()[0]
+        yield reply == "OK", f"{reply} after {time.monotonic() - since:.1f} s"
+        was_deposed = holds_within(15, lambda: cluster.leader(seen_by=2) != 1)
+        time.sleep(15 * was_deposed)
+        megabytes = (sum(map(cluster.sent_bytes, cluster.hosts)) - before) / MEGABYTE
+        # The margin is for packet headers and the other clients.
+        yield megabytes < 1.4 * 8 * (len(cluster.hosts) - 1), f"{megabytes:.0f} MB sent by all nodes"
+        yield not was_deposed, "the leader changed" if was_deposed else "the leader stayed"
+        yield load.judge_pause(cluster.hosts, since)
+
+
+@scenario(level="default", fakes_time=True)
+def wake(cluster: Cluster, _: Load) -> Iterator[Verdict]:
+    """All nodes wake with their clocks 8 hours later, as on a laptop."""
+    with faults.paused(cluster, *cluster.hosts):
+        for node in cluster.nodes.values():
+            node.set_clock(8 * 3600)
+        time.sleep(1)
+    time.sleep(2)
+    since = time.monotonic()
+    cluster.ask(1, "SET brief 1 PX 1000")
+    wait_until("the key expires", lambda: cluster.ask(1, "GET brief") is None)
+    seconds = time.monotonic() - since
+    yield 0.9 < seconds < 2, f"a new key with PX 1000 lived {seconds:.1f} s"
