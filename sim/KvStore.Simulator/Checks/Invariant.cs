@@ -91,6 +91,11 @@ internal abstract class Invariant(RunView view)
     {
     }
 
+    /// <summary>In a liveness run, the majority has been healed and the lasting faults have begun.</summary>
+    public virtual void OnHealed()
+    {
+    }
+
     /// <summary>A client has sent a command.</summary>
     public virtual void OnCalled(ClientOperation operation)
     {

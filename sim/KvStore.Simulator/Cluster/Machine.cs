@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Disk;
+using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Cluster;
@@ -73,6 +74,12 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
 
     /// <summary>Whether it is started with <c>kv.log.accept-damage</c>, which stays set until it has served.</summary>
     public bool AcceptsDamage { get; set; }
+
+    /// <summary>Its faults in a liveness run, known from the healing on.</summary>
+    public List<LastingFault> LastingFaults { get; } = [];
+
+    /// <summary>True if it belongs to the majority that such a run heals.</summary>
+    public bool IsHealthy => LastingFaults.Count == 0;
 
     /// <inheritdoc/>
     public override string ToString() => Name;

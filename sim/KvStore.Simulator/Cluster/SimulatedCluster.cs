@@ -117,6 +117,9 @@ internal sealed class SimulatedCluster
         var seeds = _machines.Where(other => other != machine && other.IsWanted).Select(AddressOf).ToList();
         if (isFounder)
             seeds.Insert(0, AddressOf(machine));
+        // Without an operator, every start has the same seeds.
+        if (_plan.Liveness is not null)
+            (isFounder, seeds) = (machine.Index == 0, _machines.ConvertAll(AddressOf));
         var config = ConfigurationFactory.ParseString(Configuration(machine, seeds)).WithFallback(s_reference);
         if (_plan.HasUpgrades)
             machine.Build.Choose(machine, isOriginal: machine.Index < _plan.Nodes, _streams.Upgrades);
@@ -278,12 +281,16 @@ internal sealed class SimulatedCluster
             app-version = "1.0.0"
             roles = [{{RolesOf(machine)}}]
             seed-nodes = [{{string.Join(", ", seeds)}}]
-            seed-node-timeout = 2s
-            retry-unsuccessful-join-after = 2s
-            failure-detector { acceptable-heartbeat-pause = {{HeartbeatPause.TotalSeconds}}s }
-            split-brain-resolver.stable-after = {{_plan.StableAfter.TotalSeconds}}s
+            {{(_plan.Liveness is null ? ShortTimes() : "")}}
           }
         }
+        """);
+
+    private string ShortTimes() => string.Create(CultureInfo.InvariantCulture, $$"""
+        seed-node-timeout = 2s
+        retry-unsuccessful-join-after = 2s
+        failure-detector { acceptable-heartbeat-pause = {{HeartbeatPause.TotalSeconds}}s }
+        split-brain-resolver.stable-after = {{_plan.StableAfter.TotalSeconds}}s
         """);
 
     private static string AddressOf(Machine machine) =>

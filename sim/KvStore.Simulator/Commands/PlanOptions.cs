@@ -39,6 +39,17 @@ internal sealed class PlanOptions
     private readonly Option<bool> _calm =
         new("--calm") { Description = "No faults: sound networks, disks and clocks. No command may fail." };
 
+    private readonly Option<bool> _liveness =
+        new("--liveness") { Description = "Only a majority is healed, and must serve without an operator." };
+
+    private Option<int?>[] Numbers => [_nodes, _clients, _think];
+
+    private Option<bool>[] Switches =>
+    [
+        _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
+        _upgrades,
+    ];
+
     /// <summary>Gives a command these options.</summary>
     public void AddTo(Command command)
     {
@@ -59,8 +70,13 @@ internal sealed class PlanOptions
         command.Options.Add(_pins);
         command.Options.Add(_disasters);
         command.Options.Add(_upgrades);
+        command.Options.Add(_liveness);
         command.Validators.Add(result =>
         {
+            if (result.GetValue(_liveness)
+                && (Switches.Except([_liveness, _groups]).Any(result.GetValue)
+                    || Array.Exists(Numbers, number => result.GetResult(number) is not null)))
+                result.AddError("--liveness draws its own sizes and levels, and combines only with --groups.");
             var hasModel = result.GetValue(_groups) || result.GetValue(_quorum) || result.GetValue(_linearizable);
             if (result.GetValue(_disasters) && (!hasModel || result.GetValue(_calm)))
                 result.AddError("--disasters needs --groups, --quorum or --linearizable, and no --calm.");
@@ -70,6 +86,8 @@ internal sealed class PlanOptions
     /// <summary>The plan of a seed, with what was asked for.</summary>
     public RunPlan Draw(ParseResult parsed, long seed)
     {
+        if (parsed.GetValue(_liveness))
+            return LivenessGenerator.Draw(seed, parsed.GetValue(_groups));
         var plan = PlanGenerator.Draw(seed) with { HasDisasters = parsed.GetValue(_disasters) };
         if (parsed.GetValue(_forgets))
             plan = ReturnPlan.Of(plan);
@@ -104,17 +122,12 @@ internal sealed class PlanOptions
     public string Arguments(ParseResult parsed)
     {
         var arguments = new List<string>();
-        foreach (var option in (Option<int?>[])[_nodes, _clients, _think])
+        foreach (var option in Numbers)
         {
             if (parsed.GetValue(option) is { } value)
                 arguments.Add(string.Create(CultureInfo.InvariantCulture, $" {option.Name} {value}"));
         }
-        Option<bool>[] switches =
-        [
-            _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
-            _upgrades,
-        ];
-        foreach (var option in switches)
+        foreach (var option in Switches)
         {
             if (parsed.GetValue(option))
                 arguments.Add($" {option.Name}");

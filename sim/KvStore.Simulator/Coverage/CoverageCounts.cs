@@ -20,6 +20,9 @@ internal sealed class CoverageCounts
     /// <summary>What the declared targets call a fault.</summary>
     public static string NameOf(FaultKind fault) => FaultPrefix + fault;
 
+    /// <inheritdoc cref="NameOf(FaultKind)"/>
+    public static string NameOf(LastingKind fault) => $"{FaultPrefix}lasting {fault}";
+
     /// <summary>How often a path was taken.</summary>
     public long Of(string path) => _hits.GetValueOrDefault(path);
 

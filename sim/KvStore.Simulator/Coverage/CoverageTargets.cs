@@ -243,10 +243,16 @@ internal static class CoverageTargets
     ];
 
     /// <summary>The targets of a sweep in the mode of a plan.</summary>
-    public static IReadOnlyList<CoverageTarget> For(RunPlan plan) =>
+    public static IReadOnlyList<CoverageTarget> For(RunPlan plan) => plan.Liveness is not null ? OfLiveness :
     [
         .. All.Where(target => !plan.IsWithinFaultModel || target != TargetOf(FaultKind.JoinTheForgotten)),
         .. plan is { Groups: > 1, IsCalm: false } ? OfGroups : [],
+    ];
+
+    private static IReadOnlyList<CoverageTarget> OfLiveness =>
+    [
+        .. Enum.GetValues<LastingKind>()
+            .Select(static kind => new CoverageTarget(CoverageCounts.NameOf(kind), "It happened.")),
     ];
 
     private static CoverageTarget TargetOf(FaultKind kind) => new(CoverageCounts.NameOf(kind), "It happened.");

@@ -25,7 +25,7 @@ internal sealed partial class FaultInjector
         }
         foreach (var (from, to) in cut)
             cluster.Network.Cut(from, to);
-        queue.After(fault.Duration, () =>
+        EndLater(fault, () =>
         {
             foreach (var (from, to) in cut)
                 cluster.Network.Mend(from, to);

@@ -31,6 +31,8 @@ internal sealed partial class FaultInjector(
 
     private DiskDamage Damage => field ??= new(cluster, Model, coverage);
 
+    private LastingFaults Lasting => field ??= new(plan, cluster, queue, trace, coverage, Restart);
+
     /// <summary>Puts the schedule into the queue.</summary>
     public void Begin()
     {
@@ -38,6 +40,19 @@ internal sealed partial class FaultInjector(
             queue.After(fault.At, () => Inject(fault));
         cluster.EndedByItself = OnEnded;
         cluster.MapChanged += Rebalances.OnMapChanged;
+        Lasting.AwaitVotes();
+    }
+
+    /// <summary>Replaces the faults of the schedule with the lasting ones.</summary>
+    public void HealMajority()
+    {
+        trace.Say("FAULT", "the majority is healed");
+        Heal(plan.Disks);
+        // A node that is still stopping is not healthy yet.
+        foreach (var machine in cluster.Running.Where(static m => m.Process!.IsStopping))
+            cluster.Kill(machine);
+        Lasting.Begin();
+        RestartAll();
     }
 
     /// <summary>
@@ -46,6 +61,13 @@ internal sealed partial class FaultInjector(
     /// </summary>
     public void End()
     {
+        Heal(Disk.DiskFaults.None);
+        RestartAll();
+        queue.After(OperatorInterval, () => Oversee(withoutCluster: 0, apart: 0));
+    }
+
+    private void Heal(Disk.DiskFaults disks)
+    {
         _isOver = true;
         cluster.Network.MendAll();
         cluster.Network.Faults = Network.LinkFaults.None;
@@ -53,14 +75,24 @@ internal sealed partial class FaultInjector(
         {
             machine.Clock.Ahead = TimeSpan.Zero;
             if (machine.Disk is { } disk)
-                (disk.Faults, disk.Capacity) = (Disk.DiskFaults.None, long.MaxValue);
+                (disk.Faults, disk.Capacity) = (disks, long.MaxValue);
             if (machine.IsRunning)
                 machine.Process!.Lifetime.PausedUntil = TimeSpan.Zero;
         }
-        foreach (var machine in cluster.Machines.Where(static m => m is { IsWanted: true, IsRunning: false }))
-            Restart(machine);
-        queue.After(OperatorInterval, () => Oversee(withoutCluster: 0, apart: 0));
     }
+
+    private void RestartAll()
+    {
+        foreach (var machine in cluster.Machines)
+            Restart(machine);
+    }
+
+    // After the healing, the same link or disk may have a lasting fault.
+    private void EndLater(Fault fault, Action end) => queue.After(fault.Duration, () =>
+    {
+        if (!_isOver)
+            end();
+    });
 
     private void Inject(Fault fault)
     {
@@ -254,7 +286,7 @@ internal sealed partial class FaultInjector(
         {
             case FaultKind.DiskFull:
                 disk.Capacity = disk.UsedBytes + (fault.Value % 4096);
-                queue.After(fault.Duration, () => disk.Capacity = long.MaxValue);
+                EndLater(fault, () => disk.Capacity = long.MaxValue);
                 break;
             case FaultKind.DiskStall:
                 disk.Stall(Rest(fault));
@@ -323,7 +355,7 @@ internal sealed partial class FaultInjector(
 
     private void Restart(Machine machine)
     {
-        if (machine is not { IsWanted: true, IsRunning: false })
+        if (machine is not { IsWanted: true, IsRunning: false } || Lasting.KeepsDown(machine))
             return;
         Damage.RemedyRefusal(machine);
         // On an empty disk that is full the process ends at once, and its supervisor tries again.

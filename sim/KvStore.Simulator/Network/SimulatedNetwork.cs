@@ -36,6 +36,15 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
     /// <summary>Called for each message with the sending host, its size, and whether it is the store's.</summary>
     public Action<string, int, bool>? Sending { get; set; }
 
+    /// <summary>Raised for each message between stores, with the two hosts and its manifest.</summary>
+    public event Action<string, string, string>? StoreMessageSent;
+
+    /// <summary>By host, the additional share of its incoming and outgoing messages that is lost.</summary>
+    public Dictionary<string, double> LossAt { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>By host, the additional delay of those messages.</summary>
+    public Dictionary<string, TimeSpan> DelayAt { get; } = new(StringComparer.Ordinal);
+
     /// <summary>True while any way is cut.</summary>
     public bool IsCut => _ways.Values.Any(static way => way.IsCut);
 
@@ -80,7 +89,8 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
 
     internal WriteResult Send(SimulatedTransport from, SimulatedAssociation association, Frame frame)
     {
-        var way = WayOf(from.Self.Address.Host!, association.Remote.Host!);
+        var (source, target) = (from.Self.Address.Host!, association.Remote.Host!);
+        var way = WayOf(source, target);
         if (way.UnderWayBytes > MaxUnderWayBytes)
         {
             Counters.Refused++;
@@ -88,10 +98,13 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
         }
         Counters.Sent++;
         var isOfStore = frame.SerializerId == StoreSerializerId || frame.Manifest == SelectionManifest;
-        Sending?.Invoke(from.Self.Address.Host!, frame.Payload.Length, isOfStore);
+        Sending?.Invoke(source, frame.Payload.Length, isOfStore);
         if (isOfStore)
+        {
             _storeMessages[frame.Manifest] = _storeMessages.GetValueOrDefault(frame.Manifest) + 1;
-        if (random.NextDouble() < Faults.Loss)
+            StoreMessageSent?.Invoke(source, target, frame.Manifest);
+        }
+        if (random.NextDouble() < Faults.Loss + LossAt.GetValueOrDefault(source) + LossAt.GetValueOrDefault(target))
         {
             Counters.Lost++;
             return WriteResult.Queued;
@@ -111,7 +124,8 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
 
     private void Carry(SimulatedTransport from, SimulatedAssociation association, Frame frame, Way way)
     {
-        var arrival = queue.Now + Delay();
+        var arrival = queue.Now + Delay()
+            + DelayAt.GetValueOrDefault(from.Self.Address.Host!) + DelayAt.GetValueOrDefault(association.Remote.Host!);
         if (arrival < way.CloggedUntil)
         {
             Counters.Clogged++;

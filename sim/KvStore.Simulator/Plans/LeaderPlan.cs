@@ -71,6 +71,7 @@ internal static class LeaderPlan
     /// <summary>Whether the leader's failures are the only faults, so that each failover must be quick.</summary>
     public static bool HasFailoversOnly(RunPlan plan) =>
         plan.Links == Network.LinkFaults.None
+        && plan.Liveness is null
         && plan.Disks.IsNone()
         && plan.Schedule.All(static fault => fault.Kind == FaultKind.FailOver);
 

@@ -41,6 +41,12 @@ internal static class PlanText
                 $"a request takes up to {plan.Disks.MaxLatency.TotalMilliseconds} ms, {plan.Disks.StallProbability:P1} stall; a power cut loses one of [{string.Join(' ', plan.Disks.Losses)}]"));
         yield return ("replicas", Replica(plan.Replica));
         yield return ("clients", Clients(plan.Workload));
+        if (plan.Liveness is { } liveness)
+        {
+            yield return ("lasting", Invariant($"for {liveness.Duration.TotalSeconds} s: ")
+                + string.Join(", ", liveness.Faults)
+                + (liveness.TargetsLeader ? "; the leader takes the first machine's place" : ""));
+        }
     }
 
     private static string Network(Network.LinkFaults links) =>

@@ -43,6 +43,14 @@ internal sealed record RunPlan
     /// <summary>What goes wrong, in the order of time.</summary>
     public required IReadOnlyList<Fault> Schedule { get; init; }
 
+    /// <summary>The lasting faults that follow the schedule; null if all faults end with it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LivenessPlan? Liveness { get; init; }
+
+    /// <summary>When the last fault ends, and the operator begins.</summary>
+    [JsonIgnore]
+    public TimeSpan VerdictAt => Faulty + (Liveness?.Duration ?? TimeSpan.Zero);
+
     /// <summary>How far each machine's clock is ahead at the beginning; machines beyond its length are not.</summary>
     public required IReadOnlyList<TimeSpan> Skews { get; init; }
 
@@ -51,6 +59,7 @@ internal sealed record RunPlan
     public long ClockErrorMs => 2
         + (2 * (long)Skews.Max(static skew => Math.Abs(skew.TotalMilliseconds)))
         + Schedule.Where(static f => f.Kind == FaultKind.ClockStep).Sum(static f => Math.Abs((long)f.Value))
+        + (Liveness?.Faults.Sum(static f => f.Kind == LastingKind.WrongClock ? Math.Abs(f.Value) : 0) ?? 0)
         + (long)Schedule.Sum(static f => f.LostTime.TotalMilliseconds);
 
     /// <summary>What clients do.</summary>

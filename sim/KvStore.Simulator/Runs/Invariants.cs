@@ -7,6 +7,7 @@ using KvStore.Simulator.Checks.Collections;
 using KvStore.Simulator.Checks.Consensus;
 using KvStore.Simulator.Checks.Groups;
 using KvStore.Simulator.Checks.Leading;
+using KvStore.Simulator.Checks.Liveness;
 using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Checks.Rest;
 using KvStore.Simulator.Cluster;
@@ -48,6 +49,9 @@ internal sealed class Invariants
 
     /// <inheritdoc cref="Invariant.AfterEvent"/>
     public void AfterEvent() => Each(static i => i.AfterEvent());
+
+    /// <inheritdoc cref="Invariant.OnHealed"/>
+    public void OnHealed() => Each(static i => i.OnHealed());
 
     /// <summary>A second has passed.</summary>
     public void AtCheckpoint()
@@ -139,6 +143,8 @@ internal sealed class Invariants
         new LocksGuardTheirData(view),
         new RepliesWaitForTheLog(view),
         new FailoverIsQuick(view),
+        new MajorityServes(view),
+        new MemoryStaysLevel(view),
         new ElementsAreDeliveredOnce(view),
         new WaitersAreServed(view),
         new DeadWaitersTakeNothing(view),

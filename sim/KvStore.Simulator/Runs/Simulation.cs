@@ -114,6 +114,12 @@ internal sealed class Simulation
             client.Begin();
         _faults.Begin();
         Advance(_plan.Faulty);
+        if (_plan.Liveness is not null)
+        {
+            _faults.HealMajority();
+            _invariants.OnHealed();
+            Advance(_plan.VerdictAt);
+        }
         _faults.End();
     }
 
@@ -143,7 +149,7 @@ internal sealed class Simulation
                         "progress",
                         string.Create(
                             CultureInfo.InvariantCulture,
-                            $"{(end - _plan.Faulty).TotalSeconds:0} s after the last fault {unsettled}")));
+                            $"{(end - _plan.VerdictAt).TotalSeconds:0} s after the last fault {unsettled}")));
             Advance(_queue.Now + CheckInterval);
         }
         _invariants.AtEnd(isAtRest: true);

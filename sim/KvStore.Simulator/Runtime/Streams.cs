@@ -62,6 +62,9 @@ internal sealed class Streams(long seed)
     /// <summary>The partition after which a forgotten minority returns.</summary>
     public Random Returns { get; } = Of(seed, 57);
 
+    /// <summary>The whole plan of a liveness run.</summary>
+    public Random Liveness { get; } = Of(seed, 58);
+
     /// <summary>When nodes are upgraded, and which go back.</summary>
     public Random Upgrades { get; } = Of(seed, 30);
 

@@ -33,7 +33,7 @@ internal sealed class Shrinker(Func<RunPlan, RunResult> run, int maxRuns, Action
         {
             before = Runs;
             var isSmaller = MinimizeSchedule();
-            foreach (var simplification in Simplification.All)
+            foreach (var simplification in Simplification.For(_smallest.Plan))
                 isSmaller |= Simplify(simplification);
             if (!isSmaller)
                 break;

@@ -82,6 +82,17 @@ internal sealed record Simplification(string Name, Func<RunPlan, RunPlan?> Apply
         new("seconds of faults", Shorter),
     ];
 
+    /// <summary>The steps for a plan. Liveness is promised only with its nodes, logs and settings.</summary>
+    public static IReadOnlyList<Simplification> For(RunPlan plan) => plan.Liveness is not { } liveness ? All :
+    [
+        .. liveness.Faults.Select(static fault => new Simplification("lasting faults", from => Without(from, fault))),
+        .. All.Where(static step => step.Name is not ("seconds" or "nodes" or "logs" or "settings of replicas")),
+    ];
+
+    private static RunPlan? Without(RunPlan plan, LastingFault fault) => plan.Liveness!.Faults.Contains(fault)
+        ? plan with { Liveness = plan.Liveness with { Faults = [.. plan.Liveness.Faults.Where(f => f != fault)] } }
+        : null;
+
     private static RunPlan? Shorter(RunPlan plan)
     {
         if (plan.Schedule.All(static fault => fault.Duration <= ShortFault))

@@ -32,6 +32,8 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
     });
 
     private readonly bool _hasSlowDisks = view.Plan.Disks.StallProbability > 0
+        || view.Plan.Liveness?.Faults.Any(
+            static fault => fault.Kind is LastingKind.SlowDisk or LastingKind.HungDisk or LastingKind.FullDisk) == true
         || view.Plan.Schedule.Any(
             static fault => fault is { Kind: FaultKind.DiskStall or FaultKind.DiskFull }
                 or { Kind: FaultKind.FailInMove, InMove.Kind: FaultKind.DiskStall });

@@ -58,7 +58,7 @@ internal sealed class Progress(RunView view) : Invariant(view)
     private static string Describe(Machine machine, Replica r) =>
         $"{machine} {r.Incarnation:x} {(r.Ready ? "serves" : "loads")} in {Describe(machine.Process!.Membership.State)}, entries {r.Data.EntryCount} tombstones {r.Data.Tombstones} rebuilds {r.Status.Counters.Rebuilds} {r.Administration.RebuildReason} W {r.Status.CollectedClock >> 16} G {r.Status.Collected} synced {r.Status.Synced} open {string.Join(',', r.Status.OpenOrigins.Select(static o => $"{o:x}"))} registry {string.Join(',', r.Status.Replicas.Select(static e => $"{e.Name}/{e.Incarnation:x}/{e.State}"))} session {r.Status.CurrentSyncSession} gaps {r.Status.OriginsWithGaps} vector {r.Status.Vector()} peers {string.Join(',', r.Status.Peers.Select(static p => $"{p.Name}/{p.Replica:x}/{(p.Ready ? "ready" : "loading")}/{(p.Reachable ? "" : "un")}reachable"))}";
 
-    private static string Describe(ClusterEvent.CurrentClusterState state) =>
+    public static string Describe(ClusterEvent.CurrentClusterState state) =>
         state.Members.Count == 0
             ? "no cluster"
             : $"a cluster of {string.Join(' ', state.Members.Select(m => $"{m.Address.Host}#{m.UniqueAddress.Uid:x}/{m.Status}{(state.Unreachable.Contains(m) ? "/unreachable" : "")}"))}";
