@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using KvStore.Actors.Remoting;
+using KvStore.Engine.Downing;
 
 namespace KvStore.Actors.Membership;
 
@@ -25,6 +26,7 @@ public sealed partial class Cluster : IExtension
         var configuration = ClusterConfiguration.Read(system.Settings.Config);
         SelfAddress = remoting.LocalAddress;
         SelfRoles = [.. configuration.Roles];
+        Downing = configuration.Membership.Downing;
         _view = new ClusterView(
             new ClusterEvent.CurrentClusterState(),
             Member.Removed(new UniqueAddress(SelfAddress, remoting.Uid)),
@@ -62,6 +64,10 @@ public sealed partial class Cluster : IExtension
 
     /// <summary>The system.</summary>
     public ExtendedActorSystem System { get; }
+
+    internal DowningPolicy? Downing { get; }
+
+    internal bool Suspects(UniqueAddress member) => !_view.Gossip.Reachability.IsReachable(SelfUniqueAddress, member);
 
     /// <summary>The system's membership.</summary>
     /// <exception cref="ConfigurationException">The system's <c>akka.actor.provider</c> is not

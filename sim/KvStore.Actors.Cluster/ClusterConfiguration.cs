@@ -1,6 +1,6 @@
 using System.Reflection;
-using KvStore.Actors.Configuration;
 using KvStore.Actors.Membership.Downing;
+using KvStore.Engine.Downing;
 
 namespace KvStore.Actors.Membership;
 
@@ -20,7 +20,12 @@ internal sealed record ClusterConfiguration(
             throw new ConfigurationException(
                 $"{Section}.roles: {roles.Length} roles, where at most {MembershipCodec.MaxRoles} are allowed.");
         return new ClusterConfiguration(
-            ReadMembership(config.GetConfig(Section)) with { SplitBrain = SplitBrainSettings.Read(config) },
+            ReadMembership(config.GetConfig(Section)) with
+            {
+                SplitBrain = SplitBrainSettings.Read(config),
+                // Only a store's node merges the two clusters that the rule may leave.
+                Downing = config.HasPath("kv") ? DowningPolicy.From(config) : null,
+            },
             roles,
             [.. config.GetStringList($"{Section}.seed-nodes").Select(ReadSeed)],
             config.GetBoolean($"{Section}.log-info", true));

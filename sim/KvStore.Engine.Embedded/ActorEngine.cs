@@ -62,6 +62,13 @@ public static class ActorEngine
             : ActorSystem.Create(systemName, setup)));
     }
 
+    /// <summary>Whether this node's own failure detector suspects a member, whatever the others report.</summary>
+    public static bool Suspects(Cluster cluster, UniqueAddress member)
+    {
+        ArgumentNullException.ThrowIfNull(cluster);
+        return cluster.Suspects(member);
+    }
+
     /// <summary>Runs a node in an actor system that the caller has created.</summary>
     public static INodeRuntime Use(ActorSystem system)
     {

@@ -36,11 +36,16 @@ internal sealed class EmbeddedRuntime(ActorSystem system) : INodeRuntime, IOutsi
         }
     }
 
+    public bool HasDowningRule => Membership.Cluster.Downing is not null;
+
     public bool IsOpen => true;
 
     public IReadOnlyCollection<Address> RemovedAddresses => Membership.Cluster.RemovedAddresses;
 
     public ClusterMembership Attach(IActorRef store) => Membership;
+
+    public void ReportVoters(Func<Member, string?> votesIn, bool hasOlderMembers) =>
+        Membership.Cluster.Downing?.Update(votesIn, hasOlderMembers);
 
     public void CountSent(int sizeBytes)
     {

@@ -108,6 +108,14 @@ public static class ActorEngine
         return new SingleSystemRuntime(system);
     }
 
+    /// <summary>Whether this node's own failure detector suspects a member, whatever the others report.</summary>
+    public static bool Suspects(Cluster cluster, UniqueAddress member)
+    {
+        ArgumentNullException.ThrowIfNull(cluster);
+        ArgumentNullException.ThrowIfNull(member);
+        return !cluster.FailureDetector.IsAvailable(member.Address);
+    }
+
     /// <summary>Resolves a service name to the peers of <paramref name="self"/>, with Akka.Discovery.</summary>
     public static IServiceLookup Discover(ActorSystem system, string name, Address self) =>
         new ServiceLookup(system, name, self);

@@ -1,5 +1,3 @@
-using KvStore.Actors.Configuration;
-
 namespace KvStore.Actors.Membership.Downing;
 
 /// <summary>

@@ -65,6 +65,10 @@ internal sealed class HeartbeatMonitor
             peer.Detector.Heartbeat(_ranForMs);
     }
 
+    /// <summary>Watches a member as if it were new.</summary>
+    public void Reset(UniqueAddress node) =>
+        _peers[node] = new Peer(new PhiAccrualFailureDetector(_settings), _ranForMs);
+
     public bool IsAvailable(UniqueAddress node) =>
         !_peers.TryGetValue(node, out var peer) || peer.Detector.IsAvailable(_ranForMs);
 

@@ -92,6 +92,11 @@ internal sealed partial class MembershipMachine
             return;
         if (envelope.Gossip.Tombstones.ContainsKey(Self))
         {
+            if (_rule is not null && _phase == Phase.Member && !Gossip.MayBeIgnoredWhenUnreachable(SelfMember.Status))
+            {
+                _rule.OnRemovedBy(envelope.From);
+                return;
+            }
             MayReturn = !_isGoing;
             FormerMembers = FormerMembers.Add(envelope.From.Address);
             End($"[{envelope.From.Address}] says that this incarnation was removed from the cluster");

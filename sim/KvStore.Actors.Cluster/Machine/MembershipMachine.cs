@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using KvStore.Actors.Membership.Downing;
+using KvStore.Engine.Downing;
 
 namespace KvStore.Actors.Membership;
 
@@ -35,6 +36,7 @@ internal sealed partial class MembershipMachine
         _applicants = new Applicants(_random);
         _monitor = new HeartbeatMonitor(self, settings);
         _resolver = settings.SplitBrain is { } splitBrain ? new SplitBrainResolver(self, splitBrain) : null;
+        _rule = settings.Downing is { } policy ? new DowningRule(self, policy) : null;
         _publish = domainEvent => Outbox.Add(new MembershipEffect(MembershipEffectKind.Publish, To: null, domainEvent));
     }
 
@@ -201,16 +203,6 @@ internal sealed partial class MembershipMachine
             return;
         Note($"Marking node [{member.Address}] with uid {member.UniqueAddress.Uid} as [Down]");
         Author(_gossip.MarkAsDown(member));
-    }
-
-    private void ResolveSplit(long nowMs)
-    {
-        if (_resolver?.Decide(
-            _gossip, isLeader: _gossip.LeaderOf(Self)?.UniqueAddress == Self, nowMs) is not { } decision)
-            return;
-        Warn(decision.Reason);
-        // In one version, so that no node sees half a decision.
-        Author(decision.Nodes.Aggregate(_gossip, static (gossip, member) => gossip.MarkAsDown(member)));
     }
 
     /// <summary>Makes a change of this node's own: a new version, which the others have yet to see.</summary>

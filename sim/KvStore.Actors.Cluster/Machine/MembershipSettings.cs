@@ -1,4 +1,5 @@
 using KvStore.Actors.Membership.Downing;
+using KvStore.Engine.Downing;
 
 namespace KvStore.Actors.Membership;
 
@@ -73,4 +74,7 @@ internal sealed record MembershipSettings
     /// <c>downing-provider-class</c> and <c>split-brain-resolver</c>; null where only an operator downs.
     /// </summary>
     public SplitBrainSettings? SplitBrain { get; init; }
+
+    /// <summary>Set where the <see cref="DowningRule"/> decides instead of <see cref="SplitBrain"/>.</summary>
+    public DowningPolicy? Downing { get; init; }
 }

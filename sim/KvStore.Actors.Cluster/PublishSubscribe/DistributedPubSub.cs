@@ -1,5 +1,3 @@
-using KvStore.Actors.Configuration;
-using KvStore.Actors.Membership;
 using KvStore.Actors.Remoting;
 
 namespace KvStore.Actors.PublishSubscribe;

@@ -1,5 +1,4 @@
 using KvStore.Actors.Event;
-using KvStore.Actors.Membership;
 using KvStore.Actors.Remoting;
 
 namespace KvStore.Actors.PublishSubscribe;

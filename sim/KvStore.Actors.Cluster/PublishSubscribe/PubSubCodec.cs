@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text;
-using KvStore.Actors.Membership;
 
 namespace KvStore.Actors.PublishSubscribe;
 

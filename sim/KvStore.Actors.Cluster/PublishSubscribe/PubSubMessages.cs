@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using KvStore.Actors.Membership;
 using KvStore.Actors.Remoting;
 
 namespace KvStore.Actors.PublishSubscribe;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using KvStore.Actors.Membership;
 
 namespace KvStore.Actors.PublishSubscribe;
 

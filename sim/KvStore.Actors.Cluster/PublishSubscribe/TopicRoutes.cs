@@ -1,4 +1,3 @@
-using KvStore.Actors.Membership;
 using KvStore.Actors.Remoting;
 
 namespace KvStore.Actors.PublishSubscribe;

@@ -137,16 +137,10 @@ internal static class CoverageTargets
     /// <summary>Of the store and the engine, where a line of the log is all that tells.</summary>
     public static IReadOnlyList<LoggedTarget> Logged { get; } =
     [
-        new(
-            "resolver keeps its side",
-            "The resolver downed those that could not be reached.",
-            "decides DownUnreachable"),
-        new("resolver downs its side", "The resolver downed the side that it was on.", "decides DownReachable"),
-        new(
-            "resolver downs the indirectly connected",
-            "Connections contradicted each other.",
-            "decides DownIndirectlyConnected"),
-        new("resolver downs all", "Nothing could be known to be safe.", "decides DownAll"),
+        new("majority downs the silent", "Members were silent for stable-after.", "this majority for stable-after"),
+        new("majority downs early", "Silent members delayed a join or a leave.", "a node waits to join or leave"),
+        new("minority downs itself", "A node was cut off from the majority.", "is cut off from the majority"),
+        new("suspicion withdrawn", "A broken link delayed a join or a leave.", "Withdrawing the suspicion"),
         new("rejoins by itself", "A node that was downed asked to be let in again.", "will ask to be let in again"),
         new("peer restarted", "A node saw another come back as a new incarnation.", "was restarted, its uid is"),
         new(

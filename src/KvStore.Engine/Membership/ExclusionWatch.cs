@@ -62,6 +62,9 @@ internal sealed class ExclusionWatch(Action<ClusterEvent.IMemberEvent> onMember)
             _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterJoinUnsuccessfulReason.Instance);
             return;
         }
+        // The rule also considers whether the remover is the faulty one.
+        if (_cluster.DowningProvider is MajorityDowningProvider)
+            return;
         // A node that this side has removed belongs to another cluster, and has no say.
         if (!members.Any(member => member.Address == by))
             return;

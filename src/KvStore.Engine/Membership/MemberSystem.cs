@@ -41,7 +41,13 @@ internal sealed class MemberSystem
 
     /// <summary>Creates the system, which starts to join by <paramref name="plan"/>.</summary>
     public static async Task<MemberSystem> StartAsync(
-        string name, Config config, SeedPlan plan, Setup? transport, Func<IActorRef?> store, Action<Address> onRemoved)
+        string name,
+        Config config,
+        SeedPlan plan,
+        Setup? transport,
+        DowningSetup? downing,
+        Func<IActorRef?> store,
+        Action<Address> onRemoved)
     {
         // With the serializer of pub/sub from the start: peers gossip to a restarted node before its mediator exists.
         var bootstrap = BootstrapSetup.Create()
@@ -49,7 +55,7 @@ internal sealed class MemberSystem
         // KvStore's transport says in one line why it can't connect. Akka repeats that with a stack trace.
         var quiet = new LogFilterBuilder().ExcludeMessageContaining("Tried to associate with unreachable").Build();
         var setup = transport is null ? ActorSystemSetup.Create(bootstrap) : bootstrap.And(transport).And(quiet);
-        var system = ActorSystem.Create(name, setup);
+        var system = ActorSystem.Create(name, downing is null ? setup : setup.And(downing));
         try
         {
             PbmHost.Start(system);

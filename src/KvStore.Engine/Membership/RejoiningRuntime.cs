@@ -1,3 +1,4 @@
+using KvStore.Engine.Downing;
 using KvStore.Engine.Logging;
 using KvStore.Engine.Seam;
 using KvStore.Engine.Transport;
@@ -33,6 +34,7 @@ internal sealed class RejoiningRuntime : INodeRuntime
     private readonly RemotingLogCounters _logged = new();
     private readonly ILoggingAdapter _log;
     private readonly PeerEndpoint? _endpoint;
+    private readonly DowningSetup? _downing;
     private readonly OutsideLine _outside;
     private Config _config;
 
@@ -49,6 +51,12 @@ internal sealed class RejoiningRuntime : INodeRuntime
         _config = ConfigurationFactory.ParseString(MemberSettings).WithFallback(config);
         _log = Akka.Event.Logging.GetLogger(local, "membership");
         _endpoint = hasOwnTransport ? PeerTransport.Open(config, local) : null;
+        // The rule may keep both sides of a split, and only this transport lets them merge again.
+        if (_endpoint is not null && DowningPolicy.From(config) is { } policy)
+        {
+            _downing = new DowningSetup(policy, _endpoint.IsCalledBy);
+            _config = MajorityDowningProvider.Selection.WithFallback(_config);
+        }
         _endpoint?.OnStopped = peer => _store?.Tell(new PeerStopped(peer), ActorRefs.NoSender);
         _outside = new OutsideLine(_endpoint, JoinInstead);
     }
@@ -58,6 +66,8 @@ internal sealed class RejoiningRuntime : INodeRuntime
     public ClusterMembership Membership => _member.Membership;
 
     public IOutsideLine Outside => _outside;
+
+    public bool HasDowningRule => _downing is not null;
 
     public RemotingStatistics? Statistics => _endpoint?.Context.Statistics(_logged.TooLarge, _logged.Undeliverable);
 
@@ -98,6 +108,9 @@ internal sealed class RejoiningRuntime : INodeRuntime
             return Membership;
         }
     }
+
+    public void ReportVoters(Func<Member, string?> votesIn, bool hasOlderMembers) =>
+        _downing?.Policy.Update(votesIn, hasOlderMembers);
 
     public void CountSent(int sizeBytes) => _endpoint?.Backlog.CountSent(sizeBytes);
 
@@ -177,7 +190,7 @@ internal sealed class RejoiningRuntime : INodeRuntime
     private async Task JoinAsync(SeedPlan plan)
     {
         var member = await MemberSystem.StartAsync(
-            System.Name, _config, plan, _endpoint, () => _store, _outside.OnRemoved);
+            System.Name, _config, plan, _endpoint, _downing, () => _store, _outside.OnRemoved);
         member.BeforeLeaving(() => DrainAsync(CoordinatedShutdown.ClusterLeavingReason.Instance));
         _logged.Watch(member.Membership.System);
         lock (_gate)

@@ -18,6 +18,9 @@ public interface INodeRuntime
     /// <summary>The transport's counters; null where it keeps none.</summary>
     RemotingStatistics? Statistics { get; }
 
+    /// <summary>Whether KvStore's rule downs members, and not a provider or strategy of Akka.NET.</summary>
+    bool HasDowningRule => false;
+
     /// <summary>
     /// Makes <paramref name="store"/> the receiver of the peers' messages, and returns the current membership. Each
     /// later one is sent to the store as a <see cref="ClusterMembership"/> message.
@@ -29,6 +32,13 @@ public interface INodeRuntime
     /// answer. Called on the store's turn.
     /// </summary>
     void CountSent(int sizeBytes);
+
+    /// <summary>Tells the downing rule, if there is one, what the store knows of the members.</summary>
+    /// <param name="votesIn">Returns the group in which a member may vote, or null. Called on any thread.</param>
+    /// <param name="hasOlderMembers">Whether a member runs a release without the rule.</param>
+    void ReportVoters(Func<Member, string?> votesIn, bool hasOlderMembers)
+    {
+    }
 }
 
 /// <summary>One membership of a node in a cluster.</summary>

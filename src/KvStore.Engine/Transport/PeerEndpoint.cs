@@ -103,6 +103,13 @@ internal sealed class PeerEndpoint : Setup, IDisposable
         }
     }
 
+    /// <summary>Whether an association that the node at that address has opened is running.</summary>
+    public bool IsCalledBy(Address peer)
+    {
+        lock (_gate)
+            return _inbound.Keys.Any(caller => caller.Address == peer);
+    }
+
     /// <summary>Sends a message to a node that need not be in this cluster. It may be lost.</summary>
     public void TellOutside(Address to, byte[] content) => _ = _dialer.TellOutsideAsync(to, content, _closing.Token);
 

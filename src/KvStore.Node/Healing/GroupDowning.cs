@@ -4,9 +4,9 @@ using KvStore.Node.Replication;
 namespace KvStore.Node.Healing;
 
 /// <summary>
-/// Keeps a group working through a network split. The resolver counts nodes, and the nodes of the side that it downs
-/// lose each other. So a side with the majority of a group that owns slots downs the unreachable members itself, before
-/// the resolver acts. Both sides may do so: <see cref="SplitHealing"/> merges them again. Used on the store's turn.
+/// Keeps a group working through a network split where the user has chosen a strategy of Akka's resolver over the
+/// engine's downing rule. The resolver counts nodes, so a side with the majority of a group that owns slots downs the
+/// unreachable members first. Both sides may do so: <see cref="SplitHealing"/> merges them. Used on the store's turn.
 /// </summary>
 /// <param name="stableAfterMs">The resolver's <c>stable-after</c>.</param>
 /// <param name="longestUnstableMs">See <see cref="LongestUnstableMs"/>.</param>

@@ -22,6 +22,7 @@ internal sealed class ClusterServices
     private readonly Groups _groups;
     private readonly SpareService? _spare;
     private readonly GroupDowning? _downing;
+    private readonly VoterReport _voters;
     private readonly long _startedAt;
 
     public ClusterServices(
@@ -42,8 +43,9 @@ internal sealed class ClusterServices
         var settings = shard.Replica.Administration.Settings;
         if (settings.Group is { IsSpare: true, ReplicationFactor: > 0 and var factor })
             _spare = new(factor, settings.WaitsForMajority, _groups, shard.Peers, node.Endpoints.Placed, logger);
+        _voters = new VoterReport(node.Runtime, shard.Replica);
         // Without the line, two sides that both survive would never find each other again.
-        if (node.Runtime.Outside.IsOpen)
+        if (node.Runtime.Outside.IsOpen && !node.Runtime.HasDowningRule)
             _downing = GroupDowning.Create(node.Runtime.System.Settings.Config, logger);
         Administration = new ClusterAdministration(() => link.Cluster, Events, Healing, shard.Peers.NameOf);
     }
@@ -77,6 +79,7 @@ internal sealed class ClusterServices
             _search.Tick(ElapsedMs);
         _discovery?.Tick(ElapsedMs);
         _spare?.Tick(ElapsedMs);
+        _voters.Tick(ElapsedMs);
         if (_groups.IsActive)
             _downing?.Tick(Link.Cluster, _groups.Map, ElapsedMs);
     }

@@ -2,6 +2,7 @@ using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Engine;
 using KvStore.Node.Replication;
 using KvStore.Protocol.Peer;
 
@@ -15,6 +16,9 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
 {
     private readonly Dictionary<UniqueAddress, Entry> _members = [];
     private readonly Dictionary<IncarnationId, IActorRef> _stores = [];
+
+    // Members that the replica was told are unreachable.
+    private readonly HashSet<UniqueAddress> _lost = [];
     private UniqueAddress _self = self;
 
     // Replaced on the store's turn, and read by any thread.
@@ -53,6 +57,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
             replica.MemberRemoved(Key(member.UniqueAddress));
         _members.Clear();
         _stores.Clear();
+        _lost.Clear();
         ListOthers();
     }
 
@@ -73,7 +78,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
                 break;
             case ClusterEvent.UnreachableMember unreachable:
                 SetReachable(unreachable.Member, isReachable: false);
-                replica.MemberUnreachable(Key(unreachable.Member.UniqueAddress));
+                CheckSuspects();
                 break;
             case ClusterEvent.ReachableMember reachable:
                 SetReachable(reachable.Member, isReachable: true);
@@ -81,6 +86,24 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
                 break;
             default:
                 break;
+        }
+    }
+
+    /// <summary>
+    /// Tells the replica which peers this node cannot reach. Akka flags a member that any other suspects, and the flag
+    /// of a faulty observer stays until that is removed.
+    /// </summary>
+    public void CheckSuspects()
+    {
+        foreach (var (address, entry) in _members)
+        {
+            if (entry.IsReachable || !IsInGroup(entry.Member))
+                continue;
+            var isLost = ActorEngine.Suspects(link.Cluster, address) || !IsHeard(Key(address));
+            if (isLost && _lost.Add(address))
+                replica.MemberUnreachable(Key(address));
+            else if (!isLost && _lost.Contains(address))
+                Report(entry.Member);
         }
     }
 
@@ -150,6 +173,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     private void Remove(Member member)
     {
         _members.Remove(member.UniqueAddress);
+        _lost.Remove(member.UniqueAddress);
         ListOthers();
         replica.MemberRemoved(Key(member.UniqueAddress));
         var known = replica.Status.Peers.Select(static p => p.Replica)
@@ -158,10 +182,14 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
             _stores.Remove(gone);
     }
 
+    private bool IsHeard(string member) => replica.Status.Peers
+        .Any(peer => peer.Member == member && peer.SilentMs < replica.Administration.Settings.LeaderTimeoutMs);
+
     private bool IsInGroup(Member member) => GroupRoles.GroupOf(member.Roles) == replica.Groups.Name;
 
     private void Report(Member member)
     {
+        _lost.Remove(member.UniqueAddress);
         if (IsInGroup(member))
             replica.MemberUp(Key(member.UniqueAddress));
         else

@@ -85,6 +85,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case Tick:
                 _services.AnnounceGateway();
                 _batches.Tick();
+                _shard.Peers.CheckSuspects();
                 _shard.Tick(_services.IsStopping);
                 _cluster.Tick();
                 _services.Tick(TickInterval);

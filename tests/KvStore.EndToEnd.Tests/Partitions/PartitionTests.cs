@@ -29,17 +29,12 @@ public sealed class PartitionTests(ITestOutputHelper output)
     public Task The_first_seed_founds_no_second_cluster_after_it_was_downed() => DownedAsync(host: 1);
 
     [NetworkFact]
-    public Task Both_ends_of_one_cut_link_keep_serving_while_the_resolver_downs_them() => RunAsync(
+    public Task Both_ends_of_one_cut_link_keep_serving_and_stay_members() => RunAsync(
         stableAfter: "3s",
         async cluster =>
         {
             cluster.Network.CutLink(2, 3);
-            foreach (var node in cluster.Nodes.Skip(1))
-            {
-                await cluster.Nodes[0].WaitForLineAsync(line =>
-                    line.Contains("member removed", StringComparison.Ordinal)
-                    && line.Contains(RoutedNetwork.AddressOf(node.Host), StringComparison.Ordinal));
-            }
+            await cluster.Nodes[0].UntilInfoAsync("kvstore_members:3", "kvstore_members_reachable:1");
             cluster.Network.HealLink(2, 3);
         });
 

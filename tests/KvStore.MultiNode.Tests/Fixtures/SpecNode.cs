@@ -35,6 +35,9 @@ internal sealed class SpecNode
 
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
+    // Gives a restarted store another incarnation.
+    private static int s_starts;
+
     private readonly INodeRuntime _runtime;
     private StoreNode? _store;
     private FileDisk? _disk;
@@ -72,7 +75,7 @@ internal sealed class SpecNode
     /// <summary>Starts a store and a gateway; without a folder the store keeps its data in memory.</summary>
     public Task StartStoreAsync(string name, string? folder)
     {
-        var number = (ulong)Proxy.Port;
+        var number = ((ulong)Interlocked.Increment(ref s_starts) << 16) + (ulong)Proxy.Port;
         var settings = new NodeSettings { Gateway = new GatewaySettings { Port = 0 }, Replica = new() { Name = name } };
         settings = settings with { Discovery = DiscoverySettings.From(_runtime.System.Settings.Config) };
         var identity = new NodeIdentity(new(number), 7);

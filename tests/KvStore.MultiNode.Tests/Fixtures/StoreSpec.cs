@@ -51,6 +51,14 @@ public abstract class StoreSpec : ClusterSpec
         return nodes;
     }
 
+    /// <summary>Starts the crashed node of that index again, at its address and on its data.</summary>
+    private protected async Task RestartStoreAsync(SpecNode[] nodes, int index, string overrides)
+    {
+        var others = nodes.Where((_, i) => i != index).Select(static node => node.Proxy);
+        nodes[index] = await StartNodeAsync(nodes[index].Proxy, others, overrides);
+        await nodes[index].StartStoreAsync($"n{index}", _folder?.FullName);
+    }
+
     /// <summary>Waits until all stores have that many keys, and the same digest.</summary>
     private protected Task AwaitIdenticalAsync(SpecNode[] nodes, int keys) => AwaitAssertAsync(async () =>
     {

@@ -11,6 +11,7 @@ public sealed class MutantFileTests
     // What kv-sim is made of; a replacement anywhere else would never be compiled.
     private static readonly string[] s_projects =
     [
+        "src/KvStore.Engine/Downing/",
         "src/KvStore.Core/", "src/KvStore.Protocol/", "src/KvStore.Commands/", "src/KvStore.Hocon/", "sim/KvStore.Actors/",
         "sim/KvStore.Actors.Remoting/", "sim/KvStore.Actors.Cluster/", "src/KvStore.Node/", "sim/KvStore.Simulator/",
         "src/KvStore.Cli/", "src/KvStore.Backup/",

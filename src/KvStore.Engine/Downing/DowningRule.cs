@@ -1,0 +1,116 @@
+namespace KvStore.Engine.Downing;
+
+/// <summary>
+/// Decides which members to down, on every member. It is Akka's <c>keep-majority</c>, changed so that a connected
+/// majority of a group's voters stays (docs/internals/akka.md). Pure: views and the time go in, and steps come out.
+/// Consensus does not depend on it, so a wrong decision costs a rejoin and no data.
+/// </summary>
+internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
+{
+    /// <summary>A member is silent when it has seen no current gossip for this long, which is many rounds.</summary>
+    public const long SilenceMs = 1500;
+
+    /// <summary>For a silent member that nobody suspects. One that joined another cluster answers heartbeats.</summary>
+    public const long UnsuspectedMs = 60_000;
+
+    /// <summary>A longer gap between two calls is this node's pause, and not the silence of others.</summary>
+    private const long LongestStepMs = 250;
+
+    // Both are bounded by the membership.
+    private readonly HashSet<UniqueAddress> _removedBy = [];
+    private Dictionary<UniqueAddress, long> _silentMs = [];
+    private long _brokenLinkMs;
+    private long _calledAtMs;
+
+    /// <summary>True while another call with the same view would do nothing.</summary>
+    public bool IsIdle { get; private set; }
+
+    /// <summary>Notes that a member has removed or quarantined this node, which is final.</summary>
+    public void OnRemovedBy(UniqueAddress member)
+    {
+        _removedBy.Add(member);
+        IsIdle = false;
+    }
+
+    /// <summary>Returns the next step, if any. Call it about ten times a second.</summary>
+    /// <param name="members">All members, including this node.</param>
+    /// <param name="nowMs">On a clock that is never set back.</param>
+    public DowningStep? Decide(IReadOnlyList<MemberView> members, long nowMs)
+    {
+        var stepMs = Math.Clamp(nowMs - _calledAtMs, 0, LongestStepMs);
+        _calledAtMs = nowMs;
+        _removedBy.IntersectWith(members.Where(static m => !m.IsGone).Select(static m => m.Node));
+        List<MemberView> connected = [.. members.Where(IsConnected)];
+        // The leader does not wait for a joining member to see the gossip.
+        List<MemberView> silent =
+            [.. members.Where(m => !m.IsGone && !IsConnected(m) && (!m.IsJoining || IsSuspected(m)))];
+        List<UniqueAddress> suspected =
+            [.. members.Where(m => m.IsSuspected && !m.IsGone && m.Node != self).Select(static m => m.Node)];
+        CountSilence(connected, silent, stepMs);
+        _brokenLinkMs = suspected.Count == 0 ? 0 : _brokenLinkMs + stepMs;
+        IsIdle = silent.Count + suspected.Count == 0;
+        if (IsIdle || connected.Find(m => m.Node == self) is not { IsGone: false })
+            return null;
+        if (IsRemovedByHalfOfTheVoters(members))
+            return Leave("the others have removed this node from the cluster");
+        return silent.Count > 0 ? ResolveSplit(connected, silent) : ResolveBrokenLinks(members, suspected);
+    }
+
+    private bool IsConnected(MemberView member) =>
+        member.Node == self
+        || member.HasSuccessor
+        || (member.HasSeenGossip && !member.IsGone && !_removedBy.Contains(member.Node));
+
+    private bool IsSuspected(MemberView member) => member.IsSuspected || _removedBy.Contains(member.Node);
+
+    private void CountSilence(List<MemberView> connected, List<MemberView> silent, long stepMs)
+    {
+        // A member that returns may be connected to the others: perhaps this node was the one that was cut off.
+        if (connected.Exists(m => !m.HasSuccessor && _silentMs.GetValueOrDefault(m.Node) >= SilenceMs))
+            _silentMs.Clear();
+        _silentMs = silent.ToDictionary(static m => m.Node, m => _silentMs.GetValueOrDefault(m.Node) + stepMs);
+    }
+
+    private bool IsRemovedByHalfOfTheVoters(IReadOnlyList<MemberView> members) =>
+        members.Count(m => m.VotesIn is not null && _removedBy.Contains(m.Node)) is > 0 and var count
+        && 2 * count >= members.Count(static m => m.VotesIn is not null && m.IsCounted);
+
+    // All silent members are downed together, or one that stayed could carry the decision to the others.
+    private DowningStep.Down? ResolveSplit(List<MemberView> connected, List<MemberView> silent)
+    {
+        var silentMs = _silentMs.Values.Min();
+        if (silentMs < SilenceMs)
+            return null;
+        var sides = new ClusterSides(connected, silent);
+        var isStable = silentMs >= policy.StableAfterMs;
+        if (!(isStable && silentMs >= UnsuspectedMs)
+            && !silent.TrueForAll(m => IsSuspected(m) || sides.BlocksItsGroup(m)))
+            return null;
+        if (connected.TrueForAll(static m => m.IsJoining) && silent.Exists(static m => m.IsCounted))
+            return Leave("this node is joining, and reaches no member that could admit it");
+        if (!sides.IsKept)
+            return isStable || _removedBy.Count > 0 ? Leave("this node is cut off from the majority") : null;
+        List<UniqueAddress> nodes = [.. silent.Select(static m => m.Node)];
+        if (isStable)
+            return new(nodes, "no contact with this majority for stable-after");
+        return sides.IsUrgent ? new(nodes, "no contact with this majority, and a node waits to join or leave") : null;
+    }
+
+    private DowningStep? ResolveBrokenLinks(IReadOnlyList<MemberView> members, List<UniqueAddress> ends)
+    {
+        // Akka's resolver on an older member would down all members before long. A node never sees itself suspected,
+        // so the higher end sees only the lower one, and does nothing.
+        if (policy.HasOlderMembers
+            && _brokenLinkMs >= policy.StableAfterMs
+            && ends.Max() is { } highest
+            && (ends.Count > 1 || highest.CompareTo(self) > 0))
+        {
+            _brokenLinkMs = 0;
+            return new DowningStep.Down([highest], "it has a broken link, which older members do not tolerate");
+        }
+        return members.Any(static m => m.Status != MemberStatus.Up) ? new DowningStep.WithdrawSuspicion(ends) : null;
+    }
+
+    // Only itself: gossip could carry any other decision of a minority to healthy members.
+    private DowningStep.Down Leave(string reason) => new([self], reason);
+}

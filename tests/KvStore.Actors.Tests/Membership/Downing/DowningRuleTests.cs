@@ -1,0 +1,169 @@
+using KvStore.Actors.Configuration;
+using KvStore.Actors.Membership;
+using KvStore.Engine.Downing;
+
+namespace KvStore.Actors.Tests.Membership.Downing;
+
+/// <summary>The rule of both engines. A node's uid is its index.</summary>
+public sealed class DowningRuleTests
+{
+    private const long StableAfterMs = 5000;
+    private const long TickMs = 250;
+
+    private readonly DowningPolicy _policy = new(StableAfterMs);
+    private long _nowMs;
+
+    // A letter for each member: Up, Returning, Joining or Leaving and connected; x is suspected and silent, q only
+    // silent, and i suspected but connected. The first member decides.
+    [Theory]
+    [InlineData("UUx", "aaa", "", "2")]
+    [InlineData("Uxx", "aaa", "", "0")]
+    [InlineData("Ux", "aa", "", "1")]
+    [InlineData("UUi", "aaa", "", "")]
+    [InlineData("Uix", "aaa", "", "2")]
+    [InlineData("UUq", "aaa", "", "")]
+    [InlineData("URx", "aaa", "2", "2")]
+    [InlineData("URq", "aaa", "2", "2")]
+    [InlineData("ULx", "aaa", "2", "2")]
+    [InlineData("UJxx", "aaaa", "23", "23")]
+    [InlineData("UJxx", "a-aa", "", "0")]
+    [InlineData("Jxx", "aaa", "0", "0")]
+    [InlineData("UURxx", "aaaaa", "34", "34")]
+    [InlineData("URxxx", "aaaaa", "", "0")]
+    [InlineData("UUURq", "aaaaa", "", "")]
+    [InlineData("UUxxx", "aaa--", "", "234")]
+    [InlineData("UURxx", "aaabb", "", "34")]
+    [InlineData("URxxx", "aaabb", "234", "234")]
+    public void A_view_downs_these_members_early_and_these_after_stable_after(
+        string members, string groups, string early, string late)
+    {
+        var rule = new DowningRule(Node(0), _policy);
+        Run(rule, View(members, groups), DowningRule.SilenceMs - TickMs).ShouldBe("");
+        Run(rule, View(members, groups), TickMs).ShouldBe(early);
+        Run(rule, View(members, groups), StableAfterMs).ShouldBe(late);
+    }
+
+    [Fact]
+    public void A_node_that_was_cut_off_does_not_down_the_member_that_it_reaches_last()
+    {
+        var rule = new DowningRule(Node(0), _policy);
+        Run(rule, View("Uxx"), StableAfterMs - TickMs).ShouldBe("");
+        Run(rule, View("UUx"), StableAfterMs - TickMs).ShouldBe("");
+    }
+
+    [Fact]
+    public void A_pause_of_this_node_is_not_the_silence_of_others()
+    {
+        var rule = new DowningRule(Node(0), _policy);
+        Run(rule, View("UUx"), TickMs);
+        _nowMs += StableAfterMs;
+        Run(rule, View("UUx"), TickMs).ShouldBe("");
+    }
+
+    [Fact]
+    public void A_member_that_answers_heartbeats_and_never_gossips_is_downed() =>
+        Run(new DowningRule(Node(0), _policy), View("UUq"), DowningRule.UnsuspectedMs).ShouldBe("2");
+
+    [Fact]
+    public void A_node_accepts_its_removal_from_a_majority_and_not_from_one_member()
+    {
+        var rule = new DowningRule(Node(0), _policy);
+        rule.OnRemovedBy(Node(2));
+        Run(rule, View("UUU"), StableAfterMs).ShouldBe("2");
+        rule.OnRemovedBy(Node(1));
+        Run(rule, View("UUU"), TickMs).ShouldBe("0");
+    }
+
+    [Theory]
+    [InlineData(0, "2")]
+    [InlineData(1, "2")]
+    [InlineData(2, "")]
+    public void Beside_an_older_release_a_broken_link_downs_its_higher_end(int decider, string downed)
+    {
+        _policy.Update(static _ => "a", hasOlderMembers: true);
+        Run(new DowningRule(Node(decider), _policy), View("iUi"), StableAfterMs).ShouldBe(downed);
+    }
+
+    [Theory]
+    [InlineData("stable-after = 3s", true)]
+    [InlineData("down-all-when-unstable = off", true)]
+    [InlineData("down-all-when-unstable = on", false)]
+    [InlineData("keep-majority.role = core", false)]
+    [InlineData("active-strategy = keep-oldest", false)]
+    public void The_rule_replaces_only_plain_keep_majority(string setting, bool applies) =>
+        (DowningPolicy.From(ConfigurationFactory.ParseString($$"""
+            akka.cluster.downing-provider-class = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster"
+            akka.cluster.split-brain-resolver { active-strategy = keep-majority, {{setting}} }
+            """)) is not null).ShouldBe(applies);
+
+    [Fact]
+    public void Whatever_the_other_links_do_no_gossip_can_down_a_connected_majority_of_voters()
+    {
+        for (var seed = 0; seed < 200; seed++)
+        {
+            var random = new Random(seed);
+            var voters = 3 + (2 * random.Next(2));
+            var groups = (new string('a', voters) + "-bb-b"[..random.Next(6)]).ToCharArray();
+            random.Shuffle(groups);
+            int[] all = [.. Enumerable.Range(0, groups.Length)];
+            var healthy = all.Where(i => groups[i] == 'a').Skip(random.Next(2)).Take((voters / 2) + 1).ToList();
+            var rules = Array.ConvertAll(all, i => new DowningRule(Node(i), _policy));
+            for (var phase = 0; phase < 4; phase++)
+            {
+                var links = all.SelectMany(a => all[..a].Select(b => (a, b)))
+                    .Where(link => (healthy.Contains(link.a) && healthy.Contains(link.b)) || random.Next(5) == 0)
+                    .ToList();
+                var forMs = random.Next(1, 30) * TickMs;
+                foreach (var node in all)
+                {
+                    var side = SideOf(node, links);
+                    var view = View(string.Concat(all.Select(i => side.Contains(i) ? 'i' : 'x')), new string(groups));
+                    var (downed, others) = (Run(rules[node], view, forMs), string.Concat(all.Except(side)));
+                    string[] allowed = !side.Overlaps(healthy) ? ["", others, $"{node}"]
+                        : forMs < StableAfterMs ? ["", others]
+                        : [others];
+                    allowed.ShouldContain(downed, $"seed {seed}, node {node}");
+                }
+            }
+        }
+    }
+
+    private static HashSet<int> SideOf(int node, List<(int A, int B)> links)
+    {
+        HashSet<int> side = [node];
+        while (links.FindIndex(link => side.Contains(link.A) != side.Contains(link.B)) is >= 0 and var index)
+            side.UnionWith([links[index].A, links[index].B]);
+        return side;
+    }
+
+    private static UniqueAddress Node(int index) => new(new Address("akka.tcp", "test", $"n{index}", 4053), index);
+
+    private static MemberView[] View(string members, string groups = "aaa") =>
+    [
+        .. members.Select((kind, i) => new MemberView(Node(i), StatusOf(kind), groups[i] == '-' ? null : $"{groups[i]}")
+        {
+            HasSeenGossip = kind is not ('x' or 'q' or 'R'),
+            IsSuspected = kind is 'x' or 'i' or 'R',
+            HasSuccessor = kind == 'R',
+        }),
+    ];
+
+    private static MemberStatus StatusOf(char kind) => kind switch
+    {
+        'R' => MemberStatus.Down,
+        'J' => MemberStatus.Joining,
+        'L' => MemberStatus.Leaving,
+        _ => MemberStatus.Up,
+    };
+
+    // Returns the indexes of the members that are downed first.
+    private string Run(DowningRule rule, MemberView[] view, long forMs)
+    {
+        for (var tick = 0; tick < forMs / TickMs; tick++)
+        {
+            if (rule.Decide(view, _nowMs += TickMs) is DowningStep.Down down)
+                return string.Concat(down.Nodes.Select(static node => node.Uid));
+        }
+        return "";
+    }
+}
