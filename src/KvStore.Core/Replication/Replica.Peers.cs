@@ -134,6 +134,7 @@ public sealed partial class Replica
         // Logged before the registry, after which a restart could not tell any more.
         if (Quorum.Electorate.IsLossShownBy(update.Registry))
             Persistence.ForgetVote();
+        Quorum.Reserved.OnRegistry(update.Registry);
         if (!_registrar.OnUpdate(update))
             return;
         Upgrades.FollowPeers();

@@ -140,9 +140,9 @@ public sealed partial class Replica : IDisposable
         Quorum = new(
             _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents, _origins, _stream, writes,
             _tail, draft, Leadership);
-        var voters = Quorum.Electorate;
         (Groups, Upgrades) = CreateClusterFacets(registrations, MovePartsOf(registrations, writes, maps));
-        _absent = new(_context, registrations, _peers, _origins, _contents.TombstoneBudget, voters, _registrar, Layout);
+        _absent = new(_context, registrations, _peers, _origins, _contents.TombstoneBudget, Quorum, _registrar, Layout);
+        _stream.OnDecision = _absent.OnDecision;
         Persistence = CreatePersistence(log, durability, registrations, maps);
         Administration = new(
             _context, _lifecycle, _users, _status, _registrar, _generations, _forks, _bootstrap, _scheduler);
@@ -242,7 +242,7 @@ public sealed partial class Replica : IDisposable
         else
             _bootstrap.Load();
         _registrar.ForgetPredecessors();
-        _registrar.TakeVote();
+        _registrar.TakeVote(Quorum.Electorate, Quorum.Reserved);
         _absent.Tick();
         _guard.Check();
         _stream.Tick();

@@ -51,6 +51,8 @@ internal static class NodeHealth
         List<string> reasons = [.. NotServing(status, silence)];
         if (status is null)
             return reasons;
+        if (status is { AwaitsVote: true, IsLoading: false })
+            reasons.Add("the node does not vote yet; 'kv voters' shows what it waits for");
         if (status.Membership != "up")
             reasons.Add(status.Membership == "removed"
                 ? "the node has not joined a cluster"

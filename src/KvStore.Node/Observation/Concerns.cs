@@ -40,6 +40,8 @@ public static class Concerns
                 "if this lasts, check its seeds and its log");
         else if (status is { IsLoading: true, IsSpare: false, AwaitedMajority: null })
             yield return new("ready", "the node is loading", "wait; 'session' in INFO shows the progress");
+        else if (status is { AwaitsVote: true, IsLoading: false })
+            yield return new("ready", "the node does not vote yet", "stop no other voter; kv voters shows the reason");
         if (status.WriteRefusal is { } refusal)
             yield return new("ready", $"writes are refused: {refusal}", "resolve that; until then, use other nodes");
     }

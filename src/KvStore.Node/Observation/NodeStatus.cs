@@ -93,6 +93,9 @@ public sealed record NodeStatus
     /// <summary>Why <c>kv.cluster.wait-for-majority</c> keeps the node from serving; null if it does not.</summary>
     public string? AwaitedMajority { get; init; }
 
+    /// <summary>True while the node stands in the place of a voter, but cannot vote yet.</summary>
+    public bool AwaitsVote { get; init; }
+
     /// <summary>True while the node waits to be placed in a group.</summary>
     public bool IsSpare { get; init; }
 }

@@ -60,6 +60,7 @@ internal sealed class StatusReporter(
             Rival = replica.Administration.Rival,
             Forks = replica.Administration.Forks,
             AwaitedMajority = replica.Administration.AwaitedMajority,
+            AwaitsVote = replica.Quorum.AwaitsVote,
             IsSpare = replica.Administration.Settings.Group.IsSpare,
         };
 

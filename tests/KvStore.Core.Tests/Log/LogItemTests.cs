@@ -35,6 +35,7 @@ public sealed class LogItemTests
         new FinalExpiryItem(new(1_234, 99)),
         new HeldWritesItem(2, new byte[] { 1, 2, 3 }),
         new ReturnItem(new(5), 3, Vector, VersionVector.Empty, ReturnPhase.Saving, MergeObstacle.Flush),
+        new AcknowledgedItem(new(5), Vector, NeedsValues: true, Tail: null),
     ];
 
     [Theory]

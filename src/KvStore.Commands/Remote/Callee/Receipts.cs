@@ -83,6 +83,8 @@ internal sealed class Receipts(Sequencer sequencer)
     /// <summary>Notes the requests of a committed entry.</summary>
     public void Read(Mutations entry)
     {
+        if (RegistryDecision.Read(entry) is not null)
+            return;
         var record = default(EntryRecord);
         for (var records = entry.Records.Span; !records.IsEmpty;)
             record = EntryRecord.Read(ref records, entry.Origin);

@@ -13,9 +13,10 @@ namespace KvStore.Core.Replication.Consistency;
 /// <summary>
 /// The voters, whether they can be reached or not: the registered replicas that were given the vote (<see
 /// cref="VoterRoll"/>). They are named by their data and not by their processes, so a restart from disk changes
-/// nothing, and one that has lost its data is another voter. The epoch is a hash of the names of all that have ever
-/// voted, so that none comes back when the voters are those of before: some of them may have missed what others decided
-/// meanwhile. Questions are answered between replicas that know the same registry only.
+/// nothing, and one that has lost its data is another voter. One that the voters forgot keeps its vote (<see
+/// cref="ReservedVote"/>). The epoch is a hash of the names of all that have ever voted, so that none comes back when
+/// the voters are those of before: some of them may have missed what others decided meanwhile. Questions are answered
+/// between replicas that know the same registry only.
 /// <para>
 /// After the voters change, a replica must install the new epoch before it votes: it completes sync sessions, begun
 /// when both sides knew that epoch, with enough of the earlier voters (<see cref="VoterChange"/>), or with one replica
@@ -41,6 +42,8 @@ internal sealed class Electorate(
     private readonly Dictionary<ReplicaId, long> _lastEntries = [];
     private RegisteredReplica[] _voters = [];
     private RegisteredReplica[] _everVoted = [];
+    private int _reserved;
+    private ReplicaId _identity;
     private ulong _registry;
     private ulong _epoch;
 
@@ -50,7 +53,7 @@ internal sealed class Electorate(
     // The identity that lost data. A replica that has been rebuilt since has another, and has acknowledged nothing.
     private ReplicaId _damaged;
 
-    /// <summary>The voters, as this replica knows them.</summary>
+    /// <summary>The voters that this replica knows, except those whose votes are reserved.</summary>
     public IReadOnlyList<RegisteredReplica> Voters
     {
         get
@@ -76,7 +79,13 @@ internal sealed class Electorate(
     }
 
     /// <summary>How many voters there are, those included that are only said to be.</summary>
-    public int Size => Math.Max(Voters.Count, context.Settings.LeastVoters);
+    public int Size => Math.Max(Voters.Count + _reserved, context.Settings.LeastVoters);
+
+    /// <summary>The acknowledgements that level all needs. A forgotten voter has no copy to wait for.</summary>
+    public int Everyone => Math.Max(Voters.Count, context.Settings.LeastVoters);
+
+    /// <inheritdoc cref="Facets.Quorum.AwaitsVote"/>
+    public bool AwaitsVote => Self is { } self && (self.Votes ? VotesUnder == 0 : IsReplacement(self));
 
     /// <summary>
     /// The hash of the registry that this replica knows, and would know after a power cut; 0 while that is another one.
@@ -105,9 +114,11 @@ internal sealed class Electorate(
         get
         {
             var waiting = Voters.Where(v => StateOf(v) is { } state && state.Epoch != _epoch).ToList();
-            if (waiting.Count == 0)
+            if (waiting.Count == 0 && !AwaitsVote)
                 return null;
-            var reason = waiting.TrueForAll(v => StateOf(v) is { IsDamaged: true })
+            var reason = waiting.Count == 0
+                ? $"{context.Identity.Name} needs a majority of the voters to take the vote of its earlier data folder"
+                : waiting.TrueForAll(v => StateOf(v) is { IsDamaged: true })
                 ? $"{Names(waiting)} lost data and must sync with all other voters before voting"
                 : $"the voters are changing, and {Names(waiting)} must sync with a majority of the old and new voters "
                     + "before voting";
@@ -159,12 +170,13 @@ internal sealed class Electorate(
             var promised = _gathered.Values.Select(static donor => donor.Promised).DefaultIfEmpty().Max();
             if (promised > tail.Promised)
                 tail.Promise(promised);
+            tail.NoteInstalled();
             Record(_epoch);
             return;
         }
         foreach (var other in _everVoted)
         {
-            if (peers.Find(other.Incarnation) is not { } peer)
+            if (other.Forgotten || peers.Find(other.Incarnation) is not { } peer)
                 continue;
             if (_gathered.TryGetValue(other.ReplicaId, out var donor) && !tail.Includes(donor.Undecided))
                 context.Outbox.SendAtOnce(peer.Replica, new Prepare(context.Identity.Incarnation, Registry, default));
@@ -179,7 +191,7 @@ internal sealed class Electorate(
         if (VotesUnder == Epoch
             || session.IsPartial
             || session.Registry != registrations.Registry.Hash
-            || registrations.Registry.FindCurrent(session.Donor) is not { } donor)
+            || registrations.Registry.FindCurrent(session.Donor) is not { VoteChanges: > 0 } donor)
             return;
         var committed = session.Vector![registrations.CommitOrigin].Number;
         if (!_gathered.ContainsKey(donor.ReplicaId))
@@ -210,6 +222,7 @@ internal sealed class Electorate(
     {
         _damaged = epoch == 0 ? context.Identity.ReplicaId : ReplicaId.None;
         registrations.Vote = new VoteState(epoch, IsDamaged);
+        tail.Suspended = null;
         if (epoch == Epoch)
             _installed = registrations.Registry;
     }
@@ -220,6 +233,12 @@ internal sealed class Electorate(
         log.Persist(new VoterItem(epoch));
         context.NextStatusMs = 0;
     }
+
+    // Where only an operator can forget the predecessor, a script may wait for readiness before it does.
+    private bool IsReplacement(RegisteredReplica self) =>
+        self.VoteChanges == 0
+        && context.Settings is { TakesVote: true, Durable: true, ForgetAfterMs: > 0 }
+        && registrations.Registry.EverVoted.Any(e => e.Name == self.Name && e.Votes && (e.Forgotten || Size > 2));
 
     // Needs no earlier epoch, and is the only way when a majority was forgotten or this replica is damaged.
     private bool HasSyncedWithAll()
@@ -240,7 +259,8 @@ internal sealed class Electorate(
         && VoterChange.IsCovered(
             basis,
             registrations.Registry,
-            id => id == context.Identity.ReplicaId || Gathered(id) is { IsDamaged: false });
+            voter => Array.Find(_everVoted, e => e.VoterId == voter) is { ReplicaId: var id }
+                && (id == context.Identity.ReplicaId || Gathered(id) is { IsDamaged: false }));
 
     // A session carries only what is applied. The donor's tail may be committed too.
     private VoteState? Gathered(ReplicaId id) =>
@@ -261,18 +281,23 @@ internal sealed class Electorate(
 
     private void Refresh()
     {
+        // A rebuild discards what the sessions have brought.
+        if (_identity != context.Identity.ReplicaId)
+            _gathered.Clear();
+        _identity = context.Identity.ReplicaId;
         var registry = registrations.Registry;
         if (registry.Hash == _registry)
             return;
         _registry = registry.Hash;
-        _everVoted = [.. registry.Current.Where(static e => e.VoteChanges > 0)];
-        _voters = Array.FindAll(_everVoted, static e => e.Votes);
+        _everVoted = [.. registry.EverVoted.Where(static e => !e.Forgotten).Concat(registry.ReservedVotes)];
+        _reserved = registry.ReservedVotes.Count();
+        _voters = Array.FindAll(_everVoted, static e => e.Votes && !e.Forgotten);
         var names = new List<byte>();
         Add(names, registry.Generation);
-        foreach (var entry in registry.Entries.Where(static e => e.VoteChanges > 0))
+        foreach (var entry in registry.EverVoted)
         {
-            Add(names, entry.ReplicaId.Value);
-            Add(names, ((ulong)entry.VoteChanges << 1) + (entry.Forgotten ? 1UL : 0));
+            Add(names, entry.VoterId.Value);
+            Add(names, ((ulong)entry.VoteChanges << 1) + (entry.IsGone ? 1UL : 0));
         }
         var epoch = Math.Max(1, ByteHash.Of(CollectionsMarshal.AsSpan(names), HashSeed));
         if (epoch != _epoch)

@@ -86,9 +86,17 @@ internal sealed class Proposer(
         return round;
     }
 
+    /// <summary>Commits a change of the registry ahead of the clients' rounds. Null withdraws it.</summary>
+    public void Decide(ReplicaRegistry? registry)
+    {
+        if (registry is not null)
+            Acquire();
+        _term?.Decision = registry is null ? null : (registrations.Registry.Hash, registry);
+    }
+
     /// <summary>Whether every voter has applied a round. For an entry, only a later round shows that.</summary>
     public bool IsEverywhere(Round round) =>
-        _term?.CountAcknowledging(round.Entry is null ? round.Id : round.Id + 1) >= electorate.Size;
+        _term?.CountAcknowledging(round.Entry is null ? round.Id : round.Id + 1) >= electorate.Everyone;
 
     /// <summary>Whether a voter has acknowledged the last round of the current term.</summary>
     public bool HasAcknowledged(RegisteredReplica one) =>
@@ -171,7 +179,7 @@ internal sealed class Proposer(
         }
 
         if (term.IsEstablished)
-            return false;
+            return ProposeDecision(term);
         Mutations? recovered = null;
         if (term.Promises is { } promises)
         {
@@ -196,10 +204,19 @@ internal sealed class Proposer(
         && renewed.HasCommitted(promise.Replica, tail.Committed)
         && renewed.TryGather(promise.Replica, promise.Tail?.Entry);
 
-    private Mutations EmptyEntry()
+    private bool ProposeDecision(Term term)
+    {
+        if (term.Decision is not var (from, to) || from != registrations.Registry.Hash)
+            return false;
+        term.Decision = null;
+        Propose(EmptyEntry(RegistryDecision.Encode(to)));
+        return true;
+    }
+
+    private Mutations EmptyEntry(ReadOnlySpan<byte> receipt = default)
     {
         var (origin, records) = (registrations.CommitOrigin, new RecordBuffer());
-        records.Add(EntryRecord.OfReceipt(clock.Stamp() with { Incarnation = origin }, []), origin);
+        records.Add(EntryRecord.OfReceipt(clock.Stamp() with { Incarnation = origin }, receipt), origin);
         return new Mutations(origin, tail.Committed + 1, Count: 1, records.Take());
     }
 

@@ -21,6 +21,9 @@ internal sealed class Term(VersionStamp stamp, ulong epoch)
     /// <summary>True once a new entry of this term is committed, so that no entry of an earlier one can be.</summary>
     public bool IsEstablished { get; set; }
 
+    /// <summary>The next entry, if the registry is still the one that it changes; null for none.</summary>
+    public (ulong From, ReplicaRegistry To)? Decision { get; set; }
+
     /// <summary>The number of the last mutation that was committed in this term.</summary>
     public long Committed { get; set; }
 

@@ -76,6 +76,7 @@ internal sealed class Voter(
         if (!mayAnswer)
             return;
 
+        tail.NoteAcknowledged(question.Position, question.Entry?.First ?? 0);
         var answer = new Accepted(Self, question.Registry, question.Term, question.Round);
         if (question is { Entry: null, Beyond.Count: 0 } && IsSynced(question.Position))
         {

@@ -17,12 +17,13 @@ internal static class VoterChange
     /// <param name="isSynced">Whether this replica has everything that another acknowledged before the change.</param>
     public static bool IsCovered(ReplicaRegistry from, ReplicaRegistry to, Func<ReplicaId, bool> isSynced)
     {
-        var old = from.Current.Where(static e => e.Votes).Select(static e => e.ReplicaId).ToHashSet();
-        var changed = to.Entries
-            .Where(e => from.Find(e.ReplicaId) is var before
-                && before is not { Forgotten: true }
+        var earlier = from.EverVoted.ToDictionary(static e => e.VoterId);
+        var old = from.EverVoted.Where(static e => e.Votes && !e.IsGone).Select(static e => e.VoterId).ToHashSet();
+        var changed = to.EverVoted
+            .Where(e => (earlier.GetValueOrDefault(e.VoterId) ?? from.Find(e.VoterId)) is var before
+                && before is not { IsGone: true }
                 && e.VoteChanges != (before?.VoteChanges ?? 0))
-            .Select(static e => e.ReplicaId)
+            .Select(static e => e.VoterId)
             .ToHashSet();
         // The worst set has every changed replica that is not synced, and none that is.
         var synced = old.Except(changed).Count(isSynced);

@@ -6,18 +6,18 @@ namespace KvStore.Core.Replication.Consistency;
 
 /// <summary>
 /// Who is given the vote. A change needs majorities of the old and the new voters, and a new voter enlarges the
-/// majority; so a change begins only while all are there. A replica that has loaded before that is a learner: it has
-/// all data and accepts every command, and takes the vote by itself as soon as it may.
+/// majority; so a change begins only while all are there. Taking a reserved vote enlarges nothing, and needs a
+/// majority. Until then a replica that has loaded is a learner: it has all data and accepts every command.
 /// </summary>
 internal sealed class VoterRoll(ReplicaContext context, Registrations registrations, Peers peers)
 {
     private ReplicaRegistry Registry => registrations.Registry;
 
-    /// <summary>Whether this replica, which has loaded, may take the vote that it never had.</summary>
+    /// <summary>Whether this replica, which has loaded, may become an additional voter.</summary>
     public bool MayTake()
     {
         var self = context.Identity.ReplicaId;
-        if (Registry.Find(self) is { VoteChanges: > 0 })
+        if (Registry.Find(self) is { VoteChanges: > 0 } || Registry.ReservedVotes.Any())
             return false;
         var others = Registry.Current.Where(e => e.ReplicaId != self).ToList();
         // With the first replica the generation has begun. Where all voters were forgotten, one is the first again.
@@ -27,6 +27,27 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
                 && !others.Exists(e => e.Complete && e.ReplicaId < self));
     }
 
+    /// <summary>A registry in which this learner has a new or a reserved vote; null if it may take none.</summary>
+    /// <param name="electorate">Tells who could finish the change.</param>
+    public ReplicaRegistry? Take(Electorate electorate)
+    {
+        if (Registry.Find(context.Identity.ReplicaId) is not { VoteChanges: 0 } self)
+            return null;
+        var hasMajority =
+            2 * electorate.Voters.Count(e => IsPresent(e) && electorate.HasInstalled(e)) > electorate.Size;
+        if (MayTake() || (hasMajority && electorate.AwaitsVote && RefillsGroup(self)))
+            return Registry.With(self with { VoteChanges = 1 });
+        // A node that is loading may be about to take its own vote back.
+        var reserved = Registry.ReservedVotes
+            .Where(e => !peers.All.Any(peer => peer.Name == e.Name && !peer.Ready && peers.IsHeard(peer)))
+            .MinBy(e => e.Name != self.Name);
+        if (reserved is null || !context.Settings.TakesVote)
+            return null;
+        return FindAbsent(Registry) is null || hasMajority
+            ? Registry.Release([reserved]).With(self with { VoteChanges = 1 })
+            : null;
+    }
+
     /// <summary>Gives a replica the vote, or takes it from one, or both in one step.</summary>
     /// <param name="added">The name of the one that is to vote; null for none.</param>
     /// <param name="removed">The name of the one that is not to vote any more; null for none.</param>
@@ -34,7 +55,7 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
     /// <returns>Null when it is done, otherwise why not.</returns>
     public string? Change(string? added, string? removed, out ReplicaRegistry changed)
     {
-        changed = Registry;
+        changed = Registry.Release(Registry.ReservedVotes);
         foreach (var (name, votes) in ((string?, bool)[])[(added, true), (removed, false)])
         {
             if (name is null)
@@ -61,9 +82,17 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
     /// One that votes, or has voted, and serves nobody at the moment, or does not know yet what this replica knows.
     /// </summary>
     private RegisteredReplica? FindAbsent(ReplicaRegistry registry) => registry.Current.FirstOrDefault(
-        e => e.VoteChanges > 0
-            && e.ReplicaId != context.Identity.ReplicaId
-            && !(peers.Find(e.Incarnation) is { Ready: true } peer
-                && peers.IsReachable(peer)
-                && registrations.IsAgreed(e.Incarnation)));
+        e => e.VoteChanges > 0 && e.ReplicaId != context.Identity.ReplicaId && !IsPresent(e));
+
+    // Its predecessor's vote is gone, and one more than an even number of voters have the same majority.
+    private bool RefillsGroup(RegisteredReplica self) =>
+        !Registry.ReservedVotes.Any()
+        && !Registry.Current.Any(e => e.Votes && e.Name == self.Name)
+        && Registry.Current.Count(static e => e.Votes) % 2 == 0;
+
+    private bool IsPresent(RegisteredReplica entry) =>
+        peers.Find(entry.Incarnation) is { Ready: true } peer
+        && peers.IsReachable(peer)
+        && peers.IsHeard(peer)
+        && registrations.IsAgreed(entry.Incarnation);
 }

@@ -47,13 +47,15 @@ internal sealed class Registrar(
         var named = registrations.Registry.Current.Where(e => e.Name == name).ToList();
         var away = named.Where(e => peers.StateOf(e) == ReplicaState.Away).ToList();
         // The voters were faster than the operator's script.
-        if (away.Count == 0 && registrations.Registry.Entries.Any(e => e.Name == name && e.IsForgottenByVote))
-            return null;
-        if (named.Count == 0)
+        var isDone = registrations.Registry.Entries.Any(e => e.Name == name && e.IsForgottenByVote);
+        if (named.Count == 0 && !isDone)
             return $"No replica is registered as '{name}'.";
-        if (away.Count == 0)
+        if (away.Count == 0 && !isDone)
             return $"'{name}' is a live member of the cluster: only a replica that is away can be forgotten.";
-        Announce(away.Aggregate(registrations.Registry, static (registry, entry) => registry.Forget(entry.ReplicaId)));
+        // The voters that an operator leaves must be able to go on by themselves.
+        var released = registrations.Registry.Release(
+            registrations.Registry.ReservedVotes.Where(e => e.Name == name || away.Exists(static a => a.Votes)));
+        Announce(away.Aggregate(released, static (registry, entry) => registry.Forget(entry.ReplicaId)));
         return null;
     }
 
@@ -67,11 +69,27 @@ internal sealed class Registrar(
     }
 
     /// <summary>Takes the vote for this replica if it could not when it registered, and can now.</summary>
-    public void TakeVote()
+    public void TakeVote(Electorate electorate, ReservedVote own)
     {
-        if (lifecycle.IsServing && registrations.IsRegistered && voters.MayTake())
-            Announce(registrations.Registry.With(
-                registrations.Registry.Find(context.Identity.ReplicaId)! with { VoteChanges = 1 }));
+        if (lifecycle.IsServing
+            && registrations.IsRegistered
+            && (own.TryResume() ?? (own.AwaitsSync ? null : voters.Take(electorate))) is { } registry)
+            Announce(registry);
+    }
+
+    /// <summary>
+    /// Merges a registry that consensus has decided. A replica that it forgets waits to hear that from a peer, which
+    /// then has the entry too.
+    /// </summary>
+    public void OnDecision(ReplicaRegistry decided)
+    {
+        if (!lifecycle.IsComplete
+            || !registrations.IsRegistered
+            || registrations.Registry.DivergesFrom(decided.Generation))
+            return;
+        var merged = registrations.Registry.Merge(decided);
+        if (!IsOutdated(merged) && merged.IsCurrent(context.Identity.Incarnation))
+            Set(WithoutStrangers(merged));
     }
 
     /// <summary>
@@ -149,7 +167,8 @@ internal sealed class Registrar(
         rebuild.Begin(isRestOnPeers: returns.Held.Find(given) is not null
             || (!lifecycle.IsComplete && registrations.Registry.Find(given) is { IsForgottenByVote: true }));
         returns.OnRebuild();
-        if (registrations.Registry.Find(given) is { Forgotten: false })
+        // With held writes, the voters have forgotten it, and forgetting it here too would give up its vote.
+        if (registrations.Registry.Find(given) is { Forgotten: false } && returns.Held.Find(given) is null)
             Announce(registrations.Registry.Forget(given));
         status.Send();
     }

@@ -34,6 +34,12 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
     public bool IsSpent =>
         Fills(context.Settings.MemoryLimitBytes) || Fills(context.Settings.MachineMemoryBytes / 4);
 
+    /// <summary>True once half of the room beside the limit is used, so that writes will be refused soon.</summary>
+    public bool IsUrgent => IsSpent && MostBytes > AllowanceBytes / 2;
+
+    /// <summary>Whether any tombstones wait. If so, every replica syncs, whatever its fsync policy is.</summary>
+    public bool HasAny => contents.Tombstones > 0;
+
     /// <summary>The bytes above the limit for which nothing is evicted.</summary>
     public long LeastExemptBytes => IsExempt ? Math.Min(contents.Keyspace.TombstoneBytes, AllowanceBytes) : 0;
 
@@ -48,9 +54,9 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
         + Math.Max(_nameBytes.Last, _nameBytes.Current);
 
     /// <summary>Notes the state of the other registered replicas.</summary>
-    public void Note(bool isAnySilent, bool isAnyLoading)
+    public void Note(bool isAnyAbsent, bool isAnyLoading)
     {
-        if (isAnySilent || (isAnyLoading && IsExempt))
+        if (isAnyAbsent || (isAnyLoading && IsExempt))
             _exemptUntilMs = context.ElapsedMs + CollectionMs;
         if (!IsExempt || contents.Tombstones == 0)
         {

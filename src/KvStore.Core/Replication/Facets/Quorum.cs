@@ -44,6 +44,7 @@ public sealed class Quorum
         _sessions = new(context, registrations, watermark, contents, origins);
         _renewed = new(context, peers, contents, tail);
         Electorate = new(context, lifecycle, log, tail, registrations, peers, _renewed);
+        Reserved = new(context, lifecycle, registrations, peers, contents, leadership.Causality, tail);
         _definitions = new(context, peers, Electorate);
         _large = new(context, peers, tail);
         var outOfOrder = new OutOfOrderWrites(context, registrations, peers, watermark, origins);
@@ -64,13 +65,18 @@ public sealed class Quorum
     public string? PendingVoters => Electorate.Pending;
 
     /// <summary>True while this voter's answer waits for a sync, whatever the fsync policy is.</summary>
-    public bool AwaitsSync => _voter.AwaitsSync || _definitions.AwaitsSync;
+    public bool AwaitsSync => _voter.AwaitsSync || _definitions.AwaitsSync || Reserved.AwaitsSync;
+
+    /// <summary>True while this replica stands in the place of a voter, but cannot vote yet.</summary>
+    public bool AwaitsVote => Electorate.AwaitsVote;
 
     /// <summary>Whether an operator removed this replica from the voters.</summary>
     internal bool HasLostVote =>
         _registrations.Registry.Find(_context.Identity.ReplicaId) is { VoteChanges: > 0, Votes: false };
 
     internal Electorate Electorate { get; }
+
+    internal ReservedVote Reserved { get; }
 
     /// <summary>Asks the voters of a level above leader to confirm the current users and libraries.</summary>
     public Confirmation ConfirmDefinitions(ConsistencyLevel level) => _definitions.Begin(level);
@@ -133,6 +139,9 @@ public sealed class Quorum
     /// <param name="isLate">Whether the client's timeout has passed.</param>
     public SessionStanding StandingOf(SessionToken token, bool isLate = false) => _sessions.StandingOf(token, isLate);
 
+    /// <inheritdoc cref="Proposer.Decide"/>
+    internal void Decide(ReplicaRegistry? registry) => _proposer.Decide(registry);
+
     internal void Check()
     {
         Electorate.Check();
@@ -173,18 +182,21 @@ public sealed class Quorum
     {
         _voter.SyncStarting();
         _definitions.SyncStarting();
+        Reserved.SyncStarting();
     }
 
     internal void SyncDone()
     {
         _voter.SyncDone();
         _definitions.SyncDone();
+        Reserved.SyncDone();
     }
 
     internal void SyncClaimed()
     {
         _voter.SyncClaimed();
         _definitions.SyncClaimed();
+        Reserved.SyncClaimed();
         Settle();
     }
 

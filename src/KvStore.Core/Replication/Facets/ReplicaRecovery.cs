@@ -117,10 +117,12 @@ internal sealed class ReplicaRecovery(
                 tail.Restore(promise.Term);
                 break;
             case TailItem { Proposal: var (term, entry) } when IsPossible(term, entry):
-                // The records point into the reader's buffer.
-                tail.Restore(new Proposal(term, entry with { Records = entry.Records.ToArray() }));
+                tail.Restore(Copy(new Proposal(term, entry)));
                 break;
-            case PromiseItem or TailItem:
+            case AcknowledgedItem owed when owed.Tail is null || IsPossible(owed.Tail.Term, owed.Tail.Entry):
+                tail.Suspended = owed with { Tail = owed.Tail is null ? null : Copy(owed.Tail) };
+                break;
+            case PromiseItem or TailItem or AcknowledgedItem:
                 break;
             case LoadingItem loading:
                 lifecycle.LoadFrom(new LoadSource(loading.Collected, loading.Clock));
@@ -145,6 +147,10 @@ internal sealed class ReplicaRecovery(
                 throw new ArgumentException($"A replica does not know {item?.GetType().Name ?? "null"}.", nameof(item));
         }
     }
+
+    // The records point into the reader's buffer.
+    private static Proposal Copy(Proposal proposal) =>
+        proposal with { Entry = proposal.Entry with { Records = proposal.Entry.Records.ToArray() } };
 
     private bool IsPossible(VersionStamp term, Mutations entry)
     {

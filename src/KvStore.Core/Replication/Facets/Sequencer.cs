@@ -179,7 +179,8 @@ public sealed class Sequencer
         return $"{Needed(level)} of {_electorate.Size} voters, got: {string.Join(", ", names)}{pending}";
     }
 
-    private int Needed(ConsistencyLevel level) => level == ConsistencyLevel.All ? _electorate.Size : _proposer.Majority;
+    private int Needed(ConsistencyLevel level) =>
+        level == ConsistencyLevel.All ? _electorate.Everyone : _proposer.Majority;
 
     private bool IsAlive(RegisteredReplica voter) =>
         voter.Incarnation == _context.Identity.Incarnation || _leadership.IsAlive(voter.Incarnation);

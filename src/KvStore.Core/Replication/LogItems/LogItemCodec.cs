@@ -46,12 +46,12 @@ public static class LogItemCodec
         new ByteFormat<LogItem, SlotMapItem>(16, Write, static (ref from) => new(from.Map(), from.Vote())),
         new ByteFormat<LogItem, PromiseItem>(
             17, static (to, item) => to.Version(item.Term), static (ref from) => new PromiseItem(from.Version())),
-        new ByteFormat<LogItem, TailItem>(
-            18, Write, static (ref from) => new(new Proposal(from.Version(), ReadMutations(ref from).Message))),
+        new ByteFormat<LogItem, TailItem>(18, Write, static (ref from) => new(ReadProposal(ref from))),
         new ByteFormat<LogItem, FinalExpiryItem>(
             19, static (to, item) => to.Bound(item.Bound), static (ref from) => new(from.Bound())),
         new ByteFormat<LogItem, HeldWritesItem>(24, Write, static (ref from) => new(from.Int32(), from.Block())),
         new ByteFormat<LogItem, ReturnItem>(25, ReturnItem.WriteFields, ReturnItem.ReadFields),
+        new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));
 
@@ -111,6 +111,21 @@ public static class LogItemCodec
         to.Version(item.Proposal.Term);
         Write(to, new MutationsItem(item.Proposal.Entry));
     }
+
+    private static Proposal ReadProposal(ref ByteReader from) => new(from.Version(), ReadMutations(ref from).Message);
+
+    private static void Write(ByteWriter to, AcknowledgedItem item)
+    {
+        to.UInt64(item.Id.Value);
+        to.Vector(item.Position);
+        to.Flag(item.NeedsValues);
+        to.Flag(item.Tail is not null);
+        if (item.Tail is { } tail)
+            Write(to, new TailItem(tail));
+    }
+
+    private static AcknowledgedItem ReadAcknowledged(ref ByteReader from) =>
+        new(new(from.UInt64()), from.Vector(), from.Flag(), from.Flag() ? ReadProposal(ref from) : null);
 
     private static void Write(ByteWriter to, EntriesItem item)
     {

@@ -176,9 +176,7 @@ public sealed record BackfillEnd(IncarnationId Replica, IncarnationId Origin, lo
 public sealed record RegistryUpdate(IncarnationId Replica, ReplicaRegistry Registry) : PeerMessage
 {
     /// <inheritdoc/>
-    public override byte SinceProtocol => Registry.Entries.Any(static entry => entry.IsForgottenByVote)
-        ? ProtocolVersion.AutomaticForgetting
-        : base.SinceProtocol;
+    public override byte SinceProtocol => Registry.SinceProtocol ?? base.SinceProtocol;
 }
 
 /// <summary>

@@ -4,63 +4,19 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Messages;
 
-/// <summary>One replica that may hold data, whether it is in the cluster now or not.</summary>
-/// <param name="ReplicaId">The identity of its data; one that gives up its contents goes on under another.</param>
-/// <param name="Name">Its <c>kv.node.name</c>.</param>
-/// <param name="Incarnation">Its current process, which is the origin of what it accepts.</param>
-/// <param name="Clock">When the entry was written, as a hybrid clock: the last one of a store wins.</param>
-/// <param name="Donor">The store from which it loaded, which knew it by then; 0 for the one with which the generation
-/// began.</param>
-/// <param name="Durable">Its data outlives its process.</param>
-/// <param name="Complete">It has loaded; one that has not has accepted nothing yet.</param>
-/// <param name="Forgotten">It holds nothing that counts any more. Final: no later entry of the store takes it
-/// back.</param>
-public sealed record RegisteredReplica(
-    ReplicaId ReplicaId,
-    string Name,
-    IncarnationId Incarnation,
-    ulong Clock,
-    ReplicaId Donor,
-    bool Durable,
-    bool Complete,
-    bool Forgotten)
-{
-    /// <summary>
-    /// How often it was given the vote or lost it: it votes while this is odd. It only grows, so the later of two
-    /// entries is known whoever has written them.
-    /// </summary>
-    public int VoteChanges { get; init; }
-
-    /// <summary>Whether levels above one ask it.</summary>
-    public bool Votes => VoteChanges % 2 != 0;
-
-    /// <summary>If the voters forgot it: its process then, and the clock up to which they had its writes.</summary>
-    public VersionStamp Cutoff { get; init; }
-
-    /// <summary>Whether a majority of the voters forgot it, and not an operator.</summary>
-    public bool IsForgottenByVote => Cutoff != VersionStamp.None;
-
-    // Every field takes part, so that two replicas that see unlike entries of one clock choose the same.
-    internal static readonly Comparer<RegisteredReplica> ByAge = Comparer<RegisteredReplica>.Create(static (a, b) =>
-    {
-        var order = (a.Clock, a.Incarnation, a.ReplicaId, a.Donor, a.Complete, a.Durable)
-            .CompareTo((b.Clock, b.Incarnation, b.ReplicaId, b.Donor, b.Complete, b.Durable));
-        return order != 0 ? order : string.CompareOrdinal(a.Name, b.Name);
-    });
-}
-
 /// <summary>
 /// Who may hold data: the replicas that deletions must have reached before they are forgotten about. A two-phase set
 /// that only grows: the same whatever the order in which changes arrive, never shrunk by silence, and what was
 /// forgotten stays so. Immutable. Its bytes:
 /// <code>
-///   version     1   5
+///   version     1   6
 ///   generation  8   little-endian like all below
 ///   founded     8   Unix milliseconds
 ///   count       2
-/// entry store 8, incarnation id 8, clock 8, donor 8, flags 1 (1 durable, 2 forgotten, 4 complete), vote changes 2,
-/// name 1 + UTF-8, cutoff 16; ordered by store
+/// entry store 8, incarnation id 8, clock 8, donor 8, flags 1 (1 durable, 2 forgotten, 4 complete, 8 keeps its vote),
+/// vote changes 2, name 1 + UTF-8, cutoff 16, first identity 8; ordered by store
 /// </code>
+/// Version 5 has neither flag 8 nor first identities, and is written while no entry needs them.
 /// Version 4 has no cutoffs, and is written while no entry has one.
 /// Version 3 has no founding time, and is written for a generation that was founded without one.
 /// Version 2 has no vote changes: every replica that has loaded votes, and no other. It is written where that is so,
@@ -75,7 +31,8 @@ public sealed class ReplicaRegistry
     /// </summary>
     public const int MaxEntries = 1024;
 
-    private const byte FormatVersion = 5;
+    private const byte FormatVersion = 6;
+    private const byte VersionWithoutReservedVotes = 5;
     private const byte VersionWithoutCutoffs = 4;
     private const byte VersionWithoutFoundingTime = 3;
     private const byte VersionWithoutVotes = 2;
@@ -84,6 +41,7 @@ public sealed class ReplicaRegistry
     private const byte DurableFlag = 1;
     private const byte ForgottenFlag = 2;
     private const byte CompleteFlag = 4;
+    private const byte KeepsVoteFlag = 8;
     private const int HeadBytes = 19;
     private const int SmallestEntryBytes = 26;
     private const ulong HashSeed = 0x5851f42d4c957f2d;
@@ -128,6 +86,20 @@ public sealed class ReplicaRegistry
 
     /// <summary>Those that deletions wait for.</summary>
     public IEnumerable<RegisteredReplica> Current => _entries.Where(static e => !e.Forgotten);
+
+    /// <summary>The forgotten voters that still count towards the size of a majority.</summary>
+    public IEnumerable<RegisteredReplica> ReservedVotes => EverVoted.Where(static e => e.KeepsVote && e.Votes);
+
+    /// <inheritdoc cref="VoteHolders.Of"/>
+    internal IReadOnlyList<RegisteredReplica> EverVoted => field ??= VoteHolders.Of(_entries);
+
+    /// <summary>The first protocol version that can read it.</summary>
+    internal byte? SinceProtocol => _bytes[0] switch
+    {
+        FormatVersion => ProtocolVersion.LastingFaults,
+        VersionWithoutReservedVotes => ProtocolVersion.AutomaticForgetting,
+        _ => null,
+    };
 
     /// <summary>The bytes, as above.</summary>
     public ReadOnlyMemory<byte> Bytes => _bytes;
@@ -178,6 +150,10 @@ public sealed class ReplicaRegistry
     public ReplicaRegistry Forget(ReplicaId replicaId) =>
         Find(replicaId) is { } entry ? With(entry with { Forgotten = true }) : this;
 
+    /// <summary>Without some of its <see cref="ReservedVotes"/>.</summary>
+    internal ReplicaRegistry Release(IEnumerable<RegisteredReplica> reserved) =>
+        Merge(Generation, FoundedMs, [.. reserved.Select(static e => e with { VoteChanges = e.VoteChanges + 1 })]);
+
     /// <summary>With no time that no clock has: the replica that registers next is later.</summary>
     public ReplicaRegistry WithPossibleClocks() =>
         _entries.All(static e => e.Clock < HybridClock.Limit)
@@ -214,7 +190,8 @@ public sealed class ReplicaRegistry
         var (replica, incarnation, clock) = (new ReplicaId(from.UInt64()), from.Incarnation(), from.UInt64());
         var donor = new ReplicaId(hasGeneration ? from.UInt64() : 0);
         var flags = from.Byte() | (hasGeneration ? 0 : CompleteFlag);
-        if (flags > (DurableFlag | ForgottenFlag | CompleteFlag)
+        var mayKeepVote = version > VersionWithoutReservedVotes && (flags & ForgottenFlag) != 0;
+        if (flags > (DurableFlag | ForgottenFlag | CompleteFlag | (mayKeepVote ? KeepsVoteFlag : 0))
             || replica == ReplicaId.None
             || incarnation == IncarnationId.None)
         {
@@ -233,6 +210,8 @@ public sealed class ReplicaRegistry
         {
             VoteChanges = voteChanges,
             Cutoff = version > VersionWithoutCutoffs ? new(from.UInt64(), from.Incarnation()) : default,
+            FirstId = version > VersionWithoutReservedVotes ? new(from.UInt64()) : default,
+            KeepsVote = (flags & KeepsVoteFlag) != 0,
         };
     }
 
@@ -244,7 +223,7 @@ public sealed class ReplicaRegistry
             byReplica[entry.ReplicaId] =
                 byReplica.TryGetValue(entry.ReplicaId, out var known) ? Later(known, entry) : entry;
         }
-        var merged = new ReplicaRegistry(generation, foundedMs, Bound(byReplica.Values));
+        var merged = new ReplicaRegistry(generation, foundedMs, Bound(VoteHolders.Reconcile(byReplica.Values)));
         return merged.Hash == Hash ? this : merged;
     }
 
@@ -254,10 +233,12 @@ public sealed class ReplicaRegistry
             Forgotten = one.Forgotten || other.Forgotten,
             Cutoff = one.Cutoff > other.Cutoff ? one.Cutoff : other.Cutoff,
             VoteChanges = Math.Max(one.VoteChanges, other.VoteChanges),
+            KeepsVote = (one.KeepsVote || other.KeepsVote) && !one.IsGone && !other.IsGone,
+            FirstId = one.FirstId > other.FirstId ? one.FirstId : other.FirstId,
         };
 
     // A current entry is never dropped: where two sides let in the last ones at the same time, there are a few more.
-    private static IEnumerable<RegisteredReplica> Bound(IReadOnlyCollection<RegisteredReplica> entries)
+    private static IEnumerable<RegisteredReplica> Bound(List<RegisteredReplica> entries)
     {
         var current = entries.Count(static e => !e.Forgotten);
         return entries
@@ -269,7 +250,8 @@ public sealed class ReplicaRegistry
     private byte[] Encode()
     {
         var to = new ByteWriter(HeadBytes + _entries.Sum(static e => SmallestEntryBytes + 10 + e.Name.Length));
-        var version = Array.Exists(_entries, static e => e.IsForgottenByVote) ? FormatVersion
+        var version = Array.Exists(_entries, static e => e.KeepsVote || e.FirstId != ReplicaId.None) ? FormatVersion
+            : Array.Exists(_entries, static e => e.IsForgottenByVote) ? VersionWithoutReservedVotes
             : FoundedMs != 0 ? VersionWithoutCutoffs
             : Array.Exists(_entries, static e => e.VoteChanges != (e.Complete ? 1 : 0)) ? VersionWithoutFoundingTime
             : VersionWithoutVotes;
@@ -287,12 +269,15 @@ public sealed class ReplicaRegistry
             to.Byte(
                 (byte)((entry.Durable ? DurableFlag : 0)
                     | (entry.Forgotten ? ForgottenFlag : 0)
+                    | (entry.KeepsVote ? KeepsVoteFlag : 0)
                     | (entry.Complete ? CompleteFlag : 0)));
             if (version > VersionWithoutVotes)
                 to.UInt16(entry.VoteChanges);
             to.ShortText(entry.Name);
             if (version > VersionWithoutCutoffs)
                 to.Version(entry.Cutoff);
+            if (version > VersionWithoutReservedVotes)
+                to.UInt64(entry.FirstId.Value);
         }
         return to.ToArray();
     }

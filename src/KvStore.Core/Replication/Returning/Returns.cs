@@ -189,13 +189,16 @@ internal sealed class Returns(
             ? all
             : null;
         var patienceMs = peers.All.Any(MayMergeFirst) ? context.Settings.SilenceMs
-            : reports is null ? context.Settings.RequestTimeoutMs
+            : reports is null && Majority(registrations.Registry).TrueForAll(IsHeard)
+                ? context.Settings.RequestTimeoutMs
             : 0;
         if (context.ElapsedMs < (_waitsSinceMs ??= context.ElapsedMs) + patienceMs)
             return null;
         return reports?.Select(static r => r.Status.CollectedClock)
             .Append(contents.Watermark.Clock).Append(_stampedClock).Max() ?? context.Clock.Last;
     }
+
+    private bool IsHeard(RegisteredReplica entry) => peers.Find(entry.Incarnation) is { } one && peers.IsHeard(one);
 
     // Replicas that return together merge in the order in which they have loaded.
     private bool MayMergeFirst(Peer peer)

@@ -15,6 +15,9 @@ internal sealed partial class MutationStream
     // chunk.
     private ulong LoadedClock => lifecycle.Source?.Clock ?? watermark.Clock;
 
+    /// <summary>Is given each <see cref="RegistryDecision"/> as it is applied, and the replica that sent it.</summary>
+    public Action<ReplicaRegistry, IncarnationId>? OnDecision { get; set; }
+
     /// <summary>Whether no mutation of a version's origin up to its clock can still arrive.</summary>
     public bool HasAllBefore(VersionStamp version) =>
         version.Incarnation == context.Identity.Incarnation
@@ -54,6 +57,8 @@ internal sealed partial class MutationStream
             _acknowledge.Add(message.Origin);
             _forwardedWaits.OnApplied();
             contents.Renewals.OnApplied(message.Origin, progress.Applied);
+            if (message.Origin == registrations.CommitOrigin && RegistryDecision.Read(message) is { } decided)
+                OnDecision?.Invoke(decided, message.Sender);
         }
         else
         {

@@ -67,6 +67,7 @@ internal sealed class Rebuild(
     public void EndRecovery()
     {
         lifecycle.EndRecovery();
+        tail.NoteAcknowledged(origins.Vector(), tail.Undecided.Number);
         IsOnPeers = lifecycle.HasUnmergedWrites;
         if (!lifecycle.IsComplete && lifecycle.Source is null && !IsOnPeers)
             RequireSetAside();

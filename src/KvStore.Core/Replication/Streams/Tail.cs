@@ -17,6 +17,13 @@ internal sealed class Tail(
     private Proposal? _proposal;
     private ulong _lowestClock;
 
+    // The last position and the highest entry that a leader may have counted on.
+    private (VersionVector Position, long Entry) _acknowledged = (VersionVector.Empty, 0);
+    private bool _hasStoredOwnForgetting;
+
+    /// <summary>The state that this replica had as a voter, from its rebuild until it installs an epoch.</summary>
+    public AcknowledgedItem? Suspended { get; set; }
+
     public VersionStamp Promised { get; private set; }
 
     /// <summary>The number of the last committed mutation that is applied here without a gap.</summary>
@@ -47,6 +54,8 @@ internal sealed class Tail(
                 yield return new PromiseItem(Promised);
             if (Proposal is { } proposal)
                 yield return new TailItem(proposal);
+            if (Suspended is { } suspended)
+                yield return suspended;
         }
     }
 
@@ -95,9 +104,40 @@ internal sealed class Tail(
         _lowestClock = isSameNumber ? Math.Min(_lowestClock, clock) : clock;
         _proposal = proposal;
         renewals.Keep(entry);
+        _hasStoredOwnForgetting |= RegistryDecision.Read(entry)?.Find(context.Identity.ReplicaId)?.Forgotten == true;
         Restore(proposal.Term);
     }
 
-    /// <summary>Forgets the entry, because the replica gives up its contents.</summary>
-    public void Clear() => _proposal = null;
+    /// <summary>Notes an acknowledgement. A later one's position covers every round that was committed.</summary>
+    public void NoteAcknowledged(VersionVector position, long entry = 0) => _acknowledged =
+        (position, Math.Max(Math.Max(entry, _acknowledged.Entry), position[registrations.CommitOrigin].Number));
+
+    /// <summary>The new voters of an epoch stand in for the old ones that acknowledged these entries.</summary>
+    public void NoteInstalled() => NoteAcknowledged(_acknowledged.Position, Math.Max(Committed, Undecided.Number));
+
+    /// <summary>Logs <see cref="Suspended"/>.</summary>
+    /// <param name="available">Limits the position, except for its committed entries.</param>
+    public void Suspend(VersionVector available)
+    {
+        var last = Math.Max(_acknowledged.Entry, Undecided.Number);
+        // An entry that forgets this replica, or the empty one after it, may need its vote to be committed.
+        var kept = Proposal is { Entry.Count: 1 } proposal && proposal.Entry.First == last ? proposal : null;
+        var origin = registrations.CommitOrigin;
+        var position = VersionVector.Min(_acknowledged.Position, available).Where(mark => mark.Key != origin)
+            .Append(new(origin, new OriginMark(kept is null ? last : last - 1, Clock: 0)));
+        Suspended = new(context.Identity.ReplicaId, new(position), _hasStoredOwnForgetting, kept);
+        log.Persist(Suspended);
+    }
+
+    /// <summary>Takes back the state of an earlier identity, and logs something, so that a sync follows.</summary>
+    public void Resume(AcknowledgedItem suspended)
+    {
+        NoteAcknowledged(suspended.Position, suspended.Tail?.Entry.First ?? 0);
+        if (suspended.Tail is not { } kept || !Accept(kept))
+            Promise(Promised);
+    }
+
+    /// <summary>Forgets all but the promise, because the replica gives up its contents.</summary>
+    public void Clear() =>
+        (_proposal, _acknowledged, _hasStoredOwnForgetting) = (null, (VersionVector.Empty, 0), false);
 }

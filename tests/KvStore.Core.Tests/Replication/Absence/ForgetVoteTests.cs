@@ -49,7 +49,7 @@ public sealed class ForgetVoteTests
     [Fact]
     public void A_voter_that_changes_sides_does_not_help_both_to_forget_the_other()
     {
-        using var stage = new AbsenceStage();
+        using var stage = new AbsenceStage(with: static s => s with { ProtocolLimit = 15 });
         stage.Cut(2);
         var (cut, first) = (stage.Cluster.Loses, stage.Nodes[0].Incarnation);
         stage.Cluster.Loses = (from, to, message) =>

@@ -1,0 +1,72 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Streams;
+
+namespace KvStore.Core.Replication.Control;
+
+/// <summary>
+/// Measures how long each registered replica has kept this one waiting: by silence, or by not syncing the mutations
+/// that are synced here, as with a full disk, a link that works one way, or a crash loop.
+/// </summary>
+internal sealed class Absences(
+    ReplicaContext context, Registrations registrations, Peers peers, Origins origins, TombstoneBudget tombstones)
+{
+    // Bounded by the registry.
+    private readonly Dictionary<ReplicaId, Absence> _all = [];
+
+    /// <summary>Whether a replica is further behind than a sync every second and its next status explain.</summary>
+    public bool IsAnyBehind => _all.Values.Any(a => context.ElapsedMs - a.TargetMs > 2 * TimeoutMs);
+
+    private long TimeoutMs => context.Settings.LeaderTimeoutMs;
+
+    /// <summary>By its data, so a restarted node counts while it still reads its log.</summary>
+    public bool IsHeard(ReplicaId replica) =>
+        replica == context.Identity.ReplicaId || peers.All.Any(p => p.ReplicaId == replica && peers.IsHeard(p));
+
+    public long SilentMs(ReplicaId replica) => _all.GetValueOrDefault(replica)?.SilentMs ?? 0;
+
+    public long StalledMs(ReplicaId replica) => _all.GetValueOrDefault(replica)?.StalledMs ?? 0;
+
+    /// <summary>Reads the last statuses.</summary>
+    /// <param name="passedMs">The time to count against the replicas that are silent or behind.</param>
+    public void Update(long passedMs)
+    {
+        var (registry, synced) = (registrations.Registry, origins.Synced);
+        foreach (var id in _all.Keys.Where(id => registry.Find(id) is not { Forgotten: false }))
+            _all.Remove(id);
+        foreach (var entry in registry.Current.Where(e => e.ReplicaId != context.Identity.ReplicaId))
+        {
+            if (!_all.TryGetValue(entry.ReplicaId, out var absence))
+                _all[entry.ReplicaId] = absence = new();
+            var (isHeard, status) = (IsHeard(entry.ReplicaId), registrations.ReportOf(entry.ReplicaId)?.Status);
+            absence.SilentMs = isHeard ? 0 : absence.SilentMs + passedMs;
+            if (!tombstones.HasAny || Covers(status?.Synced ?? VersionVector.Empty, absence.Target))
+                (absence.Target, absence.TargetMs, absence.StalledMs) = (synced, context.ElapsedMs, 0);
+            else if (tombstones.IsUrgent || (isHeard ? !IsLoading(entry) : tombstones.IsSpent))
+                absence.StalledMs += passedMs;
+        }
+    }
+
+    // A load may take long, and reports nothing as synced. A replica that stores the registry has a working disk.
+    private bool IsLoading(RegisteredReplica entry) => peers.All.Any(
+        peer => peer.ReplicaId == entry.ReplicaId && !peer.Ready
+            && (peer.Replica != entry.Incarnation || registrations.IsAgreed(peer.Replica)));
+
+    // Nobody may be able to supply the last mutations of an origin that is gone.
+    private bool Covers(VersionVector synced, VersionVector target) =>
+        target.All(mark => synced[mark.Key].Number >= mark.Value.Number || registrations.IsGone(mark.Key));
+
+    private sealed class Absence
+    {
+        public long SilentMs { get; set; }
+
+        public long StalledMs { get; set; }
+
+        /// <summary>The mutations that were synced here when the replica had last caught up.</summary>
+        public VersionVector Target { get; set; } = VersionVector.Empty;
+
+        public long TargetMs { get; set; }
+    }
+}
