@@ -1,0 +1,234 @@
+/*
+ * Changes of voters by merged epochs (docs/internals/consensus.md), for Spin. The assertion is that one commit number
+ * never gets two entries. Each NO_* macro removes a rule; ./run shows that each of them breaks the assertion.
+ *
+ * A, B and C vote at first. An epoch is a set of the changes below, which nodes learn at any time and in any order.
+ * Two terms compete for the number. Lost messages and crashes are steps that are not taken. The sessions of one
+ * installation, and the promises for one term, happen in one step; acknowledgements happen one by one.
+ */
+
+#define N 5
+#define A 1
+#define B 2
+#define C 4
+#define D 8
+#define E 16
+#define BIT(i) (1 << (i))
+#define COUNT(s) (((s) & 1) + ((s) >> 1 & 1) + ((s) >> 2 & 1) + ((s) >> 3 & 1) + ((s) >> 4 & 1))
+
+#define ADD_D 1
+#define ADD_E 2
+#define REMOVE_A 4
+/* An operator forgets C, which may still be running. */
+#define FORGET_C 8
+/* D takes the reserved vote of C, which may have taken it back meanwhile. */
+#define REPLACE_C 16
+#define NONE 255
+
+/* The changes that may happen, how many nodes lose their log, and how many are forgotten by vote. */
+#ifndef CHANGES
+#define CHANGES (ADD_D | ADD_E | REMOVE_A)
+#endif
+#ifndef LOSSES
+#define LOSSES 0
+#endif
+#ifndef REBUILDS
+#define REBUILDS 0
+#endif
+
+#define WHEN(e, changes, nodes) ((((e) & (changes)) != 0) * (nodes))
+#define ADDED(e) (WHEN(e, ADD_D | REPLACE_C, D) | WHEN(e, ADD_E, E))
+#define CHANGED(e) (ADDED(e) | WHEN(e, REMOVE_A, A) | WHEN(e, REPLACE_C, C))
+#define EVER_VOTED(e) ((A | B | C | ADDED(e)) & ~WHEN(e, FORGET_C | REPLACE_C, C))
+#define VOTERS(e) (EVER_VOTED(e) & ~WHEN(e, REMOVE_A, A))
+#define IS_MAJORITY(s, of) (2 * COUNT((s) & (of)) > COUNT(of))
+#define MAX(a, b) ((a) > (b) -> (a) : (b))
+
+/* For each node. A tail is named by its term. */
+byte known[N], installed[N], promised[N], tail[N], owed[N];
+/* Sets of nodes. A node that has been reserved may look so to others for ever. */
+byte damaged, suspended, reserved;
+byte losses, rebuilds;
+/* For each term, from 1. An entry is named by the term that proposed it first. */
+byte epoch[3], entry[3], acknowledged[3];
+byte committed;
+
+/* The choices of one step, which are cleared after it, and its scratch values. */
+byte node, term, target, among, partners;
+hidden byte k, ok, voting, sound, old, changed, best;
+
+#define MAYBE(set, member, allowed) if :: (allowed) & member; set = set | member :: skip fi
+
+inline choose_partners() {
+  MAYBE(partners, A, among); MAYBE(partners, B, among); MAYBE(partners, C, among);
+  MAYBE(partners, D, among); MAYBE(partners, E, among)
+}
+
+inline find_voting(e) {
+  voting = 0;
+  for (k : 0 .. N - 1) {
+#ifdef NO_FENCE
+    voting = voting | (installed[k] == e -> BIT(k) : 0)
+#else
+    voting = voting | (installed[k] == e && known[k] == e -> BIT(k) : 0)
+#endif
+  }
+  voting = voting & VOTERS(e)
+}
+
+/* Electorate.Check and VoterChange.IsCovered: sets ok. The node is one of its partners. */
+inline check_rules() {
+#ifdef NO_WAIT_FOR_RESERVED
+  ok = (partners | reserved) & EVER_VOTED(target);
+#else
+  ok = partners;
+#endif
+  ok = (ok == EVER_VOTED(target));
+#ifdef NO_DISCOUNT_OF_DAMAGED
+  sound = partners;
+#else
+  sound = partners & ~damaged;
+#endif
+  for (k : 0 .. N - 1) {
+#ifdef NO_EVERYONE_AFTER_LOSS
+    ok = ok || ((partners & BIT(k)) && installed[k] == target)
+#else
+    ok = ok || ((partners & BIT(k)) && installed[k] == target && !(damaged & BIT(node)))
+#endif
+  }
+  old = VOTERS(installed[node]);
+  changed = CHANGED(target & ~installed[node]);
+  ok = ok || (installed[node] != NONE
+#ifndef NO_OLD_MAJORITY
+    && IS_MAJORITY(sound, old)
+#endif
+#ifndef NO_EPOCHS_BETWEEN
+    && COUNT(old & ~changed & sound) >= COUNT((old | changed) & ~sound)
+#endif
+  )
+}
+
+inline install() {
+  target = known[node];
+  MAYBE(target, ADD_D, CHANGES); MAYBE(target, ADD_E, CHANGES); MAYBE(target, REMOVE_A, CHANGES);
+  MAYBE(target, FORGET_C, CHANGES); MAYBE(target, REPLACE_C, CHANGES);
+  partners = BIT(node);
+  among = (installed[node] != target) * (EVER_VOTED(target) & ~suspended & ~partners);
+  choose_partners();
+  d_step {
+    check_rules();
+    ok = ok && installed[node] != target && (EVER_VOTED(target) & BIT(node));
+    for (k : 0 .. N - 1) {
+      ok = ok && !((partners & BIT(k)) && (known[k] & ~target))
+    }
+    for (k : 0 .. N - 1) {
+      if
+      :: ok && (partners & BIT(k)) ->
+#ifndef NO_TAILS
+        tail[node] = MAX(tail[node], tail[k]);
+#endif
+#ifndef NO_PROMISES
+        promised[node] = MAX(promised[node], promised[k]);
+#endif
+        known[k] = target;
+        installed[node] = target;
+        damaged = damaged & ~BIT(node)
+      :: else
+      fi
+    }
+    skip
+  }
+}
+
+/* Proposer.Step: a majority promises, and the leader proposes the tail of the highest term, or its own entry. */
+inline prepare() {
+  target = known[node];
+  d_step { find_voting(target); among = voting }
+  choose_partners();
+  d_step {
+    ok = IS_MAJORITY(partners, VOTERS(target));
+    best = 0;
+    for (k : 0 .. N - 1) {
+      ok = ok && !((partners & BIT(k)) && promised[k] > term);
+      best = ((partners & BIT(k)) -> MAX(best, tail[k]) : best)
+    }
+    for (k : 0 .. N - 1) {
+      promised[k] = (ok && (partners & BIT(k)) -> term : promised[k])
+    }
+    epoch[term] = (ok -> target : 0);
+    entry[term] = (ok -> (best -> entry[best] : term) : 0)
+  }
+}
+
+/* Voter.Settle, and the leader's count. */
+inline acknowledge() {
+  d_step {
+    find_voting(epoch[term]);
+    if
+    :: (voting & BIT(node)) && promised[node] <= term ->
+      promised[node] = term;
+      tail[node] = term;
+      acknowledged[term] = acknowledged[term] | BIT(node)
+    :: else
+    fi;
+    if
+    :: IS_MAJORITY(acknowledged[term], VOTERS(epoch[term])) ->
+      assert(committed == 0 || committed == entry[term]);
+      committed = entry[term]
+    :: else
+    fi
+  }
+}
+
+/* The restart changes the registry, so no leader adds this node's earlier answer to later ones. */
+inline lose_log() {
+  losses++;
+  damaged = damaged | BIT(node);
+  known[node] = 0; installed[node] = NONE; promised[node] = 0; tail[node] = 0;
+  acknowledged[1] = acknowledged[1] & ~BIT(node);
+  acknowledged[2] = acknowledged[2] & ~BIT(node)
+}
+
+/* ReservedVote.OnRegistry. The model forgets at any time, with or without a decision. */
+inline rebuild() {
+  rebuilds++;
+  suspended = suspended | BIT(node);
+  reserved = reserved | BIT(node);
+#ifndef NO_CATCHING_UP
+  owed[node] = tail[node];
+#endif
+#ifdef NO_KEPT_PROMISE
+  promised[node] = 0;
+#endif
+  installed[node] = NONE; tail[node] = 0
+}
+
+/* ReservedVote.TryResume. */
+inline resume() {
+  tail[node] = owed[node]; owed[node] = 0;
+  suspended = suspended & ~BIT(node)
+}
+
+init {
+  installed[3] = NONE; installed[4] = NONE;
+  do
+  :: atomic {
+      if :: node = 0 :: node = 1 :: node = 2 :: node = 3 :: node = 4 fi;
+      if
+      :: suspended & BIT(node) -> resume()
+      :: else ->
+        if
+        :: install()
+        :: if :: term = 1 :: term = 2 fi;
+          if
+          :: entry[term] == 0 -> prepare()
+          :: else -> acknowledge()
+          fi
+        :: losses < LOSSES && installed[node] != NONE -> lose_log()
+        :: rebuilds < REBUILDS && installed[node] != NONE -> rebuild()
+        fi
+      fi;
+      node = 0; term = 0; target = 0; among = 0; partners = 0
+    }
+  od
+}
