@@ -1,6 +1,7 @@
 /*
  * Changes of voters by merged epochs (docs/internals/consensus.md), for Spin. The assertion is that one commit number
  * never gets two entries. Each NO_* macro removes a rule; ./run shows that each of them breaks the assertion.
+ * With TERMS=0 nothing is proposed, which allows more changes, and it asserts that installed epochs form a chain.
  *
  * A, B and C vote at first. An epoch is a set of the changes below, which nodes learn at any time and in any order.
  * Two terms compete for the number. Lost messages and crashes are steps that are not taken. The sessions of one
@@ -29,6 +30,9 @@
 #ifndef CHANGES
 #define CHANGES (ADD_D | ADD_E | REMOVE_A)
 #endif
+#ifndef TERMS
+#define TERMS 1
+#endif
 #ifndef LOSSES
 #define LOSSES 0
 #endif
@@ -52,12 +56,14 @@ byte losses, rebuilds;
 /* For each term, from 1. An entry is named by the term that proposed it first. */
 byte epoch[3], entry[3], acknowledged[3];
 byte committed;
+/* The epochs that were ever installed. */
+int chain;
 
 /* The choices of one step, which are cleared after it, and its scratch values. */
 byte node, term, target, among, partners;
 hidden byte k, ok, voting, sound, old, changed, best;
 
-#define MAYBE(set, member, allowed) if :: (allowed) & member; set = set | member :: skip fi
+#define MAYBE(set, member, allowed) if :: (allowed) & member & ~set; set = set | member :: skip fi
 
 inline choose_partners() {
   MAYBE(partners, A, among); MAYBE(partners, B, among); MAYBE(partners, C, among);
@@ -113,14 +119,23 @@ inline install() {
   MAYBE(target, ADD_D, CHANGES); MAYBE(target, ADD_E, CHANGES); MAYBE(target, REMOVE_A, CHANGES);
   MAYBE(target, FORGET_C, CHANGES); MAYBE(target, REPLACE_C, CHANGES);
   partners = BIT(node);
-  among = (installed[node] != target) * (EVER_VOTED(target) & ~suspended & ~partners);
+  d_step {
+    for (k : 0 .. N - 1) {
+      among = among | ((known[k] & ~target) -> 0 : BIT(k))
+    }
+    among = among & EVER_VOTED(target) & ~suspended;
+    among = among * (installed[node] != target && (among & partners))
+  }
   choose_partners();
   d_step {
     check_rules();
-    ok = ok && installed[node] != target && (EVER_VOTED(target) & BIT(node));
-    for (k : 0 .. N - 1) {
-      ok = ok && !((partners & BIT(k)) && (known[k] & ~target))
+    ok = ok && among;
+#if !TERMS
+    for (k : 0 .. 31) {
+      assert(!(ok && (chain >> k & 1) && (k & ~target) && (target & ~k)))
     }
+    chain = chain | (ok << target);
+#endif
     for (k : 0 .. N - 1) {
       if
       :: ok && (partners & BIT(k)) ->
@@ -213,13 +228,17 @@ init {
   installed[3] = NONE; installed[4] = NONE;
   do
   :: atomic {
-      if :: node = 0 :: node = 1 :: node = 2 :: node = 3 :: node = 4 fi;
+      if
+      :: node = 0 :: node = 1 :: node = 2
+      :: ADDED(CHANGES) & D; node = 3
+      :: ADDED(CHANGES) & E; node = 4
+      fi;
       if
       :: suspended & BIT(node) -> resume()
       :: else ->
         if
         :: install()
-        :: if :: term = 1 :: term = 2 fi;
+        :: TERMS -> if :: term = 1 :: term = 2 fi;
           if
           :: entry[term] == 0 -> prepare()
           :: else -> acknowledge()

@@ -67,7 +67,7 @@ internal sealed class Returns(
             .Where(peer => peer.Complete && peers.IsHeard(peer) && registry.IsCurrent(peer.Replica)).ToList();
         if (holders.Count > 0)
             Hold(Compare(holders, registry));
-        return holders.Count > 0;
+        return holders.Count > 0 || Majority(registry).TrueForAll(HasLostData);
     }
 
     /// <summary>The keyspace is discarded, with whatever was merged into it.</summary>
@@ -197,6 +197,10 @@ internal sealed class Returns(
         return reports?.Select(static r => r.Status.CollectedClock)
             .Append(contents.Watermark.Clock).Append(_stampedClock).Max() ?? context.Clock.Last;
     }
+
+    // Its node is back as another replica, which may be waiting for this one to stop serving.
+    private bool HasLostData(RegisteredReplica entry) =>
+        peers.All.Any(other => other.Name == entry.Name && !other.Complete && peers.IsHeard(other));
 
     private bool IsHeard(RegisteredReplica entry) => peers.Find(entry.Incarnation) is { } one && peers.IsHeard(one);
 
